@@ -18,6 +18,8 @@ using LeaseId = std::uint64_t;
 /// Seconds that a lease may live without a keep-alive.
 inline constexpr std::uint32_t kMinLeaseSeconds = 1;
 inline constexpr std::uint32_t kMaxLeaseSeconds = 365 * 24 * 3600;
+/// Leases in one answer: 1 MiB has room for them.
+inline constexpr std::size_t kMostListedLeases = 50'000;
 
 /// The value of a kLease request: u64 id | u32 seconds. Of a kRevoke request: u64 id | u64 slot of the
 /// grant that is meant, 0: any.

@@ -2,6 +2,11 @@
 
 namespace cairn::api {
 
+bool NeedsReadPoint(const RangeCall& call, Revision reached) {
+  return !call.stale && call.view != View::kChanges &&
+         !(call.view == View::kAt && call.revision <= reached);
+}
+
 std::string EndOfPrefix(std::string prefix) {
   while (!prefix.empty() && prefix.back() == '\xff') {
     prefix.pop_back();

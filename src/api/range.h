@@ -51,6 +51,8 @@ struct RangeCall {
   /// The caller continues from a part that it has. What was compacted since then does not end it. With
   /// kPresent: it will continue from this part, even if the limit ends it.
   bool goes_on = false;
+  /// kChanges: the caller will read what the changes replace, so the node keeps its index of versions current.
+  bool reads_previous = false;
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;
 
@@ -65,6 +67,10 @@ struct RangePart {
   std::uint32_t place = 0;  ///< and so many changes of the next one.
   Revision compacted = 0;   ///< The first revision that can be read; 0: all can (api/compaction.h).
 };
+
+/// Whether a node whose store is at revision `reached` must find a read point (R9) before it serves the
+/// call. Changes that come late are still the next ones, and a revision that was reached never changes.
+[[nodiscard]] bool NeedsReadPoint(const RangeCall& call, Revision reached);
 
 /// The first key after all that begin with the prefix; empty: there is none.
 [[nodiscard]] std::string EndOfPrefix(std::string prefix);

@@ -83,6 +83,9 @@ struct Transaction {
   std::vector<Compare> compares = {};
   std::vector<TxnOperation> then = {};
   std::vector<TxnOperation> otherwise = {};
+  /// Only of what older programs wrote (transaction_format.h): a delete ends at the limits of a
+  /// transaction, even if the puts before it have made its range larger than that.
+  bool cuts_deletes = false;
 
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };

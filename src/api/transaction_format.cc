@@ -8,7 +8,8 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kFirstVersion = 1;
+constexpr std::uint8_t kVersion = 2;
 constexpr std::uint8_t kGet = 1;
 constexpr std::uint8_t kPut = 2;
 constexpr std::uint8_t kDelete = 3;
@@ -18,6 +19,21 @@ constexpr std::uint8_t kSecondFlag = 2;
 constexpr std::uint8_t kThirdFlag = 4;
 
 Status Malformed() { return Status::Usage("the bytes of a transaction are malformed"); }
+
+std::uint8_t VersionOf(const Transaction& transaction) {
+  const auto puts_into = [&transaction](const KeySpan& range) {
+    return AnyOperation(transaction, [&range](const TxnOperation& operation) {
+      const auto* const put = std::get_if<TxnPut>(&operation);
+      return put != nullptr && put->key >= range.from &&
+             (range.to->empty() || put->key < *range.to);
+    });
+  };
+  const auto may_grow = [&puts_into](const TxnOperation& operation) {
+    const auto* const del = std::get_if<TxnDelete>(&operation);
+    return del != nullptr && del->keys.to && puts_into(del->keys);
+  };
+  return AnyOperation(transaction, may_grow) ? kVersion : kFirstVersion;
+}
 
 void Put(const KeySpan& keys, Writer& w) {
   w.U8(keys.to ? 1 : 0).String(keys.from);
@@ -213,22 +229,25 @@ TxnPart TakePart(Reader& r, bool* wrong) {
 
 std::string EncodeTransaction(const Transaction& transaction, const ValueForm& form) {
   Writer w;
-  w.U8(kVersion);
+  w.U8(transaction.cuts_deletes ? kFirstVersion : VersionOf(transaction));
   PutLists(transaction, form, w);
   return w.Take();
 }
 
 Result<Transaction> DecodeTransaction(std::string_view bytes) {
   Reader r(bytes);
-  if (const std::uint8_t version = r.U8(); r.ok() && version != kVersion) {
+  const std::uint8_t version = r.U8();
+  if (r.ok() && (version < kFirstVersion || version > kVersion)) {
     return Status::Usage("a transaction has format version " + std::to_string(version) +
-                         ", and this program reads version " + std::to_string(kVersion));
+                         ", and this program reads up to version " + std::to_string(kVersion));
   }
   bool wrong = false;
   Transaction transaction = TakeLists(r, kMaxTxnOperations, &wrong);
-  if (wrong || !r.AtEnd()) {
+  const std::uint8_t present = VersionOf(transaction);
+  if (wrong || !r.AtEnd() || version > present) {
     return Malformed();
   }
+  transaction.cuts_deletes = version < present;
   Status status = CheckTransaction(transaction);
   return status.ok() ? Result<Transaction>(std::move(transaction)) : std::move(status);
 }

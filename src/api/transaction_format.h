@@ -1,7 +1,7 @@
 #pragma once
 // Transactions and their results as bytes.
 //
-//   transaction  u8 version=1 | comparisons | operations | operations otherwise
+//   transaction  u8 version | comparisons | operations | operations otherwise
 //   comparisons  u32 count, each: keys | u8 field | u8 relation | u64 number, or of values:
 //                u32 length, value
 //   operations   u32 count, each: u8 kind, then
@@ -13,8 +13,11 @@
 //                4 txn     comparisons | operations | operations otherwise
 //   keys         u8 1 if it is a range, else 0 | u32 length, from | of a range: u32 length, to
 //
-// Older programs refuse the flags 4 of a get, 2 and 4 of a put, and kind 4, and so the block: they go on
-// when they are of this version, too.
+// The version is 2 if the key of any put lies in the range of any delete, else 1. Older programs wrote
+// 1 there, too, and such a delete could leave keys behind; their blocks replay as they were applied.
+//
+// Older programs refuse version 2, the flags 4 of a get, 2 and 4 of a put, and kind 4, and so the block:
+// they go on when they are of this version, too.
 //
 // The bytes are part of the chain's format: the value of a kTxn request. A block commits to the
 // digest of each value in them, not to the values themselves (chain/merkle.h), so that a value can

@@ -40,7 +40,7 @@ OperationResult Client::ReadNext(api::RangeCall* range, NodeId node) {
 
 Status Client::Range(api::RangeCall range, NodeId node,
                      const std::function<void(const api::Entry&)>& visit, RangeRead* read) {
-  if (range.from.size() > kMaxKeyBytes || range.to.size() > kMaxKeyBytes) {
+  if (range.from.size() > kMaxKeyBytes || range.to.size() > kMaxKeyBytes + 1) {
     return Status::Usage("a range begins and ends with keys, and a key has at most " +
                          std::to_string(kMaxKeyBytes) + " bytes");
   }

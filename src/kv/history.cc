@@ -15,11 +15,15 @@ namespace {
 constexpr std::size_t kMostBlocks = 64;
 constexpr std::size_t kMostBlockBytes = 512 * 1024;
 /// Bytes of blocks that are kept between calls: the newest ones, for those who watch.
-constexpr std::size_t kMostKeptBytes = std::size_t{1} << 20;
+constexpr std::size_t kMostKeptBytes = std::size_t{4} << 20;
 /// Keys that one part looks through for deleted ones, at most.
 constexpr std::size_t kMostDeleted = 8192;
 /// Bytes that reading any block counts for, however small it is.
 constexpr std::size_t kBesideBlock = 1024;
+/// Changes of one part that the index does not have, at most: each may take a read of the state.
+constexpr std::size_t kMostCountedBack = 512;
+
+Status IndexLags() { return Status::Unavailable("the index of versions has not caught up"); }
 
 std::size_t SizeOf(const Entry& entry) { return entry.key.size() + entry.value.size(); }
 
@@ -42,7 +46,6 @@ bool IsIn(const api::RangeCall& range, std::string_view key) {
 }
 
 Result<api::RangePart> History::Read(const api::RangeCall& call) {
-  CAIRN_CHECK(index_->slot() == machine_->applied(), "the index has caught up with the state");
   Forget();
   read_blocks_ = read_bytes_ = 0;
   const bool is_change = call.view == api::View::kChanges;
@@ -51,6 +54,9 @@ Result<api::RangePart> History::Read(const api::RangeCall& call) {
     return Status(Code::kCompacted, "the past was compacted up to revision " +
                                         std::to_string(machine_->compacted()) +
                                         ": that is the first one that can be read");
+  }
+  if (!is_change && index_->slot() < machine_->applied()) {
+    return IndexLags();
   }
   switch (call.view) {
     case api::View::kAt:
@@ -66,20 +72,15 @@ Result<api::RangePart> History::Read(const api::RangeCall& call) {
   return Status::Other("");
 }
 
-void History::Note(BlockPtr block, Changes changes, std::vector<Version> versions) {
+Result<const Changes*> History::ChangesIn(Slot slot) {
   Forget();
-  Keep({std::move(block), std::move(changes), std::move(versions)});
-}
-
-void History::Keep(Told told) {
-  const Slot slot = told.block->slot();
-  told_bytes_ += told.block->encoded.size() + kBesideBlock;
-  told_.emplace(slot, std::move(told));
+  const Result<Told*> told = Tell(slot);
+  return told.ok() ? Result<const Changes*>(&told.value()->changes) : told.status();
 }
 
 void History::Forget() {
-  while (told_bytes_ > kMostKeptBytes) {
-    told_bytes_ -= told_.begin()->second.block->encoded.size() + kBesideBlock;
+  while (told_bytes_ > kMostKeptBytes && told_.size() > 1) {
+    told_bytes_ -= told_.begin()->second.bytes;
     told_.erase(told_.begin());
   }
 }
@@ -93,10 +94,16 @@ Result<History::Told*> History::Tell(Slot slot) {
   if (!block.ok()) {
     return block.status();
   }
+  const std::string effects = machine_->EffectsOf(slot);
+  Told told{block.value(), Changes(*block.value(), effects), {}};
+  told.ages.resize(told.changes.all().size());
+  // A small block may delete many keys.
+  told.bytes = kBesideBlock + std::max(told.block->encoded.size() + effects.size(),
+                                       told.ages.size() * sizeof(Change));
   ++read_blocks_;
-  read_bytes_ += block.value()->encoded.size() + kBesideBlock;
-  Keep({block.value(), Changes(*block.value(), machine_->EffectsOf(slot)), {}});
-  return &told_.at(slot);
+  read_bytes_ += told.bytes;
+  told_bytes_ += told.bytes;
+  return &told_.emplace(slot, std::move(told)).first->second;
 }
 
 bool History::HasToldEnough() const {
@@ -246,6 +253,24 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
     part.place = call.place;  // The caller may have it from a node that is ahead.
     return part;
   }
+  const Result<std::vector<Place>> places = FindChanges(call, &part);
+  if (Status found = places.ok() ? FindAges(places.value()) : places.status(); !found.ok()) {
+    return found;
+  }
+  for (const auto& [slot, i] : places.value()) {
+    const Told& told = told_.at(slot);
+    const Change& change = told.changes.all()[i];
+    part.entries.push_back(Shown(call, {std::string(change.key), std::string(change.value), slot,
+                                        change.revision, told.ages[i].created, told.ages[i].version,
+                                        change.lease, told.block->header.time, change.author}));
+  }
+  part.count = part.entries.size();
+  return part;
+}
+
+Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& call,
+                                                         api::RangePart* part) {
+  std::vector<Place> found;
   std::size_t bytes = 0;
   for (Slot slot = SlotAfter(call.revision);
        slot <= machine_->applied() && read_bytes_ < kMaxCatchUpBytes; ++slot) {
@@ -254,10 +279,7 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
       return told.status();
     }
     const Changes& changes = told.value()->changes;
-    std::vector<Version>& versions = told.value()->versions;
-    if (versions.empty()) {
-      versions = index_->VersionsIn(slot, changes);
-    }
+    const std::size_t most = slot <= index_->slot() ? kMaxRangeEntries : kMostCountedBack;
     Revision last = 0;
     std::uint32_t place = 0;  // among the changes of the revision
     for (std::size_t i = 0; i < changes.all().size(); ++i) {
@@ -269,27 +291,75 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
       if (sent || !IsIn(call, change.key)) {
         continue;
       }
-      if (part.entries.size() >= kMaxRangeEntries || bytes >= kMaxRangeBytes) {
-        part.revision = change.revision - 1;
-        part.place = place;
-        return part;
+      if (found.size() >= most || bytes >= kMaxRangeBytes) {
+        part->revision = change.revision - 1;
+        part->place = place;
+        return found;
       }
-      Entry entry{std::string(change.key),
-                  std::string(change.value),
-                  slot,
-                  change.revision,
-                  versions[i].created,
-                  versions[i].version,
-                  change.lease,
-                  told.value()->block->header.time,
-                  change.author};
-      bytes += SizeOf(entry);
-      ++part.count;
-      part.entries.push_back(Shown(call, std::move(entry)));
+      bytes += change.key.size() + change.value.size();
+      found.emplace_back(slot, i);
     }
-    part.revision = std::max(part.revision, changes.revision());
+    part->revision = std::max(part->revision, changes.revision());
   }
-  return part;
+  return found;
+}
+
+Status History::FindAges(const std::vector<Place>& places) {
+  std::unordered_map<std::string_view, Age> keys;
+  Slot first = machine_->applied() + 1;
+  for (const auto& [slot, i] : places) {
+    Told& told = told_.at(slot);
+    const Change& change = told.changes.all()[i];
+    if (told.ages[i].created != 0) {
+      continue;
+    }
+    if (change.is_delete) {
+      told.ages[i] = {change.revision, 0};
+    } else if (slot <= index_->slot()) {
+      told.ages = index_->AgesIn(slot, told.changes);
+    } else {
+      keys.try_emplace(change.key);
+      first = std::min(first, slot);
+    }
+  }
+  return CountBack(std::move(keys), first);
+}
+
+Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot first) {
+  for (Slot slot = machine_->applied(); slot >= first; --slot) {
+    const Result<Told*> told =
+        read_bytes_ < kMostBlockBytes || told_.contains(slot) ? Tell(slot) : IndexLags();
+    if (!told.ok()) {
+      return told.status();
+    }
+    const std::vector<Change>& changes = told.value()->changes.all();
+    const std::span<const Age> deleted = machine_->deletions().Find(slot);
+    std::size_t deletes = 0;  // from this change to the end of the block
+    for (std::size_t i = changes.size(); i-- > 0;) {
+      deletes += changes[i].is_delete ? 1 : 0;
+      const auto key = keys.find(changes[i].key);
+      if (key == keys.end()) {
+        continue;
+      }
+      Age& age = key->second;
+      if (changes[i].is_delete) {
+        if (deleted.empty()) {
+          return IndexLags();
+        }
+        age = deleted[deleted.size() - deletes];
+        continue;
+      }
+      if (age.created == 0) {
+        const std::optional<Entry> present = machine_->Get(key->first);
+        CAIRN_CHECK(present && present->revision == changes[i].revision,
+                    "the state has the last put of a key");
+        age = {present->created, present->version};
+      }
+      told.value()->ages[i] = age;
+      --age.version;
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace cairn::kv

@@ -2,9 +2,16 @@
 // Reads of the past: the store at a revision, the versions of a key, the changes since a revision. It
 // joins the state, which has the newest values, with the index of versions and the blocks, which have
 // all others.
+//
+// Recent changes need no index, so that a watch costs the puts of other keys almost nothing. A block has
+// all of a change but the age of its key (record.h). That is counted back from the state: from what the
+// key has now, or had when it was next deleted, less the puts since.
 
 #include <functional>
 #include <map>
+#include <unordered_map>
+#include <utility>
+#include <vector>
 
 #include "api/range.h"
 #include "common/status.h"
@@ -20,14 +27,14 @@ class History {
   History(const StateMachine* machine, const VersionIndex* index, ReadBlock read)
       : machine_(machine), index_(index), read_(std::move(read)) {}
 
-  /// Reads of the newest changes need neither the ledger nor the index if they are noted. Call it
-  /// after a block was added to the index, with what `Add` returned.
-  void Note(BlockPtr block, Changes changes, std::vector<Version> versions);
+  /// What an applied block changed; valid until the next call of this object. The newest blocks stay in
+  /// memory, so that reads of their changes need no ledger. An error of `read` is passed on.
+  [[nodiscard]] Result<const Changes*> ChangesIn(Slot slot);
   /// The first part of what the call asks for, within the limits of a part (common/limits.h).
   /// FutureRevision if the store has not reached the revision of a kAt, and Compacted if the call begins
   /// below the revision that was compacted. Versions end with the one that the key had there. An error of
-  /// `read` is passed on. Requires: the view is not kPresent, and the index has reached the slot that the
-  /// state has applied.
+  /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied.
+  /// Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call);
 
  private:
@@ -35,15 +42,24 @@ class History {
   struct Told {
     BlockPtr block;
     Changes changes;
-    std::vector<Version> versions;  // of the changes; empty: not read yet
+    std::vector<Age> ages;  // of the keys after each change; created at 0: not known yet
+    std::size_t bytes = 0;  // that it counts for
   };
+  /// Of a change: its slot, and its place in that block.
+  using Place = std::pair<Slot, std::size_t>;
 
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
+  /// Finds the changes of the first part, and sets where the part ends.
+  [[nodiscard]] Result<std::vector<Place>> FindChanges(const api::RangeCall& call,
+                                                       api::RangePart* part);
+  /// Makes the ages of these changes known, by the index or by the state.
+  [[nodiscard]] Status FindAges(const std::vector<Place>& places);
+  /// Counts the ages of these keys back from the state, as far as the block at `first`.
+  [[nodiscard]] Status CountBack(std::unordered_map<std::string_view, Age> keys, Slot first);
   /// Reads the block, unless this object still has it.
   [[nodiscard]] Result<Told*> Tell(Slot slot);
-  void Keep(Told told);
   /// Forgets the oldest blocks that are more than what is kept between calls.
   void Forget();
   [[nodiscard]] bool HasToldEnough() const;

@@ -16,7 +16,7 @@ namespace cairn::kv {
 
 class RecentResults {
  public:
-  /// Bytes of memory; the oldest are dropped beyond that, but never the newest one.
+  /// Bytes of memory that Trim leaves.
   explicit RecentResults(std::size_t most = std::size_t{16} << 20) : most_(most) {}
 
   void Add(ClientId client, Sequence sequence, std::string result) {
@@ -27,6 +27,10 @@ class RecentResults {
     if (added) {
       order_.emplace_back(client, sequence);
     }
+  }
+  /// Drops the oldest results that have no room, but never the newest one. Call it before a block, so
+  /// that all results of a block are there for its answers.
+  void Trim() {
     while (bytes_ > most_ && order_.size() > 1) {
       const auto oldest = results_.find(order_.front());
       bytes_ -= kBeside + oldest->second.size();

@@ -22,6 +22,12 @@
 
 namespace cairn::kv {
 
+/// What a block does not say of a key that it puts or deletes.
+struct Age {
+  Revision created = 0;
+  std::uint64_t version = 0;
+};
+
 /// A key's entry without its value.
 struct RecordHead {
   bool continues = false;     ///< `created` and `version` lack what an older record may say.

@@ -124,10 +124,12 @@ std::vector<Outcome> StateMachine::Apply(const Block& block) {
   std::vector<Outcome> outcomes;
   outcomes.reserve(block.requests.size());
   effects_.Begin(revision_);
+  results_.Trim();
   for (std::size_t place = 0; place < block.requests.size(); ++place) {
     outcomes.push_back(ApplyRequest(block.requests[place], place, block.header));
   }
   table_->Put(EffectsKey(block.slot()), effects_.bytes());
+  deletions_.Add(block.slot(), store_.TakeDeleted());
   sessions_.EndBlock();
   applied_ = block.slot();
   applied_hash_ = block.hash;

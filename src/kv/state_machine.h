@@ -38,6 +38,7 @@
 #include "kv/changes.h"
 #include "kv/leases.h"
 #include "kv/outcome.h"
+#include "kv/recent_deletions.h"
 #include "kv/recent_results.h"
 #include "kv/sessions.h"
 #include "kv/store.h"
@@ -81,6 +82,7 @@ class StateMachine {
 
   /// What was recorded of the block when it was applied (changes.h). Requires: 0 < slot <= applied().
   [[nodiscard]] std::string EffectsOf(Slot slot) const;
+  [[nodiscard]] const RecentDeletions& deletions() const { return deletions_; }
 
   /// The remembered outcome of a request, if it was applied and is still remembered (R10).
   /// kDenied if the session is another author's.
@@ -122,6 +124,7 @@ class StateMachine {
   Leases leases_;
   Sessions sessions_;
   RecentResults results_;
+  RecentDeletions deletions_;
   Effects effects_;  // of the present block
   Revision revision_ = 1;
   Revision compacted_ = 0;

@@ -48,9 +48,12 @@ void Store::Put(std::string_view key, std::string_view value, std::uint64_t leas
 
 bool Store::Delete(std::string_view key) {
   const std::string_view table_key = TableKey(key);
-  if (!table_->GetLatest(table_key)) {
+  const std::optional<std::string> record = table_->Get(table_key);
+  if (!record) {
     return false;
   }
+  const RecordHead head = ViewOf(key, *record).head;
+  deleted_.push_back({head.created, head.version});
   table_->Erase(table_key);
   return true;
 }

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "api/range.h"
 #include "kv/record.h"
@@ -41,6 +43,8 @@ class Store {
   void Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at);
   /// False if there is no such key.
   bool Delete(std::string_view key);
+  /// How old the keys were that were deleted since the last call, in the order of their deletion.
+  [[nodiscard]] std::vector<Age> TakeDeleted() { return std::exchange(deleted_, {}); }
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
@@ -57,6 +61,7 @@ class Store {
   std::string_view TableKey(std::string_view key);
 
   Table* table_;
+  std::vector<Age> deleted_;
   // Kept only to reuse their memory.
   std::string key_;
   std::string record_;

@@ -1,5 +1,6 @@
 #include "kv/transaction.h"
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -45,6 +46,13 @@ bool Holds(const Compare& compare, const Entry& entry) {
   return Holds(compare.relation, found, compare.number);
 }
 
+/// How much may still be looked at.
+struct Budget {
+  std::int64_t keys = kMaxTxnKeys;
+  std::int64_t bytes = kMaxTxnBytes;
+};
+constexpr Budget kNoLimit = {INT64_MAX, INT64_MAX};
+
 /// One run of a transaction.
 class Run {
  public:
@@ -81,7 +89,8 @@ class Run {
       if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
         code = CheckPut(*put, &attached);
       } else if (const auto* const del = std::get_if<TxnDelete>(chosen.operation)) {
-        code = Visit(del->keys, [](const Entry&) { return true; }) ? Code::kOk : Code::kTooLarge;
+        code = Visit(del->keys, &checks_, [](const Entry&) { return true; }) ? Code::kOk
+                                                                             : Code::kTooLarge;
       }
       if (code != Code::kOk) {
         return code;
@@ -97,7 +106,8 @@ class Run {
     return Code::kOk;
   }
 
-  std::vector<TxnPart> Do() {
+  std::vector<TxnPart> Do(bool cuts_deletes) {
+    of_a_delete_ = cuts_deletes ? Budget{} : kNoLimit;  // Check has counted their keys
     std::vector<TxnPart> parts;
     for (const Chosen& chosen : chosen_) {
       if (std::holds_alternative<Transaction>(*chosen.operation)) {
@@ -118,7 +128,7 @@ class Run {
       part.more = true;
       return part;
     }
-    const bool all = Visit(get.keys, [&](const Entry& entry) {
+    const bool all = Visit(get.keys, &gets_, [&](const Entry& entry) {
       if (get.limit != 0 && part.count == get.limit) {
         part.more = true;
         return false;
@@ -160,8 +170,8 @@ class Run {
   TxnPart operator()(const TxnDelete& del) {
     TxnPart part;
     std::vector<std::string> keys;
-    looked_at_ = looked_at_bytes_ = 0;  // Check has counted these keys
-    Visit(del.keys, [&](const Entry& entry) {
+    Budget budget = of_a_delete_;
+    Visit(del.keys, &budget, [&](const Entry& entry) {
       keys.push_back(entry.key);
       if (del.previous) {
         Add(entry, &part);
@@ -191,7 +201,7 @@ class Run {
     for (const Compare& compare : compares) {
       bool any = false;
       bool holds = true;
-      too_many_ = !Visit(compare.keys, [&](const Entry& entry) {
+      too_many_ = !Visit(compare.keys, &checks_, [&](const Entry& entry) {
         any = true;
         holds = Holds(compare, entry);
         return holds;
@@ -216,7 +226,7 @@ class Run {
     }
     bool found = !put.keep_value && !put.keep_lease;
     const bool within =
-        found || Visit({put.key, {}}, [&found](const Entry&) { return found = true; });
+        found || Visit({put.key, {}}, &checks_, [&found](const Entry&) { return found = true; });
     return !within ? Code::kTooLarge : found ? Code::kOk : Code::kNotFound;
   }
 
@@ -225,13 +235,13 @@ class Run {
     return entry;
   }
 
-  /// Visits the entries until `visit` returns false. False if this transaction has looked at too much
-  /// before it came to the end.
-  bool Visit(const api::KeySpan& keys, const std::function<bool(const Entry&)>& visit) {
+  /// Visits the entries until `visit` returns false. False if the budget was used up before that.
+  bool Visit(const api::KeySpan& keys, Budget* budget,
+             const std::function<bool(const Entry&)>& visit) {
     bool within = true;
     const auto look = [&](const Entry& entry) {
-      looked_at_bytes_ += entry.key.size() + entry.value.size();
-      within = ++looked_at_ <= kMaxTxnKeys && looked_at_bytes_ <= kMaxTxnBytes;
+      budget->bytes -= std::ssize(entry.key) + std::ssize(entry.value);
+      within = --budget->keys >= 0 && budget->bytes >= 0;
       return within && visit(entry);
     };
     if (!keys.to) {
@@ -264,8 +274,9 @@ class Run {
   std::vector<Chosen> chosen_;
   TxnEffects effects_;
   bool too_many_ = false;
-  std::size_t looked_at_ = 0;
-  std::size_t looked_at_bytes_ = 0;
+  Budget checks_;  // for Choose and Check
+  Budget gets_;
+  Budget of_a_delete_;
   std::size_t result_bytes_ = 0;
 };
 
@@ -282,7 +293,7 @@ Applied Apply(const api::Transaction& transaction, const Request& request, const
     return {.code = refused};
   }
   Applied applied{.code = *holds ? Code::kOk : Code::kConditionFailed};
-  applied.result = {.succeeded = *holds, .parts = run.Do()};
+  applied.result = {.succeeded = *holds, .parts = run.Do(transaction.cuts_deletes)};
   applied.changed = run.changed();
   applied.effects = run.TakeEffects();
   return applied;

@@ -68,17 +68,16 @@ VersionIndex::VersionIndex(Table* table) : table_(table) {
   }
 }
 
-std::vector<Version> VersionIndex::Add(const Block& block, const Changes& changes) {
+void VersionIndex::Add(const Block& block, const Changes& changes) {
   CAIRN_CHECK(block.slot() == slot_ + 1, "blocks are added in order");
-  std::vector<Version> added;
-  added.reserve(changes.all().size());
+  std::uint32_t place = 0;
   std::string of_block;
   for (const Change& change : changes.all()) {
     const std::string newest_key = NewestKey(change.key);
     const std::optional<std::string> newest = table_->Get(newest_key);
     Version version{.revision = change.revision,
                     .slot = block.slot(),
-                    .place = static_cast<std::uint32_t>(added.size()),
+                    .place = place++,
                     .created = change.revision,
                     .version = change.is_delete ? 0U : 1U,
                     .lease = change.lease};
@@ -96,7 +95,6 @@ std::vector<Version> VersionIndex::Add(const Block& block, const Changes& change
     char numbers[2 * kMaxVarintBytes];
     char* const end = PutVarint(version.revision - version.created, numbers);
     of_block.append(numbers, PutVarint(version.version, end));
-    added.push_back(version);
   }
   table_->Put(BlockKey(block.slot()), of_block);
   slot_ = block.slot();
@@ -105,26 +103,20 @@ std::vector<Version> VersionIndex::Add(const Block& block, const Changes& change
   Writer w;
   table_->Put(kPositionKey, w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_).bytes());
   table_->EndBlock();
-  return added;
 }
 
-std::vector<Version> VersionIndex::VersionsIn(Slot slot, const Changes& changes) const {
+std::vector<Age> VersionIndex::AgesIn(Slot slot, const Changes& changes) const {
   const std::optional<std::string> of_block = table_->Get(BlockKey(slot));
   CAIRN_CHECK(of_block.has_value(), "the block was added");
   Reader r(*of_block);
-  std::vector<Version> versions;
-  versions.reserve(changes.all().size());
+  std::vector<Age> ages;
+  ages.reserve(changes.all().size());
   for (const Change& change : changes.all()) {
     const Revision created = change.revision - r.Varint();
-    versions.push_back({.revision = change.revision,
-                        .slot = slot,
-                        .place = static_cast<std::uint32_t>(versions.size()),
-                        .created = created,
-                        .version = r.Varint(),
-                        .lease = change.lease});
+    ages.push_back({created, r.Varint()});
   }
   CAIRN_CHECK(r.AtEnd(), "the index has a version for each change");
-  return versions;
+  return ages;
 }
 
 std::optional<Version> VersionIndex::Find(std::string_view key, Revision at) const {

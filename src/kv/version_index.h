@@ -24,6 +24,7 @@
 #include <string_view>
 
 #include "kv/changes.h"
+#include "kv/record.h"
 #include "kv/table.h"
 
 namespace cairn::kv {
@@ -48,16 +49,16 @@ class VersionIndex {
   /// False if the table has another format.
   [[nodiscard]] static bool IsKnown(const Table& table);
 
-  /// Adds the block at slot() + 1. Returns the version of each change.
-  std::vector<Version> Add(const Block& block, const Changes& changes);
+  /// Adds the block at slot() + 1.
+  void Add(const Block& block, const Changes& changes);
 
   /// The last block that was added, and its hash.
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] const Hash& hash() const { return hash_; }
   [[nodiscard]] Revision revision() const { return revision_; }
 
-  /// The version that each change of a block made. Requires: the block was added.
-  [[nodiscard]] std::vector<Version> VersionsIn(Slot slot, const Changes& changes) const;
+  /// The age of the key after each change of a block. Requires: the block was added.
+  [[nodiscard]] std::vector<Age> AgesIn(Slot slot, const Changes& changes) const;
   /// The newest version of the key at this revision; nothing if it had none yet.
   [[nodiscard]] std::optional<Version> Find(std::string_view key, Revision at) const;
   /// The versions of the key up to this revision, newest first, until visit returns false.

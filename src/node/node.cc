@@ -169,7 +169,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     service_.AnswerQuestions();
   } while (driver_.HasWork() && ++turns < kTurnsInARow && !driver_.stops().slow_disk() &&
            system::ThreadTime() - began < kTurnTime);
-  if (replica_.IsIdle()) {
+  if (replica_.IsIdle() || service_.watches() > 0) {  // A watch that falls behind needs the index.
     service_.WorkAhead();
   }
   trace_.Turned(now);

@@ -17,6 +17,9 @@ constexpr char kName[] = "versions";
 constexpr Micros kIndexPatience = 2 * kSecond;
 /// Time between two looks for watches whose time is over.
 constexpr Micros kLookEvery = kSecond / 20;
+/// A node follows the changes for so long after a call for them, because its client will ask again.
+constexpr Micros kFollowFor = 5 * kSecond;
+/// Bytes of a reply without entries, and of an entry without key and value; rounded up.
 constexpr std::size_t kSmallReply = 256;
 /// Calls that wait here at once, at most: each may hold two keys.
 constexpr std::size_t kMostWaiting = 20'000;
@@ -35,14 +38,19 @@ storage::State::Options TableOptions(const std::string& directory) {
           }};
 }
 
+std::size_t BytesOf(const api::RangePart& part) {
+  std::size_t bytes = kSmallReply;
+  for (const api::Entry& entry : part.entries) {
+    bytes += kSmallReply + entry.key.size() + entry.value.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr(Slot)> recent,
-           std::function<bool()> has_leader)
-    : door_(door),
-      durable_(durable),
-      recent_(std::move(recent)),
-      has_leader_(std::move(has_leader)) {}
+           std::function<bool()> learns)
+    : door_(door), durable_(durable), recent_(std::move(recent)), learns_(std::move(learns)) {}
 
 Past::~Past() = default;
 
@@ -87,7 +95,6 @@ Status Past::Open() {
 
 bool Past::CatchUp(const TimeIsUp& time_is_up) {
   const kv::StateMachine& machine = *durable_->machine;
-  is_blocked_ = false;
   while (index_->slot() < machine.applied()) {
     const Slot slot = index_->slot() + 1;
     const Result<BlockPtr> block = Read(slot);
@@ -95,16 +102,32 @@ bool Past::CatchUp(const TimeIsUp& time_is_up) {
       is_blocked_ = true;  // the block is lost, and being fetched from other nodes
       return false;
     }
-    const Revision before = index_->revision();
-    kv::Changes changes(*block.value(), machine.EffectsOf(slot));
-    std::vector<kv::Version> versions = index_->Add(*block.value(), changes);
-    WakeWatchersOf(changes, before);
-    history_->Note(block.value(), std::move(changes), std::move(versions));
+    index_->Add(*block.value(), kv::Changes(*block.value(), machine.EffectsOf(slot)));
     if (time_is_up()) {
       break;
     }
   }
   return index_->slot() == machine.applied();
+}
+
+void Past::Follow(const TimeIsUp& time_is_up) {
+  while (followed_ < durable_->machine->applied()) {
+    const Result<const kv::Changes*> changes = history_->ChangesIn(followed_ + 1);
+    if (!changes.ok()) {
+      is_blocked_ = true;
+      return;
+    }
+    WakeWatchersOf(*changes.value());
+    ++followed_;
+    followed_revision_ = changes.value()->revision();
+    if (time_is_up()) {
+      return;
+    }
+  }
+}
+
+bool Past::Lags(const Status& read) const {
+  return read.code() == Code::kUnavailable && index_->slot() < durable_->machine->applied();
 }
 
 void Past::Refuse(const door::ReturnAddress& to, const Status& why) {
@@ -118,59 +141,81 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
       return kSmallReply;
     }
   }
+  api::RangeCall& range = RangeOf(call);
+  const bool is_watch = range.view == api::View::kChanges;
+  follows_until_ = is_watch ? now + kFollowFor : follows_until_;
+  indexes_until_ = range.reads_previous ? now + kFollowFor : indexes_until_;
+  Result<api::RangePart> part = history_->Read(range);
   // While others wait, the index grows once a turn (Work), however many calls there are.
-  const bool has_caught_up = waiting_.empty() && CatchUp(time_is_up);
-  if (waiting_.size() + watches_.size() >= kMostWaiting &&
-      (!has_caught_up || RangeOf(call).wait_ms > 0)) {
+  if (Lags(part.status()) && waiting_.empty() && CatchUp(time_is_up)) {
+    part = history_->Read(range);
+  }
+  const bool is_up_to_date = is_watch && part.ok() && part->entries.empty() &&
+                             part->revision >= durable_->machine->revision();
+  const bool waits = Lags(part.status()) || (is_up_to_date && range.wait_ms > 0);
+  if (waits && waiting_.size() + watches_.size() >= kMostWaiting) {
     Refuse(call.address, Status::Unavailable("too many clients wait at this node for changes: ask "
                                              "another one, or again in a moment"));
-    return kSmallReply;
-  }
-  if (!has_caught_up) {
+  } else if (waits && !part.ok()) {
     waiting_.push_back({std::move(call), now + kIndexPatience});
-    return kSmallReply;
-  }
-  const api::RangeCall& range = RangeOf(call);
-  Result<api::RangePart> part = history_->Read(range);
-  if (!part.ok()) {
-    Refuse(call.address, part.status());
-    return kSmallReply;
-  }
-  const bool is_up_to_date = range.view == api::View::kChanges && part->entries.empty() &&
-                             part->revision >= durable_->machine->revision();
-  if (is_up_to_date && range.wait_ms > 0) {
-    RangeOf(call).revision = std::max(range.revision, part->revision);
+  } else if (waits) {
+    range.revision = std::max(range.revision, part->revision);
     const Micros until = now + Micros{range.wait_ms} * 1000;
     Keep(std::move(call), until);
-    return kSmallReply;
-  }
-  if (is_up_to_date && !range.stale && !has_leader_()) {
+  } else if (!part.ok()) {
+    Refuse(call.address, part.status());
+  } else if (is_up_to_date && !range.stale && !learns_()) {
     Refuse(call.address,
-           Status::Unavailable("this node hears of no leader, so it may not learn what "
-                               "changes: ask another one"));
-    return kSmallReply;
+           Status::Unavailable("this node hears of no leader, or its disk is full, so it may not "
+                               "learn what changes: ask another one"));
+  } else {
+    const std::size_t bytes = BytesOf(part.value());
+    door_->Reply(call.address, std::move(part).value());
+    return bytes;
   }
-  door_->Reply(call.address, std::move(part).value());
-  return kMaxRangeBytes;
+  return kSmallReply;
 }
 
 Slot Past::behind() const {
-  return watches_.empty() ? 0 : durable_->machine->applied() - index_->slot();
+  return watches_.empty() ? 0 : durable_->machine->applied() - followed_;
 }
 
 void Past::Work(Micros now, const TimeIsUp& time_is_up) {
-  if (index_ == nullptr || (waiting_.empty() && watches_.empty())) {
-    return;
+  is_blocked_ = false;
+  if (Follows(now)) {
+    Follow(time_is_up);
+  } else {
+    followed_ = durable_->machine->applied();
+    followed_revision_ = durable_->machine->revision();
   }
-  if (CatchUp(time_is_up)) {
-    for (Watch& one : std::exchange(waiting_, {})) {
-      door_->Owe(std::move(one.call));
-    }
+  if ((!waiting_.empty() || now < indexes_until_) && CatchUp(time_is_up)) {
+    ServeWaiting();
   }
   if (now >= next_look_) {
     next_look_ = now + kLookEvery;
+    if (CanSpareIndex()) {
+      ServeWaiting();
+    }
     EndOverdue(now);
   }
+}
+
+void Past::ServeWaiting() {
+  for (Watch& one : std::exchange(waiting_, {})) {
+    door_->Owe(std::move(one.call));
+  }
+}
+
+bool Past::CanSpareIndex() {
+  const api::RangeCall* newest = nullptr;
+  for (Watch& one : waiting_) {
+    const api::RangeCall& range = RangeOf(one.call);
+    if (range.view == api::View::kChanges &&
+        (newest == nullptr || range.revision > newest->revision)) {
+      newest = &range;
+    }
+  }
+  return newest != nullptr && history_->Read(*newest).ok();
 }
 
 void Past::WorkAhead(const TimeIsUp& time_is_up) {
@@ -199,7 +244,7 @@ void Past::EndOverdue(Micros now) {
   }
   for (const Id id : over) {
     RangeOf(watches_.at(id).call).wait_ms = 0;  // it is told how far the changes are
-    Wake(id, index_->revision());
+    Wake(id, followed_revision_);
   }
 }
 
@@ -236,7 +281,7 @@ void Past::Wake(Id id, Revision from) {
   door_->Owe(std::move(call));
 }
 
-void Past::WakeWatchersOf(const kv::Changes& changes, Revision before) {
+void Past::WakeWatchersOf(const kv::Changes& changes) {
   if (watches_.empty()) {
     return;
   }
@@ -255,7 +300,7 @@ void Past::WakeWatchersOf(const kv::Changes& changes, Revision before) {
     }
   }
   for (const Id id : woken) {
-    Wake(id, before);
+    Wake(id, changes.before());
   }
 }
 

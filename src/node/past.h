@@ -1,7 +1,8 @@
 #pragma once
 // The past of the store: versions of keys, and changes as they come. Any node serves it from its own
 // data. The index of versions (kv/version_index.h) lies in versions/ beside the state. It is made
-// when a client first asks for the past; from then on it grows when the node is idle or is asked.
+// when a client first asks for the past; from then on it grows in a small share of the node's time, and at
+// full speed when a call needs it. A watch that keeps up does not (kv/history.h).
 //
 // A client that waits for changes (a watch) costs a node its open call and nothing else: it asks again
 // from the revision that it has reached, here or at another node.
@@ -22,10 +23,10 @@ namespace cairn::node {
 class Past {
  public:
   using TimeIsUp = std::function<bool()>;
-  /// `recent` returns a decided block that is in memory, or null. `has_leader`: whether this node knows
-  /// of one; without, it may not learn of changes. Nothing is owned.
+  /// `recent` returns a decided block that is in memory, or null. `learns`: whether this node will
+  /// learn of changes. Nothing is owned.
   Past(door::Door* door, const DurableState* durable, std::function<BlockPtr(Slot)> recent,
-       std::function<bool()> has_leader);
+       std::function<bool()> learns);
   ~Past();
   Past(const Past&) = delete;
   Past& operator=(const Past&) = delete;
@@ -33,12 +34,12 @@ class Past {
   /// Replies to the call, or keeps it until there are changes, or until the index has caught up.
   /// Returns the size of the reply in bytes, approximately.
   std::size_t Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up);
-  /// Adds what was applied to the index, and serves the calls that waited for it. Call it each turn.
+  /// Wakes the watches of what was applied, and works on the index if calls wait for it. Call it each turn.
   void Work(Micros now, const TimeIsUp& time_is_up);
   /// Adds to the index without a need, for a moment.
   void WorkAhead(const TimeIsUp& time_is_up);
-  /// Whether a call waits for the index, and the index can go on.
-  [[nodiscard]] bool HasWork() const { return !waiting_.empty() && !is_blocked_; }
+  /// Whether a call waits for Work, and Work can go on.
+  [[nodiscard]] bool HasWork() const { return (!waiting_.empty() || behind() > 0) && !is_blocked_; }
   [[nodiscard]] std::size_t watches() const { return watches_.size(); }
   /// Blocks that were applied, and whose changes the watches have not yet been told.
   [[nodiscard]] Slot behind() const;
@@ -54,25 +55,36 @@ class Past {
   Status Open();
   /// False if the time was up before the index had caught up with the state.
   bool CatchUp(const TimeIsUp& time_is_up);
+  /// Looks at the blocks that were applied since, and wakes the watches of their changes.
+  void Follow(const TimeIsUp& time_is_up);
+  [[nodiscard]] bool Follows(Micros now) const { return !watches_.empty() || now < follows_until_; }
+  [[nodiscard]] bool Lags(const Status& read) const;
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
   void Refuse(const door::ReturnAddress& to, const Status& why);
   void Keep(door::InboundCall call, Micros until);
   void Wake(Id id, Revision from);
-  void WakeWatchersOf(const kv::Changes& changes, Revision before);
+  void WakeWatchersOf(const kv::Changes& changes);
+  void ServeWaiting();
+  /// Whether a watch that waits for the index can do without it by now. Each try loads more blocks.
+  [[nodiscard]] bool CanSpareIndex();
   void EndOverdue(Micros now);
 
   door::Door* door_;
   const DurableState* durable_;
   std::function<BlockPtr(Slot)> recent_;
-  std::function<bool()> has_leader_;
+  std::function<bool()> learns_;
   std::unique_ptr<storage::State> table_;  // Null until the past was first asked for.
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
   std::vector<Watch> waiting_;  // for the index, until then
-  bool is_blocked_ = false;     // the index waits for a block
+  bool is_blocked_ = false;     // the work waits for a lost block
   std::map<Id, Watch> watches_;
   std::multimap<std::string, Id, std::less<>> watches_of_key_;  // those of a single key
   std::map<Id, api::RangeCall> watched_ranges_;                 // all others
+  Slot followed_ = 0;                                           // the watches have seen this block,
+  Revision followed_revision_ = 0;                              // and this revision
+  Micros follows_until_ = 0;
+  Micros indexes_until_ = 0;  // for watches that read previous versions
   Id next_id_ = 1;
   Micros next_look_ = 0;
 };

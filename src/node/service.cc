@@ -54,7 +54,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
             const paxos::Log& log = replica->acceptor().log();
             return slot <= log.decided() ? log.At(slot) : nullptr;
           },
-          [replica] { return replica->LeaderHint() != 0; }),
+          [replica] { return replica->Learns(); }),
       proofs_(door, replica, durable),
       next_token_(system::RandomBits()) {}
 
@@ -144,12 +144,7 @@ void Service::WorkAhead() {
 
 std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
   auto& range = std::get<api::RangeCall>(call.body);
-  // Changes that come late are still the next ones, and a revision that this node has reached never
-  // changes: neither needs a read point.
-  const bool needs_point =
-      range.view != api::View::kChanges &&
-      !(range.view == api::View::kAt && range.revision <= machine().revision());
-  if (!range.stale && needs_point) {
+  if (api::NeedsReadPoint(range, machine().revision())) {
     const replica::Token token = next_token_++;
     const Author author = AuthorOf(call);
     ranges_.Begin(token, std::move(call));

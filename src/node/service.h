@@ -47,8 +47,7 @@ class Service {
   /// At the end of a turn: answers calls from durable data, as far as time and room for replies
   /// allow, and sends all replies.
   void AnswerQuestions();
-  /// No block is under way: does what may be of use later, for a moment. Reads may go on, and hardly
-  /// notice it.
+  /// Does what may be of use later, for a moment. Clients hardly notice it.
   void WorkAhead();
   /// Whether a call waits for something that needs no further event.
   [[nodiscard]] bool HasWork() const { return past_.HasWork(); }

@@ -14,7 +14,7 @@ inline constexpr Micros kPeersTime = 3'000;
 inline constexpr Micros kClientsTime = 2'000;
 /// Microseconds for the questions that are answered from durable data.
 inline constexpr Micros kQuestionsTime = 3'000;
-/// Microseconds that an idle node spends on what may be of use later.
+/// Microseconds that a turn spends on what may be of use later.
 inline constexpr Micros kAheadTime = 1'000;
 /// Microseconds after which a turn begins no further step.
 inline constexpr Micros kTurnTime = 2'000;

@@ -12,10 +12,11 @@ namespace {
 
 // Requests that one tick forwards, or gives up, at most: many requests must not make a turn long.
 constexpr std::size_t kMostATick = 4096;
-// Time between two looks at the leases, and leases that one look ends at most: each may have
-// kMaxLeaseKeys keys.
+// Time between two looks at the leases, and how many leases and keys one look ends.
 constexpr Micros kLeaseLook = kSecond / 10;
-constexpr std::size_t kMostEndedLeases = 64;
+constexpr std::size_t kMostEnded = 16'384;
+// The end of a lease scans the state for its keys. As bytes of a block: so a block has 256 at most.
+constexpr std::size_t kEndLoad = 4096;
 
 api::Answer AnswerOf(const Status& status) { return {status.code(), status.message(), 0, {}, 0}; }
 
@@ -210,7 +211,7 @@ std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
   batch_delay_.Seal(proposals_.queue_size());
   const auto load = [&leases = core_.machine->leases()](const Request& request) {
     const auto end = request.op == Op::kRevoke ? api::DecodeRevoke(request.value) : std::nullopt;
-    return end && leases.Has(end->id) ? leases.all().at(end->id).keys * kBesideValue
+    return end && leases.Has(end->id) ? kEndLoad + leases.all().at(end->id).keys * kBesideValue
                                       : api::LoadOf(request);
   };
   return proposals_.TakeBatch(slot, core_.options.max_block_requests, core_.options.max_block_bytes,
@@ -274,8 +275,9 @@ void ClientRequests::EndLeases() {
   if (!disks_.RoomForWrites()) {
     return;
   }
-  for (const api::LeaseEnd& end :
-       lease_clock_.Look(core_.machine->leases(), core_.now, kMostEndedLeases)) {
+  // Writes of clients wait behind these. Even a full queue leaves room for some.
+  const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
+  for (const api::LeaseEnd& end : lease_clock_.Look(core_.machine->leases(), core_.now, most)) {
     // Nobody waits for an answer: no client has the token 0 at this node.
     proposals_.Add({core_.options.self, 0},
                    {0, end.id, 0, 0, Op::kRevoke, {}, api::EncodeRevoke(end)});
@@ -293,10 +295,10 @@ void ClientRequests::OnStopLeading() {
 }
 
 void ClientRequests::RefuseWritesForWantOfRoom() {
-  lease_clock_.Stop();  // the ends that it has proposed are forgotten, too
   for (const Origin& origin : proposals_.ClearQueue()) {
     Reject(origin, FullDisks());
   }
+  lease_clock_.Withdraw([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });
 }
 
 void ClientRequests::RefuseReadsForWantOfRoom() {

@@ -1,13 +1,13 @@
 #include "replica/lease_clock.h"
 
+#include <algorithm>
+
 namespace cairn::replica {
 namespace {
 
 /// Leases that one look takes, which bounds its time: with ten looks a second, 100,000 leases are seen
 /// within half a second.
 constexpr std::size_t kALook = 20'000;
-/// Leases in one answer: 1 MiB has room for them.
-constexpr std::size_t kMostListed = 50'000;
 
 Micros TimeOf(const kv::Leases::Lease& lease) { return lease.seconds * kSecond; }
 
@@ -21,13 +21,19 @@ LeaseClock::End& LeaseClock::EndOf(api::LeaseId id, const kv::Leases::Lease& lea
   return end;
 }
 
+void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
+  std::erase_if(ends_,
+                [&](const auto& end) { return end.second.at == 0 && !is_sealed(end.first); });
+}
+
 std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now,
                                             std::size_t most) {
   std::vector<api::LeaseEnd> overdue;
   auto lease = leases.all().lower_bound(next_);
   for (std::size_t left = kALook; left > 0 && lease != leases.all().end(); --left, ++lease) {
     End& end = EndOf(lease->first, lease->second, now);
-    if (end.at != 0 && end.at <= now && overdue.size() < most) {
+    if (end.at != 0 && end.at <= now && most > 0) {
+      most -= std::min<std::size_t>(most, 1 + lease->second.keys);
       end.at = 0;
       overdue.push_back({lease->first, end.granted});
     }
@@ -56,7 +62,7 @@ std::vector<api::LeaseState> LeaseClock::Answer(const api::LeaseCall& call,
     return found;
   }
   for (const auto& [id, lease] : leases.all()) {
-    if (found.size() < kMostListed) {
+    if (found.size() < api::kMostListedLeases) {
       add(id, lease);
     }
   }

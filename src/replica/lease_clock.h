@@ -12,6 +12,7 @@
 // keep-alive is answered, or it can never be decided. A lease therefore never ends before its time; it
 // ends later by the time without a leader.
 
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -22,11 +23,14 @@ namespace cairn::replica {
 
 class LeaseClock {
  public:
-  /// Forgets all times: this node no longer leads, or an end that it has proposed was not sealed.
+  /// Forgets all times: this node no longer leads.
   void Stop() { ends_.clear(); }
+  /// Proposed ends were dropped: their leases have their full time again. An end that `is_sealed` may
+  /// still be decided, so its lease stays as good as gone.
+  void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed);
   /// Looks at some of the leases; a few calls look at all. New ones have their full time from now on.
-  /// Returns those whose time is over, `most` at most. Each is returned once; from then on it is as good
-  /// as gone. Requires: this node leads, and has applied all that it adopted.
+  /// Returns those whose time is over, until they and their keys are `most`. Each is returned once; from
+  /// then on it is as good as gone. Requires: this node leads, and has applied all that it adopted.
   [[nodiscard]] std::vector<api::LeaseEnd> Look(const kv::Leases& leases, Micros now,
                                                 std::size_t most);
   /// Answers a confirmed call: the lease, or all of them; empty if there is none.

@@ -129,6 +129,8 @@ class Replica {
   [[nodiscard]] bool Hears(NodeId node) const { return core_.election.Heard(node, core_.now); }
   /// The node that leads, as far as this one knows; 0 if none does.
   [[nodiscard]] NodeId LeaderHint() const { return core_.LeaderHint(); }
+  /// Whether this node will learn what is decided: it hears a leader, and its disk takes the blocks.
+  [[nodiscard]] bool Learns() const { return LeaderHint() != 0 && disks_.MayTake(); }
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
   [[nodiscard]] const paxos::Acceptor& acceptor() const { return core_.acceptor; }
@@ -232,7 +234,7 @@ class Replica {
   void SealBlocks();
   /// Whether clients of the node wait for changes.
   [[nodiscard]] bool IsWatched(NodeId node) const;
-  /// Tells watched followers what is decided, once no more is under way or waits to be sealed.
+  /// Tells watched followers what is decided, unless a block is under way or is sealed now.
   void TellWatched();
   void StartProbe();
   /// Applies as many decided blocks as fit into a turn.

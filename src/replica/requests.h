@@ -109,6 +109,9 @@ class Proposals {
 
   /// Number of open requests, including those in blocks.
   [[nodiscard]] std::size_t size() const { return open_.size(); }
+  [[nodiscard]] bool IsOpen(ClientId client, Sequence sequence) const {
+    return open_.contains({client, sequence});
+  }
   [[nodiscard]] bool queued() const { return !queue_.empty(); }
   [[nodiscard]] std::size_t queue_size() const { return queue_.size(); }
   /// Of the requests that are in no block yet.

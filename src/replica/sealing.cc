@@ -52,7 +52,8 @@ bool Replica::IsWatched(NodeId node) const {
 void Replica::TellWatched() {
   const paxos::Log& log = core_.log();
   if (!core_.leader || log.decided() == told_decided_ || log.tip() != log.decided() ||
-      requests_.queued() || core_.acceptor.changed()) {  // R6: not before it is durable
+      (MaySeal() && !requests_.IsBatching()) ||
+      core_.acceptor.changed()) {  // R6: not before it is durable
     return;
   }
   told_decided_ = log.decided();

@@ -39,7 +39,7 @@ TEST(TransactionFormatTest, ANewerVersionIsRefusedWithBothVersions) {
   bytes[0] = 7;
   const std::string message = DecodeTransaction(bytes).status().message();
   EXPECT_NE(message.find("version 7"), std::string::npos) << message;
-  EXPECT_NE(message.find("version 1"), std::string::npos) << message;
+  EXPECT_NE(message.find("version 2"), std::string::npos) << message;
 }
 
 TEST(TransactionFormatTest, AFalseCountTakesNoMemory) {
@@ -52,6 +52,17 @@ TEST(TransactionFormatTest, ResultsComeBackAsTheyWere) {
   EXPECT_EQ(DecodeResult(EncodeResult(result)).value(), result);
   EXPECT_FALSE(DecodeResult("nonsense").ok());
   EXPECT_FALSE(DecodeResult("").ok());
+}
+
+TEST(TransactionFormatTest, OnlyAPutIntoADeletedRangeNeedsVersionTwo) {
+  const TxnPut put{.key = "a"};
+  const TxnDelete range{.keys = {"a", "b"}};
+  EXPECT_EQ(EncodeTransaction({.then = {Transaction{.then = {put}}, range}})[0], 2);
+  EXPECT_EQ(EncodeTransaction({.then = {TxnPut{.key = "b"}, range}})[0], 1);
+  std::string bytes = EncodeTransaction({.then = {put, TxnDelete{.keys = {"a", {}}}}});
+  EXPECT_EQ(bytes[0], 1);
+  bytes[0] = 2;
+  EXPECT_FALSE(DecodeTransaction(bytes).ok()) << "a transaction has one encoding";
 }
 
 }  // namespace

@@ -48,7 +48,9 @@ class HistoryTest : public ::testing::Test {
     const BlockPtr block = chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                        1000 + machine_.applied(), std::move(requests));
     machine_.Apply(*block);
-    index_.Add(*block, Changes(*block, machine_.EffectsOf(block->slot())));
+    if (block->slot() <= indexed_) {
+      index_.Add(*block, Changes(*block, machine_.EffectsOf(block->slot())));
+    }
     chain_.push_back(block);
     return block;
   }
@@ -85,6 +87,7 @@ class HistoryTest : public ::testing::Test {
   VersionIndex index_{&index_table_};
   std::vector<BlockPtr> chain_;
   History history_{&machine_, &index_, [this](Slot slot) { return chain_.at(slot - 1); }};
+  Slot indexed_ = ~Slot{0};  // the index lacks later blocks
   StoreModel model_;
   std::map<Revision, std::map<std::string, Entry>> past_;
 };
@@ -235,6 +238,36 @@ TEST_F(HistoryTest, TheIndexGoesOnWhereItStood) {
   EXPECT_TRUE(VersionIndex::IsKnown(index_table_));
   index_table_.Put("a", "\x09");
   EXPECT_FALSE(VersionIndex::IsKnown(index_table_));
+}
+
+TEST_F(HistoryTest, RecentChangesNeedNoIndex) {
+  indexed_ = 50;
+  Build(7, 250);
+  for (const std::string from : {"y", "w", ""}) {  // Each finds some ages known, and others not.
+    Entries expected = model_.changes();
+    std::erase_if(expected, [&from](const Entry& change) { return change.key < from; });
+    EXPECT_EQ(ReadAll({.from = from, .view = api::View::kChanges}), expected);
+  }
+}
+
+TEST_F(HistoryTest, ChangesLongAgoWaitForTheIndexUnlessTheirBlocksWereFollowed) {
+  indexed_ = 0;
+  Build(8, 1'000);
+  EXPECT_EQ(history_.Read({.view = api::View::kChanges}).status().code(), Code::kUnavailable);
+  for (Slot slot = 1; slot <= machine_.applied(); ++slot) {
+    ASSERT_TRUE(history_.ChangesIn(slot).ok());
+  }
+  EXPECT_EQ(ReadAll({.view = api::View::kChanges}), model_.changes());
+}
+
+TEST_F(HistoryTest, APutBeforeAForgottenDeletionWaitsForTheIndex) {
+  indexed_ = 0;
+  Add({{1, 1, 1, 0, Op::kPut, "a", "1"}, {1, 2, 2, 0, Op::kDel, "a", {}}});
+  const StateMachine restarted(&table_, 10);
+  History history(&restarted, &index_, [this](Slot slot) { return chain_.at(slot - 1); });
+  EXPECT_EQ(history.Read({.view = api::View::kChanges}).status().code(), Code::kUnavailable);
+  index_.Add(*chain_[0], Changes(*chain_[0], machine_.EffectsOf(1)));
+  EXPECT_EQ(history.Read({.view = api::View::kChanges})->entries.at(0).version, 1U);
 }
 
 }  // namespace

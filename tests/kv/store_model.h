@@ -3,6 +3,7 @@
 // of this one. It knows neither sessions nor limits.
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -49,8 +50,7 @@ class StoreModel {
         return {Code::kNoLease, revision_, {}};
       }
       leases_.erase(id);
-      changed_ =
-          std::erase_if(entries_, [id = id](const auto& e) { return e.second.lease == id; }) > 0;
+      Erase([id = id](const api::Entry& entry) { return entry.lease == id; });
     } else {
       const api::Transaction txn = api::DecodeTransaction(request.value).value();
       held_.clear();
@@ -79,6 +79,8 @@ class StoreModel {
 
   [[nodiscard]] const std::map<std::string, api::Entry>& entries() const { return entries_; }
   [[nodiscard]] Revision revision() const { return revision_; }
+  /// All that ever changed, in order, as a watch tells it.
+  [[nodiscard]] const std::vector<api::Entry>& changes() const { return changes_; }
 
  private:
   struct Lease {
@@ -171,22 +173,32 @@ class StoreModel {
     entry = {
         put.key,           put.keep_value ? entry.value : put.value, slot_, revision_ + 1, created,
         entry.version + 1, put.keep_lease ? entry.lease : put.lease};
+    changes_.push_back(entry);
     changed_ = true;
     return part;
   }
   api::TxnPart Do(const api::TxnDelete& del) {
-    api::TxnPart part;
-    part.count = std::erase_if(entries_, [&](const auto& entry) {
-      if (IsIn(del.keys, entry.first) && del.previous) {
-        part.entries.push_back(entry.second);
+    const std::vector<api::Entry> erased =
+        Erase([&del](const api::Entry& entry) { return IsIn(del.keys, entry.key); });
+    return {.count = erased.size(), .entries = del.previous ? erased : std::vector<api::Entry>()};
+  }
+  std::vector<api::Entry> Erase(const std::function<bool(const api::Entry&)>& is_meant) {
+    std::vector<api::Entry> erased;
+    for (const auto& [key, entry] : entries_) {
+      if (is_meant(entry)) {
+        erased.push_back(entry);
       }
-      return IsIn(del.keys, entry.first);
-    });
-    changed_ = changed_ || part.count > 0;
-    return part;
+    }
+    for (const api::Entry& entry : erased) {
+      entries_.erase(entry.key);
+      changes_.push_back({entry.key, {}, slot_, revision_ + 1, revision_ + 1});
+      changed_ = true;
+    }
+    return erased;
   }
 
   std::map<std::string, api::Entry> entries_;
+  std::vector<api::Entry> changes_;
   std::map<api::LeaseId, Lease> leases_;
   std::map<const api::Transaction*, bool> held_;  // of the transactions within the present one
   Revision revision_ = 1;

@@ -147,5 +147,42 @@ TEST_F(TransactionTest, DoesWhatTheModelDoes) {
   }
 }
 
+TEST_F(TransactionTest, ADeleteTakesAlsoTheKeysThatTheTransactionHasPut) {
+  Fill(kMaxTxnKeys);
+  const Applied applied = Do({.then = {TxnPut{.key = "a"}, TxnDelete{.keys = {"", ""}}}});
+  EXPECT_EQ(applied.result.parts.at(1).count, kMaxTxnKeys + 1);
+}
+
+TEST_F(TransactionTest, ADeleteTakesAlsoTheBytesThatTheTransactionHasPut) {
+  const std::string large(kMaxTxnBytes / 16 - 100, 'v');
+  for (int i = 0; i < 16; ++i) {
+    store_.Put("key" + std::to_string(i), large, 0, {1, ++revision_});
+  }
+  const Applied applied =
+      Do({.then = {TxnPut{.key = "a", .value = large}, TxnDelete{.keys = {"", ""}}}});
+  EXPECT_EQ(applied.result.parts.at(1).count, 17U);
+}
+
+// R11: a chain gives the same state with every program.
+TEST_F(TransactionTest, ADeleteOfVersionOneReplaysAsItWasApplied) {
+  Fill(kMaxTxnKeys);
+  std::string bytes =
+      api::EncodeTransaction({.then = {TxnPut{.key = "a"}, TxnDelete{.keys = {"", ""}}}});
+  bytes[0] = 1;
+  const api::Transaction old = api::DecodeTransaction(bytes).value();
+  EXPECT_EQ(api::EncodeTransaction(old), bytes) << "its leaf stays the same";
+  EXPECT_EQ(Do(old).result.parts.at(1).count, kMaxTxnKeys);
+}
+
+TEST_F(TransactionTest, GetsHaveALimitOfTheirOwnWhateverIsDeleted) {
+  Fill(3'000);
+  const TxnGet count{.keys = {"", ""}, .count_only = true};
+  const Applied applied =
+      Do({.then = {count, TxnDelete{.keys = {"absent", {}}}, count, TxnDelete{.keys = {"", ""}}}});
+  EXPECT_EQ(applied.result.parts.at(0), (api::TxnPart{3'000, false}));
+  EXPECT_EQ(applied.result.parts.at(2), (api::TxnPart{kMaxTxnKeys - 3'000, true}));
+  EXPECT_EQ(applied.result.parts.at(3).count, 3'000U);
+}
+
 }  // namespace
 }  // namespace cairn::kv

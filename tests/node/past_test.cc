@@ -46,10 +46,10 @@ TEST(PastTest, AWatchWithoutChangesLearnsHowFarItHasCome) {
   EXPECT_EQ(part.revision, put.revision);
 }
 
-TEST(PastTest, OtherQuestionsDoNotWaitForTheIndex) {
-  Nodes nodes(1);
+/// 300 keys with 100 versions each.
+void StartWithALongChain(Nodes* nodes) {
   {
-    testing::ChainMaker maker(nodes.DirectoryOf(1), nodes.cluster());
+    testing::ChainMaker maker(nodes->DirectoryOf(1), nodes->cluster());
     for (int block = 0; block < 100; ++block) {
       std::vector<Request> puts;
       for (Sequence put = 1; put <= 300; ++put) {
@@ -60,20 +60,31 @@ TEST(PastTest, OtherQuestionsDoNotWaitForTheIndex) {
     }
     maker.Write(maker.tip());
   }
-  nodes.Start();
-  nodes.AwaitLeader();
-  const config::NodeAddress& address = *nodes.cluster().Find(1);
-  const auto link =
+  nodes->Start();
+  nodes->AwaitLeader();
+}
+
+/// Returns when the node has begun to make its index for this call.
+std::unique_ptr<client::ClientLink> AskForVersions(Nodes* nodes) {
+  const config::NodeAddress& address = *nodes->cluster().Find(1);
+  auto link =
       client::ClientLink::Open(address.host, address.client_port,
-                               testing::GenesisOf(nodes.cluster())->hash, nodes.cluster().name);
-  const api::RangeCall history{.from = "key1", .view = api::View::kChanges};
-  ASSERT_TRUE(link.value()->Send({1, history}).ok());
-  ASSERT_TRUE(nodes.RunUntil([&] {
-    EXPECT_FALSE(link.value()->Receive(0).has_value());
-    return std::filesystem::exists(nodes.DirectoryOf(1) + "/versions");
+                               testing::GenesisOf(nodes->cluster())->hash, nodes->cluster().name)
+          .value();
+  EXPECT_TRUE(link->Send({1, api::RangeCall{.from = "key1", .view = api::View::kVersions}}).ok());
+  EXPECT_TRUE(nodes->RunUntil([&] {
+    EXPECT_FALSE(link->Receive(0).has_value());
+    return std::filesystem::exists(nodes->DirectoryOf(1) + "/versions");
   }));
+  return link;
+}
+
+TEST(PastTest, OtherQuestionsDoNotWaitForTheIndex) {
+  Nodes nodes(1);
+  StartWithALongChain(&nodes);
+  const auto link = AskForVersions(&nodes);
   nodes.Call(1, api::StatusCall{});
-  EXPECT_FALSE(link.value()->Receive(0).has_value()) << "the index was made first";
+  EXPECT_FALSE(link->Receive(0).has_value()) << "the index was made first";
 }
 
 TEST(PastTest, AStoreThatHasNotChangedNeedsNoIndexToBeReadAtItsRevision) {
@@ -156,6 +167,18 @@ TEST(PastTest, ARevisionThatIsNotReachedIsAnError) {
       nodes.Call(leader, api::RangeCall{.from = "a", .view = api::View::kAt, .revision = 1'000});
   ASSERT_TRUE(std::holds_alternative<api::Answer>(reply));
   EXPECT_EQ(std::get<api::Answer>(reply).code, Code::kFutureRevision);
+}
+
+TEST(PastTest, AWatchOfRecentChangesDoesNotWaitForTheIndex) {
+  Nodes nodes(1);
+  StartWithALongChain(&nodes);
+  const api::Answer put = nodes.Put(1, "key1", "new");
+  const auto link = AskForVersions(&nodes);
+  const api::RangePart part = PartOf(
+      nodes.Call(1, api::RangeCall{.view = api::View::kChanges, .revision = put.revision - 1}));
+  EXPECT_EQ(part.entries.at(0).version, 101U);
+  EXPECT_EQ(part.entries.at(0).created, 2U);
+  EXPECT_FALSE(link->Receive(0).has_value()) << "the index was made first";
 }
 
 }  // namespace

@@ -140,19 +140,27 @@ class Copier(Reader):
 
     def operation(self):
         kind = self.num("B")
-        need(kind in (1, 2, 3), "a transaction with an unknown operation")
+        need(kind in (1, 2, 3, 4), "a transaction with an unknown operation")
+        if kind == 4:
+            self.lists()
+            return
         self.text() if kind == 2 else self.keys()
         if kind != 3:
             self.num("Q")
-        self.num("B")
-        if kind == 2:
+        flags = self.num("B")
+        if kind == 1 and flags & 4:
+            self.num("Q")
+        if kind == 2 and not flags & 2:
             self.value()
 
-    def all(self):
-        need(self.num("B") == 1, "a transaction of an unknown version")
+    def lists(self):
         for take in (self.compare, self.operation, self.operation):
             for _ in range(self.num("I")):
                 take()
+
+    def all(self):
+        need(self.num("B") in (1, 2), "a transaction of an unknown version")
+        self.lists()
         self.end()
         return self.copy
 

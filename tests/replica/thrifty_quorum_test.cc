@@ -87,6 +87,29 @@ TEST(ThriftyQuorumTest, AWatchedFollowerHearsAtOnceWhatIsDecided) {
   EXPECT_EQ(node.Said<paxos::Heartbeat>(3).size(), 1U);
 }
 
+TEST(ThriftyQuorumTest, AWatchedFollowerDoesNotWaitForTheNextBatch) {
+  OneNode node;
+  const Ballot ballot = LeadsWithNodeTwo(node);
+  node.Peer(3).watched = true;
+  node.Pass(10'000);
+  node->Submit(2, PutOf(7, 2));
+  node->Submit(3, PutOf(8, 1));
+  node->Submit(4, PutOf(9, 1));
+  node.Turns();
+  const Slot first = node.Tip();
+  node->Submit(5, PutOf(10, 1));
+  node.Turns();
+  node.Hear(2, paxos::Accepted{ballot, first});
+  node.Turns();
+  node->Submit(6, PutOf(7, 3));
+  node.Forget();
+  node.Hear(2, paxos::Accepted{ballot, node.Tip()});
+  node.Turns();
+  ASSERT_TRUE(node->IsBatching());
+  ASSERT_EQ(node.Said<paxos::Heartbeat>(3).size(), 1U);
+  EXPECT_EQ(node.Said<paxos::Heartbeat>(3)[0].decided, node.Tip());
+}
+
 // R6: what a node says of its log is on its disk.
 TEST(ThriftyQuorumTest, ANewLeaderTellsNothingBeforeItsLogIsDurable) {
   OneNode node;

@@ -36,7 +36,9 @@ class AnswerCheck::Replay {
       const Request& request = block.requests[i];
       const std::pair name(request.client, request.sequence);
       if (request.client == 0 && request.op == Op::kRevoke) {
-        model_.Apply(request, block.slot());  // the leader has ended a lease
+        if (model_.Apply(request, block.slot()).code == Code::kOk) {  // a lease has expired
+          expiries_.emplace_back(block.slot(), *api::DecodeRevoke(request.value));
+        }
       }
       // Any later copy of the request gets the first outcome.
       if (request.client != 0 && IsDecided(outcomes[i].code) &&
@@ -54,6 +56,21 @@ class AnswerCheck::Replay {
           (found && entry->second.value != answer.value)) {
         return "a read of " + read->second->key + " at slot " + std::to_string(block.slot()) +
                " gave \"" + answer.value + "\" at revision " + std::to_string(answer.revision);
+      }
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] const kv::StoreModel& model() const { return model_; }
+
+  [[nodiscard]] std::optional<std::string> EarlyExpiry(const std::vector<Kept>& all) const {
+    for (const auto& [slot, end] : expiries_) {
+      for (const Kept& kept : all) {
+        if (end.id == kept.lease && end.granted <= kept.first && kept.first < slot &&
+            slot <= kept.last) {
+          return "slot " + std::to_string(slot) +
+                 " ends a lease before the time that was confirmed";
+        }
       }
     }
     return std::nullopt;
@@ -93,6 +110,7 @@ class AnswerCheck::Replay {
 
   kv::StateMachine* fold_;
   kv::StoreModel model_;
+  std::vector<std::pair<Slot, api::LeaseEnd>> expiries_;
   std::map<std::pair<ClientId, Sequence>, const Told*> writes_;
   std::multimap<Slot, const Told*> reads_;
   std::map<std::pair<ClientId, Sequence>, Place> places_;
@@ -115,6 +133,14 @@ std::optional<std::string> AnswerCheck::FirstViolation(const std::vector<BlockPt
     if (auto wrong = replay.Take(*block)) {
       return wrong;
     }
+  }
+  for (const Claim& claim : claims_) {
+    if (!claim.holds(replay.model().changes())) {
+      return claim.what + " differs from the chain";
+    }
+  }
+  if (auto wrong = replay.EarlyExpiry(kept_)) {
+    return wrong;
   }
   std::vector<const Told*> by_call;
   for (const Told& told : told_) {

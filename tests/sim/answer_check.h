@@ -24,6 +24,17 @@ class AnswerCheck {
                 Micros returned);
   /// A linearizable read was answered.
   void AddRead(const std::string& key, const api::Answer& answer, Micros called, Micros returned);
+  /// All pages of a range were read, at `range.revision`.
+  void AddRange(const api::RangeCall& range, std::vector<api::Entry> entries);
+  /// The versions of a key were read, at least one. Those up to `compacted` may be missing.
+  void AddVersions(std::vector<api::Entry> versions, Revision compacted);
+  /// A watch from the first revision on has had `before` events, then these, and stands at `watch` now.
+  void AddEvents(const api::RangeCall& watch, std::size_t before, std::vector<api::Entry> events);
+  /// A keep-alive was confirmed at slot `first`, and `last` was decided before its time was over: the
+  /// blocks between them must not expire the lease.
+  void AddKeepAlive(api::LeaseId lease, Slot first, Slot last) {
+    kept_.push_back({lease, first, last});
+  }
 
   /// Returns nothing if all answers agree with the chain: the blocks from slot 1 on, which `fold`, a
   /// new state machine, applies. Else a sentence about one that does not.
@@ -46,9 +57,21 @@ class AnswerCheck {
     Micros called = 0;
     Micros returned = 0;
   };
+  /// Something that a client was told of the store's changes.
+  struct Claim {
+    std::string what;
+    std::function<bool(const std::vector<api::Entry>& changes)> holds;
+  };
+  struct Kept {
+    api::LeaseId lease = 0;
+    Slot first = 0;
+    Slot last = 0;
+  };
   class Replay;
 
   std::vector<Told> told_;
+  std::vector<Claim> claims_;
+  std::vector<Kept> kept_;
 };
 
 }  // namespace cairn::sim

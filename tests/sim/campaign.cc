@@ -268,6 +268,8 @@ Report Run(const Plan& plan, std::ostream* trace) {
     }
     clients.back()->Run();
   }
+  clients.push_back(std::make_unique<RealClient>(&world, &doors, &history, &answers, 0, 0));
+  clients.back()->Run();
   if (plan.real_clients) {
     doors.Trouble(plan.duration);
   }

@@ -54,6 +54,24 @@ void Client::Begin() {
   ChooseOperation();
   operation_.called = world_->now();
   Send();
+  if (world_->random().Chance(0.1)) {
+    KeepAlive();
+  }
+}
+
+void Client::KeepAlive() {
+  const NodeId node = world_->ids()[world_->random().Below(world_->ids().size())];
+  const api::LeaseCall call{1 + world_->random().Below(3), true};
+  world_->AskLease(node, call, [this, called = world_->now()](const api::Answer& answer) {
+    for (const api::LeaseState& lease : api::DecodeLeases(answer.value)) {
+      world_->Note(Situation::kLeaseKeptAlive);
+      if (const Micros until = called + lease.seconds * kSecond - 1; until > world_->now()) {
+        world_->At(until, [this, id = lease.id, slot = answer.slot] {
+          answers_->AddKeepAlive(id, slot, world_->decided());
+        });
+      }
+    }
+  });
 }
 
 void Client::ChooseOperation() {

@@ -31,6 +31,8 @@ class Client final : public Worker {
  private:
   void Begin();
   void ChooseOperation();
+  /// Renews one of the leases at any node, beside the operations.
+  void KeepAlive();
   void Send();
   void OnAnswer(std::uint64_t operation, std::uint64_t attempt, const api::Answer& answer);
   void RetryLater();

@@ -184,6 +184,8 @@ void Doors::Execute(NodeId node, const api::CallBody& body,
     world_->Write(node, write->request, on_answer);
   } else if (const auto* read = std::get_if<api::Read>(&body)) {
     world_->Read(node, read->key, on_answer);
+  } else if (const auto* range = std::get_if<api::RangeCall>(&body)) {
+    BeginRange(node, *range, on_reply);
   } else {
     world_->Meet(node, [node, on_reply = std::move(on_reply)](const replica::Replica& replica) {
       api::Welcome welcome;
@@ -193,6 +195,32 @@ void Doors::Execute(NodeId node, const api::CallBody& body,
       welcome.leader = replica.Report().leader;
       on_reply(welcome);
     });
+  }
+}
+
+void Doors::BeginRange(NodeId node, const api::RangeCall& call, const OnReply& on_reply) {
+  if (!api::NeedsReadPoint(call, world_->machine(node).revision())) {
+    return ServeRange(node, call, 0, on_reply, 0);
+  }
+  world_->Read(node, "", [this, node, call, on_reply](const api::Answer& point) {
+    point.code == Code::kOk ? ServeRange(node, call, point.slot, on_reply, 100) : on_reply(point);
+  });
+}
+
+void Doors::ServeRange(NodeId node, const api::RangeCall& call, Slot point, const OnReply& on_reply,
+                       int tries) {
+  if (!world_->Up(node)) {
+    return;
+  }
+  if (world_->machine(node).applied() >= point) {
+    Past& past =
+        pasts_.try_emplace({node, world_->life(node)}, &world_->machine(node), &world_->disk(node))
+            .first->second;
+    const Result<api::RangePart> part = past.Read(call, random_);
+    on_reply(part.ok() ? part.value() : Refusal(part.status().code(), "it can't be read"));
+  } else if (tries > 0) {
+    world_->At(world_->now() + 10'000,
+               [=, this] { ServeRange(node, call, point, on_reply, tries - 1); });
   }
 }
 

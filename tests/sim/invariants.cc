@@ -43,7 +43,7 @@ Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acc
       return "R6: " + NodeName(node) + " takes slot " + std::to_string(slot) +
              " for decided and does not have it on its disk";
     }
-    const auto [known, is_new] = decided_.emplace(slot, block->hash);
+    const auto [known, is_new] = decided_.try_emplace(slot, block->hash);
     if (!is_new && known->second != block->hash) {
       return "R5: " + NodeName(node) + " has another block decided at slot " + std::to_string(slot);
     }
@@ -53,7 +53,8 @@ Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acc
         admitted_at_[who] = slot;
       }
     }
-    if (slot > 0 && decided_.contains(slot - 1) && decided_.at(slot - 1) != block->header.parent) {
+    if (known != decided_.begin() && std::prev(known)->first == slot - 1 &&
+        std::prev(known)->second != block->header.parent) {
       return "R5: the block decided at slot " + std::to_string(slot) + " does not name its parent";
     }
   }

@@ -51,6 +51,8 @@ class Invariants {
   }
   /// The incarnation of each node, by all that any node has decided (R7).
   [[nodiscard]] const Incarnations& incarnations() const { return incarnations_; }
+  /// The last slot that any node has decided.
+  [[nodiscard]] Slot decided() const { return decided_.empty() ? 0 : decided_.rbegin()->first; }
   /// The slot that admitted the node's incarnation.
   [[nodiscard]] Slot AdmittedAt(NodeId node) const { return admitted_at_.at(node); }
 

@@ -105,5 +105,46 @@ TEST(LeaseTest, ALeaseThatNobodyKeepsAliveEndsSoonAfterItsTime) {
   }
 }
 
+TEST(LeaseTest, AnExpiryInABlockOutlastsWritesThatFullDisksRefuse) {
+  WorldOptions options = SeededOptions(3, 1);
+  options.slots_in_flight = 1;
+  options.delay_min = options.delay_max = 5'000;
+  Scenario s(options);
+  ASSERT_TRUE(s.Form(5 * kSecond));
+  Holder holder(&s.world);
+  ASSERT_TRUE(holder.Grant());
+  s.world.RunFor(kLife / 2);
+  holder.Granted();
+  const NodeId leader = s.world.Leader();
+  const paxos::Log& log = s.world.replica(leader).acceptor().log();
+  ASSERT_TRUE(s.world.RunUntil([&] { return log.tip() > log.decided(); }, kLife));
+  for (const NodeId id : s.Except({leader})) {
+    s.world.FillDisk(id, kLife / 2, 0);
+  }
+  Code code = Code::kOk;
+  s.world.Write(leader, {2, 1, 1, 0, Op::kPut, "a", "1"},
+                [&code](const api::Answer& answer) { code = answer.code; });
+  ASSERT_TRUE(s.world.RunUntil([&code] { return code == Code::kFull; }, kLife / 4));
+  holder.KeepAlive();
+  ASSERT_TRUE(s.world.RunUntil([&] { return holder.Ended(); }, 2 * kLife));
+  EXPECT_GE(s.world.now(), holder.lives_until());
+}
+
+TEST(LeaseTest, TenThousandLeasesEndTogetherWithinHalfASecond) {
+  WorldOptions options = SeededOptions(3, 1);
+  options.delay_min = options.delay_max;  // Blocks keep their order, as over TCP.
+  Scenario s(options);
+  ASSERT_TRUE(s.Form());
+  const NodeId leader = s.world.Leader();
+  for (api::LeaseId id = 1; id <= 10'000; ++id) {
+    s.world.Write(leader, {1, id, id, 0, Op::kLease, {}, api::EncodeGrant({id, kLife / kSecond})},
+                  [](const api::Answer&) {});
+  }
+  const auto& leases = s.world.machine(leader).leases().all();
+  ASSERT_TRUE(s.world.RunUntil([&] { return leases.size() == 10'000; }, kSecond));
+  EXPECT_TRUE(s.world.RunUntil([&] { return leases.empty(); }, kLife + kSecond / 2))
+      << leases.size() << " are left";
+}
+
 }  // namespace
 }  // namespace cairn::sim

@@ -45,10 +45,10 @@ void RealClient::Run() {
 void RealClient::Live() {
   client::Client client(doors_->cluster(), MakeOptions(), MakeEnvironment());
   while (!closing_) {
-    Wait(world_->now() + random_.Below(30'000));
+    Wait(world_->now() + random_.Below(keys_ == 0 ? 150'000 : 30'000));
     if (!stopped_ && !closing_) {
       busy_ = true;
-      Work(client);
+      keys_ == 0 ? reader_.Read(client) : Work(client);
       busy_ = false;
     }
   }

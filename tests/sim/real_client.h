@@ -14,6 +14,7 @@
 #include "sim/doors.h"
 #include "sim/fiber.h"
 #include "sim/history.h"
+#include "sim/range_reader.h"
 #include "sim/worker.h"
 #include "sim/world.h"
 
@@ -21,7 +22,8 @@ namespace cairn::sim {
 
 class RealClient final : public Worker {
  public:
-  /// Does not own the objects behind the pointers.
+  /// Does not own the objects behind the pointers. With 0 `keys` it writes nothing, and reads ranges and
+  /// the past (range_reader.h).
   RealClient(World* world, Doors* doors, History* history, AnswerCheck* answers,
              std::uint64_t number, std::size_t keys);
   /// The current operation ends as if it had timed out.
@@ -58,6 +60,7 @@ class RealClient final : public Worker {
   std::uint64_t number_;
   std::size_t keys_;
   Random random_;
+  RangeReader reader_{world_, answers_, &random_};
   Fiber fiber_;
   std::uint64_t wait_ = 0;  // counts waits: a wake-up for an earlier one is ignored
   bool busy_ = false;

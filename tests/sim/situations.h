@@ -50,6 +50,10 @@ enum class Situation : std::uint8_t {
   kLedgerLost,
   kHeadGathered,
   kHeadKept,
+  kRangeRead,
+  kVersionsRead,
+  kWatchMoved,
+  kLeaseKeptAlive,
   kCount,
 };
 
@@ -96,6 +100,10 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "ledger lost, and not the word that its node was a member",
         "head signed by a majority",
         "head kept, because the signers have changed",
+        "range read",
+        "versions of a key read",
+        "watch went on at another node",
+        "lease kept alive",
 };
 
 class Situations {

@@ -328,9 +328,10 @@ bool World::Read(NodeId id, const std::string& key, OnAnswer on_answer) {
   }
   const replica::Token token = next_token_++;
   node.calls[token] = std::move(on_answer);
-  Happen(
-      id, [token, key](replica::Replica& replica) { replica.Read(token, key); }, Share::kClients,
-      key.size());
+  const auto read = [token, key](replica::Replica& replica) {
+    key.empty() ? replica.FindReadPoint(token) : replica.Read(token, key);
+  };
+  Happen(id, read, Share::kClients, key.size());
   return true;
 }
 

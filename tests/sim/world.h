@@ -123,6 +123,7 @@ class World {
   // Clients: a call at a node; the answer comes later, or never. Returns false if the node is down.
   using OnAnswer = std::function<void(const api::Answer&)>;
   bool Write(NodeId node, const Request& request, OnAnswer on_answer);
+  /// An empty key asks for a read point.
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
   /// Sends `times` requests for all blocks at once.
@@ -152,6 +153,8 @@ class World {
   [[nodiscard]] NodeId Leader() const;
   /// Whether all nodes are up and idle, with the same tip, decided and applied everywhere.
   [[nodiscard]] bool Converged() const;
+  /// The last slot that any node has decided.
+  [[nodiscard]] Slot decided() const { return invariants_.decided(); }
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
   [[nodiscard]] std::uint64_t trace_digest() const { return trace_; }
@@ -220,7 +223,7 @@ class World {
   void WantHeads(replica::Replica* replica);
   void Deliver(NodeId from, const replica::Outbound& message);
   /// Takes as many waiting events as this turn has time for.
-  std::deque<Waiting> TakeWaiting(Node& node);
+  std::vector<Waiting> TakeWaiting(Node& node);
   void WorkOnApplied(Node& node, Slot before);
   void AnswerQuestions(Node& node);
   /// Ends the turn: the node receives nothing until its processor time has passed.

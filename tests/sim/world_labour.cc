@@ -26,11 +26,8 @@ constexpr Micros kLongTurn = 5'000;
 
 }  // namespace
 
-std::deque<Waiting> World::TakeWaiting(Node& node) {
-  if (options_.labour.none()) {
-    return std::exchange(node.inbox.Line(Share::kOwn), {});
-  }
-  std::deque<Waiting> taken;
+std::vector<Waiting> World::TakeWaiting(Node& node) {
+  std::vector<Waiting> taken;
   for (const auto& [share, until] : kSharesOfATurn) {
     std::deque<Waiting>& line = node.inbox.Line(share);
     while (!line.empty() && node.worked < until) {

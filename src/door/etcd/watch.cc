@@ -52,7 +52,8 @@ Refusal Watch::Begin(etcdserverpb::WatchResponse* message) {
            .stale = true,
            .view = api::View::kChanges,
            .revision = start == 0 ? now.revision : start - 1,
-           .wait_ms = kWaitMs};
+           .wait_ms = kWaitMs,
+           .reads_previous = request_.prev_kv()};
   last_message_ = system::MonotonicNow();
   return {};
 }

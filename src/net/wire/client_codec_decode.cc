@@ -97,7 +97,8 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
           .revision = from->revision(),
           .place = from->place(),
           .wait_ms = from->wait_ms(),
-          .goes_on = from->goes_on()};
+          .goes_on = from->goes_on(),
+          .reads_previous = from->reads_previous()};
 }
 
 Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {

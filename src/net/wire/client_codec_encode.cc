@@ -52,6 +52,7 @@ void Put(const api::RangeCall& from, wire::Call& call) {
   to->set_place(from.place);
   to->set_wait_ms(from.wait_ms);
   to->set_goes_on(from.goes_on);
+  to->set_reads_previous(from.reads_previous);
 }
 void Put(const api::LeaseCall& from, wire::Call& call) {
   call.mutable_lease()->set_id(from.id);

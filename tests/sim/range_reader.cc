@@ -1,0 +1,73 @@
+#include "sim/range_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cairn::sim {
+
+void RangeReader::Read(client::Client& client) {
+  const std::uint64_t dice = random_->Below(8);
+  if (dice < 3) {
+    ReadRange(client);
+  } else if (dice < 4) {
+    ReadVersions(client);
+  } else {
+    Watch(client);
+  }
+}
+
+void RangeReader::ReadRange(client::Client& client) {
+  api::RangeCall call{.from = random_->Chance(0.5) ? "" : "k1",
+                      .to = random_->Chance(0.5) ? "" : "y",
+                      .limit = random_->Chance(0.5) ? 0 : random_->Below(6)};
+  if (random_->Chance(0.3)) {
+    call.view = api::View::kAt;
+    call.revision = 1 + random_->Below(watch_.revision);
+  }
+  const Micros called = world_->now();
+  std::vector<api::Entry> entries;
+  client::RangeRead read;
+  const auto take = [&entries](const api::Entry& entry) { entries.push_back(entry); };
+  if (!client.Range(call, 0, take, &read).ok()) {
+    return;
+  }
+  if (call.view == api::View::kPresent) {
+    // No key is empty: this checks where the range stands in the chain, and in time.
+    answers_->AddRead("",
+                      {.code = Code::kNotFound,
+                       .message = {},
+                       .slot = read.slot,
+                       .value = {},
+                       .revision = read.revision},
+                      called, world_->now());
+    call.revision = read.revision;
+  }
+  world_->Note(Situation::kRangeRead);
+  answers_->AddRange(call, std::move(entries));
+}
+
+void RangeReader::ReadVersions(client::Client& client) {
+  const std::string key(1, static_cast<char>('u' + random_->Below(6)));
+  std::vector<api::Entry> versions;
+  const client::OperationResult result =
+      client.History(key, 0, [&versions](const api::Entry& one) { versions.push_back(one); });
+  if (result.ok()) {
+    world_->Note(Situation::kVersionsRead);
+    answers_->AddVersions(std::move(versions), result.range.compacted);
+  }
+}
+
+void RangeReader::Watch(client::Client& client) {
+  client::OperationResult result = client.NextChanges(&watch_);
+  if (!result.ok()) {
+    return;
+  }
+  if (std::exchange(watched_at_, result.node) != result.node && events_ > 0) {
+    world_->Note(Situation::kWatchMoved);
+  }
+  const std::size_t before = events_;
+  events_ += result.range.entries.size();
+  answers_->AddEvents(watch_, before, std::move(result.range.entries));
+}
+
+}  // namespace cairn::sim
