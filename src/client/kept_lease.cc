@@ -16,13 +16,17 @@ Status KeptLease::Grant() {
 }
 
 bool KeptLease::Keep() {
+  const Micros lost_at = LostAt();  // An answer after that time does not bring it back.
+  return system::MonotonicNow() < lost_at && Renew() && system::MonotonicNow() < lost_at;
+}
+
+bool KeptLease::IsFresh() const { return system::MonotonicNow() < renewed_ + life_ / 2; }
+
+bool KeptLease::Renew() {
   client_->SetTimeout(std::min(client_->timeout(), life_ / 6));
   const Micros now = system::MonotonicNow();
   if (now < renewed_ + life_ / 3) {
     return true;
-  }
-  if (now >= LostAt()) {
-    return false;
   }
   const OperationResult kept = client_->AskLease({lease_.id, true});
   if (!kept.ok()) {

@@ -18,12 +18,16 @@ class KeptLease {
  public:
   static constexpr Micros kKeepEvery = kSecond / 20;
 
-  /// The client is not owned; its timeout gets shorter with the first Keep or End.
+  /// The client is not owned; its timeout gets shorter with the first Keep, Renew or End.
   KeptLease(std::uint32_t seconds, Client* client);
 
   Status Grant();
   /// Renews the lease when it is time for that: call it every kKeepEvery. False if the lease is lost.
   bool Keep();
+  /// Like Keep, while the lease protects nothing yet: false only if the cluster says that it has ended.
+  bool Renew();
+  /// Whether there is time for an attempt to renew it before it counts as lost.
+  [[nodiscard]] bool IsFresh() const;
   /// The time (system/clock.h) from which on it counts as lost.
   [[nodiscard]] Micros LostAt() const { return renewed_ + life_ * 2 / 3; }
   /// Time between the loss and the moment at which what it protected must have ended.

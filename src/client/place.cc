@@ -1,6 +1,5 @@
 #include "client/place.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "api/transaction_format.h"
@@ -36,22 +35,23 @@ Result<bool> Place::Enter(const std::function<bool()>& goes_on) {
     return Status(put.code, put.message);
   }
   revision_ = put.revision;
-  while (goes_on()) {
-    if (!lease_->Keep()) {
+  do {
+    if (!lease_->Renew()) {
       return Status(Code::kNoLease, "its lease ended while it waited in the queue");
     }
     Result<bool> first = IsFirst();
-    if (first.ok() ? first.value() : first.status().code() != Code::kUnavailable) {
+    if (first.ok() ? first.value() && lease_->IsFresh()
+                   : first.status().code() != Code::kUnavailable) {
       return first;
     }
-  }
+  } while (goes_on());
   return false;
 }
 
 Result<bool> Place::IsFirst() {
   std::string before;
   Revision newest = 0;
-  Revision now = 0;
+  RangeRead read;
   bool here = false;
   const Status status = client_->Range(
       {.from = prefix_, .to = api::EndOfPrefix(prefix_), .keys_only = true}, 0,
@@ -61,8 +61,8 @@ Result<bool> Place::IsFirst() {
           newest = entry.created;
           before = entry.key;
         }
-        now = std::max(now, entry.revision);
-      });
+      },
+      &read);
   if (!status.ok()) {
     return status;
   }
@@ -75,7 +75,7 @@ Result<bool> Place::IsFirst() {
   api::RangeCall next{.from = before,
                       .to = api::KeyAfter(before),
                       .keys_only = true,
-                      .revision = now,
+                      .revision = read.revision,
                       .goes_on = true};  // Else a compaction meanwhile would end each wait at once.
   (void)client_->NextChanges(&next);
   return false;

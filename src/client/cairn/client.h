@@ -263,12 +263,13 @@ class Client {
     std::chrono::seconds life{};       ///< As granted.
     std::chrono::microseconds left{};  ///< Until it ends, if nobody keeps it alive.
   };
-  /// Sets `leases` to all leases that this client may see.
+  /// Sets `leases` to the leases that this client may see, the first 50,000 by id.
   Reply Leases(std::vector<LeaseState>* leases);
 
   /// Sets `changes` to those that come next, in order, and moves the watch on. Waits for the first one,
   /// but no longer than 0.6 s: no changes is a normal reply. After an error, call again: nothing is
-  /// missed. Other operations of this client wait meanwhile: use a separate client to watch.
+  /// missed. Other operations of this client wait meanwhile: use a separate client to watch. Range at the
+  /// revision before a change reads what it has replaced.
   Reply Next(Watch* watch, std::vector<Entry>* changes);
 
   /// The first key after all keys that begin with the prefix; empty: there is none.

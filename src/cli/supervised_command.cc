@@ -1,0 +1,166 @@
+#include "cli/supervised_command.h"
+
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include "cli/end_signal.h"
+#include "system/clock.h"
+
+namespace cairn::cli {
+namespace {
+
+/// How often the supervisor looks at the deadline and at its parent.
+constexpr timespec kSupervisorLooks = {0, 20'000'000};
+
+Status NoProcess() {
+  return Status::Other(std::string("can't start a process: ") + std::strerror(errno));
+}
+
+int ExitCodeOf(int status) {
+  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/// All processes of the machine, by their parents (proc(5)).
+std::multimap<pid_t, pid_t> ChildrenOfAll() {
+  std::multimap<pid_t, pid_t> children;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    std::string stat;
+    std::getline(std::ifstream(at->path() / "stat"), stat, '\0');
+    pid_t process = 0;
+    pid_t parent = 0;
+    char state = 0;
+    if (std::istringstream(at->path().filename()) >> process &&
+        std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> parent) {
+      children.emplace(parent, process);
+    }
+  }
+  return children;
+}
+
+void SignalDescendants(int signal) {
+  std::multimap<pid_t, pid_t> children = ChildrenOfAll();
+  for (std::vector<pid_t> parents = {::getpid()}; !parents.empty();) {
+    if (const auto child = children.extract(parents.back())) {
+      ::kill(child.mapped(), signal);
+      parents.push_back(child.mapped());
+    } else {
+      parents.pop_back();
+    }
+  }
+}
+
+/// Starts the command in that process group; 0: in a new one. Returns what to send signals to: the new
+/// group, or else the process alone. 0 if there is no process.
+pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
+  std::vector<char*> words;
+  for (const std::string& word : command) {
+    words.push_back(const_cast<char*>(word.c_str()));  // NOLINT: execvp does not change them
+  }
+  words.push_back(nullptr);
+  const pid_t parent = ::getpid();
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::setpgid(0, group);
+    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (::getppid() == parent) {
+      ::execvp(words[0], words.data());
+    }
+    ::_exit(SupervisedCommand::kCantRun);
+  }
+  if (child < 0) {
+    return 0;
+  }
+  ::setpgid(child, group);  // both do it: whoever is first
+  return group == 0 ? -child : child;
+}
+
+}  // namespace
+
+struct SupervisedCommand::Shared {
+  std::atomic<Micros> deadline;
+  std::atomic<bool> overdue;
+};
+
+Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
+                                                   Micros deadline, Micros grace) {
+  void* const memory =
+      ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) {
+    return NoProcess();
+  }
+  SupervisedCommand started;
+  started.shared_.reset(new (memory) Shared{deadline, false},
+                        [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
+  std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
+  const pid_t parent = ::getpid();
+  // Only the group of this process may read its terminal.
+  const pid_t group = ::isatty(STDIN_FILENO) == 1 ? ::getpgrp() : 0;
+  started.supervisor_ = ::fork();
+  if (started.supervisor_ == 0) {  // Other threads are gone; the allocator is made for that.
+    ::setpgid(0, 0);               // What stops or kills the group of the parent does not reach it.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t child = Spawn(command, group);
+    ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child, grace));
+  }
+  return started.supervisor_ < 0 ? Result<SupervisedCommand>(NoProcess()) : started;
+}
+
+int SupervisedCommand::Supervise(pid_t parent, pid_t command, Micros grace) const {
+  sigset_t child_ends;
+  ::sigemptyset(&child_ends);
+  ::sigaddset(&child_ends, SIGCHLD);
+  ::sigprocmask(SIG_BLOCK, &child_ends, nullptr);
+  Micros kill_at = 0;
+  for (int code = 0;;) {
+    int status = 0;
+    const pid_t ended = ::waitpid(-1, &status, WNOHANG);
+    const Micros now = system::MonotonicNow();
+    if (!overdue() && (now >= shared_->deadline || ::getppid() != parent)) {
+      kill_at = std::min(now, shared_->deadline.load()) + grace;
+      shared_->overdue = true;
+      SignalDescendants(SIGTERM);
+    }
+    code = ended == std::abs(command) ? ExitCodeOf(status) : code;
+    if (overdue() ? ended < 0 : ended == std::abs(command)) {
+      return code;
+    }
+    if (const int signal = TakeEnd(); signal != 0 && !overdue()) {
+      ::kill(command, signal);
+    }
+    if (overdue() && now >= kill_at) {
+      SignalDescendants(SIGKILL);
+    }
+    if (ended == 0) {
+      ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+    }
+  }
+}
+
+void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline = deadline; }
+
+void SupervisedCommand::Signal(int signal) const { ::kill(supervisor_, signal); }
+
+bool SupervisedCommand::overdue() const { return shared_->overdue; }
+
+std::optional<int> SupervisedCommand::TakeExitCode() const {
+  int status = 0;
+  return ::waitpid(supervisor_, &status, WNOHANG) > 0 ? std::optional(ExitCodeOf(status))
+                                                      : std::nullopt;
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,45 @@
+#pragma once
+// A command that must not outlive a deadline. A supervisor process starts it and keeps the deadline, also
+// when this process is killed or stopped. The supervisor adopts orphans (PR_SET_CHILD_SUBREAPER), so it
+// finds all processes that the command has started, whatever their group or session.
+
+#include <sys/types.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/status.h"
+#include "common/types.h"
+
+namespace cairn::cli {
+
+class SupervisedCommand {
+ public:
+  /// The exit code of a command that can't be run, as shells have it.
+  static constexpr int kCantRun = 127;
+
+  /// At `deadline` (system/clock.h), or when this process dies, the command and its descendants get
+  /// SIGTERM, and `grace` later SIGKILL. Other if no process can be started. Requires: CatchEnd.
+  static Result<SupervisedCommand> Start(const std::vector<std::string>& command, Micros deadline,
+                                         Micros grace);
+
+  /// No effect once the command is overdue.
+  void SetDeadline(Micros deadline) const;
+  /// Passes SIGINT, SIGTERM or SIGHUP on to the command.
+  void Signal(int signal) const;
+  /// Whether the deadline has come before the end of the command.
+  [[nodiscard]] bool overdue() const;
+  /// The exit code, once: when the command has ended and, if it is overdue, all its descendants, too.
+  [[nodiscard]] std::optional<int> TakeExitCode() const;
+
+ private:
+  struct Shared;
+  [[nodiscard]] int Supervise(pid_t parent, pid_t command, Micros grace) const;
+
+  std::shared_ptr<Shared> shared_;  // with the supervisor
+  pid_t supervisor_ = 0;
+};
+
+}  // namespace cairn::cli
