@@ -120,7 +120,7 @@ class BatchRun {
   Status Run() {
     std::string text;
     for (bool more = true; more;) {
-      Result<std::string> read = streams_.read(kReadBytes);
+      Result<std::string> read = streams_.read_some(kReadBytes);
       if (!read.ok()) {
         return read.status();
       }
@@ -142,8 +142,13 @@ class BatchRun {
         return Status::Usage("line " + std::to_string(number_ + 1) +
                              " is longer than any operation; the lines before it were sent");
       }
+      // The input has ended, or its next line may come much later.
+      if (Status status = read->size() < kReadBytes ? Flush() : Status::Ok(); !status.ok()) {
+        return status;
+      }
+      streams_.out->flush();
     }
-    return Flush();
+    return Status::Ok();
   }
 
   void Say(const Status& status) const {
@@ -244,10 +249,13 @@ class BatchRun {
   }
   void Show(const api::TxnOperation& operation, const api::TxnPart& part) const {
     const auto* const get = std::get_if<api::TxnGet>(&operation);
+    if (IsCut(operation, part)) {
+      *streams_.err << "cairn batch: " << CutText(operation) << "\n";
+    }
     if (!json_) {
       *streams_.out << PartText(operation, part);
     } else if (get != nullptr && get->count_only) {
-      *streams_.out << text::Dump({{"count", part.count}}) << "\n";
+      *streams_.out << text::Dump({{"count", part.count}, {"more", part.more}}) << "\n";
     } else if (get != nullptr && get->keys_only) {
       for (const api::Entry& entry : part.entries) {
         *streams_.out << text::Dump({{"key", text::BytesJson(entry.key)}}) << "\n";

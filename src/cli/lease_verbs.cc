@@ -84,7 +84,13 @@ int Ask(const Context& context, client::Client& client, const LeaseWords& words,
 
 int List(const Context& context, client::Client& client, const LeaseWords& /*words*/) {
   const client::OperationResult result = client.AskLease({});
-  return Say(context, "lease list", result, api::DecodeLeases(result.value));
+  const std::vector<api::LeaseState> leases = api::DecodeLeases(result.value);
+  if (leases.size() == api::kMostListedLeases) {
+    *context.streams.err << "cairn lease list: a list has the first "
+                         << text::CountText(leases.size())
+                         << " leases; `cairn lease ttl ID` shows any other one\n";
+  }
+  return Say(context, "lease list", result, leases);
 }
 
 using Run = std::function<int(const Context&, client::Client&, const LeaseWords&)>;

@@ -67,7 +67,8 @@ std::optional<api::RangePart> Verbs::Before(const api::Entry& change) {
   const api::RangeCall then = {.from = change.key,
                                .to = api::KeyAfter(change.key),
                                .view = api::View::kAt,
-                               .revision = change.revision - 1};
+                               .revision = change.revision - 1,
+                               .goes_on = true};
   client::OperationResult result = client_->ReadPart(then, 0);
   if (result.code == Code::kUnavailable) {
     SayThatItWaits(*streams_.err, result.message);
@@ -82,7 +83,7 @@ void Verbs::SayWatched(const api::Entry& change, bool previous) {
   const std::optional<api::RangePart> before = previous ? Before(change) : std::nullopt;
   const api::Entry* const replaced =
       before && !before->entries.empty() ? &before->entries.front() : nullptr;
-  if (!json_) {
+  if (!json_ && streams_.to_terminal) {
     std::string text = ChangeText(change);
     if (replaced != nullptr) {
       text.insert(text.size() - 1, ", was " + text::Quote(replaced->value));
@@ -109,6 +110,7 @@ int Verbs::Watch(api::RangeCall range, const std::optional<Revision>& first, boo
     range.goes_on = true;
   }
   *streams_.err << "watches from revision " << range.revision + 1 << " on; Ctrl-C ends it\n";
+  range.reads_previous = previous;
   bool reached = true;
   while (streams_.out->good()) {
     const client::OperationResult result = client_->NextChanges(&range);

@@ -50,8 +50,12 @@ Result<config::Cluster> ClusterOf(const GlobalOptions& global) {
 }
 
 Streams RealStreams() {
-  return {[](std::size_t most) { return system::ReadAll(STDIN_FILENO, most); }, &std::cout,
-          &std::cerr, client::RememberingEnvironment, ::isatty(STDOUT_FILENO) == 1};
+  return {[](std::size_t most) { return system::ReadAll(STDIN_FILENO, most); },
+          &std::cout,
+          &std::cerr,
+          client::RememberingEnvironment,
+          ::isatty(STDOUT_FILENO) == 1,
+          [](std::size_t most) { return system::ReadSome(STDIN_FILENO, most); }};
 }
 
 std::string ShownValue(const Streams& streams, const std::string& value) {

@@ -28,6 +28,8 @@ struct Streams {
   std::ostream* err;
   std::function<client::Environment(const config::Cluster& cluster)> environment;
   bool to_terminal = false;  ///< `out` is a terminal, which would obey control characters.
+  /// Like `read`, but returns what is there when the input pauses; nothing only at its end.
+  std::function<Result<std::string>(std::size_t most)> read_some = read;
 };
 [[nodiscard]] Streams RealStreams();
 

@@ -28,6 +28,26 @@ Status WrongLine(std::size_t number, const std::string& why) {
   return Status::Usage("line " + std::to_string(number) + ": " + why);
 }
 
+Result<Compare> WithOperand(Compare compare, const std::string& word, std::size_t number) {
+  if (compare.field == Compare::Field::kValue) {
+    compare.value = word;
+    return compare;
+  }
+  if (compare.field == Compare::Field::kLease && word != "0") {
+    compare.number = json::ParseLease(word).value_or(0);
+    return compare.number != 0
+               ? Result<Compare>(compare)
+               : WrongLine(number, "lease is compared with the id of a lease, or 0");
+  }
+  const auto operand = terminal::ParseNumber(word, std::numeric_limits<std::uint64_t>::max());
+  if (!operand) {
+    return WrongLine(number,
+                     std::string(json::NameOf(compare.field)) + " is compared with a number");
+  }
+  compare.number = *operand;
+  return compare;
+}
+
 /// value("key") = "operand"
 Result<Compare> ParseCompare(std::string_view line, std::size_t number) {
   const std::string form =
@@ -70,17 +90,7 @@ Result<Compare> ParseCompare(std::string_view line, std::size_t number) {
     return WrongLine(number, form);
   }
   compare.field = field->field;
-  if (compare.field == Compare::Field::kValue) {
-    compare.value = behind->arguments[1];
-    return compare;
-  }
-  const auto operand =
-      terminal::ParseNumber(behind->arguments[1], std::numeric_limits<std::uint64_t>::max());
-  if (!operand) {
-    return WrongLine(number, std::string(field->name) + " is compared with a number");
-  }
-  compare.number = *operand;
-  return compare;
+  return WithOperand(std::move(compare), behind->arguments[1], number);
 }
 
 Result<api::Transaction> ParseLines(std::string_view text) {
@@ -259,6 +269,9 @@ Result<api::TxnOperation> ParseOperation(std::string_view line, std::size_t numb
   if (given.empty() || given.size() + (words.prefix ? 1 : 0) + (words.from_key ? 1 : 0) > 2) {
     return WrongLine(number, form + ", or has --prefix or --from-key instead of END");
   }
+  if (given.size() == 2 && given[1].empty()) {
+    return WrongLine(number, "END is empty; write --from-key if you mean all keys from KEY on");
+  }
   KeySpan keys{given[0], {}};
   if (given.size() == 2) {
     keys.to = given[1];
@@ -316,10 +329,23 @@ void VisitParts(const api::Transaction& transaction, const api::TxnResult& resul
   VisitBranch(transaction, result.succeeded, result.parts, &next, visit);
 }
 
+bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part) {
+  const auto* const get = std::get_if<TxnGet>(&operation);
+  const bool has_its_limit = get != nullptr && get->limit != 0 &&
+                             get->limit == (get->count_only ? part.count : part.entries.size());
+  return part.more && !has_its_limit;
+}
+
+std::string CutText(const api::TxnOperation& operation) {
+  return "the result of " + std::visit(OperationText{}, operation) +
+         " is not complete, because a transaction returns 4,096 keys and 256 KiB at most; "
+         "`cairn get --at REVISION` reads all";
+}
+
 std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part) {
   const auto* const get = std::get_if<TxnGet>(&operation);
   if (get != nullptr && get->count_only) {
-    return std::to_string(part.count) + "\n";
+    return (IsCut(operation, part) ? "more than " : "") + std::to_string(part.count) + "\n";
   }
   std::string text;
   for (const api::Entry& entry : part.entries) {
@@ -343,7 +369,9 @@ std::string TransactionText(const api::Transaction& transaction) {
     text += (text.empty() ? "if " : " and ") + std::string(json::NameOf(compare.field)) + "(" +
             SpanText(compare.keys) + ") " + json::NameOf(compare.relation) + " " +
             (compare.field == Compare::Field::kValue ? text::Quote(compare.value)
-                                                     : std::to_string(compare.number));
+             : compare.field == Compare::Field::kLease && compare.number != 0
+                 ? text::ClientText(compare.number)
+                 : std::to_string(compare.number));
   }
   text += (text.empty() ? "" : " then ") + BranchText(transaction.then);
   return transaction.otherwise.empty() ? text : text + " else " + BranchText(transaction.otherwise);

@@ -90,7 +90,9 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
   if (json_) {
     text::Json json = OperationJson({op, key, {}}, result, false);
     if (is_delete) {
-      json["deleted"] = result.ok() ? part.count : 0;
+      json["deleted"] = !result.ok() ? text::Json(0)
+                        : done.lost  ? text::Json(nullptr)
+                                     : text::Json(part.count);
     }
     json[result.code == Code::kConditionFailed ? "current" : "previous"] =
         EntriesJson(part.entries);
@@ -104,8 +106,8 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
     for (const api::Entry& entry : part.entries) {
       *streams_.out << EntryText(entry, true);
     }
-    *streams_.err << (is_delete && part.count != 1 ? std::to_string(part.count) + " keys deleted, "
-                                                   : "")
+    *streams_.err << (is_delete && part.count > 1 ? std::to_string(part.count) + " keys deleted, "
+                                                  : "")
                   << DecidedText(result) << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
                   << "\n";
   }
@@ -169,6 +171,22 @@ int Verbs::DelRange(const std::string& from, const std::string& to, bool previou
   if (left.count <= kMaxTxnKeys) {
     done = Transact({.then = {api::TxnDelete{.keys = {from, to}, .previous = previous}}});
   }
+  if (!done.returned.parts.empty() && done.returned.parts.front().more) {
+    // The answer had no room for all that was deleted.
+    std::vector<api::Entry>& entries = done.returned.parts.front().entries;
+    entries.clear();
+    const Revision before = done.result.revision - 1;
+    const cairn::Status read = client_->Range(
+        {.from = from, .to = to, .view = api::View::kAt, .revision = before, .goes_on = true}, 0,
+        [&entries](const api::Entry& entry) { entries.push_back(entry); });
+    if (!read.ok()) {
+      return Refuse(
+          streams_, json_, "del",
+          cairn::Status::Other(
+              "the keys were deleted, but their values can't be read now: " + read.message() +
+              "; `cairn get --at " + std::to_string(before) + "` reads them"));
+    }
+  }
   if (done.result.code != Code::kTooLarge) {
     return SayChange("del", from, true, std::move(done));
   }
@@ -185,20 +203,16 @@ int Verbs::DelLargeRange(std::string from, const std::string& to) {
   std::uint64_t step = kKeysAStep;
   Done done;
   for (bool more = true; more;) {
-    std::string last;
-    std::uint64_t count = 0;
-    const cairn::Status status =
-        client_->Range({.from = from, .to = to, .limit = step, .keys_only = true}, 0,
-                       [&last, &count](const api::Entry& entry) {
-                         last = entry.key;
-                         ++count;
-                       });
+    client::RangeRead keys;
+    const cairn::Status status = client_->Range(
+        {.from = from, .to = to, .limit = step, .keys_only = true}, 0, [](const api::Entry&) {},
+        &keys);
     if (!status.ok()) {
       done.result = client::ResultOf(status);
       break;
     }
-    more = count == step;
-    const std::string end = more ? api::KeyAfter(last) : to;
+    more = keys.next.has_value();
+    const std::string end = keys.next.value_or(to);
     done = Transact({.then = {api::TxnDelete{.keys = {from, end}}}});
     if (done.result.code == Code::kTooLarge && step > 1) {
       step /= 2;  // the values are large
@@ -208,7 +222,7 @@ int Verbs::DelLargeRange(std::string from, const std::string& to) {
     if (!done.result.ok()) {
       break;
     }
-    deleted += done.returned.parts.empty() ? count : done.returned.parts.front().count;
+    deleted += done.returned.parts.empty() ? keys.count : done.returned.parts.front().count;
     ++steps;
     from = end;
   }
@@ -245,6 +259,9 @@ int Verbs::Txn(const std::string& text) {
   }
   VisitParts(transaction.value(), done.returned, [this](const auto& operation, const auto& part) {
     *streams_.out << PartText(operation, part);
+    if (IsCut(operation, part)) {
+      *streams_.err << "cairn txn: " << CutText(operation) << "\n";
+    }
   });
   if (!result.ok() && result.code != Code::kConditionFailed) {
     *streams_.err << "cairn txn: " << result.message << (decided ? "; nothing was changed" : "")

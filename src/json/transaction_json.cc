@@ -160,6 +160,8 @@ class JsonReader {
         compare.field = field.field;
         if (field.field == Compare::Field::kValue) {
           compare.value = Bytes(json, field.name);
+        } else if (field.field == Compare::Field::kLease && json.at(field.name).is_string()) {
+          compare.number = Lease(json);
         } else {
           compare.number = Number(json, field.name);
         }
@@ -275,6 +277,8 @@ Json TransactionJson(const api::Transaction& transaction) {
     one["is"] = NameOf(compare.relation);
     one[NameOf(compare.field)] = compare.field == Compare::Field::kValue
                                      ? text::BytesJson(compare.value)
+                                 : compare.field == Compare::Field::kLease && compare.number != 0
+                                     ? Json(text::ClientText(compare.number))
                                      : Json(compare.number);
     json["compare"].push_back(std::move(one));
   }

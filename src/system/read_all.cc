@@ -1,5 +1,6 @@
 #include "system/read_all.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -7,12 +8,14 @@
 #include <cstring>
 
 namespace cairn::system {
+namespace {
 
-Result<std::string> ReadAll(int descriptor, std::size_t most) {
+Result<std::string> ReadUpTo(int descriptor, std::size_t most, bool waits) {
   constexpr std::size_t kPiece = std::size_t{64} * 1024;
   std::string text;
   std::size_t length = 0;
-  while (length < most) {
+  pollfd input{descriptor, POLLIN, 0};
+  while (length < most && (waits || length == 0 || ::poll(&input, 1, 0) > 0)) {
     text.resize(std::min(most, length + kPiece));
     const ssize_t got = ::read(descriptor, text.data() + length, text.size() - length);
     if (got < 0 && errno != EINTR) {
@@ -25,6 +28,16 @@ Result<std::string> ReadAll(int descriptor, std::size_t most) {
   }
   text.resize(length);
   return text;
+}
+
+}  // namespace
+
+Result<std::string> ReadAll(int descriptor, std::size_t most) {
+  return ReadUpTo(descriptor, most, true);
+}
+
+Result<std::string> ReadSome(int descriptor, std::size_t most) {
+  return ReadUpTo(descriptor, most, false);
 }
 
 }  // namespace cairn::system

@@ -99,5 +99,18 @@ TEST(TransactionTextTest, SaysWhatIsThere) {
             "\"k\" has revision 7 and the value \"v\"");
 }
 
+TEST(TransactionTextTest, AnEmptyEndDoesNotMeanAllKeys) {
+  EXPECT_EQ(ParseOperation("del a \"\"", 1).status().code(), Code::kUsage);
+}
+
+TEST(TransactionTextTest, ALeaseIsComparedWithItsIdAsItIsPrinted) {
+  for (const char* text : {"lease(a) = 00000000000001f0",
+                           R"({"compare": [{"key": "a", "lease": "00000000000001f0"}]})"}) {
+    EXPECT_EQ(ParseTransaction(text).value().compares.at(0).number, 0x1f0U);
+  }
+  EXPECT_EQ(ParseTransaction("lease(a) = 0").value().compares.at(0).number, 0U);
+  EXPECT_FALSE(ParseTransaction("lease(a) = mine").ok());
+}
+
 }  // namespace
 }  // namespace cairn::cli

@@ -1,5 +1,6 @@
 """Many operations from standard input."""
 
+import subprocess
 import threading
 
 from case import ProcessTest
@@ -43,3 +44,12 @@ class Batch(ProcessTest):
         self.assertIn("line 2: ", done.err)
         self.assertEqual(self.cluster.cairn("get", "a").text, "1\n")
         self.assertEqual(self.cluster.cairn("get", "c").code, 3)
+
+    def test_a_line_of_a_slow_pipe_is_executed_before_the_next_one_comes(self):
+        batch = self.cluster.start_client("batch", stdin=subprocess.PIPE)
+        with batch.stdin as lines:
+            lines.write(b"put a 1\nput b ")
+            lines.flush()
+            wait_until("the first line is executed", lambda: self.cluster.get("a") == b"1")
+            lines.write(b"2")
+        self.assertEqual((batch.wait(60), self.cluster.get("b")), (0, b"2"))

@@ -316,12 +316,12 @@ class Cluster:
         environment = clean_environment(CAIRN_CONFIG=self.config)
         return run_cairn(*words, environment=environment, **options)
 
-    def start_client(self, *words, stdout=subprocess.DEVNULL):
+    def start_client(self, *words, stdout=subprocess.DEVNULL, stdin=subprocess.DEVNULL):
         """Starts a verb and does not wait for it."""
         return self.adopt(
             subprocess.Popen(
                 [PROGRAM, *words],
-                stdin=subprocess.DEVNULL,
+                stdin=stdin,
                 stdout=stdout,
                 stderr=subprocess.DEVNULL,
                 env=clean_environment(CAIRN_CONFIG=self.config),

@@ -34,6 +34,22 @@ class Transactions(SharedClusterTest):
         self.assertEqual(wrong.code, 2)
         self.assertIn("line 1", wrong.err)
 
+    def fill(self, keys, value):
+        lines = "".join(f"put {key} {value}\n" for key in keys)
+        self.assertEqual(self.cluster.cairn("batch", stdin=lines.encode()).code, 0)
+
+    def test_a_result_without_room_is_completed_or_says_so(self):
+        keys = [f"cut/{number:04}" for number in range(1000)]
+        self.fill(keys, "v" * 1000)
+        self.assertIn("not complete", self.txn("\nget cut/ --prefix\n").err)
+        self.assertNotIn("not complete", self.txn("\nget cut/ --prefix --limit 3\n").err)
+        deleted = self.cluster.cairn("del", "cut/", "--prefix", "--prev", "--json").json
+        self.assertEqual([entry["key"] for entry in deleted["previous"]], keys)
+
+    def test_a_large_range_of_the_longest_keys_is_deleted(self):
+        self.fill((f"long/{number:04091}" for number in range(2100)), "v")
+        self.assertEqual(self.cluster.cairn("del", "long/", "--prefix", "--json").json["deleted"], 2100)
+
     def test_each_increment_of_a_contended_counter_counts_once(self):
         self.cluster.cairn("put", "counter", "0")
 

@@ -56,6 +56,18 @@ class Watch(ProcessTest):
             watcher.terminate()
             watcher.wait()
 
+    def test_a_watcher_leaves_a_node_whose_disk_is_full_and_writes_json_to_a_file(self):
+        output = self.cluster.directory / "watched"
+        with output.open("wb") as file:
+            self.cluster.start_client("watch", "w", "--from", "1", stdout=file)
+        for full in (1, 2, 3):  # One of them serves the watcher.
+            self.assertEqual(self.cluster.cairn("fault", "fullDisk", str(full), "on").code, 0)
+            for count in (2 * full - 1, 2 * full):
+                wait_until("a put", lambda: self.cluster.cairn("put", "w", str(count), "--timeout", "30").code == 0)
+                wait_until("the watcher sees it", lambda: output.read_text().count("\n") == count)
+            self.assertEqual(self.cluster.cairn("fault", "fullDisk", str(full), "off").code, 0)
+        self.assertEqual([json.loads(line)["version"] for line in output.read_text().splitlines()], [1, 2, 3, 4, 5, 6])
+
     def cut(self, a, b, off):
         done = self.cluster.cairn("fault", "failLink" if off else "fixLink", str(a), str(b))
         self.assertEqual(done.code, 0, done)
