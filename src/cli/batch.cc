@@ -21,7 +21,6 @@ namespace {
 /// What one run of the client takes: lines, and their bytes.
 constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
-constexpr std::size_t kReadBytes = std::size_t{1} << 20;
 constexpr Micros kSayEvery = kSecond / 2;
 
 struct Line {
@@ -120,7 +119,7 @@ class BatchRun {
   Status Run() {
     std::string text;
     for (bool more = true; more;) {
-      Result<std::string> read = streams_.read_some(kReadBytes);
+      Result<std::string> read = streams_.read_some(kMostBytes);
       if (!read.ok()) {
         return read.status();
       }
@@ -137,16 +136,16 @@ class BatchRun {
           return taken;
         }
       }
+      // The input has ended, or its next line may come much later.
+      if (Status status = Flush(); !status.ok()) {
+        return status;
+      }
+      streams_.out->flush();
       text.erase(0, begin);
       if (text.size() > kMostBytes) {
         return Status::Usage("line " + std::to_string(number_ + 1) +
                              " is longer than any operation; the lines before it were sent");
       }
-      // The input has ended, or its next line may come much later.
-      if (Status status = read->size() < kReadBytes ? Flush() : Status::Ok(); !status.ok()) {
-        return status;
-      }
-      streams_.out->flush();
     }
     return Status::Ok();
   }

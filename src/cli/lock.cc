@@ -26,7 +26,7 @@ int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Str
         *streams.err << "cairn lock: the lock is lost; the command is told to end\n" << std::flush;
       }
     }
-    if (code == SupervisedCommand::kCantRun) {
+    if (!lost && code == SupervisedCommand::kCantRun) {
       *streams.err << "cairn lock: exit code 127: there is no such command, or it can't be run\n";
     }
     if (code) {

@@ -64,6 +64,29 @@ void SignalDescendants(int signal) {
   }
 }
 
+/// Waits until a child ends or a signal comes, kSupervisorLooks at most.
+void AwaitChild() {
+  sigset_t child_ends;
+  ::sigemptyset(&child_ends);
+  ::sigaddset(&child_ends, SIGCHLD);
+  ::pthread_sigmask(SIG_BLOCK, &child_ends, nullptr);
+  ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+}
+
+/// Returns when none is left.
+void EndDescendants(Micros kill_at) {
+  SignalDescendants(SIGTERM);
+  for (pid_t ended = 0; (ended = ::waitpid(-1, nullptr, WNOHANG)) >= 0;) {
+    if (ended > 0) {
+      continue;
+    }
+    if (system::MonotonicNow() >= kill_at) {
+      SignalDescendants(SIGKILL);
+    }
+    AwaitChild();
+  }
+}
+
 /// Starts the command in that process group; 0: in a new one. Returns what to send signals to: the new
 /// group, or else the process alone. 0 if there is no process.
 pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
@@ -77,7 +100,7 @@ pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
   if (child == 0) {
     ::setpgid(0, group);
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (::getppid() == parent) {
+    if (::getppid() == parent && TakeEnd() == 0) {
       ::execvp(words[0], words.data());
     }
     ::_exit(SupervisedCommand::kCantRun);
@@ -98,6 +121,9 @@ struct SupervisedCommand::Shared {
 
 Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
                                                    Micros deadline, Micros grace) {
+  if (::access("/proc/self/stat", R_OK) != 0) {
+    return Status::Other("can't find the processes of a command without /proc: mount it");
+  }
   void* const memory =
       ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) {
@@ -106,7 +132,8 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   SupervisedCommand started;
   started.shared_.reset(new (memory) Shared{deadline, false},
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
-  std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the supervisor is killed
+  std::signal(SIGCHLD, SIG_DFL);       // If it is ignored, exit codes are lost.
   const pid_t parent = ::getpid();
   // Only the group of this process may read its terminal.
   const pid_t group = ::isatty(STDIN_FILENO) == 1 ? ::getpgrp() : 0;
@@ -121,32 +148,26 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
 }
 
 int SupervisedCommand::Supervise(pid_t parent, pid_t command, Micros grace) const {
-  sigset_t child_ends;
-  ::sigemptyset(&child_ends);
-  ::sigaddset(&child_ends, SIGCHLD);
-  ::sigprocmask(SIG_BLOCK, &child_ends, nullptr);
-  Micros kill_at = 0;
-  for (int code = 0;;) {
+  bool interrupted = false;
+  for (;;) {
     int status = 0;
     const pid_t ended = ::waitpid(-1, &status, WNOHANG);
     const Micros now = system::MonotonicNow();
-    if (!overdue() && (now >= shared_->deadline || ::getppid() != parent)) {
-      kill_at = std::min(now, shared_->deadline.load()) + grace;
-      shared_->overdue = true;
-      SignalDescendants(SIGTERM);
+    const Micros deadline = shared_->deadline;
+    shared_->overdue = now >= deadline || ::getppid() != parent;
+    if (overdue() || ended == std::abs(command)) {
+      // A command that ends by itself may leave a daemon on purpose.
+      if (overdue() || interrupted || WIFSIGNALED(status)) {
+        EndDescendants(std::min(now, deadline) + grace);
+      }
+      return ExitCodeOf(status);
     }
-    code = ended == std::abs(command) ? ExitCodeOf(status) : code;
-    if (overdue() ? ended < 0 : ended == std::abs(command)) {
-      return code;
-    }
-    if (const int signal = TakeEnd(); signal != 0 && !overdue()) {
+    if (const int signal = TakeEnd(); signal != 0) {
+      interrupted = true;
       ::kill(command, signal);
     }
-    if (overdue() && now >= kill_at) {
-      SignalDescendants(SIGKILL);
-    }
     if (ended == 0) {
-      ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+      AwaitChild();
     }
   }
 }
@@ -159,8 +180,13 @@ bool SupervisedCommand::overdue() const { return shared_->overdue; }
 
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
-  return ::waitpid(supervisor_, &status, WNOHANG) > 0 ? std::optional(ExitCodeOf(status))
-                                                      : std::nullopt;
+  if (::waitpid(supervisor_, &status, WNOHANG) <= 0) {
+    return std::nullopt;
+  }
+  if (WIFSIGNALED(status)) {
+    EndDescendants(0);
+  }
+  return ExitCodeOf(status);
 }
 
 }  // namespace cairn::cli

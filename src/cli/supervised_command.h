@@ -21,7 +21,8 @@ class SupervisedCommand {
   static constexpr int kCantRun = 127;
 
   /// At `deadline` (system/clock.h), or when this process dies, the command and its descendants get
-  /// SIGTERM, and `grace` later SIGKILL. Other if no process can be started. Requires: CatchEnd.
+  /// SIGTERM, and `grace` later SIGKILL. Other if no process can be started, or /proc is missing.
+  /// Requires: CatchEnd.
   static Result<SupervisedCommand> Start(const std::vector<std::string>& command, Micros deadline,
                                          Micros grace);
 
@@ -31,7 +32,8 @@ class SupervisedCommand {
   void Signal(int signal) const;
   /// Whether the deadline has come before the end of the command.
   [[nodiscard]] bool overdue() const;
-  /// The exit code, once: when the command has ended and, if it is overdue, all its descendants, too.
+  /// The exit code, once: when the command has ended and, if it is overdue or got a signal, all its
+  /// descendants, too. The code of an overdue command means nothing.
   [[nodiscard]] std::optional<int> TakeExitCode() const;
 
  private:

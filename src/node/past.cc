@@ -189,20 +189,24 @@ void Past::Work(Micros now, const TimeIsUp& time_is_up) {
     followed_revision_ = durable_->machine->revision();
   }
   if ((!waiting_.empty() || now < indexes_until_) && CatchUp(time_is_up)) {
-    ServeWaiting();
+    ServeWaiting(/*watches_only=*/false);
   }
   if (now >= next_look_) {
     next_look_ = now + kLookEvery;
     if (CanSpareIndex()) {
-      ServeWaiting();
+      ServeWaiting(/*watches_only=*/true);
     }
     EndOverdue(now);
   }
 }
 
-void Past::ServeWaiting() {
+void Past::ServeWaiting(bool watches_only) {
   for (Watch& one : std::exchange(waiting_, {})) {
-    door_->Owe(std::move(one.call));
+    if (watches_only && RangeOf(one.call).view != api::View::kChanges) {
+      waiting_.push_back(std::move(one));
+    } else {
+      door_->Owe(std::move(one.call));
+    }
   }
 }
 

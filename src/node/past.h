@@ -64,7 +64,7 @@ class Past {
   void Keep(door::InboundCall call, Micros until);
   void Wake(Id id, Revision from);
   void WakeWatchersOf(const kv::Changes& changes);
-  void ServeWaiting();
+  void ServeWaiting(bool watches_only);
   /// Whether a watch that waits for the index can do without it by now. Each try loads more blocks.
   [[nodiscard]] bool CanSpareIndex();
   void EndOverdue(Micros now);

@@ -11,7 +11,7 @@ namespace cairn::system {
 
 /// All bytes up to the end, or the first `most`. Other, with the system's message, if a read fails.
 [[nodiscard]] Result<std::string> ReadAll(int descriptor, std::size_t most);
-/// Like ReadAll, but once it has a byte, it returns as soon as the next one is not there yet.
+/// Like ReadAll, but for all bytes after the first one it waits 20 ms at most.
 [[nodiscard]] Result<std::string> ReadSome(int descriptor, std::size_t most);
 
 }  // namespace cairn::system

@@ -73,12 +73,12 @@ class Leases(ProcessTest):
         """The holder, and the grandchild's folder in /proc."""
         note = self.cluster.directory / "grandchild"
         note.write_text("")
-        holder = self.lock(f"""setsid sh -c 'trap "" TERM; echo $$ >{note}; exec sleep 100' & wait""")
+        holder = self.lock(f"""setsid sh -c 'trap "" TERM; echo $$ >{note}; exec sleep 100' & wait""", "6")
         wait_until("it works", note.read_text)
         return holder, pathlib.Path("/proc") / note.read_text().strip()
 
     def test_all_that_a_command_has_started_ends_when_its_holder_is_killed_or_stopped(self):
-        for fault in (signal.SIGKILL, signal.SIGSTOP):
+        for fault in (signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP):
             holder, grandchild = self.hold_with_a_stubborn_grandchild()
             holder.send_signal(fault)
             wait_until("the grandchild ends", lambda gone=grandchild: not gone.exists())
@@ -86,13 +86,13 @@ class Leases(ProcessTest):
 
     def test_cut_links_end_the_holder_and_a_waiter_keeps_its_place(self):
         holder, grandchild = self.hold_with_a_stubborn_grandchild()
-        waiter = self.lock(f"test ! -e {grandchild}")
+        waiter = self.lock(f"test ! -e {grandchild}", "6")
         wait_until("both are in the queue", lambda: self.queue() == 2)
         links = (("1", "2"), ("1", "3"), ("2", "3"))
         for link in links:
             self.assertEqual(self.cluster.cairn("fault", "failLink", *link).code, 0)
         self.assertEqual(holder.wait(60), 4, "it has lost the lock and says so")
-        self.assertEqual(self.cluster.cairn("get", "k", "--timeout", "2").code, 4)
+        self.assertEqual(self.cluster.cairn("get", "k", "--timeout", "4").code, 4)
         for link in links:
             self.assertEqual(self.cluster.cairn("fault", "fixLink", *link).code, 0)
         self.assertEqual(waiter.wait(60), 0)

@@ -63,7 +63,8 @@ class Watch(ProcessTest):
         for full in (1, 2, 3):  # One of them serves the watcher.
             self.assertEqual(self.cluster.cairn("fault", "fullDisk", str(full), "on").code, 0)
             for count in (2 * full - 1, 2 * full):
-                wait_until("a put", lambda: self.cluster.cairn("put", "w", str(count), "--timeout", "30").code == 0)
+                once = f"version(w) = {count - 1}\n\nput w {count}\n".encode()
+                wait_until("a put", lambda: self.cluster.cairn("txn", stdin=once).code in (0, 3))
                 wait_until("the watcher sees it", lambda: output.read_text().count("\n") == count)
             self.assertEqual(self.cluster.cairn("fault", "fullDisk", str(full), "off").code, 0)
         self.assertEqual([json.loads(line)["version"] for line in output.read_text().splitlines()], [1, 2, 3, 4, 5, 6])
