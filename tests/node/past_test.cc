@@ -172,7 +172,9 @@ TEST(PastTest, ARevisionThatIsNotReachedIsAnError) {
 TEST(PastTest, AWatchOfRecentChangesDoesNotWaitForTheIndex) {
   Nodes nodes(1);
   StartWithALongChain(&nodes);
-  const api::Answer put = nodes.Put(1, "key1", "new");
+  const api::Answer put =
+      std::get<api::Answer>(nodes.Call(1, api::Write{testing::PutRequest(100'000, "key1", "new")}));
+  ASSERT_EQ(put.code, Code::kOk);
   const auto link = AskForVersions(&nodes);
   const api::RangePart part = PartOf(
       nodes.Call(1, api::RangeCall{.view = api::View::kChanges, .revision = put.revision - 1}));

@@ -101,11 +101,12 @@ TEST(ThriftyQuorumTest, AWatchedFollowerDoesNotWaitForTheNextBatch) {
   node.Turns();
   node.Hear(2, paxos::Accepted{ballot, first});
   node.Turns();
+  node->Advance(node.now(), node.now());
   node->Submit(6, PutOf(7, 3));
   node.Forget();
   node.Hear(2, paxos::Accepted{ballot, node.Tip()});
-  node.Turns();
   ASSERT_TRUE(node->IsBatching());
+  node.Turn();
   ASSERT_EQ(node.Said<paxos::Heartbeat>(3).size(), 1U);
   EXPECT_EQ(node.Said<paxos::Heartbeat>(3)[0].decided, node.Tip());
 }
