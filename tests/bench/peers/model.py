@@ -41,10 +41,11 @@ def model(bench):
         (cairn,) = turns.systems
         turns.each("filling", lambda _: cairn.fill(bench.keys))
         each("count", "count", lambda _: cairn.model_bench("count").figures())
+        # Before the index of versions exists, because an idle node works on it.
+        each("leases", "leases", lambda _: _leases(bench, cairn))
         turns.each("index of versions", lambda _: cairn.index_versions())
         each("replay", "replay", lambda _: cairn.model_bench("replay").figures())
         each("watches", "watch", lambda _: _watch(bench, cairn))
-        each("leases", "leases", lambda _: _leases(bench, cairn))
 
 
 def _writes(bench, system, rate=0):
