@@ -128,7 +128,9 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   const Slot got = status.tip - std::min(status.tip, return_->from);
   const Micros took = now - return_->began;
   const std::string sources = Sources(fetched_, facts);
-  if (status.tip >= status.goal) {
+  // The status knows the goal only from linked nodes: it falls when links are lost.
+  return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
+  if (status.tip >= return_->goal) {
     Tell(return_->said_at == 0
              ? fmt::format("was {} behind and has got them{}; its newest is {}", Blocks(got),
                            sources, status.tip)
@@ -137,6 +139,9 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
                            Speed(got, took), status.tip));
     return_.reset();
     return;
+  }
+  if (status.tip >= status.goal) {
+    return;  // no node that has the blocks is linked now
   }
   const Slot behind = status.goal - status.tip;
   if (return_->said_at == 0) {

@@ -36,6 +36,7 @@ class News {
   /// The node is catching up with the others.
   struct Return {
     Slot from = 0;
+    Slot goal = 0;
     Micros began = 0;
     Micros said_at = 0;  // 0: not yet
     Slot said = 0;       // the tip at that time

@@ -72,6 +72,27 @@ TEST_F(NewsTest, AFewMissedBlocksAreOneLine) {
   EXPECT_EQ(At(2 * kSecond), "") << "who follows is a block behind all the time";
 }
 
+TEST_F(NewsTest, ANodeThatLosesItsLinksHasNotCaughtUp) {
+  Stand(2, 1, 0);
+  EXPECT_EQ(At(kSecond), "");
+  Stand(2, 5, 3);
+  EXPECT_EQ(At(kSecond + 10'000), "");
+  Stand(2, 2, 0);
+  EXPECT_EQ(At(kSecond + 20'000), "") << "only linked nodes tell it the goal";
+  Stand(5, 5, 3);
+  EXPECT_EQ(At(kSecond + 30'000),
+            "was 3 blocks behind and has got them from node 3; its newest is 5|");
+}
+
+TEST_F(NewsTest, ANodeCatchesUpWithoutALeaderToo) {
+  Stand(0, 9000, 0);
+  EXPECT_EQ(At(kSecond), "");
+  fetched_ = {{1, 9000}};
+  status_.tip = 9000;
+  EXPECT_EQ(At(2 * kSecond),
+            "was 9,000 blocks behind and has got them from node 1; its newest is 9000|");
+}
+
 TEST_F(NewsTest, AChangeOfLeadersIsNoReturn) {
   Stand(5, 5, 3);
   EXPECT_EQ(At(kSecond), "");
