@@ -28,7 +28,7 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
       part.next = entry.key;
       return false;
     }
-    bytes += entry.key.size() + entry.value.size();
+    bytes += entry.key.size() + entry.record.size();
     ++part.count;
     if (!range.count_only) {
       part.entries.push_back(entry.Copy());

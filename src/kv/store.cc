@@ -7,16 +7,11 @@ constexpr char kPrefix = 'k';
 
 std::string Prefixed(std::string_view key) { return kPrefix + std::string(key); }
 
-EntryView ViewOf(std::string_view key, std::string_view record) {
-  EntryView entry;
-  entry.key = key;
-  entry.head = DecodeRecord(record, &entry.value);
-  return entry;
-}
-
 }  // namespace
 
 Entry EntryView::Copy() const {
+  std::string_view value;
+  const RecordHead head = DecodeRecord(record, &value);
   return {std::string(key), std::string(value), head.slot, head.revision,
           head.created,     head.version,       head.lease};
 }
@@ -25,7 +20,7 @@ void ScanEntries(const TableView& table, std::string_view from, std::string_view
                  const std::function<bool(const EntryView&)>& visit) {
   const std::string end = to.empty() ? std::string(1, kPrefix + 1) : Prefixed(to);
   table.Scan(Prefixed(from), end, [&](std::string_view key, std::string_view record) {
-    return visit(ViewOf(key.substr(1), record));
+    return visit({key.substr(1), record});
   });
 }
 
@@ -52,7 +47,8 @@ bool Store::Delete(std::string_view key) {
   if (!record) {
     return false;
   }
-  const RecordHead head = ViewOf(key, *record).head;
+  std::string_view value;
+  const RecordHead head = DecodeRecord(*record, &value);
   deleted_.push_back({head.created, head.version});
   table_->Erase(table_key);
   return true;
@@ -60,7 +56,7 @@ bool Store::Delete(std::string_view key) {
 
 std::optional<Entry> Store::Get(std::string_view key) const {
   const std::optional<std::string> record = table_->Get(Prefixed(key));
-  return record ? std::optional<Entry>(ViewOf(key, *record).Copy()) : std::nullopt;
+  return record ? std::optional<Entry>(EntryView{key, *record}.Copy()) : std::nullopt;
 }
 
 std::optional<Entry> Store::GetLatest(std::string_view key) const {
@@ -68,7 +64,7 @@ std::optional<Entry> Store::GetLatest(std::string_view key) const {
   if (!record) {
     return std::nullopt;
   }
-  Entry entry = ViewOf(key, *record).Copy();
+  Entry entry = EntryView{key, *record}.Copy();
   entry.created = entry.version = 0;
   return entry;
 }

@@ -19,8 +19,7 @@ using api::Entry;
 /// An entry whose bytes lie in a table.
 struct EntryView {
   std::string_view key;
-  std::string_view value;
-  RecordHead head;
+  std::string_view record;  ///< kv/record.h
 
   [[nodiscard]] Entry Copy() const;
 };

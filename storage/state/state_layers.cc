@@ -1,5 +1,6 @@
 #include "storage/state/state_layers.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -13,26 +14,58 @@ namespace {
 constexpr std::size_t kManyEntries = 256;
 constexpr std::size_t kScanAheadBytes = std::size_t{64} << 10;
 
-/// The smallest key at which any of the three stands; empty if all are at their end.
-std::optional<std::string_view> Least(const Overlay::Cursor& active, const Overlay::Cursor& frozen,
-                                      const rocksdb::Iterator& written) {
-  std::optional<std::string_view> least;
-  const auto offer = [&least](std::string_view key) {
-    if (!least || key < *least) {
-      least = key;
-    }
-  };
-  if (active.at() != nullptr) {
-    offer(active.at()->key());
+/// The smaller of the keys at which the cursors stand; empty if both are at their end.
+std::optional<std::string_view> Least(const Overlay::Cursor& a, const Overlay::Cursor& b) {
+  if (a.at() == nullptr || b.at() == nullptr) {
+    const Overlay::Entry* const one = a.at() != nullptr ? a.at() : b.at();
+    return one != nullptr ? std::optional(one->key()) : std::nullopt;
   }
-  if (frozen.at() != nullptr) {
-    offer(frozen.at()->key());
-  }
-  if (written.Valid()) {
-    offer(written.key().ToStringView());
-  }
-  return least;
+  return std::min(a.at()->key(), b.at()->key());
 }
+
+/// The entries of a range in RocksDB. It asks the iterator for each fact once, because Debian's build
+/// checks assertions in every call.
+class WrittenCursor {
+ public:
+  WrittenCursor(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::string_view from,
+                std::string_view to)
+      : db_(db), bound_(ToSlice(to)) {
+    options_.fill_cache = false;
+    options_.snapshot = snapshot;
+    options_.iterate_upper_bound = to.empty() ? nullptr : &bound_;
+    Seek(from);
+  }
+
+  /// Empty at the end, and after an error.
+  [[nodiscard]] const std::optional<std::string_view>& key() const { return key_; }
+  [[nodiscard]] std::string_view value() const { return at_->value().ToStringView(); }
+  [[nodiscard]] rocksdb::Status status() const { return at_->status(); }
+
+  void Next() {
+    if (++passed_ == kManyEntries) {
+      options_.readahead_size = kScanAheadBytes;
+      Seek(at_->key().ToString() + '\0');
+    } else {
+      at_->Next();
+      Look();
+    }
+  }
+
+ private:
+  void Seek(std::string_view key) {
+    at_.reset(db_->NewIterator(options_));
+    at_->Seek(ToSlice(key));
+    Look();
+  }
+  void Look() { key_ = at_->Valid() ? std::optional(at_->key().ToStringView()) : std::nullopt; }
+
+  rocksdb::DB* db_;
+  const rocksdb::Slice bound_;
+  rocksdb::ReadOptions options_;
+  std::unique_ptr<rocksdb::Iterator> at_;
+  std::optional<std::string_view> key_;
+  std::size_t passed_ = 0;
+};
 
 }  // namespace
 
@@ -50,46 +83,28 @@ std::optional<std::string> On(std::optional<std::string> below, const Overlay::E
 rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::string_view from,
                            std::string_view to,
                            const std::function<bool(std::string_view, std::string_view)>& visit) {
-  const rocksdb::Slice bound = ToSlice(to);
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  options.snapshot = layers.written;
-  options.iterate_upper_bound = to.empty() ? nullptr : &bound;
-  std::unique_ptr<rocksdb::Iterator> written(db->NewIterator(options));
-  std::size_t visited = 0;
+  WrittenCursor written(db, layers.written, from, to);
   Overlay::Cursor active(layers.active, from, to, layers.mark);
   Overlay::Cursor frozen(layers.frozen, from, to);
-  for (written->Seek(ToSlice(from));;) {
-    if (!written->Valid() && !written->status().ok()) {
-      return written->status();
-    }
-    const std::optional<std::string_view> key = Least(active, frozen, *written);
-    if (!key) {
-      return rocksdb::Status::OK();
-    }
-    const bool in_written = written->Valid() && written->key().ToStringView() == *key;
-    const Overlay::Entry* const top = active.IsAt(*key) ? active.at() : nullptr;
-    const Overlay::Entry* const middle = frozen.IsAt(*key) ? frozen.at() : nullptr;
-    if (top == nullptr && middle == nullptr) {  // Most entries: nothing is copied.
-      if (!visit(*key, written->value().ToStringView())) {
+  while (true) {
+    const std::optional<std::string_view> key = Least(active, frozen);
+    // Most entries are in no overlay: nothing is copied.
+    for (; written.key() && (!key || *written.key() < *key); written.Next()) {
+      if (!visit(*written.key(), written.value())) {
         return rocksdb::Status::OK();
       }
-      if (++visited == kManyEntries) {
-        const std::string next = std::string(*key) + '\0';
-        options.readahead_size = kScanAheadBytes;
-        written.reset(db->NewIterator(options));
-        written->Seek(next);
-      } else {
-        written->Next();
-      }
-      continue;
     }
+    if (!key || (!written.key() && !written.status().ok())) {
+      return written.status();
+    }
+    const bool in_written = written.key() == key;
+    const Overlay::Entry* const top = active.IsAt(*key) ? active.at() : nullptr;
+    const Overlay::Entry* const middle = frozen.IsAt(*key) ? frozen.at() : nullptr;
     const std::optional<std::string> value =
-        On(On(in_written ? TextOf(written->value().ToStringView()) : std::nullopt, middle), top);
+        On(On(in_written ? TextOf(written.value()) : std::nullopt, middle), top);
     if (value && !visit(*key, *value)) {
       return rocksdb::Status::OK();
     }
-    // Advance the RocksDB iterator last: the key may be a view into it.
     if (top != nullptr) {
       active.Next();
     }
@@ -97,7 +112,7 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
       frozen.Next();
     }
     if (in_written) {
-      written->Next();
+      written.Next();
     }
   }
 }
