@@ -54,10 +54,8 @@ ServiceManager::~ServiceManager() {
   }
 }
 
-void ServiceManager::Send(const std::string& lines) const {
-  if (socket_ >= 0) {
-    (void)::send(socket_, lines.data(), lines.size(), MSG_NOSIGNAL);
-  }
+bool ServiceManager::Send(const std::string& lines) const {
+  return socket_ >= 0 && ::send(socket_, lines.data(), lines.size(), MSG_NOSIGNAL) >= 0;
 }
 
 void ServiceManager::Alive() {
@@ -67,7 +65,7 @@ void ServiceManager::Alive() {
   const Micros now = system::MonotonicNow();
   if (now - alive_at_ >= watchdog_) {
     alive_at_ = now;
-    Send("WATCHDOG=1");
+    (void)Send("WATCHDOG=1");
   }
 }
 
@@ -86,12 +84,10 @@ void ServiceManager::Serving(const std::function<api::StatusReport()>& report) {
   const std::string status =
       problem.empty() ? "ready: " + node.replica.words : "not ready: " + problem;
   if (problem.empty() && !ready_) {
-    ready_ = true;
-    Send("READY=1");
+    ready_ = Send("READY=1");
   }
-  if (status != status_) {
+  if (status != status_ && Send("STATUS=" + status)) {
     status_ = status;
-    Send("STATUS=" + status);
   }
 }
 

@@ -24,10 +24,11 @@ class ServiceManager {
   /// The same from the node's loop, which also tells whether the node is ready. `report` is called
   /// once a second at most.
   void Serving(const std::function<api::StatusReport()>& report);
-  void Stopping() const { Send("STOPPING=1"); }
+  void Stopping() const { (void)Send("STOPPING=1"); }
 
  private:
-  void Send(const std::string& lines) const;
+  /// False if the manager's queue is full, or if there is no manager.
+  [[nodiscard]] bool Send(const std::string& lines) const;
 
   int socket_ = -1;      // -1: there is no service manager
   Micros watchdog_ = 0;  // between two signs of life; 0: none are wanted

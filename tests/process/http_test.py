@@ -1,5 +1,6 @@
 """A node's HTTP port: for machines that watch, and for strangers who mean no good."""
 
+import contextlib
 import json
 import pathlib
 import re
@@ -37,8 +38,7 @@ class Http(ProcessTest):
 
     def told(self, wanted):
         """Waits until the service manager has been told that."""
-        while not self.manager.recv(4096).decode().startswith(wanted):
-            pass
+        wait_until(f"it is told {wanted}", lambda: self.manager.recv(4096).decode().startswith(wanted))
 
     def test_machines_learn_how_the_node_is(self):
         self.assertEqual(self.ask("/livez"), (200, "ok\n"))
@@ -76,6 +76,23 @@ class Http(ProcessTest):
         for line in self.cluster[1].log().splitlines():
             self.assertEqual(json.loads(line)["node"], 1)
 
+    def test_a_busy_service_manager_is_told_again(self):
+        self.cluster.kill()
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as other:
+            other.setblocking(False)
+            self.manager.setblocking(False)
+            with contextlib.suppress(BlockingIOError):
+                while True:
+                    self.manager.recv(4096)
+            with contextlib.suppress(BlockingIOError):
+                while True:
+                    other.sendto(b"", self.manager.getsockname())
+        self.manager.settimeout(60)
+        self.cluster[1].start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}"])
+        self.cluster[1].says("no majority")
+        self.cluster.status()  # The turn in which it first tried is over.
+        self.told("STATUS=not ready: no majority")
+
     def test_strangers_cost_the_loop_nothing(self):
         address = ("127.0.0.1", self.cluster.http_port(1))
         slow = [socket.create_connection(address) for _ in range(SLOW_CONNECTIONS)]
@@ -89,6 +106,6 @@ class Http(ProcessTest):
                 pass  # it had to make room for another one
         self.assertEqual(self.ask("/livez"), (200, "ok\n"))
         self.cluster.put("b", "2")
-        self.assertEqual(self.ask("/readyz")[0], 200)
+        wait_until("the node is ready", lambda: self.ask("/readyz")[0] == 200)
         report = next(n for n in self.cluster.status()["nodes"] if n["id"] == 1)
         self.assertLess(report["longest_turn_us"], 20_000)
