@@ -86,7 +86,7 @@ void Backend::Refresh() {
 void Backend::Note(const api::ReplyBody& status) {
   if (const auto* report = std::get_if<api::StatusReport>(&status)) {
     term_ = std::max<std::uint64_t>(term_, report->replica.ballot.round);
-    leader_.Note(system::MonotonicNow(), report->replica.quorum);
+    leader_.Note(system::MonotonicNow(), FollowsALeader(report->replica));
   }
 }
 

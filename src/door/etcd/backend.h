@@ -57,7 +57,7 @@ class Backend {
   /// The same with the store's revision, as this node knows it.
   Refusal HeadNow(etcdserverpb::ResponseHeader* header);
 
-  /// False: the node has been without a leader or a majority for seconds.
+  /// False: the node has followed no leader for seconds (leader_watch.h).
   [[nodiscard]] bool HasLeader();
   /// For dialogues.
   [[nodiscard]] Writes* writes() { return &writes_; }

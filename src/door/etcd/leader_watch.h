@@ -4,9 +4,15 @@
 
 #include <mutex>
 
+#include "api/status_report.h"
 #include "common/types.h"
 
 namespace cairn::door::etcd {
+
+/// Whether a node gets the changes of a leader. One with a full disk may only hear of them.
+[[nodiscard]] inline bool FollowsALeader(const api::ReplicaStatus& node) {
+  return node.quorum && !(node.full && node.tip < node.goal);
+}
 
 /// Any thread may call it.
 class LeaderWatch {

@@ -36,5 +36,18 @@ TEST(LeaderWatchTest, WhatWasSaidLongAgoDoesNotCount) {
   EXPECT_FALSE(watch.IsGone(200 * kSecond));
 }
 
+TEST(LeaderWatchTest, ANodeThatHasNoRoomForDecidedBlocksDoesNotFollow) {
+  api::ReplicaStatus node;
+  EXPECT_FALSE(FollowsALeader(node));
+  node.quorum = true;
+  node.tip = 5;
+  node.goal = 6;
+  EXPECT_TRUE(FollowsALeader(node));
+  node.full = true;
+  EXPECT_FALSE(FollowsALeader(node));
+  node.goal = 5;
+  EXPECT_TRUE(FollowsALeader(node)) << "no other node has more to tell";
+}
+
 }  // namespace
 }  // namespace cairn::door::etcd
