@@ -22,6 +22,8 @@ constexpr std::size_t kMostDeleted = 8192;
 constexpr std::size_t kBesideBlock = 1024;
 /// Changes of one part that the index does not have, at most: each may take a read of the state.
 constexpr std::size_t kMostCountedBack = 512;
+/// Bytes that those reads may load from files. The next call goes on from the ages that they found.
+constexpr std::uint64_t kMostLoadedBytes = std::uint64_t{4} << 20;
 
 Status IndexLags() { return Status::Unavailable("the index of versions has not caught up"); }
 
@@ -326,6 +328,8 @@ Status History::FindAges(const std::vector<Place>& places) {
 }
 
 Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot first) {
+  const Table& table = machine_->store().table();
+  const std::uint64_t load_until = table.loaded_bytes() + kMostLoadedBytes;
   for (Slot slot = machine_->applied(); slot >= first; --slot) {
     const Result<Told*> told =
         read_bytes_ < kMostBlockBytes || told_.contains(slot) ? Tell(slot) : IndexLags();
@@ -350,6 +354,12 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
         continue;
       }
       if (age.created == 0) {
+        age = told.value()->ages[i];
+      }
+      if (age.created == 0) {
+        if (table.loaded_bytes() >= load_until) {
+          return IndexLags();
+        }
         const std::optional<Entry> present = machine_->Get(key->first);
         CAIRN_CHECK(present && present->revision == changes[i].revision,
                     "the state has the last put of a key");

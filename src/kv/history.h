@@ -33,7 +33,8 @@ class History {
   /// The first part of what the call asks for, within the limits of a part (common/limits.h).
   /// FutureRevision if the store has not reached the revision of a kAt, and Compacted if the call begins
   /// below the revision that was compacted. Versions end with the one that the key had there. An error of
-  /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied.
+  /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied;
+  /// a call for recent changes may also succeed when it is repeated.
   /// Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call);
 

@@ -48,7 +48,7 @@ class Store {
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
   [[nodiscard]] std::optional<Entry> GetLatest(std::string_view key) const;
-  [[nodiscard]] const TableView& table() const { return *table_; }
+  [[nodiscard]] const Table& table() const { return *table_; }
   /// As ScanEntries.
   void Scan(std::string_view from, std::string_view to,
             const std::function<bool(const Entry& entry)>& visit) const {

@@ -2,6 +2,7 @@
 // The ordered table that holds the state machine's data. Behind this interface is a map in memory
 // (the simulator, a replay) or storage/state (the node).
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -37,6 +38,9 @@ class Table : public TableView {
   virtual void Erase(std::string_view key) = 0;
   /// A block's changes are complete. After a crash the table is as it was at one such point.
   virtual void EndBlock() = 0;
+  /// The bytes that Get and GetLatest have read from files so far. A small record may continue a large one.
+  /// The figure differs between nodes: it may limit a read, never a change (R11).
+  [[nodiscard]] virtual std::uint64_t loaded_bytes() const { return 0; }
 };
 
 /// The table in memory.

@@ -1,11 +1,13 @@
 #include "storage/state/state.h"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
 
 #include "common/fatal.h"
 #include "rocksdb/env.h"
+#include "rocksdb/perf_context.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
@@ -26,6 +28,11 @@ std::size_t LimitOf(std::size_t limit, const std::string& path) {
   return limit + limit / 2 / 256 * (std::hash<std::string>()(path) % 256);
 }
 
+std::uint64_t LoadedByThisThread() {
+  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
+  return counters.block_read_byte + counters.blob_read_byte;
+}
+
 }  // namespace
 
 struct State::Impl {
@@ -42,6 +49,7 @@ struct State::Impl {
   /// it.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
   bool rebuilding = false;
+  std::uint64_t loaded_bytes = 0;
 
   ~Impl();
   rocksdb::Status OpenDatabase();
@@ -193,7 +201,9 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key) {
     return found;
   }
   std::string value;
+  const std::uint64_t before = LoadedByThisThread();
   const rocksdb::Status status = db->Get({}, ToSlice(key), &value);
+  loaded_bytes += std::max<std::uint64_t>(LoadedByThisThread() - before, value.size());
   if (!status.ok() && !status.IsNotFound()) {
     Fail("read", status);
   }
@@ -253,6 +263,8 @@ std::optional<std::string> State::GetLatest(std::string_view key) const {
   const Overlay::Entry* const found = impl_->InOverlays(key);
   return TextOf(found != nullptr ? found->value() : impl_->InDatabase(key)->value());
 }
+
+std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
 
 void State::Merge(std::string_view key, std::string_view record) {
   impl_->active->Merge(key, record);

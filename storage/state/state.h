@@ -66,6 +66,7 @@ class State final : public kv::Table {
   void Scan(std::string_view from, std::string_view to,
             const std::function<bool(std::string_view, std::string_view)>& visit) const override;
   void EndBlock() override;
+  [[nodiscard]] std::uint64_t loaded_bytes() const override;
 
   /// The state as it is now, which can be read while blocks go on. It must be gone before this object
   /// is. It keeps both overlays in memory, and what RocksDB would otherwise delete on the disk.
