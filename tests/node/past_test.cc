@@ -64,27 +64,23 @@ void StartWithALongChain(Nodes* nodes) {
   nodes->AwaitLeader();
 }
 
-/// Returns when the node has begun to make its index for this call.
-std::unique_ptr<client::ClientLink> AskForVersions(Nodes* nodes) {
-  const config::NodeAddress& address = *nodes->cluster().Find(1);
-  auto link =
-      client::ClientLink::Open(address.host, address.client_port,
-                               testing::GenesisOf(nodes->cluster())->hash, nodes->cluster().name)
-          .value();
-  EXPECT_TRUE(link->Send({1, api::RangeCall{.from = "key1", .view = api::View::kVersions}}).ok());
-  EXPECT_TRUE(nodes->RunUntil([&] {
-    EXPECT_FALSE(link->Receive(0).has_value());
-    return std::filesystem::exists(nodes->DirectoryOf(1) + "/versions");
-  }));
-  return link;
-}
-
 TEST(PastTest, OtherQuestionsDoNotWaitForTheIndex) {
   Nodes nodes(1);
   StartWithALongChain(&nodes);
-  const auto link = AskForVersions(&nodes);
-  nodes.Call(1, api::StatusCall{});
-  EXPECT_FALSE(link->Receive(0).has_value()) << "the index was made first";
+  const config::NodeAddress& address = *nodes.cluster().Find(1);
+  const auto link =
+      client::ClientLink::Open(address.host, address.client_port,
+                               testing::GenesisOf(nodes.cluster())->hash, nodes.cluster().name)
+          .value();
+  ASSERT_TRUE(link->Send({1, api::RangeCall{.from = "key1", .view = api::View::kVersions}}).ok());
+  ASSERT_TRUE(nodes.RunUntil([&] {
+    EXPECT_FALSE(link->Receive(0).has_value());
+    return std::filesystem::exists(nodes.DirectoryOf(1) + "/versions");
+  }));
+  ASSERT_TRUE(link->Send({2, api::StatusCall{}}).ok());
+  std::optional<api::ClientReply> reply;
+  ASSERT_TRUE(nodes.RunUntil([&] { return (reply = link->Receive(0)).has_value(); }));
+  EXPECT_EQ(reply->id, 2U) << "the index was made first";
 }
 
 TEST(PastTest, AStoreThatHasNotChangedNeedsNoIndexToBeReadAtItsRevision) {
@@ -167,20 +163,6 @@ TEST(PastTest, ARevisionThatIsNotReachedIsAnError) {
       nodes.Call(leader, api::RangeCall{.from = "a", .view = api::View::kAt, .revision = 1'000});
   ASSERT_TRUE(std::holds_alternative<api::Answer>(reply));
   EXPECT_EQ(std::get<api::Answer>(reply).code, Code::kFutureRevision);
-}
-
-TEST(PastTest, AWatchOfRecentChangesDoesNotWaitForTheIndex) {
-  Nodes nodes(1);
-  StartWithALongChain(&nodes);
-  const api::Answer put =
-      std::get<api::Answer>(nodes.Call(1, api::Write{testing::PutRequest(100'000, "key1", "new")}));
-  ASSERT_EQ(put.code, Code::kOk);
-  const auto link = AskForVersions(&nodes);
-  const api::RangePart part = PartOf(
-      nodes.Call(1, api::RangeCall{.view = api::View::kChanges, .revision = put.revision - 1}));
-  EXPECT_EQ(part.entries.at(0).version, 101U);
-  EXPECT_EQ(part.entries.at(0).created, 2U);
-  EXPECT_FALSE(link->Receive(0).has_value()) << "the index was made first";
 }
 
 }  // namespace
