@@ -133,7 +133,7 @@ std::uint64_t ReadAll(client::Client* client, bool count_only, const Visit& visi
 text::Json Count(const config::Cluster& cluster, const Options& /*options*/) {
   client::Client client(cluster, {}, client::RealEnvironment(cluster));
   const auto count = [&client] { return ReadAll(&client, true, [](const api::Entry&) {}); };
-  count();  // The first one makes the node's index of versions.
+  count();  // It warms up.
   const Micros began = system::MonotonicNow();
   const std::uint64_t keys = count();
   return {{"operations", keys}, {"us", system::MonotonicNow() - began}};

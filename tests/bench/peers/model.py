@@ -13,12 +13,14 @@ from parts import THROUGHPUT_KEYS, Turns
 NODES = 3
 CAS_CASES = (("own keys", 64), ("own keys", 256), ("one key", 16))
 WRITERS = 64  # beside a scan
+# A scan lasts as long as so many other runs. A short one sees only the first keys, which the writers change.
+SCAN_RUNS = 5
 WATCHED_RATE = 10_000
 LEASES = 10_000
 
 
 def model_seconds(bench):
-    cases = (len(CAS_CASES) + 3) * 2 + 5
+    cases = (len(CAS_CASES) + 1 + 2 * SCAN_RUNS) * 2 + 5
     return 60 + 80 * bench.keys / 1e6 + bench.runs * cases * (bench.seconds + 2)
 
 
@@ -48,14 +50,11 @@ def model(bench):
         each("watches", "watch", lambda _: _watch(bench, cairn))
 
 
-def _writes(bench, system, rate=0):
-    return system.begin_load("put", WRITERS, THROUGHPUT_KEYS, bench.seconds, rate=rate)
-
-
 def _scan(bench, system):
-    alone = _writes(bench, system).figures()["throughput"]
-    writes = _writes(bench, system)
-    scan = system.begin_scan(bench.seconds).figures()
+    seconds = SCAN_RUNS * bench.seconds
+    alone = system.begin_load("put", WRITERS, THROUGHPUT_KEYS, seconds).figures()["throughput"]
+    writes = system.begin_load("put", WRITERS, THROUGHPUT_KEYS, seconds)
+    scan = system.begin_scan(seconds).figures()
     return {"throughput": scan["throughput"], "writes_kept": writes.figures()["throughput"] / alone}
 
 
