@@ -245,10 +245,13 @@ class Cluster:
             self.nodes[node_id].start()
 
     def form(self, wrap_of=None):
-        """Starts all nodes and waits until one leads. `wrap_of(node)`: see Node.start."""
+        """Starts all nodes and waits until one leads and all have the blocks that a new cluster decides by
+        itself. `wrap_of(node)`: see Node.start."""
         for node in self.nodes.values():
             node.start(wrap=wrap_of(node) if wrap_of else None)
         wait_until("all nodes listen", self._all_listen)
+        for node in self.nodes.values():
+            node.says("the cluster key is")
         self.leader()
         return self
 
@@ -355,8 +358,10 @@ class Cluster:
         """Waits until a node leads, and returns its id."""
 
         def find():
-            leader = self.status()["leader"]
-            return leader if leader != other_than else None
+            status = self.status()
+            # For a moment followers still name a leader that is dead.
+            leading = {node["id"] for node in status["nodes"] if node["role"] == "leader"}
+            return status["leader"] if status["leader"] in leading - {other_than} else None
 
         return wait_until(f"a node leads (other than {other_than})", find)
 

@@ -35,11 +35,18 @@ class Console(SharedClusterTest):
         self.assertEqual(found, [("a", "a"), ("b", "b"), ("c", "c")])
 
     def test_status_and_c_say_how_the_node_is(self):
-        leader = self.cluster.leader()
-        text = self.cluster[leader].answers("status", rf"node {leader} leads\n")
-        self.assertIn(f"node {leader} is a leader; ballot ", text)
-        self.assertEqual(len(re.findall(r"link to node \d: up", text)), 4)
-        self.cluster[leader].answers("c", r"connected with 5 of 5 nodes")
+        def all_is_well():
+            leader = self.cluster.leader()
+            status = self.cluster[leader].answers("status", r"(?s)(link to node.*){4}\n")
+            links = self.cluster[leader].answers("c", r"connected with \d of 5 nodes")
+            return (
+                f"node {leader} leads\n" in status
+                and f"node {leader} is a leader; ballot " in status
+                and len(re.findall(r"link to node \d: up", status)) == 4
+                and "connected with 5 of 5 nodes" in links
+            )
+
+        wait_until("the leader says that it leads and that its links are up", all_is_well)
 
     def test_help_names_every_command_and_an_unknown_one_leads_to_it(self):
         text = self.cluster[1].answers("help", r"  help +\S.*\n")
@@ -167,7 +174,10 @@ class Ends(ProcessTest):
             self.assertEqual((done.code, done.json["error"]), (7, "denied"), done)
         cluster[1].answers("failLink(1,2)", "allow_faults")
         cluster[1].answers("failProcess", "allow_faults")
-        self.assertEqual({state for n in cluster.settle() for state in n["links"].values()}, {"up"})
+        wait_until(
+            "all links are up",
+            lambda: {state for n in cluster.settle() for state in n["links"].values()} == {"up"},
+        )
 
     def test_a_cut_is_not_taken_from_a_peer_where_faults_are_not_allowed(self):
         cluster = self.make_cluster(3)

@@ -68,10 +68,11 @@ class Failover(ProcessTest):
         leader = cluster.leader()
         tip = cluster.settle()[0]["tip"]
         others = [node_id for node_id in cluster.nodes if node_id != leader]
+        shell = Shell(cluster, leader, timeout=30)
+        shell.ask("get k")  # Connect first: a leader that hears nobody soon steps down.
         for node_id in others:
             cluster[node_id].signal(signal.SIGSTOP)
         # The accepts reach the sockets of the others, who can't answer.
-        shell = Shell(cluster, leader, timeout=30)
         shell.say("put k new")
         wait_until(
             "the leader has sealed the block",

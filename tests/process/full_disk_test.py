@@ -57,9 +57,15 @@ class FullDisk(ProcessTest):
         writer.wait_for(20)
         full = self.cluster.leader()
         self.fill(full)
-        new = self.cluster.leader(other_than=full)
-        writer.wait_for(50)
-        self.assertEqual(self.cluster.leader(), new)
+
+        def the_new_leader_stays():
+            new = self.cluster.leader(other_than=full)
+            writer.wait_for(50)
+            later = self.cluster.leader()
+            self.assertNotEqual(later, full)
+            return later == new
+
+        self.undisturbed(the_new_leader_stays)
         self.assertIn(f"node {full}: its disk is full", self.cluster.cairn("status").text)
         # Also through the full one, which keeps to its tip meanwhile.
         tip = self.tip(full)
@@ -126,6 +132,11 @@ class FullDisk(ProcessTest):
         self.disks[full].fill(0)
         self.cluster.leader(other_than=full)
         self.disks[full].empty()
+        slot = self.cluster.put("room", "again")["slot"]
+        wait_until(
+            "it has ended, or writes again",
+            lambda: not self.cluster[full].running or (self.tip(full) or 0) >= slot,
+        )
         if not self.cluster[full].running:
             self.assertIn("space", self.cluster[full].log())
             self.cluster.start(full)

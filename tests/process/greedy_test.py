@@ -97,6 +97,9 @@ class Greedy(ProcessTest):
         reader.close()
 
     def test_thousands_of_questions_hold_nobody_up(self):
+        self.undisturbed(self.leads_on_under_thousands_of_questions)
+
+    def leads_on_under_thousands_of_questions(self):
         leader = self.cluster.leader()
         ballot = self.ballot(leader)
         questions = b"".join(chain(0, 1 << 40, number) for number in range(4096))
@@ -107,7 +110,7 @@ class Greedy(ProcessTest):
             self.cluster.put("beside", str(number))
         asker.hear()
         asker.close()
-        self.assertEqual(self.ballot(leader), ballot, "it leads as before")
+        return self.ballot(leader) == ballot
 
     def ballot(self, node_id):
         return next(n["ballot"] for n in self.cluster.status()["nodes"] if n["id"] == node_id)

@@ -15,7 +15,8 @@ def size_of(proof):
 class Heads(ProcessTest):
     def test_a_head_covers_every_write_acknowledged_before_whichever_node_is_asked(self):
         cluster = self.make_cluster(3).form()
-        asked, leader = str(cluster.follower()), str(cluster.leader())
+        leader = str(cluster.leader())
+        asked = "2" if leader == "1" else "1"
         # The asked node learns of new blocks only from the other follower, and later.
         self.assertEqual(cluster.cairn("fault", "failLink", asked, leader).code, 0)
         slot = cluster.put("key", "value", "--node", leader)["slot"]

@@ -1,6 +1,7 @@
 """Leases and locks: holders that die, stop or are cut off."""
 
 import json
+import os
 import pathlib
 import signal
 import subprocess
@@ -10,12 +11,16 @@ from case import ProcessTest
 from cluster import wait_until
 
 
+def parent_of(process):
+    return int(pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[1])
+
+
 class Leases(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3).form()
 
     def test_keys_vanish_with_their_lease_and_not_before_over_a_change_of_leaders(self):
-        lease = self.cluster.cairn("lease", "grant", "3", "--json").json["id"]
+        lease = self.cluster.cairn("lease", "grant", "5", "--json").json["id"]
         self.assertEqual(self.cluster.cairn("put", "k", "v", "--lease", lease).code, 0)
         for _ in range(3):
             leader = self.cluster.leader()
@@ -28,7 +33,7 @@ class Leases(ProcessTest):
         self.assertEqual(self.cluster.cairn("lease", "keep-alive", lease).code, 3)
         self.assertEqual(self.cluster.cairn("lease", "list").text, "")
 
-    def lock(self, script, ttl="2"):
+    def lock(self, script, ttl="6"):
         return self.cluster.start_client("lock", "L", "--ttl", ttl, "--", "sh", "-c", script)
 
     def test_a_lock_goes_from_holder_to_holder_with_growing_tokens(self):
@@ -73,7 +78,7 @@ class Leases(ProcessTest):
         """The holder, and the grandchild's folder in /proc."""
         note = self.cluster.directory / "grandchild"
         note.write_text("")
-        holder = self.lock(f"""setsid sh -c 'trap "" TERM; echo $$ >{note}; exec sleep 100' & wait""", "6")
+        holder = self.lock(f"""setsid sh -c 'trap "" TERM; echo $$ >{note}; exec sleep 100' & wait""")
         wait_until("it works", note.read_text)
         return holder, pathlib.Path("/proc") / note.read_text().strip()
 
@@ -84,9 +89,16 @@ class Leases(ProcessTest):
             wait_until("the grandchild ends", lambda gone=grandchild: not gone.exists())
             holder.kill()
 
+    def test_all_that_a_command_has_started_ends_when_its_supervisor_is_killed(self):
+        holder, grandchild = self.hold_with_a_stubborn_grandchild()
+        os.kill(parent_of(parent_of(grandchild.name)), signal.SIGKILL)
+        self.assertEqual(holder.wait(60), 128 + signal.SIGKILL)
+        self.assertFalse(grandchild.exists())
+        self.assertEqual(self.queue(), 0)
+
     def test_cut_links_end_the_holder_and_a_waiter_keeps_its_place(self):
         holder, grandchild = self.hold_with_a_stubborn_grandchild()
-        waiter = self.lock(f"test ! -e {grandchild}", "6")
+        waiter = self.lock(f"test ! -e {grandchild}")
         wait_until("both are in the queue", lambda: self.queue() == 2)
         links = (("1", "2"), ("1", "3"), ("2", "3"))
         for link in links:

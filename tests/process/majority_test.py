@@ -85,7 +85,9 @@ class Majority(SharedClusterTest):
     def test_three_of_five_dead_refuses_in_clear_words_and_one_back_serves_again(self):
         cluster = self.cluster
         cluster.put("three", "before")
-        dead = [cluster.leader(), *[n for n in cluster.nodes if n != cluster.leader()][:2]]
+        cluster.settle()
+        leader = cluster.leader()
+        dead = [leader, *[n for n in cluster.nodes if n != leader][:2]]
         alive = [node_id for node_id in cluster.nodes if node_id not in dead]
         cluster.kill(*dead)
         for words in (("put", "three", "during"), ("get", "three"), ("del", "three")):

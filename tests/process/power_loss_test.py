@@ -85,12 +85,14 @@ class PowerLoss(ProcessTest):
         acknowledged, lost = [], {}
         for number in range(4):
             writers = [
-                Writer(cluster, node_id, unique_puts(f"{number}-{node_id}"), 1, until_refused=True)
+                Writer(cluster, node_id, unique_puts(f"{number}-{node_id}"), 1)
                 for node_id in cluster.nodes
             ]
             for writer in writers:
                 writer.wait_for(30)
             cluster.kill()
+            for writer in writers:
+                writer.tell_to_stop()
             for node in cluster.nodes.values():
                 lost.update(power_loss.lose(node.data, power_loss.notes_of(node)))
             for writer in writers:

@@ -51,6 +51,8 @@ class Readmission(ProcessTest):
             known = {(node, new) for _, node, new in self.decisions(cluster)}
             return all((node, incarnation(cluster[node])) in known for node in ids)
 
+        for node in ids:
+            cluster[node].says("listens on")
         cluster.leader()
         wait_until(f"nodes {ids} are readmitted", readmitted)
         wait_until(

@@ -77,10 +77,11 @@ class Tradition(ProcessTest):
 
     def test_the_leader_fails_and_another_one_goes_on_with_what_was_accepted(self):
         others = [node for node in self.cluster.nodes if node != self.leader]
+        client = Shell(self.cluster, self.leader)
+        client.ask("get a")  # Connect first: a leader that hears nobody soon steps down.
         for node in others:
             self.cluster[node].signal(signal.SIGSTOP)
         # The block reaches the sockets of the others, who can't answer.
-        client = Shell(self.cluster, self.leader)
         client.say("put a survives")
         accept = {"node": self.leader, "event": "Accept"}
         slot = self.watch.sees(self.since, accept)[0]["slot"]

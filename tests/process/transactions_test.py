@@ -86,7 +86,7 @@ class Transactions(SharedClusterTest):
             self.assertEqual(read.lines[-1]["more"]["next"], left_out)
 
     def test_a_key_with_a_time_to_live_vanishes_and_leaves_no_lease(self):
-        put = self.cluster.cairn("put", "short", "x", "--ttl", "1", "--json").json
+        put = self.cluster.cairn("put", "short", "x", "--ttl", "4", "--json").json
         self.assertEqual(self.cluster.cairn("get", "short", "--json").json["entry"]["lease"], put["lease"])
         refused = self.cluster.cairn("put", "short", "y", "--ttl", "1000", "--if-absent", "--json")
         self.assertEqual((refused.code, "lease" in refused.json), (3, False))

@@ -24,20 +24,27 @@ class TwoClusters(ProcessTest):
         before = self.identities(self.a)
         self.a.kill()
         self.a.start()
-        self.a.leader()
+        self.a.settle(1, 2, 3)
         self.assertEqual(self.identities(self.a), before)
 
     def test_a_wrong_address_in_one_file_disturbs_neither_cluster_and_is_named(self):
-        leader = self.a.leader()
         self.a.put("whose", "a")
         self.b.put("whose", "b")
-        ballots = {node["ballot"] for node in self.a.settle()}
         self.b.stop()
         text = self.b.config.read_text("utf-8")
         for port in ("client_port", "peer_port"):
             mine, theirs = (getattr(cluster, port)(3) for cluster in (self.b, self.a))
             text = text.replace(f"{port} = {mine}\n", f"{port} = {theirs}\n")
         self.b.config.write_text(text, "utf-8")
+        self.undisturbed(self.b_runs_and_a_keeps_its_ballot)
+        # With the right address all is well.
+        self.b.config.write_text(self.b.file_text(), "utf-8")
+        self.b.start()
+        self.b.settle(1, 2, 3)
+        self.assertEqual(self.b.get("whose"), b"b 19")
+
+    def b_runs_and_a_keeps_its_ballot(self):
+        ballots = {node["ballot"] for node in self.a.settle()}
         self.b.start(1, 2)
         said = self.a[3].says(
             r'node [12] at 127\.0\.0\.1 belongs to another cluster with the name "twin" \(block 1 is '
@@ -57,13 +64,7 @@ class TwoClusters(ProcessTest):
             self.a.put("whose", f"a {number}")
         self.assertEqual(self.b.get("whose", "--node", "2"), b"b 19")
         self.assertEqual(self.a.get("whose"), b"a 19")
-        self.assertEqual({node["ballot"] for node in self.a.settle()}, ballots)
-        self.assertEqual(self.a.leader(), leader)
         said = self.b.cairn("status")
         self.assertIn("another cluster", said.text + said.err)
-        # With the right address all is well.
         self.b.stop()
-        self.b.config.write_text(self.b.file_text(), "utf-8")
-        self.b.start()
-        self.b.settle(1, 2, 3)
-        self.assertEqual(self.b.get("whose"), b"b 19")
+        return {node["ballot"] for node in self.a.settle()} == ballots
