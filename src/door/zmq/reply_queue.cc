@@ -8,6 +8,8 @@ namespace {
 
 // Connections whose memory is kept; after a burst the rest is freed.
 constexpr std::size_t kKeptConnections = 256;
+// Bytes. Copying such a value costs more than a frame does.
+constexpr std::size_t kEndsAFrame = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -19,7 +21,10 @@ void ReplyQueue::Add(const ReturnAddress& to, const api::ReplyBody& body) {
   if (!connection.batch.Fits(body)) {
     Send(connection);
   }
-  if (const Status status = connection.batch.Add(to.call_id, body); !status.ok()) {
+  const auto* const answer = std::get_if<api::Answer>(&body);
+  if (answer != nullptr && answer->value.size() >= kEndsAFrame) {
+    Send(connection, to.call_id, answer);
+  } else if (const Status status = connection.batch.Add(to.call_id, body); !status.ok()) {
     ++unsent_;
     limiter_->Warn("to a client: " + status.message());
   }
@@ -56,14 +61,15 @@ void ReplyQueue::Flush() {
   }
 }
 
-void ReplyQueue::Send(Connection& connection) {
-  const std::size_t replies = connection.batch.size();
+void ReplyQueue::Send(Connection& connection, std::uint64_t call_id, const api::Answer* last) {
+  const std::size_t replies = connection.batch.size() + (last == nullptr ? 0 : 1);
   if (replies == 0) {
     return;
   }
   net::ZmtpFrame frame;
-  const Status status =
-      connection.batch.Write([&](std::size_t bytes) { return frame.Allocate(bytes); });
+  const auto allocate = [&frame](std::size_t bytes) { return frame.Allocate(bytes); };
+  const Status status = last == nullptr ? connection.batch.Write(allocate)
+                                        : connection.batch.WriteWith(call_id, *last, allocate);
   if (!status.ok()) {
     limiter_->Warn("to a client: " + status.message());
     connection.batch = net::ReplyBatch(header_);

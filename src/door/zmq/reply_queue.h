@@ -34,7 +34,8 @@ class ReplyQueue {
     net::ReplyBatch batch;
   };
   Connection& ConnectionOf(const ReturnAddress& to);
-  void Send(Connection& connection);
+  /// Sends the queued replies, and `last` as the answer to that call.
+  void Send(Connection& connection, std::uint64_t call_id = 0, const api::Answer* last = nullptr);
 
   net::ClientHeader header_;
   net::Listener* port_;

@@ -49,6 +49,8 @@ class ReplyBatch {
   [[nodiscard]] bool Fits(const api::ReplyBody& body) const;
   Status Add(std::uint64_t id, const api::ReplyBody& body);
   Status Write(const Allocate& allocate);
+  /// Add and Write in one step, which saves a copy of the value.
+  Status WriteWith(std::uint64_t id, const api::Answer& answer, const Allocate& allocate);
   [[nodiscard]] std::size_t size() const;
 
  private:

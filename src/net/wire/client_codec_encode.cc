@@ -252,6 +252,14 @@ Status ReplyBatch::Add(std::uint64_t id, const api::ReplyBody& body) {
   return batch_->Add(reply);
 }
 
+Status ReplyBatch::WriteWith(std::uint64_t id, const api::Answer& answer,
+                             const Allocate& allocate) {
+  wire::Reply reply;
+  reply.set_id(id);
+  Fill(answer, reply.mutable_answer());
+  return batch_->Write(allocate, &reply);
+}
+
 Status ReplyBatch::Write(const Allocate& allocate) { return batch_->Write(allocate); }
 std::size_t ReplyBatch::size() const { return batch_->size(); }
 

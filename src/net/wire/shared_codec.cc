@@ -108,6 +108,25 @@ BlockPtr CheckedBlock(const std::string& bytes, FieldCheck& check, bool masked =
   return std::move(block).value();
 }
 
+constexpr std::uint32_t kMessagesTag =
+    static_cast<std::uint32_t>(kMessagesField) << 3 | WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
+
+/// The bytes that the message takes in a frame.
+std::size_t FieldSizeOf(const google::protobuf::MessageLite& message) {
+  const std::size_t size = message.ByteSizeLong();
+  return CodedOutputStream::VarintSize32(kMessagesTag) + CodedOutputStream::VarintSize64(size) +
+         size;
+}
+
+/// Requires: FieldSizeOf has given the size of `to`.
+void PutField(const google::protobuf::MessageLite& message, std::span<std::uint8_t> to) {
+  std::uint8_t* end = CodedOutputStream::WriteTagToArray(kMessagesTag, to.data());
+  end = CodedOutputStream::WriteVarint32ToArray(static_cast<std::uint32_t>(message.GetCachedSize()),
+                                                end);
+  end = message.SerializeWithCachedSizesToArray(end);
+  CAIRN_CHECK(end == to.data() + to.size(), "a message is as long as it said");
+}
+
 }  // namespace
 
 bool PlausibleShape(std::string_view bytes) {
@@ -167,35 +186,31 @@ bool Batch::Fits(std::size_t bytes) const {
 }
 
 Status Batch::Add(const google::protobuf::MessageLite& message) {
-  constexpr std::uint32_t kTag =
-      static_cast<std::uint32_t>(kMessagesField) << 3 | WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
-  const std::size_t size = message.ByteSizeLong();
-  if (size > limit_) {
-    return TooLarge(size, limit_);
-  }
   const std::size_t before = bytes_.size();
-  const std::size_t with =
-      before + CodedOutputStream::VarintSize32(kTag) + CodedOutputStream::VarintSize64(size) + size;
-  if (with > limit_) {
-    return TooLarge(with, limit_);
+  const std::size_t size = FieldSizeOf(message);
+  if (before + size > limit_) {
+    return TooLarge(before + size, limit_);
   }
-  bytes_.resize(with);
-  auto* at = reinterpret_cast<std::uint8_t*>(bytes_.data());
-  std::uint8_t* end = CodedOutputStream::WriteTagToArray(kTag, at + before);
-  end = CodedOutputStream::WriteVarint64ToArray(size, end);
-  end = message.SerializeWithCachedSizesToArray(end);
-  CAIRN_CHECK(end == at + with, "a message is as long as it said");
+  bytes_.resize(before + size);
+  PutField(message, {reinterpret_cast<std::uint8_t*>(bytes_.data()) + before, size});
   ++messages_;
   return Status::Ok();
 }
 
-Status Batch::Write(const Allocate& allocate) {
-  std::uint8_t* memory = allocate(bytes_.size());
+Status Batch::Write(const Allocate& allocate, const google::protobuf::MessageLite* last) {
+  const std::size_t size = bytes_.size() + (last == nullptr ? 0 : FieldSizeOf(*last));
+  if (size > limit_) {
+    return TooLarge(size, limit_);
+  }
+  std::uint8_t* memory = allocate(size);
   if (memory == nullptr) {
-    return NoMemory(bytes_.size());
+    return NoMemory(size);
   }
   // std::copy between these two types copies byte by byte: a quarter of the work for a large value.
   std::memcpy(memory, bytes_.data(), bytes_.size());
+  if (last != nullptr) {
+    PutField(*last, std::span(memory, size).subspan(bytes_.size()));
+  }
   Reset();
   return Status::Ok();
 }

@@ -114,8 +114,9 @@ class Batch {
   /// Usage, and the message is not added, if the frame would be larger than the limit.
   Status Add(const google::protobuf::MessageLite& message);
   /// Writes the frame into the memory that `allocate` returns, and clears the batch. Other, and
-  /// nothing has changed, if there is no memory.
-  Status Write(const Allocate& allocate);
+  /// nothing has changed, if there is no memory. `last`: one more message, which goes there without a
+  /// copy in the batch; Usage as for Add.
+  Status Write(const Allocate& allocate, const google::protobuf::MessageLite* last = nullptr);
   /// The number of messages in the frame.
   [[nodiscard]] std::size_t size() const { return messages_; }
 

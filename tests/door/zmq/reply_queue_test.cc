@@ -18,12 +18,15 @@ class ReplyQueueTest : public ::testing::Test {
     }
     return {.connection = listener_->from()};
   }
-  static bool WaitFor(zmq::socket_t& socket) {
+  bool WaitFor(zmq::socket_t& socket) {
     zmq_pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};
-    return zmq_poll(&item, 1, 30'000) == 1;
+    for (int i = 0; i < 3'000 && zmq_poll(&item, 1, 10) != 1; ++i) {
+      listener_->Look();  // It sends what the socket did not take at once.
+    }
+    return item.revents != 0;
   }
   /// The ids of the replies in the next frame.
-  static std::vector<std::uint64_t> NextFrame(net::testing::Stranger& client) {
+  std::vector<std::uint64_t> NextFrame(net::testing::Stranger& client) {
     EXPECT_TRUE(WaitFor(client.socket()));
     zmq::message_t frame;
     EXPECT_TRUE(net::TryReceive(client.socket(), frame));
@@ -81,14 +84,15 @@ TEST_F(ReplyQueueTest, RepliesToOneConnectionShareAFrameInTheirOrder) {
 TEST_F(ReplyQueueTest, NothingLeavesBeforeTheFlushUnlessTheFrameIsFull) {
   net::testing::Stranger client(port_);
   const ReturnAddress to = Greet(client);
-  Add(to, 1, net::kBatchBytes / 2);
-  Add(to, 2, net::kBatchBytes / 2);
-  Add(to, 3);
-  EXPECT_EQ(NextFrame(client), Ids{1}) << "it had to make room";
+  for (std::uint64_t id = 1; id <= 5; ++id) {
+    Add(to, id, net::kBatchBytes / 5);
+  }
+  Add(to, 6);
+  EXPECT_EQ(NextFrame(client), (Ids{1, 2, 3, 4})) << "it had to make room";
   zmq::message_t frame;
   EXPECT_FALSE(net::TryReceive(client.socket(), frame));
   queue_.Flush();
-  EXPECT_EQ(NextFrame(client), (Ids{2, 3}));
+  EXPECT_EQ(NextFrame(client), (Ids{5, 6}));
 }
 
 TEST_F(ReplyQueueTest, AReplyThatNoFrameCanHoldIsLostAloneAndSaid) {
@@ -121,6 +125,17 @@ TEST_F(ReplyQueueTest, ACrowdIsAnsweredAndThoseWhoAreGoneAreCounted) {
   queue_.Flush();
   EXPECT_EQ(NextFrame(client), Ids{7});
   EXPECT_EQ(queue_.unsent(), 2 * kGone);
+}
+
+TEST_F(ReplyQueueTest, ALargeValueEndsItsFrame) {
+  net::testing::Stranger client(port_);
+  const ReturnAddress to = Greet(client);
+  Add(to, 1);
+  Add(to, 2, 70'000);
+  Add(to, 3);
+  queue_.Flush();
+  EXPECT_EQ(NextFrame(client), (Ids{1, 2}));
+  EXPECT_EQ(NextFrame(client), Ids{3});
 }
 
 }  // namespace
