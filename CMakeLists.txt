@@ -137,7 +137,8 @@ cairn_library(chain src/chain cairn_api cairn_text cairn_sodium OpenSSL::Crypto)
 target_compile_definitions(cairn_chain PRIVATE OPENSSL_API_COMPAT=0x10100000L)  # src/chain/sha256.cc
 cairn_library(kv src/kv cairn_api)
 cairn_library(replica src/replica cairn_paxos cairn_chain cairn_kv)
-cairn_library(storage storage cairn_replica cairn_rocksdb Threads::Threads)
+find_library(XXHASH_LIBRARY libxxhash.${CAIRN_LINKAGE} REQUIRED)
+cairn_library(storage storage cairn_replica cairn_rocksdb ${XXHASH_LIBRARY} Threads::Threads)
 cairn_library(config src/config cairn_chain cairn_keys)  # with the headers of toml++ alone
 # One library for the messages of each folder of proto. The program has the whole Protobuf library,
 # because the etcd door translates messages to JSON; two variants of it in one program would disturb

@@ -8,7 +8,7 @@ cairn_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev libzmq3-dev
   cppzmq-dev libsodium-dev libprotobuf-dev protobuf-compiler libssl-dev libgtest-dev libcli11-dev
   libtomlplusplus-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libedit-dev libmimalloc-dev
-  libnghttp2-dev)
+  libnghttp2-dev libxxhash-dev)
 # Also needed to check it. The sanitizers' builds use clang++, which compiles them in half of the time
 # that g++ takes.
 test_packages=(clang libclang-rt-14-dev clang-format clang-tidy openssl strace tmux etcd-client)

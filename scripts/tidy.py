@@ -38,7 +38,7 @@ LAYERS = {
     "src/config": 3,
     "storage/files": 4,
     "storage/ledger": 5,
-    "storage/state": 5, "storage/history": 6,
+    "storage/state": 6, "storage/history": 6,
     "storage/salvage": 6,
     "storage/directory": 7,
     "src/net/wire": 4,
@@ -65,6 +65,7 @@ IMPURE_HEADERS = re.compile(
 # A place is a folder or a file; the predicate for codec files is in allowed_at.
 PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
+    ("xxHash", re.compile(r"xxhash\.h"), ("storage",), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/net", "src/door/etcd"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/keys", "src/chain", "src/net/wire/curve.cc"), None),

@@ -6,7 +6,8 @@ namespace cairn::kv {
 
 HeadBytes::HeadBytes(const RecordHead& head) : bytes_() {
   char* end = bytes_.data();
-  *end++ = head.continues ? '\1' : '\0';
+  *end++ =
+      static_cast<char>((head.continues ? kContinuesFlag : 0) | (head.placed ? kPlacedFlag : 0));
   for (const std::uint64_t number :
        {head.slot, head.revision, head.revision - head.created, head.version, head.lease}) {
     end = PutVarint(number, end);
@@ -21,7 +22,8 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   Reader r(record);
   RecordHead head;
-  head.continues = r.U8() != 0;
+  head.continues = (r.U8() & kContinuesFlag) != 0;
+  head.placed = IsPlaced(record);
   head.slot = r.Varint();
   head.revision = r.Varint();
   head.created = head.revision - r.Varint();
@@ -41,9 +43,10 @@ RecordHead MergedRecord::Merge(std::optional<std::string_view> older, std::strin
     head.continues = false;
     if (older) {
       std::string_view replaced;
-      const RecordHead before = DecodeRecord(*older, &replaced);
+      RecordHead before = DecodeRecord(*older, &replaced);
       if (before.revision == head.revision) {
         continues_ = before.continues;
+        before.placed = head.placed;
         return before;  // the older record already contains the newer one
       }
       head.continues = before.continues;

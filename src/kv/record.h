@@ -1,7 +1,7 @@
 #pragma once
 // How the store keeps the entry of a key in the table.
 //
-//   record   u8 1 if it continues, else 0 | varint slot | varint revision |
+//   record   u8 flags: 1 continues, 2 placed | varint slot | varint revision |
 //            varint revision - created | varint version | varint lease | value
 //
 // A put does not read what it replaces, because that would take longer than the put itself. It
@@ -36,9 +36,17 @@ struct RecordHead {
   Revision created = 0;       ///< At which it was created (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since then.
   std::uint64_t lease = 0;    ///< 0: none.
+  bool placed = false;  ///< A place stands for the value. Only a table itself sees such records.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
+
+inline constexpr int kContinuesFlag = 1;
+inline constexpr int kPlacedFlag = 2;
+
+[[nodiscard]] inline bool IsPlaced(std::string_view record) {
+  return !record.empty() && (record.front() & kPlacedFlag) != 0;
+}
 
 /// The encoded form of a head.
 class HeadBytes {

@@ -14,7 +14,8 @@
 namespace cairn::kv {
 namespace {
 
-constexpr std::uint8_t kTableVersion = 4;
+constexpr std::uint8_t kTableVersion = 5;
+constexpr std::uint8_t kVersionWithoutPlaces = 4;  // It differs in nothing else (record.h).
 constexpr std::string_view kAppliedKey = "a";
 constexpr std::string_view kIncarnationsKey = "c";
 constexpr std::string_view kReplacedKey = "d";
@@ -54,7 +55,8 @@ Result<Position> PositionOf(const Table& table) {
     return Position{};
   }
   Reader r(*record);
-  if (const std::uint8_t version = r.U8(); version != kTableVersion) {
+  if (const std::uint8_t version = r.U8();
+      version != kTableVersion && version != kVersionWithoutPlaces) {
     return Status::Integrity("the key-value state has format version " + std::to_string(version) +
                              ", and this program reads version " + std::to_string(kTableVersion));
   }
@@ -123,6 +125,7 @@ std::vector<Outcome> StateMachine::Apply(const Block& block) {
               "a block is applied on its parent");
   std::vector<Outcome> outcomes;
   outcomes.reserve(block.requests.size());
+  table_->BeginBlock(block);
   effects_.Begin(revision_);
   results_.Trim();
   for (std::size_t place = 0; place < block.requests.size(); ++place) {

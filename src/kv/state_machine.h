@@ -11,7 +11,7 @@
 // The store has a revision: 1 when it is empty, and one more after each request that changed it.
 //
 // In the table:
-//   "a"                  u8 format version of the whole table=4, u64 applied slot, hash of its
+//   "a"                  u8 format version of the whole table=5, u64 applied slot, hash of its
 //                        block, u64 revision
 //   "c"                  which incarnation each node has, from the cluster's own requests (R7)
 //   "d"                  incarnations that were replaced, oldest first: u32 node and u64

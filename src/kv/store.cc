@@ -3,9 +3,7 @@
 namespace cairn::kv {
 namespace {
 
-constexpr char kPrefix = 'k';
-
-std::string Prefixed(std::string_view key) { return kPrefix + std::string(key); }
+std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
 
 }  // namespace
 
@@ -18,14 +16,14 @@ Entry EntryView::Copy() const {
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView&)>& visit) {
-  const std::string end = to.empty() ? std::string(1, kPrefix + 1) : Prefixed(to);
+  const std::string end = to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
   table.Scan(Prefixed(from), end, [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record});
   });
 }
 
 std::string_view Store::TableKey(std::string_view key) {
-  key_.assign(1, kPrefix);
+  key_.assign(1, kEntryPrefix);
   key_ += key;
   return key_;
 }
@@ -58,6 +56,8 @@ std::optional<Entry> Store::Get(std::string_view key) const {
   const std::optional<std::string> record = table_->Get(Prefixed(key));
   return record ? std::optional<Entry>(EntryView{key, *record}.Copy()) : std::nullopt;
 }
+
+std::size_t Store::SizeOf(std::string_view key) const { return table_->SizeOf(Prefixed(key)); }
 
 std::optional<Entry> Store::GetLatest(std::string_view key) const {
   const std::optional<std::string> record = table_->GetLatest(Prefixed(key));

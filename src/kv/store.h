@@ -16,6 +16,9 @@ namespace cairn::kv {
 
 using api::Entry;
 
+/// In the table, this byte stands before each key of the store.
+inline constexpr char kEntryPrefix = 'k';
+
 /// An entry whose bytes lie in a table.
 struct EntryView {
   std::string_view key;
@@ -46,6 +49,8 @@ class Store {
   [[nodiscard]] std::vector<Age> TakeDeleted() { return std::exchange(deleted_, {}); }
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
+  /// About the bytes of the value; 0 if there is no such key. Cheaper than reading it.
+  [[nodiscard]] std::size_t SizeOf(std::string_view key) const;
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
   [[nodiscard]] std::optional<Entry> GetLatest(std::string_view key) const;
   [[nodiscard]] const Table& table() const { return *table_; }

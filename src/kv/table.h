@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/block.h"
 #include "common/types.h"
 
 namespace cairn::kv {
@@ -32,10 +33,16 @@ class Table : public TableView {
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
   /// Like Get, but a merged record may still continue an older one (record.h): cheaper.
   [[nodiscard]] virtual std::optional<std::string> GetLatest(std::string_view key) const = 0;
+  /// About the size of what Get returns.
+  [[nodiscard]] virtual std::size_t SizeOf(std::string_view key) const {
+    return GetLatest(key).value_or("").size();
+  }
   /// Puts a record on top of what the key has (MergedRecord).
   virtual void Merge(std::string_view key, std::string_view record) = 0;
   virtual void Put(std::string_view key, std::string_view value) = 0;
   virtual void Erase(std::string_view key) = 0;
+  /// The changes of this block follow. It lives until EndBlock.
+  virtual void BeginBlock(const Block& /*block*/) {}
   /// A block's changes are complete. After a crash the table is as it was at one such point.
   virtual void EndBlock() = 0;
   /// The bytes that Get and GetLatest have read from files so far. A small record may continue a large one.

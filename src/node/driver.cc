@@ -33,8 +33,8 @@ void Driver::Turn() {
   }
   replica_->Apply(&effects);
   Send(effects.after_apply);
-  for (const replica::LocalAnswer& answer : effects.answers) {
-    hooks_.on_answer(answer);
+  for (replica::LocalAnswer& answer : effects.answers) {
+    hooks_.on_answer(std::move(answer));
   }
   if (!effects.answers.empty()) {
     door_->Flush();
@@ -90,17 +90,16 @@ void Driver::Serve(const std::vector<replica::ServeBlocks>& wanted) {
 }
 
 void Driver::ServeOne(const replica::ServeBlocks& serve) {
-  auto blocks = ledger_->ReadRange(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+  auto blocks =
+      serve.by_hash
+          ? ledger_->ReadUpperEnd(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes)
+          : ledger_->ReadRange(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
   if (blocks.ok()) {
     Send({{serve.to, paxos::Blocks{std::move(blocks).value(), serve.decided, serve.by_hash}}});
     return;
   }
   // Replies neither with blocks nor with "none": the other node asks elsewhere.
-  const std::vector<replica::Hole> holes = ledger_->holes();
-  const bool known = std::ranges::any_of(holes, [&](const replica::Hole& hole) {
-    return hole.first <= serve.from && serve.from <= hole.last;
-  });
-  if (!known) {
+  if (storage::HoleAt(ledger_->holes(), serve.by_hash ? serve.last : serve.from) == nullptr) {
     hooks_.on_damage(blocks.status());
   }
 }

@@ -22,7 +22,7 @@ class Driver {
  public:
   struct Hooks {
     /// Passes an answer on to the client that waits for it.
-    std::function<void(const replica::LocalAnswer&)> on_answer;
+    std::function<void(replica::LocalAnswer&&)> on_answer;
     /// Called when these messages leave.
     std::function<void(std::span<const replica::Outbound>)> on_send = [](const auto&) {};
     /// Called after a commit, with the time that it took.

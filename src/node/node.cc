@@ -98,7 +98,8 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                                    Micros took) { metrics_->Answered(what, code, took); }}),
       driver_(
           &replica_, memory->ledger.get(), peers_.get(), door_.get(),
-          {.on_answer = [this](const replica::LocalAnswer& answer) { service_.Answer(answer); },
+          {.on_answer =
+               [this](replica::LocalAnswer&& answer) { service_.Answer(std::move(answer)); },
            .on_send = [this](const auto& messages) { trace_.Sends(messages); },
            .on_commit =
                [this](const replica::LedgerWrite& write, Micros took) {

@@ -112,8 +112,7 @@ replica::Token Service::Begin(const door::ReturnAddress& from, Asked what) {
 void Service::BeginRead(door::InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
   // The current value shows how much room the answer will need.
-  const auto entry = machine().store().GetLatest(key);
-  door_->Await(&call.address, kAnswerBytes + (entry ? entry->value.size() : 0));
+  door_->Await(&call.address, kAnswerBytes + machine().store().SizeOf(key));
   replica_->Read(Begin(call.address, Asked::kRead), std::move(key), AuthorOf(call));
 }
 
@@ -210,7 +209,7 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
       call.body);
 }
 
-void Service::Answer(const replica::LocalAnswer& answer) {
+void Service::Answer(replica::LocalAnswer answer) {
   if (const Micros now = system::MonotonicNow();
       ranges_.Take(answer, now) || proofs_.Take(answer, now)) {
     return;
@@ -219,7 +218,7 @@ void Service::Answer(const replica::LocalAnswer& answer) {
   if (call != calls_.end()) {
     const Open& open = call->second;
     hooks_.answered(open.what, answer.answer.code, system::MonotonicNow() - open.since);
-    door_->Reply(open.from, answer.answer);
+    door_->Reply(open.from, std::move(answer.answer));
     calls_.erase(call);
   }
 }

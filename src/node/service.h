@@ -54,7 +54,7 @@ class Service {
   /// Whether a call waits for heads, which the next ticks bring.
   [[nodiscard]] bool IsProving() const { return proofs_.waiting(); }
   /// Passes an answer of the replica on to its client.
-  void Answer(const replica::LocalAnswer& answer);
+  void Answer(replica::LocalAnswer answer);
   /// Requests that wait for an answer of the replica; watches that wait for a change.
   [[nodiscard]] std::size_t open_requests() const { return calls_.size(); }
   [[nodiscard]] std::size_t watches() const { return past_.watches(); }

@@ -167,6 +167,7 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
   StateInDoubt doubt;
   storage::State::Options read_only;
   read_only.read_only = true;
+  read_only.ledger = &ledger;
   auto state = storage::State::Open(directory.path(), read_only);
   doubt.problem = state.ok() ? state.value()->VerifyFiles() : state.status();
   doubt.problem = doubt.problem.ok() ? kv::CheckFormat(*state.value()) : doubt.problem;

@@ -105,7 +105,10 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
         stands_.applied, replayed_.applied(), kNext);
     return Difference{stands_.applied, Status::Integrity(std::move(text))};
   }
-  const std::vector<std::string> keys = Differences(table_, *stored_);
+  std::vector<std::string> keys = Differences(table_, *stored_);
+  if (stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision()) {
+    std::erase(keys, "a");  // It may name an older format.
+  }
   if (keys.empty()) {
     return std::nullopt;
   }

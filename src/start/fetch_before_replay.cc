@@ -78,6 +78,7 @@ class BlockFetcher {
       write.needed = true;
       write.head = ledger.head();
       ledger.Commit(write);
+      repair_ = replica::Repair(ledger.holes());  // Blocks that were in doubt may verify now.
       stamp_.commits = ledger.commits();
       ask_at_ = 0;
     }
@@ -88,7 +89,9 @@ class BlockFetcher {
     if (fetch.from == 0 || fetch.from > last) {
       return;
     }
-    auto blocks = ledger_->ReadRange(fetch.from, last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+    auto blocks = fetch.by_hash
+                      ? ledger_->ReadUpperEnd(fetch.from, last, kMaxCatchUpBlocks, kMaxCatchUpBytes)
+                      : ledger_->ReadRange(fetch.from, last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (blocks.ok()) {
       Send(to, paxos::Blocks{std::move(blocks).value(), head.decided, fetch.by_hash});
     }
@@ -141,8 +144,9 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
     if (system::MonotonicNow() - said >= kSayEvery) {
       said = system::MonotonicNow();
       say(fmt::format(
-          "{} blocks of {} are lost and needed for the replay: they are fetched from the "
-          "other nodes; until then this node neither votes nor serves",
+          "{} blocks of {} are lost and needed for the state: they are fetched from the "
+          "other nodes; until then this node neither votes nor serves. If that takes long, see "
+          "whether they run, and what their logs say of this node",
           fetcher.missing(), directory.Sub("ledger")));
     }
     fetcher.Turn();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chain/block_format.h"
+#include "common/fatal.h"
 #include "start/fetch_before_replay.h"
 #include "start/needs.h"
 #include "start/replay.h"
@@ -21,9 +22,29 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
+/// Handles damage of the ledger that shows only when it is read: the next start salvages.
+Status SalvageNext(const std::string& directory, const Status& damage, const StartUpTalk& talk) {
+  if (damage.code() != Code::kIntegrity) {
+    return damage;
+  }
+  if (Status marked = storage::MarkForSalvage(directory, damage.message()); !marked.ok()) {
+    return marked;
+  }
+  talk.restart(damage.message());
+  return damage;
+}
+
 /// If the running state meets damage, it is moved away, and the next start rebuilds it.
-storage::State::Options StateOptions(const std::string& directory, const StartUpTalk& talk) {
+storage::State::Options StateOptions(const node::DurableState& memory,
+                                     const config::Cluster& cluster, const StartUpTalk& talk) {
+  const std::string& directory = memory.directory.path();
   storage::State::Options options;
+  options.ledger = memory.ledger.get();
+  // A single node can't fetch a damaged block again, so it keeps a second copy of each value.
+  options.places_values = cluster.nodes.size() > 1;
+  options.on_ledger_damage = [directory, talk](const Status& damage) {
+    StopNow(SalvageNext(directory, damage, talk));
+  };
   options.on_damage = [directory, restart = talk.restart](const Status& damage) {
     const auto moved = storage::MoveToQuarantine(directory, "state");
     restart(damage.message() +
@@ -34,24 +55,26 @@ storage::State::Options StateOptions(const std::string& directory, const StartUp
 }
 
 /// Moves the state away and opens a new one.
-Result<std::unique_ptr<storage::State>> FreshState(const storage::DataDirectory& directory,
+Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& memory,
+                                                   const config::Cluster& cluster,
                                                    const std::string& why,
                                                    const StartUpTalk& talk) {
-  const auto moved = storage::MoveToQuarantine(directory.path(), "state");
+  const auto moved = storage::MoveToQuarantine(memory.directory.path(), "state");
   if (!moved.ok()) {
     return moved.status();
   }
   talk.say(why + " It was moved to " + moved.value() + " and is rebuilt from the chain");
-  return storage::State::Open(directory.path(), StateOptions(directory.path(), talk));
+  return storage::State::Open(memory.directory.path(), StateOptions(memory, cluster, talk));
 }
 
-Result<std::unique_ptr<storage::State>> OpenState(const storage::DataDirectory& directory,
+Result<std::unique_ptr<storage::State>> OpenState(const node::DurableState& memory,
+                                                  const config::Cluster& cluster,
                                                   const StartUpTalk& talk) {
-  auto state = storage::State::Open(directory.path(), StateOptions(directory.path(), talk));
+  auto state = storage::State::Open(memory.directory.path(), StateOptions(memory, cluster, talk));
   if (state.ok() || state.status().code() != Code::kIntegrity) {
     return state;
   }
-  return FreshState(directory, state.status().message(), talk);
+  return FreshState(memory, cluster, state.status().message(), talk);
 }
 
 /// True if the state's last block is the chain's block at that slot. A block that can't be read
@@ -70,24 +93,12 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   return block.value()->hash == machine.applied_hash();
 }
 
-/// Handles damage of the ledger that shows only when it is read: the next start salvages.
-Status SalvageNext(const node::DurableState& memory, const Status& damage,
-                   const StartUpTalk& talk) {
-  if (damage.code() != Code::kIntegrity) {
-    return damage;
-  }
-  if (Status marked = storage::MarkForSalvage(memory.directory.path(), damage.message());
-      !marked.ok()) {
-    return marked;
-  }
-  talk.restart(damage.message());
-  return damage;
-}
-
-/// Fetches lost blocks that the replay will need, or that the replica wants in memory.
+/// Fetches lost blocks that the replay will need, that have the values of keys, or that the replica
+/// wants in memory.
 Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
                 const StartUpTalk& talk) {
-  const Slot needed = std::min(memory->machine->applied(), memory->ledger->head().decided);
+  const Slot needed = std::min(memory->state->FirstLostValue().value_or(memory->machine->applied()),
+                               memory->ledger->head().decided);
   return FetchBeforeReplay(cluster, memory->directory, needed, memory->ledger.get(), talk.say);
 }
 
@@ -106,7 +117,7 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
       }
       const auto belongs = BelongsTo(*memory->machine, *memory->ledger);
       if (!belongs.ok()) {
-        return SalvageNext(*memory, belongs.status(), talk);
+        return SalvageNext(memory->directory.path(), belongs.status(), talk);
       }
       if (belongs.value()) {
         return Status::Ok();
@@ -115,7 +126,7 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
     }
     memory->machine.reset();
     memory->state.reset();
-    auto fresh = FreshState(memory->directory, why, talk);
+    auto fresh = FreshState(*memory, cluster, why, talk);
     if (!fresh.ok()) {
       return fresh.status();
     }
@@ -194,7 +205,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status noted = NoteMembership(&memory); !noted.ok()) {
     return noted;
   }
-  auto state = OpenState(memory.directory, talk);
+  auto state = OpenState(memory, cluster, talk);
   if (!state.ok()) {
     return state.status();
   }
@@ -209,7 +220,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   const ReplayOf of{memory.ledger.get(), memory.directory.Sub("ledger"), memory.state.get(),
                     memory.machine.get()};
   if (Status replayed = Replay(of, &memory.recovered, talk.progress); !replayed.ok()) {
-    return SalvageNext(memory, replayed, talk);
+    return SalvageNext(memory.directory.path(), replayed, talk);
   }
   if (Status opened = OpenHistory(&memory, talk); !opened.ok()) {
     return opened;

@@ -23,8 +23,7 @@ struct RocksSizes {
 }
 
 /// Options with modest memory, bounded files and logs, all of RocksDB's checks, and no automatic
-/// retry after an error. The caller adds what is specific to its database. After the first call,
-/// compactions of all databases of this process run at low priority.
+/// retry after an error. The caller adds what is specific to its database.
 [[nodiscard]] rocksdb::Options BaseOptions(const RocksSizes& sizes);
 
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system

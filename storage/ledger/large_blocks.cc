@@ -101,9 +101,15 @@ std::size_t LargeBlocks::LengthOf(std::string_view record) {
   return place ? place->length : record.size();
 }
 
-rocksdb::Status LargeBlocks::Read(std::string_view record, std::string* encoded) const {
-  const std::optional<Place> place = ParsePlace(record);
-  if (!place) {
+rocksdb::Status LargeBlocks::Read(std::string_view place, std::string* encoded) const {
+  encoded->resize(LengthOf(place));
+  return ReadPart(place, 0, *encoded);
+}
+
+rocksdb::Status LargeBlocks::ReadPart(std::string_view record, std::size_t offset,
+                                      std::span<char> bytes) const {
+  const std::optional<Place> place = IsPlace(record) ? ParsePlace(record) : std::nullopt;
+  if (!place || offset + bytes.size() > place->length) {
     return rocksdb::Status::Corruption("the place of the block is damaged");
   }
   std::unique_ptr<rocksdb::RandomAccessFile> file;
@@ -112,14 +118,13 @@ rocksdb::Status LargeBlocks::Read(std::string_view record, std::string* encoded)
   if (!status.ok()) {
     return status;
   }
-  encoded->resize(place->length);
   rocksdb::Slice read;
-  status = file->Read(place->offset, encoded->size(), &read, encoded->data());
-  if (status.ok() && read.size() != encoded->size()) {
+  status = file->Read(place->offset + offset, bytes.size(), &read, bytes.data());
+  if (status.ok() && read.size() != bytes.size()) {
     return rocksdb::Status::Corruption(PathOf(place->file) + " ends before the block does");
   }
-  if (status.ok() && read.data() != encoded->data()) {
-    encoded->assign(read.data(), read.size());
+  if (status.ok() && read.data() != bytes.data()) {
+    std::ranges::copy(read.ToStringView(), bytes.begin());
   }
   return status;
 }

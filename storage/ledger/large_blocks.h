@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -47,6 +48,8 @@ class LargeBlocks {
   /// Reads the encoded block, which nobody has verified yet. Corruption if the place is damaged or
   /// the file too short. It may be called from any thread, while another one appends.
   rocksdb::Status Read(std::string_view place, std::string* encoded) const;
+  /// Like Read, for the bytes from that offset in the block on.
+  rocksdb::Status ReadPart(std::string_view place, std::size_t offset, std::span<char> bytes) const;
 
  private:
   rocksdb::Status BeginFile();

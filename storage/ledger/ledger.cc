@@ -185,6 +185,44 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
   return blocks;
 }
 
+Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size_t max_blocks,
+                                                   std::size_t max_bytes) const {
+  const Result<BlockPtr> top = Read(to);
+  if (!top.ok()) {
+    return top.status();
+  }
+  std::vector<BlockPtr> blocks = {top.value()};
+  std::size_t bytes = top.value()->encoded.size();
+  while (blocks.back()->slot() > from && blocks.size() < max_blocks) {
+    const Result<BlockPtr> below = Read(blocks.back()->slot() - 1);
+    if (!below.ok() || bytes + below.value()->encoded.size() > max_bytes ||
+        !chain::VerifyLink(*below.value(), *blocks.back()).ok()) {
+      break;
+    }
+    bytes += below.value()->encoded.size();
+    blocks.push_back(below.value());
+  }
+  std::ranges::reverse(blocks);
+  return blocks;
+}
+
+bool Ledger::HasInAFile(const Block& block) const {
+  std::string record;
+  if (!LargeBlocks::Takes(block) || HoleAt(impl_->holes, block.slot()) != nullptr ||
+      !impl_->db->Get({}, BlockKey(block.slot()), &record).ok() || !LargeBlocks::IsPlace(record)) {
+    return false;
+  }
+  const Result<HeaderFacts> header = HeaderOfRecord(record);
+  return header.ok() && header->hash == block.hash;
+}
+
+Status Ledger::ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const {
+  std::string record;
+  rocksdb::Status status = impl_->db->Get({}, BlockKey(slot), &record);
+  status = status.ok() ? impl_->large->ReadPart(record, offset, bytes) : status;
+  return status.ok() ? Status::Ok() : impl_->BlockFailure(slot, status);
+}
+
 Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {
   const std::vector<replica::Hole> holes = impl_->Holes();
   rocksdb::ReadOptions options;

@@ -22,6 +22,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -110,6 +111,18 @@ class Ledger {
       Slot from, Slot to, std::size_t max_blocks, std::size_t max_bytes,
       std::vector<std::shared_ptr<Block>>* spares = nullptr) const;
 
+  /// Like ReadRange, but keeps the upper end of the range if not all of it fits or can be read: a peer
+  /// fills a hole from the top down. The errors are those of the block at `to`.
+  [[nodiscard]] Result<std::vector<BlockPtr>> ReadUpperEnd(Slot from, Slot to,
+                                                           std::size_t max_blocks,
+                                                           std::size_t max_bytes) const;
+
+  /// Whether this very block is durable in a file of its own (large_blocks.h).
+  [[nodiscard]] bool HasInAFile(const Block& block) const;
+  /// Reads a part of such a block in its encoded form. The caller must verify the bytes. Integrity if they
+  /// are not there; Other if the disk can't be read.
+  [[nodiscard]] Status ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const;
+
   /// The hashes of the blocks first..last, of which only the headers are read; each is checked by
   /// the one above it. Errors are those of Read. For decided slots, this may be called from any
   /// thread while another one commits.
@@ -136,6 +149,9 @@ class Ledger {
   explicit Ledger(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
+
+/// The hole that contains the slot, or null.
+[[nodiscard]] const replica::Hole* HoleAt(const std::vector<replica::Hole>& holes, Slot slot);
 
 /// Whether `directory` holds a guard, or a ledger with a log or a table (or one that a salvage was
 /// about to install). If so, its incarnation may have sent messages. Other if this can't be

@@ -85,7 +85,4 @@ struct Ledger::Impl {
 /// The options of the ledger's database.
 [[nodiscard]] rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create);
 
-/// The hole that contains the slot, or null.
-[[nodiscard]] const replica::Hole* HoleAt(const std::vector<replica::Hole>& holes, Slot slot);
-
 }  // namespace cairn::storage

@@ -7,10 +7,10 @@
 
 #include "common/fatal.h"
 #include "rocksdb/env.h"
-#include "rocksdb/perf_context.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
+#include "storage/state/placed_values.h"
 #include "storage/state/state_files.h"
 #include "storage/state/state_layers.h"
 #include "storage/state/state_overlay.h"
@@ -21,16 +21,10 @@ namespace {
 
 constexpr std::size_t kRebuildOverlays = 2;
 constexpr std::size_t kRebuildReplay = 16;
-constexpr std::size_t kVerifiedAtATime = std::size_t{4} << 20;
 
 /// The limit plus up to a half of it, depending on the directory's path.
 std::size_t LimitOf(std::size_t limit, const std::string& path) {
   return limit + limit / 2 / 256 * (std::hash<std::string>()(path) % 256);
-}
-
-std::uint64_t LoadedByThisThread() {
-  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
-  return counters.block_read_byte + counters.blob_read_byte;
 }
 
 }  // namespace
@@ -48,6 +42,8 @@ struct State::Impl {
   /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
   /// it.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
+  PlacedValues placed{nullptr, 0};
+  std::size_t placed_bytes = 0;  // Of the values whose places are in the active overlay.
   bool rebuilding = false;
   std::uint64_t loaded_bytes = 0;
 
@@ -58,9 +54,15 @@ struct State::Impl {
   void Freeze();
   /// Drops the frozen overlay if it is written. Returns an error if the write failed.
   [[nodiscard]] rocksdb::Status PickUp(bool wait);
-  [[nodiscard]] const Overlay::Entry* InOverlays(std::string_view key) const;
   [[nodiscard]] std::optional<std::string> Get(std::string_view key);
   const Overlay::Entry* InDatabase(std::string_view key);
+  /// The newest record, unmerged; valid until the next call.
+  [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key);
+  /// Puts the value into a record that has its place.
+  [[nodiscard]] std::optional<std::string> WithValue(std::string_view key,
+                                                     std::optional<std::string> record);
+  /// Stops if the value of that record could not be loaded.
+  [[nodiscard]] std::string Loaded(std::string_view record, Result<std::string> whole) const;
   void Forget();
   void Scan(const StateLayers& layers, std::string_view from, std::string_view to,
             const std::function<bool(std::string_view, std::string_view)>& visit) const;
@@ -142,12 +144,14 @@ void State::Impl::Fail(const char* what, const rocksdb::Status& status) const {
 
 bool State::Impl::Full() const {
   return active->held_bytes() > options.overlay_bytes * (rebuilding ? kRebuildOverlays : 1) ||
-         active->changed_bytes() > options.replay_bytes * (rebuilding ? kRebuildReplay : 1);
+         active->changed_bytes() + placed_bytes >
+             options.replay_bytes * (rebuilding ? kRebuildReplay : 1);
 }
 
 void State::Impl::Freeze() {
   CAIRN_CHECK(writer != nullptr, "a state that was opened read-only is not written");
   frozen = std::move(active);
+  placed_bytes = 0;
   active = std::make_shared<Overlay>(frozen->was_walked());
   writer->Start(frozen);
 }
@@ -170,10 +174,38 @@ rocksdb::Status State::Impl::PickUp(bool wait) {
   return status;
 }
 
-const Overlay::Entry* State::Impl::InOverlays(std::string_view key) const {
+std::optional<std::string_view> State::Impl::Latest(std::string_view key) {
   active->Settle();
   const Overlay::Entry* found = active->Find(key);
-  return found == nullptr && frozen != nullptr ? frozen->Find(key) : found;
+  found = found == nullptr && frozen != nullptr ? frozen->Find(key) : found;
+  return (found != nullptr ? found : InDatabase(key))->value();
+}
+
+std::optional<std::string> State::Impl::WithValue(std::string_view key,
+                                                  std::optional<std::string> record) {
+  if (!record || !placed.IsPlaced(key, *record)) {
+    return record;
+  }
+  loaded_bytes += PlacedValues::LengthOf(*record);
+  return Loaded(*record, placed.LoadCached(*record));
+}
+
+std::string State::Impl::Loaded(std::string_view record, Result<std::string> whole) const {
+  if (whole.ok()) {
+    return std::move(whole).value();
+  }
+  if (whole.status().code() != Code::kIntegrity) {
+    StopNow(whole.status());
+  }
+  // The hashes of the block tell whether it or the state is wrong.
+  const Status block = options.ledger->Read(PlacedValues::SlotOf(record)).status();
+  if (block.ok() || block.code() == Code::kNotFound) {
+    Fail("read", rocksdb::Status::Corruption(whole.status().message()));
+  }
+  if (block.code() == Code::kIntegrity && options.on_ledger_damage) {
+    options.on_ledger_damage(block);
+  }
+  StopNow(block);
 }
 
 std::optional<std::string> State::Impl::Get(std::string_view key) {
@@ -217,7 +249,11 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key) {
 
 void State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
                        const std::function<bool(std::string_view, std::string_view)>& visit) const {
-  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit);
+  const rocksdb::Status status =
+      ScanLayers(db.get(), layers, from, to, [&](std::string_view key, std::string_view record) {
+        return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
+                                            : visit(key, record);
+      });
   if (!status.ok()) {
     Fail("read", status);
   }
@@ -227,6 +263,7 @@ Result<std::unique_ptr<State>> State::Open(const std::string& directory, const O
   auto impl = std::make_unique<Impl>();
   impl->path = AbsolutePath(directory) + "/" + options.name;
   impl->options = options;
+  impl->placed = PlacedValues(options.ledger, options.read_bytes);
   impl->options.overlay_bytes = LimitOf(options.overlay_bytes, impl->path);
   impl->options.replay_bytes = LimitOf(options.replay_bytes, impl->path);
   if (options.read_only) {
@@ -257,17 +294,46 @@ State::State(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 State::~State() = default;
 
-std::optional<std::string> State::Get(std::string_view key) const { return impl_->Get(key); }
+std::optional<std::string> State::Get(std::string_view key) const {
+  return impl_->WithValue(key, impl_->Get(key));
+}
 
 std::optional<std::string> State::GetLatest(std::string_view key) const {
-  const Overlay::Entry* const found = impl_->InOverlays(key);
-  return TextOf(found != nullptr ? found->value() : impl_->InDatabase(key)->value());
+  return impl_->WithValue(key, TextOf(impl_->Latest(key)));
+}
+
+std::size_t State::SizeOf(std::string_view key) const {
+  const std::string_view record = impl_->Latest(key).value_or("");
+  return impl_->placed.IsPlaced(key, record) ? PlacedValues::LengthOf(record) : record.size();
+}
+
+std::optional<Slot> State::FirstLostValue() const {
+  const std::vector<replica::Hole> holes = impl_->options.ledger->holes();
+  std::optional<Slot> first;
+  const auto look = [&](std::string_view key, std::string_view record) {
+    if (impl_->placed.IsPlaced(key, record)) {
+      const Slot slot = PlacedValues::SlotOf(record);
+      if (HoleAt(holes, slot) != nullptr && !impl_->placed.Load(record).ok()) {
+        first = std::min(slot, first.value_or(slot));
+      }
+    }
+    return true;
+  };
+  const StateLayers layers{.active = impl_->active.get(), .frozen = impl_->frozen.get()};
+  if (const rocksdb::Status status =
+          holes.empty() ? rocksdb::Status::OK() : ScanLayers(impl_->db.get(), layers, "", "", look);
+      !status.ok()) {
+    impl_->Fail("read", status);
+  }
+  return first;
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
 
 void State::Merge(std::string_view key, std::string_view record) {
-  impl_->active->Merge(key, record);
+  const std::optional<std::string> placed = impl_->placed.Place(record);
+  impl_->placed_bytes += placed ? record.size() : 0;
+  impl_->active->Merge(key, placed ? *placed : record);
 }
 
 void State::Put(std::string_view key, std::string_view value) { impl_->active->Put(key, value); }
@@ -285,7 +351,14 @@ std::unique_ptr<const kv::TableView> State::Snapshot() {
   return std::make_unique<Kept>(impl_.get());
 }
 
+void State::BeginBlock(const Block& block) {
+  if (impl_->options.places_values) {
+    impl_->placed.BeginBlock(block);
+  }
+}
+
 void State::EndBlock() {
+  impl_->placed.EndBlock();
   if (impl_->trouble->any()) {
     impl_->Fail("write", impl_->trouble->first());
   }
@@ -320,24 +393,7 @@ Status State::Flush() {
 }
 
 Status State::VerifyFiles(const std::function<bool(std::size_t bytes)>& goes_on) const {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  rocksdb::Status status = impl_->db->VerifyChecksum(options);
-  // That leaves out the files of large values, which are verified when they are read. Each part has an
-  // iterator of its own, because an iterator keeps all files that are there.
-  std::uint64_t large = 0;
-  impl_->db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &large);
-  std::string next;
-  for (bool more = large > 0; status.ok() && more;) {
-    const std::unique_ptr<rocksdb::Iterator> at(impl_->db->NewIterator(options));
-    std::size_t bytes = 0;
-    for (at->Seek(next); at->Valid() && bytes < kVerifiedAtATime; at->Next()) {
-      bytes += at->key().size() + at->value().size();
-    }
-    status = at->status();
-    next = at->Valid() ? at->key().ToString() : std::string();
-    more = goes_on(bytes) && !next.empty();
-  }
+  const rocksdb::Status status = VerifyChecksums(impl_->db.get(), goes_on);
   return status.ok() ? Status::Ok() : StateFailure("verify", impl_->path, status, *impl_->refusals);
 }
 

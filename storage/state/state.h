@@ -23,6 +23,7 @@
 
 #include "common/status.h"
 #include "kv/table.h"
+#include "storage/ledger/ledger.h"
 
 namespace rocksdb {
 class Env;
@@ -39,7 +40,8 @@ class State final : public kv::Table {
     /// An overlay is also full at this many bytes of changes, counting repeated changes of one key.
     /// This bounds the replay after a crash (to about a tenth of a second).
     std::size_t replay_bytes = std::size_t{64} << 20;
-    /// Bytes of memory for the cache of reads from RocksDB. When it is full, it is emptied.
+    /// Bytes of memory for the cache of reads from RocksDB, and for that of placed values. A full one
+    /// is emptied.
     std::size_t read_bytes = std::size_t{24} << 20;
     bool read_only = false;       ///< For verify: changes nothing.
     std::string name = "state";   ///< Of its folder in the data directory.
@@ -47,6 +49,13 @@ class State final : public kv::Table {
     /// Called on the thread that uses the state when its files are damaged. Must not return: the
     /// process is stopped if it does. Null: StopNow.
     std::function<void(const Status&)> on_damage = {};
+    /// Has the values of which the state has only places (placed_values.h), and must outlive it. Null: keys
+    /// of the store must not be read from a state that has places.
+    const Ledger* ledger = nullptr;
+    /// New large values stay in the ledger alone.
+    bool places_values = false;
+    /// Like on_damage, when the block of a value is damaged. The state itself is sound.
+    std::function<void(const Status&)> on_ledger_damage = {};
   };
   /// Opens or creates its folder in `directory`. Integrity if it is damaged: the state is derived, so the
   /// caller may move it to quarantine (quarantine.h) and open again. Other if the disk is full or
@@ -60,13 +69,19 @@ class State final : public kv::Table {
   // next block.
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override;
+  [[nodiscard]] std::size_t SizeOf(std::string_view key) const override;
   void Merge(std::string_view key, std::string_view record) override;
   void Put(std::string_view key, std::string_view value) override;
   void Erase(std::string_view key) override;
   void Scan(std::string_view from, std::string_view to,
             const std::function<bool(std::string_view, std::string_view)>& visit) const override;
+  void BeginBlock(const Block& block) override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;
+
+  /// The lowest slot in a hole of the ledger from which a key's value is gone. Keys must not be read
+  /// until there is none. If there are holes, it reads all records. Requires: a ledger.
+  [[nodiscard]] std::optional<Slot> FirstLostValue() const;
 
   /// The state as it is now, which can be read while blocks go on. It must be gone before this object
   /// is. It keeps both overlays in memory, and what RocksDB would otherwise delete on the disk.

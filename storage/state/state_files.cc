@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "kv/record.h"
 #include "rocksdb/merge_operator.h"
+#include "rocksdb/perf_context.h"
 #include "storage/files/rocks.h"
 
 namespace cairn::storage {
@@ -14,6 +15,7 @@ namespace {
 
 constexpr int kFilesToMerge = 3;
 constexpr int kFilesToMergeInARebuild = 12;
+constexpr std::size_t kVerifiedAtATime = std::size_t{4} << 20;
 /// A merge collects at most a quarter of the files of large values, in steps of 1 / kSteps.
 constexpr std::uint64_t kSteps = 64;
 constexpr std::uint64_t kMostSteps = 16;
@@ -116,6 +118,34 @@ rocksdb::Status SetCollecting(rocksdb::DB* db) {
              ? rocksdb::Status::OK()
              : db->SetOptions({{"enable_blob_garbage_collection", part > 0 ? "true" : "false"},
                                {"blob_garbage_collection_age_cutoff", std::to_string(part)}});
+}
+
+rocksdb::Status VerifyChecksums(rocksdb::DB* db,
+                                const std::function<bool(std::size_t bytes)>& goes_on) {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  rocksdb::Status status = db->VerifyChecksum(options);
+  // That leaves out the files of large values, which are verified when they are read. Each part has an
+  // iterator of its own, because an iterator keeps all files that are there.
+  std::uint64_t large = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &large);
+  std::string next;
+  for (bool more = large > 0; status.ok() && more;) {
+    const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
+    std::size_t bytes = 0;
+    for (at->Seek(next); at->Valid() && bytes < kVerifiedAtATime; at->Next()) {
+      bytes += at->key().size() + at->value().size();
+    }
+    status = at->status();
+    next = at->Valid() ? at->key().ToString() : std::string();
+    more = goes_on(bytes) && !next.empty();
+  }
+  return status;
+}
+
+std::uint64_t LoadedByThisThread() {
+  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
+  return counters.block_read_byte + counters.blob_read_byte;
 }
 
 Status StateFailure(const char* what, const std::string& path, const rocksdb::Status& status,

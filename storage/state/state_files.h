@@ -3,6 +3,7 @@
 // which errors its own threads meet.
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -61,5 +62,11 @@ struct LargeValueBytes {
 /// "read", "write".
 [[nodiscard]] Status StateFailure(const char* what, const std::string& path,
                                   const rocksdb::Status& status, const Refusals& refusals);
+
+/// As State::VerifyFiles.
+[[nodiscard]] rocksdb::Status VerifyChecksums(
+    rocksdb::DB* db, const std::function<bool(std::size_t bytes)>& goes_on);
+/// The bytes that RocksDB has read from its files on this thread.
+[[nodiscard]] std::uint64_t LoadedByThisThread();
 
 }  // namespace cairn::storage

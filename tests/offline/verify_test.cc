@@ -354,5 +354,16 @@ TEST_F(VerifyTest, ASoundDirectoryIsToldInASentence) {
   EXPECT_NE(text.find("7 blocks and 7 requests verify"), std::string::npos) << text;
 }
 
+TEST_F(VerifyTest, AStateFromBeforePlacedValuesIsSound) {
+  WriteChain(node_);
+  std::string position = storage::State::Open(node_, {}).value()->Get("a").value();
+  position.front() = 4;
+  PutIntoState("a", position);
+  EXPECT_TRUE(Verify(node_).ok);
+  ++position.back();
+  PutIntoState("a", position);
+  EXPECT_FALSE(Verify(node_).ok) << "the revision is another one";
+}
+
 }  // namespace
 }  // namespace cairn::offline

@@ -63,6 +63,7 @@ class Tradition(ProcessTest):
         )
 
     def test_a_follower_fails_comes_back_and_catches_up(self):
+        tip = self.cluster.settle()[0]["tip"]
         self.cluster.kill(self.follower)
         slot = [self.cluster.put("a", str(value)) for value in range(3)][-1]["slot"]
         self.cluster.start(self.follower)
@@ -73,7 +74,7 @@ class Tradition(ProcessTest):
         self.watch.sees(
             self.since, decided, follower | {"event": "decided", "slot": at_least(slot)}
         )
-        self.cluster[self.follower].says("3 blocks behind")
+        self.cluster[self.follower].says(f"{slot - tip} blocks behind")
 
     def test_the_leader_fails_and_another_one_goes_on_with_what_was_accepted(self):
         others = [node for node in self.cluster.nodes if node != self.leader]

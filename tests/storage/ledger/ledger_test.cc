@@ -108,6 +108,10 @@ TEST(LedgerTest, ARangeKeepsItsLimitsAndYieldsAtLeastOneBlock) {
   EXPECT_EQ(ledger->ReadRange(1, 6, 100, 1).value().size(), 1U);
   EXPECT_EQ(ledger->ReadRange(7, 9, 100, 1 << 20).status().code(), Code::kNotFound);
   EXPECT_EQ(ledger->ReadRange(3, 2, 100, 1 << 20).status().code(), Code::kNotFound);
+  EXPECT_EQ(ledger->ReadUpperEnd(2, 6, 100, 1 << 20).value().size(), 5U);
+  EXPECT_EQ(ledger->ReadUpperEnd(1, 6, 2, 1 << 20).value().front()->slot(), 5U);
+  EXPECT_EQ(ledger->ReadUpperEnd(1, 6, 100, 2600).value().front()->slot(), 5U);
+  EXPECT_EQ(ledger->ReadUpperEnd(1, 6, 100, 1).value().front()->slot(), 6U);
 }
 
 TEST(LedgerTest, SmallAndLargeBlocksAreReadAlike) {

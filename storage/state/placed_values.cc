@@ -1,0 +1,117 @@
+#include "storage/state/placed_values.h"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+#include "common/coding.h"
+#include "common/limits.h"
+#include "kv/record.h"
+#include "kv/store.h"
+#include "storage/state/state_files.h"
+
+namespace cairn::storage {
+namespace {
+
+/// A larger value is read from the page cache faster than it is copied into and out of another one.
+constexpr std::size_t kLargestCached = std::size_t{32} << 10;
+/// A search looks for so many bytes of a value, and then compares the rest.
+constexpr std::size_t kSearchedBytes = 32;
+
+struct PlacedRecord {
+  explicit PlacedRecord(std::string_view record) {
+    std::string_view place;
+    head = kv::DecodeRecord(record, &place);
+    Reader r(place);
+    offset = r.U32();
+    length = std::min<std::uint32_t>(r.U32(), kMaxEncodedBlockBytes);
+    checksum = r.U64();
+  }
+
+  kv::RecordHead head;
+  std::uint32_t offset = 0;
+  std::uint32_t length = 0;
+  std::uint64_t checksum = 0;
+};
+
+}  // namespace
+
+void PlacedValues::BeginBlock(const Block& block) {
+  const bool is_durable = ledger_ != nullptr && ledger_->HasInAFile(block);
+  block_ = is_durable ? block.encoded : std::string_view();
+  searched_ = 0;
+}
+
+// Puts, also those of transactions, are applied in the order of their bytes. So one pass over the block
+// finds their values, whatever the format of the requests.
+std::optional<std::size_t> PlacedValues::Find(std::string_view value) {
+  while (searched_ < block_.size()) {
+    const std::size_t at =
+        std::min(block_.find(value.substr(0, kSearchedBytes), searched_), block_.size());
+    const std::string_view there = block_.substr(at, value.size());
+    if (there == value) {
+      searched_ = at + value.size();
+      return at;
+    }
+    searched_ = static_cast<std::size_t>(std::ranges::mismatch(there, value).in1 - block_.begin());
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> PlacedValues::Place(std::string_view record) {
+  if (record.size() < kLargeValue) {
+    return std::nullopt;
+  }
+  std::string_view value;
+  kv::RecordHead head = kv::DecodeRecord(record, &value);
+  const std::optional<std::size_t> offset = Find(value);
+  if (!offset) {
+    return std::nullopt;
+  }
+  head.placed = true;
+  Writer w;
+  w.Raw(kv::HeadBytes(head).view()).U32(static_cast<std::uint32_t>(*offset));
+  w.U32(static_cast<std::uint32_t>(value.size())).U64(XXH3_64bits(value.data(), value.size()));
+  return w.Take();
+}
+
+bool PlacedValues::IsPlaced(std::string_view key, std::string_view record) const {
+  return ledger_ != nullptr && key.starts_with(kv::kEntryPrefix) && kv::IsPlaced(record);
+}
+
+Slot PlacedValues::SlotOf(std::string_view record) { return PlacedRecord(record).head.slot; }
+
+std::size_t PlacedValues::LengthOf(std::string_view record) { return PlacedRecord(record).length; }
+
+Result<std::string> PlacedValues::Load(std::string_view record) const {
+  PlacedRecord place(record);
+  place.head.placed = false;
+  std::string whole(kv::HeadBytes(place.head).view());
+  whole.resize(whole.size() + place.length);
+  const std::span<char> value = std::span(whole).last(place.length);
+  if (Status read = ledger_->ReadPart(place.head.slot, place.offset, value); !read.ok()) {
+    return read;
+  }
+  if (XXH3_64bits(value.data(), value.size()) != place.checksum) {
+    return Status::Integrity("a value in the block of slot " + std::to_string(place.head.slot) +
+                             " does not have the checksum that the state names");
+  }
+  return whole;
+}
+
+Result<std::string> PlacedValues::LoadCached(std::string_view record) {
+  if (const Overlay::Entry* const known = cache_.Find(record)) {
+    return std::string(*known->value());
+  }
+  Result<std::string> whole = Load(record);
+  if (whole.ok() && whole->size() <= kLargestCached) {
+    if (cache_.held_bytes() + whole->size() > cache_bytes_) {
+      cache_ = Overlay();
+    }
+    cache_.Put(record, whole.value());
+    cache_.Settle();
+  }
+  return whole;
+}
+
+}  // namespace cairn::storage

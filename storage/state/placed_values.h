@@ -1,0 +1,53 @@
+#pragma once
+// Key-value separation (Lu et al., "WiscKey", FAST 2016): a large value is written once, in its block, and
+// its record in the state (kv/record.h) has its place instead.
+//
+//   place   u32 offset in the encoded block of the record's slot | u32 length | u64 XXH3 of the value
+//
+// A place names no file, so it stays true when the ledger is salvaged or a block is fetched again. Only
+// blocks that are durable in a file of their own (ledger/large_blocks.h) are used. Any other value stays in
+// its record; readers of the state see no difference.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/ledger/ledger.h"
+#include "storage/state/state_overlay.h"
+
+namespace cairn::storage {
+
+class PlacedValues {
+ public:
+  /// `ledger` is not owned; null: no value is placed. `cache_bytes`: memory for values that were read.
+  PlacedValues(const Ledger* ledger, std::size_t cache_bytes)
+      : ledger_(ledger), cache_bytes_(cache_bytes) {}
+
+  /// The following records come from this block, which must live until EndBlock.
+  void BeginBlock(const Block& block);
+  void EndBlock() { block_ = {}; }
+  /// The record with the place of its value; nothing if the value must stay in it.
+  [[nodiscard]] std::optional<std::string> Place(std::string_view record);
+
+  /// Whether this entry of the table is a record with a place. The functions below require that.
+  [[nodiscard]] bool IsPlaced(std::string_view key, std::string_view record) const;
+  [[nodiscard]] static Slot SlotOf(std::string_view record);
+  [[nodiscard]] static std::size_t LengthOf(std::string_view record);
+  /// The record with its value. Integrity if the value is not at its place: either the block or the record
+  /// is damaged. Other if the disk can't be read.
+  [[nodiscard]] Result<std::string> Load(std::string_view record) const;
+  /// Like Load, for a value that may soon be read again.
+  [[nodiscard]] Result<std::string> LoadCached(std::string_view record);
+
+ private:
+  /// The offset of the value in the block, after the one that was found last.
+  [[nodiscard]] std::optional<std::size_t> Find(std::string_view value);
+
+  const Ledger* ledger_;
+  std::size_t cache_bytes_;
+  Overlay cache_;           // from records with places to records with values
+  std::string_view block_;  // encoded; empty: its values are not placed
+  std::size_t searched_ = 0;
+};
+
+}  // namespace cairn::storage
