@@ -20,7 +20,7 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
   // Counting costs less than sending.
   const std::size_t size = range.count_only ? 4 : 1;
   std::size_t bytes = 0;
-  ScanEntries(table, range.from, range.to, [&](const EntryView& entry) {
+  const auto add = [&](const EntryView& entry) {
     if (range.limit != 0 && part.count == range.limit) {
       return false;
     }
@@ -28,7 +28,8 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
       part.next = entry.key;
       return false;
     }
-    bytes += entry.key.size() + entry.record.size();
+    // Values count even if they are not read: callers cut their reads and deletes where parts end.
+    bytes += entry.key.size() + WholeSize(entry.record);
     ++part.count;
     if (!range.count_only) {
       part.entries.push_back(entry.Copy());
@@ -37,7 +38,8 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
       }
     }
     return true;
-  });
+  };
+  ScanEntries(table, range.from, range.to, add, range.count_only || range.keys_only);
   return part;
 }
 

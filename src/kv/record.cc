@@ -34,6 +34,15 @@ RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   return head;
 }
 
+std::size_t WholeSize(std::string_view record) {
+  if (!IsPlaced(record)) {
+    return record.size();
+  }
+  std::string_view place;
+  DecodeRecord(record, &place);
+  return record.size() - place.size() + Reader(place).U32();
+}
+
 MergedRecord::MergedRecord(std::optional<std::string_view> older, std::string_view newer)
     : head_(Merge(older, newer)) {}
 

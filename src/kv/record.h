@@ -36,7 +36,7 @@ struct RecordHead {
   Revision created = 0;       ///< At which it was created (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since then.
   std::uint64_t lease = 0;    ///< 0: none.
-  bool placed = false;  ///< A place stands for the value. Only a table itself sees such records.
+  bool placed = false;        ///< A place stands for the value: within a table, and in ScanHeads.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
@@ -63,6 +63,9 @@ class HeadBytes {
 void EncodeRecord(const RecordHead& head, std::string_view value, std::string* record);
 /// `value` receives a view into the record. Requires: the bytes are a record.
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
+
+/// The size of the record with its value, also if it is placed: a place begins with that length, a u32.
+[[nodiscard]] std::size_t WholeSize(std::string_view record);
 
 /// A record on top of an older one of the same key.
 class MergedRecord {

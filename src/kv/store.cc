@@ -15,11 +15,12 @@ Entry EntryView::Copy() const {
 }
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView&)>& visit) {
+                 const std::function<bool(const EntryView&)>& visit, bool heads_only) {
   const std::string end = to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
-  table.Scan(Prefixed(from), end, [&](std::string_view key, std::string_view record) {
+  const auto see = [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record});
-  });
+  };
+  heads_only ? table.ScanHeads(Prefixed(from), end, see) : table.Scan(Prefixed(from), end, see);
 }
 
 std::string_view Store::TableKey(std::string_view key) {

@@ -27,9 +27,9 @@ struct EntryView {
   [[nodiscard]] Entry Copy() const;
 };
 /// Every key of the store in that table with from <= key < to (an empty `to`: to the end) in order,
-/// until visit returns false. `visit` must not change the table.
+/// until visit returns false. `visit` must not change the table. `heads_only`: it reads no values.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView& entry)>& visit);
+                 const std::function<bool(const EntryView& entry)>& visit, bool heads_only = false);
 
 class Store {
  public:

@@ -19,13 +19,17 @@ namespace cairn::kv {
 /// served).
 class TableView {
  public:
+  using Visit = std::function<bool(std::string_view key, std::string_view value)>;
+
   virtual ~TableView() = default;
 
   /// Calls `visit` for every entry with from <= key < to, in order, until it returns false.
   /// An empty `to` means: to the end. `visit` must not change the table.
-  virtual void Scan(
-      std::string_view from, std::string_view to,
-      const std::function<bool(std::string_view key, std::string_view value)>& visit) const = 0;
+  virtual void Scan(std::string_view from, std::string_view to, const Visit& visit) const = 0;
+  /// Like Scan, but a record may have a place instead of its value (record.h): cheaper.
+  virtual void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const {
+    Scan(from, to, visit);
+  }
 };
 
 class Table : public TableView {
@@ -33,7 +37,7 @@ class Table : public TableView {
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
   /// Like Get, but a merged record may still continue an older one (record.h): cheaper.
   [[nodiscard]] virtual std::optional<std::string> GetLatest(std::string_view key) const = 0;
-  /// About the size of what Get returns.
+  /// The size of what GetLatest returns.
   [[nodiscard]] virtual std::size_t SizeOf(std::string_view key) const {
     return GetLatest(key).value_or("").size();
   }

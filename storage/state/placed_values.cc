@@ -23,8 +23,8 @@ struct PlacedRecord {
     std::string_view place;
     head = kv::DecodeRecord(record, &place);
     Reader r(place);
-    offset = r.U32();
     length = std::min<std::uint32_t>(r.U32(), kMaxEncodedBlockBytes);
+    offset = r.U32();
     checksum = r.U64();
   }
 
@@ -70,8 +70,8 @@ std::optional<std::string> PlacedValues::Place(std::string_view record) {
   }
   head.placed = true;
   Writer w;
-  w.Raw(kv::HeadBytes(head).view()).U32(static_cast<std::uint32_t>(*offset));
-  w.U32(static_cast<std::uint32_t>(value.size())).U64(XXH3_64bits(value.data(), value.size()));
+  w.Raw(kv::HeadBytes(head).view()).U32(static_cast<std::uint32_t>(value.size()));
+  w.U32(static_cast<std::uint32_t>(*offset)).U64(XXH3_64bits(value.data(), value.size()));
   return w.Take();
 }
 
@@ -80,8 +80,6 @@ bool PlacedValues::IsPlaced(std::string_view key, std::string_view record) const
 }
 
 Slot PlacedValues::SlotOf(std::string_view record) { return PlacedRecord(record).head.slot; }
-
-std::size_t PlacedValues::LengthOf(std::string_view record) { return PlacedRecord(record).length; }
 
 Result<std::string> PlacedValues::Load(std::string_view record) const {
   PlacedRecord place(record);

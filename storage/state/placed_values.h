@@ -2,7 +2,7 @@
 // Key-value separation (Lu et al., "WiscKey", FAST 2016): a large value is written once, in its block, and
 // its record in the state (kv/record.h) has its place instead.
 //
-//   place   u32 offset in the encoded block of the record's slot | u32 length | u64 XXH3 of the value
+//   place   u32 length | u32 offset in the encoded block of the record's slot | u64 XXH3 of the value
 //
 // A place names no file, so it stays true when the ledger is salvaged or a block is fetched again. Only
 // blocks that are durable in a file of their own (ledger/large_blocks.h) are used. Any other value stays in
@@ -32,7 +32,6 @@ class PlacedValues {
   /// Whether this entry of the table is a record with a place. The functions below require that.
   [[nodiscard]] bool IsPlaced(std::string_view key, std::string_view record) const;
   [[nodiscard]] static Slot SlotOf(std::string_view record);
-  [[nodiscard]] static std::size_t LengthOf(std::string_view record);
   /// The record with its value. Integrity if the value is not at its place: either the block or the record
   /// is damaged. Other if the disk can't be read.
   [[nodiscard]] Result<std::string> Load(std::string_view record) const;

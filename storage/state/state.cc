@@ -6,15 +6,12 @@
 #include <utility>
 
 #include "common/fatal.h"
+#include "kv/record.h"
 #include "rocksdb/env.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
-#include "storage/state/placed_values.h"
-#include "storage/state/state_files.h"
-#include "storage/state/state_layers.h"
-#include "storage/state/state_overlay.h"
-#include "storage/state/state_writer.h"
+#include "storage/state/state_impl.h"
 
 namespace cairn::storage {
 namespace {
@@ -28,45 +25,6 @@ std::size_t LimitOf(std::size_t limit, const std::string& path) {
 }
 
 }  // namespace
-
-struct State::Impl {
-  std::string path;  // Absolute.
-  Options options;
-  std::shared_ptr<BackgroundTrouble> trouble = std::make_shared<BackgroundTrouble>();
-  std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();
-  std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
-  std::unique_ptr<rocksdb::DB> db;
-  std::unique_ptr<StateWriter> writer;  // None if read-only.
-  std::shared_ptr<Overlay> active = std::make_shared<Overlay>();
-  std::shared_ptr<const Overlay> frozen;  // Null, or the overlay that the writer is writing.
-  /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
-  /// it.
-  std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
-  PlacedValues placed{nullptr, 0};
-  std::size_t placed_bytes = 0;  // Of the values whose places are in the active overlay.
-  bool rebuilding = false;
-  std::uint64_t loaded_bytes = 0;
-
-  ~Impl();
-  rocksdb::Status OpenDatabase();
-  [[noreturn]] void Fail(const char* what, const rocksdb::Status& status) const;
-  [[nodiscard]] bool Full() const;
-  void Freeze();
-  /// Drops the frozen overlay if it is written. Returns an error if the write failed.
-  [[nodiscard]] rocksdb::Status PickUp(bool wait);
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key);
-  const Overlay::Entry* InDatabase(std::string_view key);
-  /// The newest record, unmerged; valid until the next call.
-  [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key);
-  /// Puts the value into a record that has its place.
-  [[nodiscard]] std::optional<std::string> WithValue(std::string_view key,
-                                                     std::optional<std::string> record);
-  /// Stops if the value of that record could not be loaded.
-  [[nodiscard]] std::string Loaded(std::string_view record, Result<std::string> whole) const;
-  void Forget();
-  void Scan(const StateLayers& layers, std::string_view from, std::string_view to,
-            const std::function<bool(std::string_view, std::string_view)>& visit) const;
-};
 
 /// What a snapshot holds on to. The overlays are freed by the writer's thread.
 class State::Kept final : public kv::TableView {
@@ -85,13 +43,19 @@ class State::Kept final : public kv::TableView {
   Kept(const Kept&) = delete;
   Kept& operator=(const Kept&) = delete;
 
-  void Scan(std::string_view from, std::string_view to,
-            const std::function<bool(std::string_view, std::string_view)>& visit) const override {
-    impl_->active->Settle();
-    impl_->Scan({active_.get(), frozen_.get(), mark_, written_}, from, to, visit);
+  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
+    impl_->Scan(Layers(), from, to, visit);
+  }
+  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const override {
+    impl_->ScanHeads(Layers(), from, to, visit);
   }
 
  private:
+  [[nodiscard]] StateLayers Layers() const {
+    impl_->active->Settle();
+    return {active_.get(), frozen_.get(), mark_, written_};
+  }
+
   Impl* impl_;
   std::shared_ptr<const Overlay> active_;
   std::shared_ptr<const Overlay> frozen_;
@@ -186,7 +150,7 @@ std::optional<std::string> State::Impl::WithValue(std::string_view key,
   if (!record || !placed.IsPlaced(key, *record)) {
     return record;
   }
-  loaded_bytes += PlacedValues::LengthOf(*record);
+  loaded_bytes += kv::WholeSize(*record);
   return Loaded(*record, placed.LoadCached(*record));
 }
 
@@ -247,13 +211,22 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key) {
   return remembered->Find(key);
 }
 
+StateLayers State::Impl::Present() const {
+  active->Settle();
+  return {.active = active.get(), .frozen = frozen.get()};
+}
+
 void State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
-                       const std::function<bool(std::string_view, std::string_view)>& visit) const {
-  const rocksdb::Status status =
-      ScanLayers(db.get(), layers, from, to, [&](std::string_view key, std::string_view record) {
-        return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
-                                            : visit(key, record);
-      });
+                       const Visit& visit) const {
+  ScanHeads(layers, from, to, [&](std::string_view key, std::string_view record) {
+    return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
+                                        : visit(key, record);
+  });
+}
+
+void State::Impl::ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
+                            const Visit& visit) const {
+  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit);
   if (!status.ok()) {
     Fail("read", status);
   }
@@ -304,7 +277,7 @@ std::optional<std::string> State::GetLatest(std::string_view key) const {
 
 std::size_t State::SizeOf(std::string_view key) const {
   const std::string_view record = impl_->Latest(key).value_or("");
-  return impl_->placed.IsPlaced(key, record) ? PlacedValues::LengthOf(record) : record.size();
+  return impl_->placed.IsPlaced(key, record) ? kv::WholeSize(record) : record.size();
 }
 
 std::optional<Slot> State::FirstLostValue() const {
@@ -319,11 +292,8 @@ std::optional<Slot> State::FirstLostValue() const {
     }
     return true;
   };
-  const StateLayers layers{.active = impl_->active.get(), .frozen = impl_->frozen.get()};
-  if (const rocksdb::Status status =
-          holes.empty() ? rocksdb::Status::OK() : ScanLayers(impl_->db.get(), layers, "", "", look);
-      !status.ok()) {
-    impl_->Fail("read", status);
+  if (!holes.empty()) {
+    ScanHeads("", "", look);
   }
   return first;
 }
@@ -340,10 +310,12 @@ void State::Put(std::string_view key, std::string_view value) { impl_->active->P
 
 void State::Erase(std::string_view key) { impl_->active->Erase(key); }
 
-void State::Scan(std::string_view from, std::string_view to,
-                 const std::function<bool(std::string_view, std::string_view)>& visit) const {
-  impl_->active->Settle();
-  impl_->Scan({.active = impl_->active.get(), .frozen = impl_->frozen.get()}, from, to, visit);
+void State::Scan(std::string_view from, std::string_view to, const Visit& visit) const {
+  impl_->Scan(impl_->Present(), from, to, visit);
+}
+
+void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const {
+  impl_->ScanHeads(impl_->Present(), from, to, visit);
 }
 
 std::unique_ptr<const kv::TableView> State::Snapshot() {

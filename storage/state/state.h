@@ -73,8 +73,8 @@ class State final : public kv::Table {
   void Merge(std::string_view key, std::string_view record) override;
   void Put(std::string_view key, std::string_view value) override;
   void Erase(std::string_view key) override;
-  void Scan(std::string_view from, std::string_view to,
-            const std::function<bool(std::string_view, std::string_view)>& visit) const override;
+  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
+  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const override;
   void BeginBlock(const Block& block) override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;

@@ -5,7 +5,7 @@
 #include <random>
 
 #include "api/transaction_format.h"
-#include "kv/state_machine.h"
+#include "kv/range.h"
 #include "storage/state/state.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
@@ -93,7 +93,7 @@ TEST_F(PlacedValuesTest, LargeValuesOfPutsAndTransactionsAreWrittenOnce) {
     EXPECT_EQ(ReadFinds(key), Damaged::kNothing);
   }
   EXPECT_FALSE(kv::IsPlaced(Stored("small")));
-  EXPECT_EQ(machine_->store().SizeOf("a"), 50'040U);
+  EXPECT_EQ(machine_->store().SizeOf("a"), model_.store().SizeOf("a"));
 }
 
 TEST_F(PlacedValuesTest, AValueStaysInItsRecordIfTheLedgerHasAnotherBlock) {
@@ -129,6 +129,11 @@ TEST_F(PlacedValuesTest, TheStateReadsLikeATableWithoutPlaces) {
   }
 }
 
+TEST_F(PlacedValuesTest, APartOfARangeEndsWhereItWouldWithTheValues) {
+  Apply({Of(Op::kPut, "a", Value(300'000)), Of(Op::kPut, "b", Value(300'000))});
+  EXPECT_EQ(kv::ReadRange(*machine_, {.keys_only = true}).next, "b");
+}
+
 TEST_F(PlacedValuesTest, ACrashCostsTheReplayOfFewValues) {
   for (int block = 0; block < 20; ++block) {
     Apply({Of(Op::kPut, "a", Value(500'000))});
@@ -142,6 +147,10 @@ TEST_F(PlacedValuesTest, AValueThatHasRottedIsNeverServed) {
   FlipBit(dir_.Sub("ledger/000001.blocks"), 25'000);
   EXPECT_EQ(ReadFinds("a"), Damaged::kLedger);
   EXPECT_THROW(All(*state_), Damaged);
+  EXPECT_EQ(kv::ReadRange(*state_->Snapshot(), {}, {.count_only = true}).count, 2U)
+      << "it reads no value";
+  EXPECT_EQ(kv::ReadRange(*machine_, {.keys_only = true}).entries,
+            kv::ReadRange(model_, {.keys_only = true}).entries);
   EXPECT_EQ(ReadFinds("b"), Damaged::kNothing);
   Apply({Of(Op::kPut, "a", "new")});
   EXPECT_EQ(ReadFinds("a"), Damaged::kNothing) << "a value that was replaced is not read";

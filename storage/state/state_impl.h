@@ -1,0 +1,60 @@
+#pragma once
+// The parts of a state (state.h).
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "rocksdb/env.h"
+#include "storage/state/placed_values.h"
+#include "storage/state/state.h"
+#include "storage/state/state_files.h"
+#include "storage/state/state_layers.h"
+#include "storage/state/state_overlay.h"
+#include "storage/state/state_writer.h"
+
+namespace cairn::storage {
+
+struct State::Impl {
+  std::string path;  // Absolute.
+  Options options;
+  std::shared_ptr<BackgroundTrouble> trouble = std::make_shared<BackgroundTrouble>();
+  std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();
+  std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
+  std::unique_ptr<rocksdb::DB> db;
+  std::unique_ptr<StateWriter> writer;  // None if read-only.
+  std::shared_ptr<Overlay> active = std::make_shared<Overlay>();
+  std::shared_ptr<const Overlay> frozen;  // Null, or the overlay that the writer is writing.
+  /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
+  /// it.
+  std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
+  PlacedValues placed{nullptr, 0};
+  std::size_t placed_bytes = 0;  // Of the values whose places are in the active overlay.
+  bool rebuilding = false;
+  std::uint64_t loaded_bytes = 0;
+
+  ~Impl();
+  rocksdb::Status OpenDatabase();
+  [[noreturn]] void Fail(const char* what, const rocksdb::Status& status) const;
+  [[nodiscard]] bool Full() const;
+  void Freeze();
+  /// Drops the frozen overlay if it is written. Returns an error if the write failed.
+  [[nodiscard]] rocksdb::Status PickUp(bool wait);
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key);
+  const Overlay::Entry* InDatabase(std::string_view key);
+  /// The newest record, unmerged; valid until the next call.
+  [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key);
+  /// Puts the value into a record that has its place.
+  [[nodiscard]] std::optional<std::string> WithValue(std::string_view key,
+                                                     std::optional<std::string> record);
+  /// Stops if the value of that record could not be loaded.
+  [[nodiscard]] std::string Loaded(std::string_view record, Result<std::string> whole) const;
+  void Forget();
+  void Scan(const StateLayers& layers, std::string_view from, std::string_view to,
+            const Visit& visit) const;
+  void ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
+                 const Visit& visit) const;
+  [[nodiscard]] StateLayers Present() const;
+};
+
+}  // namespace cairn::storage
