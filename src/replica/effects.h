@@ -46,6 +46,12 @@ struct LedgerWrite {
   std::vector<BlockPtr> repaired;  ///< Decided blocks that were lost, put back into their holes.
 };
 
+/// Whether the write counts as a commit in a node's stamps. R7: peers recognize an old copy by that count,
+/// so the copy's repairs must not raise it.
+[[nodiscard]] inline bool CountsAsCommit(const LedgerWrite& write, const LedgerHead& before) {
+  return write.repaired.empty() || !write.blocks.empty() || write.promise || write.head != before;
+}
+
 /// The driver must send the blocks of slots from..last to this peer. They are decided, and on disk
 /// but not in memory.
 struct ServeBlocks {
@@ -53,7 +59,7 @@ struct ServeBlocks {
   Slot from = 0;
   Slot last = 0;
   Slot decided = 0;
-  bool by_hash = false;  ///< As in the Fetch.
+  bool by_hash = false;  ///< As in the Fetch. If only a part is sent, it is then the upper one.
 };
 
 /// An answer for a client that is connected to this node.

@@ -109,9 +109,10 @@ void Learner::OnFetch(NodeId from, const paxos::Fetch& fetch) {
                                 : log.DecidedFrom(fetch.from, std::min(most, last - fetch.from + 1),
                                                   kMaxCatchUpBytes),
                             log.decided(), fetch.by_hash});
+  } else if (last > log.decided()) {  // A hole is filled from its upper end.
+    core_.Send(from, paxos::Blocks{{log.At(last)}, log.decided(), fetch.by_hash});
   } else {
-    core_.effects.serve.push_back(
-        {from, fetch.from, std::min(last, log.decided()), log.decided(), fetch.by_hash});
+    core_.effects.serve.push_back({from, fetch.from, last, log.decided(), fetch.by_hash});
   }
 }
 

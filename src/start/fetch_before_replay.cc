@@ -79,7 +79,6 @@ class BlockFetcher {
       write.head = ledger.head();
       ledger.Commit(write);
       repair_ = replica::Repair(ledger.holes());  // Blocks that were in doubt may verify now.
-      stamp_.commits = ledger.commits();
       ask_at_ = 0;
     }
   }

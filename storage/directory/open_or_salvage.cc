@@ -55,7 +55,7 @@ void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, con
   for (const replica::Hole& hole : salvaged.holes) {
     say("of the decided blocks of " + Range(hole.first, hole.last) + " in " + ledger +
         " some are lost, and the other ones can't be verified without these; they are fetched from "
-        "the other nodes, and neither used nor served before.");
+        "the other nodes, and neither replayed nor passed on before.");
   }
   say("the ledger was built anew from all that could be read and verified (" +
       (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged.missing) + " lost") +

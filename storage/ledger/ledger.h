@@ -75,7 +75,8 @@ class Ledger {
   /// The head as last committed.
   [[nodiscard]] const replica::LedgerHead& head() const;
   [[nodiscard]] const Hash& tip_hash() const;
-  /// The number of commits over all incarnations of the directory, including its creation.
+  /// The number of commits over all incarnations of the directory, including its creation. Those that
+  /// only fill holes do not count.
   [[nodiscard]] std::uint64_t commits() const;
   /// The decided blocks that this ledger has lost: ascending, not adjacent, durable. A salvage
   /// finds them (salvage.h), and Commit fills them. May be called from any thread.
@@ -117,7 +118,7 @@ class Ledger {
                                                            std::size_t max_blocks,
                                                            std::size_t max_bytes) const;
 
-  /// Whether this very block is durable in a file of its own (large_blocks.h).
+  /// Whether this very block is durable in a file beside the database (large_blocks.h).
   [[nodiscard]] bool HasInAFile(const Block& block) const;
   /// Reads a part of such a block in its encoded form. The caller must verify the bytes. Integrity if they
   /// are not there; Other if the disk can't be read.

@@ -130,6 +130,9 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
   if (!written.ok()) {
     StopCommit(written);
   }
+  if (next.commits == record.commits) {
+    return;  // The guard knows this head.
+  }
   if (Status status = guard->Write({next.commits, next.head}, sync_guard); !status.ok()) {
     Stop(status.message(), false);
   }
@@ -191,7 +194,7 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
   CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
   CheckWrite(impl_->record, write);
   HeadRecord next = impl_->record;
-  next.commits += 1;
+  next.commits += replica::CountsAsCommit(write, next.head) ? 1 : 0;
   next.head = write.head;
   next.tip_hash = impl_->TipHashAfter(write);
   rocksdb::WriteBatch& batch = impl_->kept_batch;

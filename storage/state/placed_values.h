@@ -5,7 +5,7 @@
 //   place   u32 length | u32 offset in the encoded block of the record's slot | u64 XXH3 of the value
 //
 // A place names no file, so it stays true when the ledger is salvaged or a block is fetched again. Only
-// blocks that are durable in a file of their own (ledger/large_blocks.h) are used. Any other value stays in
+// blocks that are durable in the files of ledger/large_blocks.h are used. Any other value stays in
 // its record; readers of the state see no difference.
 
 #include <optional>

@@ -1,5 +1,6 @@
 """Large values stand in their blocks alone, so a node needs those blocks to serve them."""
 
+import re
 import secrets
 
 from case import ProcessTest
@@ -26,7 +27,9 @@ class LargeValues(ProcessTest):
     def rot(self, node, key):
         blocks = node.data / "ledger" / "000001.blocks"
         content = blocks.read_bytes()
-        flip(blocks, (content.rindex(self.values[key].encode()) + SIZE / 2) / len(content))
+        # A put that was sent again may stand in two blocks.
+        for found in re.finditer(self.values[key][:64].encode(), content):
+            flip(blocks, (found.start() + SIZE / 2) / len(content))
 
     def assert_serves_all(self, node):
         for key, value in self.values.items():

@@ -100,6 +100,15 @@ TEST(LearnerTest, WhoKnowsABlockByItsHashGetsItDecidedOrNot) {
   EXPECT_TRUE(blocks[0].by_hash);
 }
 
+TEST(LearnerTest, ARepairGetsItsUpperEndEvenIfThatIsNotKnownAsDecided) {
+  const auto chain = paxos::Chain(6);
+  Pupil pupil({.chain = chain, .decided = 4});
+  pupil.learner.OnFetch(2, {1, 6, true});
+  const auto blocks = pupil.node.TakeSaid<paxos::Blocks>(2);
+  ASSERT_EQ(blocks.size(), 1U);
+  EXPECT_EQ(blocks[0].blocks.back(), chain[6]);
+}
+
 TEST(LearnerTest, ALostBlockIsAskedOfOneNodeAfterTheOtherUntilItIsBack) {
   const auto chain = paxos::Chain(3);
   Pupil pupil({.chain = chain, .decided = 3, .holes = {{1, 2, chain[2]->hash}}});

@@ -31,9 +31,9 @@ class Disk {
         rotten_ = 0;
       }
     }
+    commits_ += replica::CountsAsCommit(write, head_) ? 1 : 0;
     head_ = write.head;
     member_ = member_ || head_.decided >= 1;
-    ++commits_;
     blocks_.erase(blocks_.upper_bound(head_.tip), blocks_.end());
   }
 

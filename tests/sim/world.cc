@@ -251,18 +251,17 @@ void World::Speak(NodeId id, const replica::Effects& effects) {
   SayAll(id, effects.after_apply);
   const std::size_t serves = std::min(effects.serve.size(), node::kMostServes);
   for (const replica::ServeBlocks& serve : std::span(effects.serve).first(serves)) {
-    const Slot last = std::min(serve.last, serve.from + options_.catch_up_blocks - 1);
+    const Slot count = std::min<Slot>(serve.last + 1 - serve.from, options_.catch_up_blocks);
+    const auto slot = [&serve](Slot i) { return serve.by_hash ? serve.last - i : serve.from + i; };
     situations_.Note(Situation::kBlocksServedFromDisk);
     paxos::Blocks blocks{{}, serve.decided, serve.by_hash};
-    for (Slot slot = serve.from; slot <= last && !node.disk.IsRotten(slot); ++slot) {
-      blocks.blocks.push_back(node.disk.Read(slot));
-    }
     std::size_t bytes = 0;
-    for (const BlockPtr& block : blocks.blocks) {
-      bytes += block->encoded.size();
+    for (Slot i = 0; i < count && !node.disk.IsRotten(slot(i)); ++i) {
+      bytes += blocks.blocks.emplace_back(node.disk.Read(slot(i)))->encoded.size();
     }
+    std::ranges::sort(blocks.blocks, {}, &Block::slot);
     node.worked += options_.labour.Read(blocks.blocks.size(), bytes);
-    const bool met_rot = node.disk.IsRotten(serve.from + blocks.blocks.size());
+    const bool met_rot = node.disk.IsRotten(slot(blocks.blocks.size()));
     SayAll(id, {{serve.to, std::move(blocks)}});
     if (met_rot && !node.holes_known) {
       situations_.Note(Situation::kRotFound);

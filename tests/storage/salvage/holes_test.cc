@@ -103,7 +103,7 @@ TEST_F(HolesTest, FillingAHoleLeavesTheRegistersAsTheyAre) {
   const std::uint64_t commits = ledger_->commits();
   Repair({chain_[5]});
   EXPECT_EQ(ledger_->head(), head);
-  EXPECT_EQ(ledger_->commits(), commits + 1);
+  EXPECT_EQ(ledger_->commits(), commits) << "R7: an old copy must not look newer for its repairs";
   EXPECT_EQ(ledger_->tip_hash(), chain_[12]->hash);
 }
 
