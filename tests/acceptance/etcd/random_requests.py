@@ -30,12 +30,14 @@ class Requests:
         self._random = random.Random(seed)
         self._granted = []
         self._by_http = False  # the present one
+        self._deleted = []  # by the present one so far
         self.revision = 1  # the store's
         self.compacted = 1
 
     def next(self):
         """Kind, request, and whether it reaches cairn by HTTP: these may use all that etcd knows."""
         self._by_http = self._flag(0.5)
+        self._deleted = []
         (kind,) = self._random.choices(list(KINDS), KINDS.values())
         if self._by_http and self._flag(FROM_OPERATORS):
             (kind,) = self._random.choices(list(OPERATORS), OPERATORS.values())
@@ -68,7 +70,8 @@ class Requests:
             lease += 1
         key, value = self._random.choice(KEYS), self._random.choice(VALUES)
         put = {"keys": (key, None), "value": value, "lease": lease, "previous": self._flag(0.5)}
-        if self._by_http and self._flag(0.2):
+        # etcd 3.4 panics if a transaction deletes all keys from one on, and then keeps a part of one.
+        if self._by_http and self._flag(0.2) and not any(covers(span, key) for span in self._deleted):
             # Now and then the value or the lease is there nevertheless, and both refuse it.
             keeps_value, keeps_lease = self._random.choice([(True, False), (False, True), (True, True)])
             put["value"] = b"" if keeps_value and self._flag(0.9) else value
@@ -77,7 +80,8 @@ class Requests:
         return put
 
     def _make_del(self):
-        return {"keys": self._keys(single=0.8), "previous": self._flag(0.5)}
+        self._deleted.append(self._keys(single=0.8))
+        return {"keys": self._deleted[-1], "previous": self._flag(0.5)}
 
     def _make_read(self):
         count = self._flag(0.15)
