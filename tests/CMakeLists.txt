@@ -109,6 +109,11 @@ add_library(cairn-power-loss SHARED crash/power_loss/power_loss.cc)
 target_link_libraries(cairn-power-loss PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-power-loss PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# A library that is preloaded into nodes to stall them: scripts/lag.sh.
+add_library(cairn-lag SHARED EXCLUDE_FROM_ALL process/lag.cc)
+target_link_libraries(cairn-lag PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 # Tests of real processes: each class of process/*_test.py is the test process.<Class>.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB process_tests CONFIGURE_DEPENDS process/*_test.py)

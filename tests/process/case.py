@@ -27,11 +27,13 @@ class ProcessTest(unittest.TestCase):
         self.assertTrue(any(scenario() for _ in range(tries)), f"in none of {tries} tries")
 
     def run(self, result=None):
-        before = len(result.failures) + len(result.errors)
+        failures, errors = len(result.failures), len(result.errors)
         super().run(result)
-        if len(result.failures) + len(result.errors) > before:
+        if reasons := result.failures[failures:] + result.errors[errors:]:
+            # The reason comes first, because logs of test runs are often cut short.
+            print(f"\n{self.id()} failed.\n{reasons[0][1]}", file=sys.stderr)
             for cluster in self._clusters:
-                print(f"\n{self.id()} failed.\n{cluster.tails()}", file=sys.stderr)
+                print(cluster.tails(), file=sys.stderr)
         # Those of a single test are closed by now; that of the class stays.
         type(self)._clusters = [c for c in self._clusters if c.directory.exists()]
         return result

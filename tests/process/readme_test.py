@@ -140,6 +140,8 @@ class Exercises(ProcessTest):
                 self.cluster.start(int(server[1]))
                 self.cluster.settle()
                 continue
+            if "cairn chain" in command:
+                self.cluster.settle()  # Followers hear of a decision a moment later.
             yield command, expected, self.type(meant)
             killed = re.match(r"cairn fault failProcess (\d)", meant)
             if killed:
@@ -162,7 +164,9 @@ class Exercises(ProcessTest):
         self.assertEqual(len(exercises), 8)
         for exercise in exercises:
             for command, expected, said in self.play("### begin\n" + exercise):
-                self.assertEqual(words_alone(said), words_alone("\n".join(expected)), command)
+                # Whichever node has heard of the last decision first is compared with the others.
+                same = self.assertCountEqual if "verify" in command else self.assertEqual
+                same(words_alone(said), words_alone("\n".join(expected)), command)
 
 
 def words_alone(text):
