@@ -29,7 +29,7 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
       return false;
     }
     // Values count even if they are not read: callers cut their reads and deletes where parts end.
-    bytes += entry.key.size() + WholeSize(entry.record);
+    bytes += entry.bytes();
     ++part.count;
     if (!range.count_only) {
       part.entries.push_back(entry.Copy());
@@ -39,7 +39,19 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
     }
     return true;
   };
-  ScanEntries(table, range.from, range.to, add, range.count_only || range.keys_only);
+  // A part ends at the same key, with or without tallies.
+  const auto take = [&](const Tally& tally) {
+    const std::uint64_t count = part.count + tally.entries;
+    if ((range.limit != 0 && count > range.limit) || count > size * kMaxRangeEntries ||
+        bytes + tally.bytes > size * kMaxRangeBytes) {
+      return false;
+    }
+    part.count = count;
+    bytes += tally.bytes;
+    return true;
+  };
+  ScanEntries(table, range.from, range.to, add, range.count_only || range.keys_only,
+              range.count_only ? TableView::Take(take) : nullptr);
   return part;
 }
 

@@ -15,12 +15,14 @@ Entry EntryView::Copy() const {
 }
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView&)>& visit, bool heads_only) {
+                 const std::function<bool(const EntryView&)>& visit, bool heads_only,
+                 const TableView::Take& take) {
   const std::string end = to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
   const auto see = [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record});
   };
-  heads_only ? table.ScanHeads(Prefixed(from), end, see) : table.Scan(Prefixed(from), end, see);
+  heads_only ? table.ScanHeads(Prefixed(from), end, see, take)
+             : table.Scan(Prefixed(from), end, see);
 }
 
 std::string_view Store::TableKey(std::string_view key) {
@@ -30,14 +32,14 @@ std::string_view Store::TableKey(std::string_view key) {
 }
 
 void Store::Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at) {
-  EncodeRecord({.continues = true,
-                .slot = at.slot,
-                .revision = at.revision,
-                .created = at.revision,
-                .version = 1,
-                .lease = lease},
-               value, &record_);
-  table_->Merge(TableKey(key), record_);
+  table_->Merge(TableKey(key),
+                {.continues = true,
+                 .slot = at.slot,
+                 .revision = at.revision,
+                 .created = at.revision,
+                 .version = 1,
+                 .lease = lease},
+                value);
 }
 
 bool Store::Delete(std::string_view key) {

@@ -25,11 +25,15 @@ struct EntryView {
   std::string_view record;  ///< kv/record.h
 
   [[nodiscard]] Entry Copy() const;
+  /// Of the key and the record, with its value even if that is placed.
+  [[nodiscard]] std::size_t bytes() const { return key.size() + WholeSize(record); }
 };
 /// Every key of the store in that table with from <= key < to (an empty `to`: to the end) in order,
-/// until visit returns false. `visit` must not change the table. `heads_only`: it reads no values.
+/// until visit returns false. `visit` must not change the table. `heads_only`: it reads no values, and
+/// `take` is as in TableView::ScanHeads.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView& entry)>& visit, bool heads_only = false);
+                 const std::function<bool(const EntryView& entry)>& visit, bool heads_only = false,
+                 const TableView::Take& take = nullptr);
 
 class Store {
  public:
@@ -66,9 +70,7 @@ class Store {
 
   Table* table_;
   std::vector<Age> deleted_;
-  // Kept only to reuse their memory.
-  std::string key_;
-  std::string record_;
+  std::string key_;  // Kept only to reuse its memory.
 };
 
 }  // namespace cairn::kv

@@ -12,7 +12,9 @@ std::optional<std::string> MemoryTable::Get(std::string_view key) const {
   return entry->second;
 }
 
-void MemoryTable::Merge(std::string_view key, std::string_view record) {
+void MemoryTable::Merge(std::string_view key, const RecordHead& head, std::string_view value) {
+  std::string record;
+  EncodeRecord(head, value, &record);
   const auto entry = entries_.find(key);
   if (entry == entries_.end()) {
     entries_.emplace(key, MergedRecord({}, record).Text());

@@ -11,8 +11,15 @@
 
 #include "common/block.h"
 #include "common/types.h"
+#include "kv/record.h"
 
 namespace cairn::kv {
+
+/// The sum of some entries of the store that follow each other.
+struct Tally {
+  std::uint64_t entries = 0;
+  std::uint64_t bytes = 0;  ///< EntryView::bytes (store.h).
+};
 
 /// A table at one moment. Keys and values are any bytes; order is byte order. A read can't fail: an
 /// implementation on disk stops the process if it can't read (a state that can't be read must not be
@@ -20,6 +27,7 @@ namespace cairn::kv {
 class TableView {
  public:
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
+  using Take = std::function<bool(const Tally& tally)>;
 
   virtual ~TableView() = default;
 
@@ -27,7 +35,9 @@ class TableView {
   /// An empty `to` means: to the end. `visit` must not change the table.
   virtual void Scan(std::string_view from, std::string_view to, const Visit& visit) const = 0;
   /// Like Scan, but a record may have a place instead of its value (record.h): cheaper.
-  virtual void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const {
+  /// `take`, if not null, may be offered a tally of the next entries. If it returns true, they are not visited.
+  virtual void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                         const Take& /*take*/) const {
     Scan(from, to, visit);
   }
 };
@@ -42,7 +52,7 @@ class Table : public TableView {
     return GetLatest(key).value_or("").size();
   }
   /// Puts a record on top of what the key has (MergedRecord).
-  virtual void Merge(std::string_view key, std::string_view record) = 0;
+  virtual void Merge(std::string_view key, const RecordHead& head, std::string_view value) = 0;
   virtual void Put(std::string_view key, std::string_view value) = 0;
   virtual void Erase(std::string_view key) = 0;
   /// The changes of this block follow. It lives until EndBlock.
@@ -61,7 +71,7 @@ class MemoryTable final : public Table {
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override {
     return Get(key);
   }
-  void Merge(std::string_view key, std::string_view record) override;
+  void Merge(std::string_view key, const RecordHead& head, std::string_view value) override;
   void Put(std::string_view key, std::string_view value) override;
   void Erase(std::string_view key) override;
   void Scan(std::string_view from, std::string_view to,

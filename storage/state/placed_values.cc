@@ -58,19 +58,13 @@ std::optional<std::size_t> PlacedValues::Find(std::string_view value) {
   return std::nullopt;
 }
 
-std::optional<std::string> PlacedValues::Place(std::string_view record) {
-  if (record.size() < kLargeValue) {
-    return std::nullopt;
-  }
-  std::string_view value;
-  kv::RecordHead head = kv::DecodeRecord(record, &value);
-  const std::optional<std::size_t> offset = Find(value);
+std::optional<std::string> PlacedValues::Place(std::string_view value) {
+  const std::optional<std::size_t> offset = value.size() < kLargeValue ? std::nullopt : Find(value);
   if (!offset) {
     return std::nullopt;
   }
-  head.placed = true;
   Writer w;
-  w.Raw(kv::HeadBytes(head).view()).U32(static_cast<std::uint32_t>(value.size()));
+  w.U32(static_cast<std::uint32_t>(value.size()));
   w.U32(static_cast<std::uint32_t>(*offset)).U64(XXH3_64bits(value.data(), value.size()));
   return w.Take();
 }

@@ -26,8 +26,8 @@ class PlacedValues {
   /// The following records come from this block, which must live until EndBlock.
   void BeginBlock(const Block& block);
   void EndBlock() { block_ = {}; }
-  /// The record with the place of its value; nothing if the value must stay in it.
-  [[nodiscard]] std::optional<std::string> Place(std::string_view record);
+  /// The place of the value; nothing if the value must stay in its record.
+  [[nodiscard]] std::optional<std::string> Place(std::string_view value);
 
   /// Whether this entry of the table is a record with a place. The functions below require that.
   [[nodiscard]] bool IsPlaced(std::string_view key, std::string_view record) const;

@@ -34,7 +34,8 @@ class State::Kept final : public kv::TableView {
         active_(impl->active),
         frozen_(impl->frozen),
         mark_(impl->active->SetMark()),
-        written_(impl->db->GetSnapshot()) {}
+        written_(impl->db->GetSnapshot()),
+        tallies_(impl->PresentTallies()) {}
   ~Kept() override {
     impl_->db->ReleaseSnapshot(written_);
     impl_->writer->Discard(std::move(active_));
@@ -46,14 +47,15 @@ class State::Kept final : public kv::TableView {
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
     impl_->Scan(Layers(), from, to, visit);
   }
-  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const override {
-    impl_->ScanHeads(Layers(), from, to, visit);
+  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                 const Take& take) const override {
+    impl_->ScanHeads(Layers(), from, to, visit, take);
   }
 
  private:
   [[nodiscard]] StateLayers Layers() const {
     impl_->active->Settle();
-    return {active_.get(), frozen_.get(), mark_, written_};
+    return {active_.get(), frozen_.get(), mark_, written_, &tallies_};
   }
 
   Impl* impl_;
@@ -61,6 +63,7 @@ class State::Kept final : public kv::TableView {
   std::shared_ptr<const Overlay> frozen_;
   Overlay::Mark mark_;
   const rocksdb::Snapshot* written_;
+  Tallies tallies_;
 };
 
 State::Impl::~Impl() {
@@ -80,6 +83,9 @@ rocksdb::Status State::Impl::OpenDatabase() {
   env = WatchedEnv(options.env, refusals);
   rocksdb::Options chosen = StateOptions(env.get(), trouble);
   chosen.create_if_missing = !options.read_only;
+  if (options.ledger != nullptr) {
+    chosen.table_properties_collector_factories.push_back(TallyCollectors());
+  }
   rocksdb::DB* opened = nullptr;
   if (options.read_only) {
     rocksdb::Status status = rocksdb::DB::OpenForReadOnly(chosen, path, &opened);
@@ -216,6 +222,16 @@ StateLayers State::Impl::Present() const {
   return {.active = active.get(), .frozen = frozen.get()};
 }
 
+const Tallies& State::Impl::PresentTallies() {
+  std::uint64_t version = 0;
+  if (!db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version) ||
+      version != tallied_version) {
+    tallies = ReadTallies(db.get());
+    tallied_version = version;
+  }
+  return tallies;
+}
+
 void State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
                        const Visit& visit) const {
   ScanHeads(layers, from, to, [&](std::string_view key, std::string_view record) {
@@ -225,8 +241,8 @@ void State::Impl::Scan(const StateLayers& layers, std::string_view from, std::st
 }
 
 void State::Impl::ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
-                            const Visit& visit) const {
-  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit);
+                            const Visit& visit, const Take& take) const {
+  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, take);
   if (!status.ok()) {
     Fail("read", status);
   }
@@ -293,17 +309,20 @@ std::optional<Slot> State::FirstLostValue() const {
     return true;
   };
   if (!holes.empty()) {
-    ScanHeads("", "", look);
+    ScanHeads("", "", look, nullptr);
   }
   return first;
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
 
-void State::Merge(std::string_view key, std::string_view record) {
-  const std::optional<std::string> placed = impl_->placed.Place(record);
-  impl_->placed_bytes += placed ? record.size() : 0;
-  impl_->active->Merge(key, placed ? *placed : record);
+void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
+  const std::optional<std::string> place = impl_->placed.Place(value);
+  kv::RecordHead kept = head;
+  kept.placed = place.has_value();
+  impl_->placed_bytes += place ? value.size() : 0;
+  kv::EncodeRecord(kept, place ? *place : value, &impl_->encoded);
+  impl_->active->Merge(key, impl_->encoded);
 }
 
 void State::Put(std::string_view key, std::string_view value) { impl_->active->Put(key, value); }
@@ -314,8 +333,11 @@ void State::Scan(std::string_view from, std::string_view to, const Visit& visit)
   impl_->Scan(impl_->Present(), from, to, visit);
 }
 
-void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const {
-  impl_->ScanHeads(impl_->Present(), from, to, visit);
+void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                      const Take& take) const {
+  StateLayers layers = impl_->Present();
+  layers.tallies = take ? &impl_->PresentTallies() : nullptr;
+  impl_->ScanHeads(layers, from, to, visit, take);
 }
 
 std::unique_ptr<const kv::TableView> State::Snapshot() {

@@ -50,7 +50,7 @@ class State final : public kv::Table {
     /// process is stopped if it does. Null: StopNow.
     std::function<void(const Status&)> on_damage = {};
     /// Has the values of which the state has only places (placed_values.h), and must outlive it. Null: keys
-    /// of the store must not be read from a state that has places.
+    /// of the store must not be read from a state that has places, and new files get no tallies (tallies.h).
     const Ledger* ledger = nullptr;
     /// New large values stay in the ledger alone.
     bool places_values = false;
@@ -70,11 +70,12 @@ class State final : public kv::Table {
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override;
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const override;
-  void Merge(std::string_view key, std::string_view record) override;
+  void Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) override;
   void Put(std::string_view key, std::string_view value) override;
   void Erase(std::string_view key) override;
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
-  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit) const override;
+  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                 const Take& take) const override;
   void BeginBlock(const Block& block) override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;

@@ -30,6 +30,9 @@ struct State::Impl {
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
   PlacedValues placed{nullptr, 0};
   std::size_t placed_bytes = 0;  // Of the values whose places are in the active overlay.
+  std::string encoded;           // The last record that was merged; the next one reuses its memory.
+  Tallies tallies;
+  std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
   bool rebuilding = false;
   std::uint64_t loaded_bytes = 0;
 
@@ -53,8 +56,10 @@ struct State::Impl {
   void Scan(const StateLayers& layers, std::string_view from, std::string_view to,
             const Visit& visit) const;
   void ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
-                 const Visit& visit) const;
+                 const Visit& visit, const Take& take = nullptr) const;
   [[nodiscard]] StateLayers Present() const;
+  /// Those of the files that RocksDB has now.
+  const Tallies& PresentTallies();
 };
 
 }  // namespace cairn::storage

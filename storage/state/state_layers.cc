@@ -10,6 +10,8 @@
 namespace cairn::storage {
 namespace {
 
+/// Reading so many entries costs less than finding their tallies.
+constexpr std::size_t kFewEntries = 16;
 /// After so many entries a scan is taken for a long one, and reads ahead.
 constexpr std::size_t kManyEntries = 256;
 constexpr std::size_t kScanAheadBytes = std::size_t{64} << 10;
@@ -51,6 +53,22 @@ class WrittenCursor {
     }
   }
 
+  /// Moves past the entries before `bound` whose tallies `take` takes. False if there are none.
+  bool Skip(const Tallies& tallies, std::string_view bound, const kv::TableView::Take& take) {
+    if (passed_ < kFewEntries) {
+      return false;
+    }
+    if (!stretches_) {
+      stretches_.emplace(tallies, *key_);
+    }
+    const std::optional<std::string_view> last = stretches_->Offer(*key_, bound, take);
+    if (last) {
+      at_->Seek(std::string(*last) + '\0');
+      Look();
+    }
+    return last.has_value();
+  }
+
  private:
   void Seek(std::string_view key) {
     at_.reset(db_->NewIterator(options_));
@@ -64,6 +82,7 @@ class WrittenCursor {
   rocksdb::ReadOptions options_;
   std::unique_ptr<rocksdb::Iterator> at_;
   std::optional<std::string_view> key_;
+  std::optional<TallyCursor> stretches_;
   std::size_t passed_ = 0;
 };
 
@@ -81,18 +100,22 @@ std::optional<std::string> On(std::optional<std::string> below, const Overlay::E
 }
 
 rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::string_view from,
-                           std::string_view to,
-                           const std::function<bool(std::string_view, std::string_view)>& visit) {
+                           std::string_view to, const kv::TableView::Visit& visit,
+                           const kv::TableView::Take& take) {
   WrittenCursor written(db, layers.written, from, to);
   Overlay::Cursor active(layers.active, from, to, layers.mark);
   Overlay::Cursor frozen(layers.frozen, from, to);
   while (true) {
     const std::optional<std::string_view> key = Least(active, frozen);
     // Most entries are in no overlay: nothing is copied.
-    for (; written.key() && (!key || *written.key() < *key); written.Next()) {
+    while (written.key() && (!key || *written.key() < *key)) {
+      if (take && written.Skip(*layers.tallies, key.value_or(to), take)) {
+        continue;
+      }
       if (!visit(*written.key(), written.value())) {
         return rocksdb::Status::OK();
       }
+      written.Next();
     }
     if (!key || (!written.key() && !written.status().ok())) {
       return written.status();

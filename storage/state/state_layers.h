@@ -1,13 +1,13 @@
 #pragma once
 // The three layers of the state (state.h), read as one.
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "rocksdb/db.h"
 #include "storage/state/state_overlay.h"
+#include "storage/state/tallies.h"
 
 namespace cairn::storage {
 
@@ -16,15 +16,18 @@ struct StateLayers {
   const Overlay* frozen = nullptr;                 ///< Null: there is none.
   Overlay::Mark mark = Overlay::Cursor::kPresent;  ///< Of the active overlay.
   const rocksdb::Snapshot* written = nullptr;      ///< Null: what RocksDB has now.
+  /// Of `written`, with or without the frozen overlay: no tally is used across a key of an overlay.
+  const Tallies* tallies = nullptr;
 };
 
 [[nodiscard]] std::optional<std::string> TextOf(std::optional<std::string_view> value);
 /// What the key has when `entry` (null: none) lies on top of `below`.
 [[nodiscard]] std::optional<std::string> On(std::optional<std::string> below,
                                             const Overlay::Entry* entry);
-/// As kv::TableView::Scan. Returns an error of RocksDB.
-[[nodiscard]] rocksdb::Status ScanLayers(
-    rocksdb::DB* db, const StateLayers& layers, std::string_view from, std::string_view to,
-    const std::function<bool(std::string_view, std::string_view)>& visit);
+/// As kv::TableView::ScanHeads; `take` requires tallies. Returns an error of RocksDB.
+[[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
+                                         std::string_view from, std::string_view to,
+                                         const kv::TableView::Visit& visit,
+                                         const kv::TableView::Take& take);
 
 }  // namespace cairn::storage

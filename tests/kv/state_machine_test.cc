@@ -24,9 +24,9 @@ class CountingTable final : public Table {
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override {
     return table_.GetLatest(key);
   }
-  void Merge(std::string_view key, std::string_view record) override {
+  void Merge(std::string_view key, const RecordHead& head, std::string_view value) override {
     open_ = true;
-    table_.Merge(key, record);
+    table_.Merge(key, head, value);
   }
   void Put(std::string_view key, std::string_view value) override {
     open_ = true;

@@ -47,15 +47,14 @@ class ChainWalk {
     const std::string key = Key();
     const std::string value(Below(40) * scale_, static_cast<char>('0' + Below(10)));
     const bool erase = Below(3) == 0;
-    std::string record;
-    kv::EncodeRecord({true, ++changes_, changes_, changes_, 1, 0}, value, &record);
+    const kv::RecordHead head = {true, ++changes_, changes_, changes_, 1, 0};
     for (kv::Table* table : {one, two}) {
       if (erase) {
         table->Erase(key);
       } else if (key.size() % 2 == 0) {
         table->Put(key, value);
       } else {
-        table->Merge(key, record);  // such keys have nothing but records
+        table->Merge(key, head, value);  // such keys have nothing but records
       }
     }
   }

@@ -1,0 +1,145 @@
+#include "storage/state/tallies.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <random>
+
+#include "kv/range.h"
+#include "storage/state/state.h"
+#include "tests/storage/chains.h"
+#include "tests/storage/temp_directory.h"
+
+namespace cairn::storage {
+namespace {
+
+/// A state, and a table in memory that gets the same changes and has no tallies.
+class TalliesTest : public ::testing::Test {
+ protected:
+  TalliesTest() { Open(ledger_.get()); }
+
+  void Open(const Ledger* ledger) {
+    state_.reset();
+    state_ = State::Open(dir_.path(), {.overlay_bytes = 300'000, .ledger = ledger}).value();
+  }
+  static std::string Key(std::size_t number) { return std::to_string(100'000 + number); }
+  /// One block that puts values of that size, or else erases the keys.
+  void Change(std::size_t first, std::size_t count, std::optional<std::size_t> bytes) {
+    ++revision_;
+    const std::string value(bytes.value_or(0), 'v');
+    for (kv::Table* table : std::initializer_list<kv::Table*>{state_.get(), &model_}) {
+      for (std::size_t i = first; i < first + count; ++i) {
+        bytes ? kv::Store(table).Put(Key(i), value, 0, {revision_, revision_})
+              : table->Erase(kv::kEntryPrefix + Key(i));
+      }
+      table->EndBlock();
+    }
+  }
+  void Write(std::size_t first, std::size_t count, std::optional<std::size_t> bytes) {
+    Change(first, count, bytes);
+    ASSERT_TRUE(state_->Flush().ok());
+  }
+  /// The count of each part, and where the next one begins.
+  static auto Parts(const kv::TableView& table, api::RangeCall range = {}) {
+    range.count_only = true;
+    std::vector<std::pair<std::uint64_t, std::string>> parts;
+    do {
+      const api::RangePart part = kv::ReadRange(table, {}, range);
+      parts.emplace_back(part.count, part.next);
+      range.from = part.next;
+    } while (!range.from.empty());
+    return parts;
+  }
+  static std::size_t Skipped(const kv::TableView& table) {
+    std::size_t skipped = 0;
+    const auto take = [&skipped](const kv::Tally& tally) {
+      skipped += tally.entries;
+      return true;
+    };
+    kv::ScanEntries(
+        table, "", "", [](const kv::EntryView&) { return true; }, true, take);
+    return skipped;
+  }
+
+  const TempDirectory dir_;
+  const std::unique_ptr<Ledger> ledger_ = Ledger::Open(dir_.path(), Genesis(), Ours()).value();
+  std::unique_ptr<State> state_;
+  kv::MemoryTable model_;
+  Revision revision_ = 0;
+};
+
+TEST_F(TalliesTest, ACountSkipsMostKeysThatWereWrittenInOrder) {
+  Write(0, 10'000, 1);
+  Write(10'000, 10'000, 300);
+  Open(ledger_.get());
+  Change(5'000, 1, std::nullopt);
+  EXPECT_GT(Skipped(*state_), 19'000U);
+  EXPECT_GT(Skipped(*state_->Snapshot()), 19'000U);
+  EXPECT_EQ(Parts(*state_), Parts(model_));
+}
+
+TEST_F(TalliesTest, ChangesAndEndsAtTheEdgesOfAStretchCount) {
+  Write(0, 2'000, 1);
+  for (const std::size_t edge : {511U, 512U, 513U}) {
+    EXPECT_EQ(Parts(*state_, {.to = Key(edge)}).front().first, edge);
+    EXPECT_EQ(Parts(*state_, {.limit = edge}).front().first, edge);
+  }
+  for (const std::size_t edge : {767U, 1'024U}) {
+    Change(edge, 1, std::nullopt);
+    EXPECT_EQ(Parts(*state_), Parts(model_));
+    Write(edge, 1, 1);
+    EXPECT_EQ(Parts(*state_), Parts(model_));
+  }
+}
+
+TEST_F(TalliesTest, AFileOfAnOlderProgramMayChangeAnyKey) {
+  Write(0, 2'000, 1);
+  Open(nullptr);
+  Write(1'000, 10, std::nullopt);
+  Open(ledger_.get());
+  EXPECT_EQ(Parts(*state_), Parts(model_));
+}
+
+TEST_F(TalliesTest, PartsAreThoseOfAScanWhileFilesAreWrittenAndMergedBesideASnapshot) {
+  constexpr std::size_t kKeys = 6'000;
+  std::mt19937_64 random(1);
+  std::unique_ptr<const kv::TableView> snapshot;
+  kv::MemoryTable then;
+  std::size_t skipped = 0;
+  for (int round = 0; round < 90; ++round) {
+    if (round % 15 == 0) {
+      snapshot = state_->Snapshot();
+      then = model_;
+    }
+    const std::size_t bytes = round % 20 == 7 ? 5'000 : random() % 600;
+    const std::size_t count = 1 + random() % (round % 2 == 0 ? 1'200 : 200);
+    const std::size_t first = random() % kKeys;
+    Change(first, count, random() % 4 == 0 ? std::nullopt : std::optional(bytes));
+    ASSERT_TRUE(random() % 2 == 0 || state_->Flush().ok());
+    const api::RangeCall some = {
+        .from = Key(first / 2), .to = Key(random() % kKeys), .limit = random() % kKeys};
+    ASSERT_EQ(Parts(*state_), Parts(model_)) << round;
+    ASSERT_EQ(Parts(*state_, some), Parts(model_, some)) << round;
+    ASSERT_EQ(Parts(*snapshot), Parts(then)) << round;
+    skipped += Skipped(*state_);
+  }
+  EXPECT_GT(skipped, kKeys);
+}
+
+TEST_F(TalliesTest, ARottenTallyIsDamage) {
+  Write(0, 2'000, 1);
+  state_.reset();
+  const std::string stretch_end = Writer().String(kv::kEntryPrefix + Key(511)).U64(256).Take();
+  for (const auto& entry : std::filesystem::directory_iterator(dir_.path() + "/state")) {
+    std::fstream file(entry.path());
+    const std::size_t at = std::string(std::istreambuf_iterator<char>(file), {}).find(stretch_end);
+    if (at != std::string::npos) {
+      file.seekp(static_cast<std::streamoff>(at + stretch_end.size() - 1)).put(1);
+    }
+  }
+  EXPECT_EQ(State::Open(dir_.path(), {.ledger = ledger_.get()}).status().code(), Code::kIntegrity);
+}
+
+}  // namespace
+}  // namespace cairn::storage
