@@ -226,7 +226,9 @@ const Tallies& State::Impl::PresentTallies() {
   std::uint64_t version = 0;
   if (!db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version) ||
       version != tallied_version) {
-    tallies = ReadTallies(db.get());
+    if (const rocksdb::Status status = ReadTallies(db.get(), &tallies); !status.ok()) {
+      Fail("read", status);
+    }
     tallied_version = version;
   }
   return tallies;

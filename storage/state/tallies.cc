@@ -13,8 +13,6 @@ namespace {
 constexpr const char* kProperty = "cairn.tallies.1";
 /// RocksDB keeps properties in memory. Each part of a count reads about one stretch key by key.
 constexpr std::size_t kStretchEntries = 256;
-/// RocksDB keeps about so many bytes of files open. It would have to open the others to read their tallies.
-constexpr std::uint64_t kMostTalliedBytes = std::uint64_t{2} << 30;
 
 class TallyCollector final : public rocksdb::TablePropertiesCollector {
  public:
@@ -82,22 +80,26 @@ std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> TallyCollectors() {
   return std::make_shared<TallyCollectorFactory>();
 }
 
-Tallies ReadTallies(rocksdb::DB* db) {
-  rocksdb::TablePropertiesCollection files;
-  std::uint64_t bytes = 0;
-  db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
-  if (bytes > kMostTalliedBytes || !db->GetPropertiesOfAllTables(&files).ok()) {
-    return {};
+rocksdb::Status ReadTallies(rocksdb::DB* db, Tallies* tallies) {
+  tallies->clear();
+  std::vector<rocksdb::LiveFileMetaData> live;
+  db->GetLiveFilesMetaData(&live);
+  if (std::ssize(live) > db->GetDBOptions().max_open_files / 2) {
+    return rocksdb::Status::OK();
   }
-  Tallies tallies;
+  rocksdb::TablePropertiesCollection files;
+  if (rocksdb::Status status = db->GetPropertiesOfAllTables(&files); !status.ok()) {
+    return status;
+  }
   for (const auto& [name, properties] : files) {
     const auto found = properties->user_collected_properties.find(kProperty);
     if (found == properties->user_collected_properties.end()) {
-      return {};
+      tallies->clear();
+      break;
     }
-    tallies.emplace_back(properties, &found->second);
+    tallies->emplace_back(properties, &found->second);
   }
-  return tallies;
+  return rocksdb::Status::OK();
 }
 
 TallyCursor::TallyCursor(const Tallies& tallies, std::string_view from) {

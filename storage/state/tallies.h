@@ -26,9 +26,9 @@ namespace cairn::storage {
 
 /// The properties of all files of a database at one moment.
 using Tallies = std::vector<std::shared_ptr<const std::string>>;
-/// Empty if a file has none, as those of older programs, if one can't be read, or if the files are too
-/// many to ask in one turn.
-[[nodiscard]] Tallies ReadTallies(rocksdb::DB* db);
+/// `tallies` is left empty if a file has none, as those of older programs. It is also empty if there are more
+/// than half as many files as RocksDB keeps open: opening the others would take too long for a turn.
+[[nodiscard]] rocksdb::Status ReadTallies(rocksdb::DB* db, Tallies* tallies);
 
 /// Walks the stretches of all files in order, beside a scan of the database.
 class TallyCursor {

@@ -132,10 +132,9 @@ std::uint64_t ReadAll(client::Client* client, bool count_only, const Visit& visi
 
 text::Json Count(const config::Cluster& cluster, const Options& /*options*/) {
   client::Client client(cluster, {}, client::RealEnvironment(cluster));
-  const auto count = [&client] { return ReadAll(&client, true, [](const api::Entry&) {}); };
-  count();  // It warms up.
+  (void)client.ReadRevision("bench-");  // It connects.
   const Micros began = system::MonotonicNow();
-  const std::uint64_t keys = count();
+  const std::uint64_t keys = ReadAll(&client, true, [](const api::Entry&) {});
   return {{"operations", keys}, {"us", system::MonotonicNow() - began}};
 }
 
