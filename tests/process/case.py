@@ -3,7 +3,29 @@
 import sys
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, wait_until
+
+
+def report_of(cluster, node_id):
+    """The node's part of the status. On a busy machine a node may miss a question."""
+
+    def answer():
+        report = next(each for each in cluster.status()["nodes"] if each["id"] == node_id)
+        return report if report["reachable"] else None
+
+    return wait_until(f"node {node_id} answers", answer)
+
+
+def steady_leader(cluster):
+    """Waits until all nodes hear each other and no election is under way; returns the leader."""
+
+    def steady():
+        nodes = cluster.status()["nodes"]
+        linked = all(node["links"] and set(node["links"].values()) == {"up"} for node in nodes)
+        leaders = [node["id"] for node in nodes if node["role"] == "leader"]
+        return linked and all(node["ballot"] == nodes[0]["ballot"] for node in nodes) and leaders
+
+    return wait_until("all nodes follow one leader", steady)[0]
 
 
 class ProcessTest(unittest.TestCase):

@@ -3,7 +3,7 @@
 import re
 import subprocess
 
-from case import ProcessTest, SharedClusterTest
+from case import ProcessTest, SharedClusterTest, report_of
 from cluster import wait_until
 from load import Shell
 
@@ -13,8 +13,7 @@ class Console(SharedClusterTest):
 
     def link(self, a, b):
         """How nodes a and b see the link between them."""
-        nodes = {node["id"]: node for node in self.cluster.status()["nodes"]}
-        return {nodes[a]["links"][str(b)], nodes[b]["links"][str(a)]}
+        return {report_of(self.cluster, end)["links"][str(to)] for end, to in ((a, b), (b, a))}
 
     def test_print_blockchain_shows_each_block_with_its_operations(self):
         slot = self.cluster.put("chain key", "chain, value")["slot"]
@@ -89,7 +88,7 @@ class Console(SharedClusterTest):
         others = [node_id for node_id in self.cluster.nodes if node_id != node.id]
         for other in others:
             node.answers(f"failLink({node.id},{other})", "is cut")
-        shell = Shell(self.cluster, node.id)
+        shell = Shell(self.cluster, node.id, timeout=60, only=True)
         shell.say("put waits long")
         wait_until(
             "the put waits there",
@@ -188,8 +187,7 @@ class Ends(ProcessTest):
         cluster.leader()
         self.assertEqual(cluster.cairn("fault", "failLink", "1", "2").code, 0)
         cluster[2].says(r"node 1 asks to cut .*does not allow faults")
-        nodes = {node["id"]: node for node in cluster.status()["nodes"]}
-        self.assertNotEqual(nodes[2]["links"]["1"], "cut")
+        self.assertNotEqual(report_of(cluster, 2)["links"]["1"], "cut")
 
     def test_nodes_whose_cluster_files_differ_say_so_both_by_name(self):
         cluster = self.make_cluster(3, name="harbour")

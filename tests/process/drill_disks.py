@@ -35,6 +35,7 @@ def lost_disk(stage):
     stage.start(victim)
     block = wait_until("a block readmits the node", lambda: _readmission(stage, leader))
     took = time.monotonic() - began
+    wait_until("it knows that", lambda: (_report(stage, victim)["decided"] or 0) >= block["slot"])
     stage.says(victim, "cluster \"|leads|readmit")
     stage.step(
         f"It took a new incarnation, learned the chain from the others without a vote, and was"

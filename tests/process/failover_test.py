@@ -69,10 +69,8 @@ class Failover(ProcessTest):
         tip = cluster.settle()[0]["tip"]
         others = [node_id for node_id in cluster.nodes if node_id != leader]
         shell = Shell(cluster, leader, timeout=30)
-        shell.ask("get k")  # Connect first: a leader that hears nobody soon steps down.
         for node_id in others:
-            cluster[node_id].signal(signal.SIGSTOP)
-        # The accepts reach the sockets of the others, who can't answer.
+            cluster[node_id].answers("hold accepted", "keeps each Accepted")
         shell.say("put k new")
         wait_until(
             "the leader has sealed the block",
@@ -82,7 +80,7 @@ class Failover(ProcessTest):
         )
         cluster.kill(leader)
         for node_id in others:
-            cluster[node_id].signal(signal.SIGCONT)
+            cluster[node_id].answers("release", "holds nothing back")
         answer = shell.hear()
         self.assertTrue(answer["ok"], answer)
         shell.close()

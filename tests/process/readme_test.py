@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
 
 README = pathlib.Path(__file__).resolve().parents[2] / "README.md"
@@ -13,8 +13,10 @@ SERVER = re.compile(r"(?:build/)?cairn server (\d)( +# … and server 2, 3, 4, 5
 VERIFY = re.compile(r"build/cairn verify data/node(\d)$")
 # What differs between two runs of the same session, and what stands for it.
 VARIES = (
+    (re.compile(r"(?m)^node \d: (the longest turn of its loop|the disk .* is slow).*"), ""),
     (re.compile(r"\b[0-9a-f]{12,}\b|\b[0-9a-f]{4,}…|\b[0-9a-f]{64}\b"), "HASH"),
     (re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} UTC"), "TIME"),
+    (re.compile(r"(no answer from nodes? [^;\n]*; )?asked nodes? [^;\n]*"), "asked NODES"),
     (re.compile(r"nonce +\d+"), "nonce N"),
     (re.compile(r"\b(leader|follower)\b( +\d+\.\d\b)?"), "ROLE"),
     (re.compile(r"signed by nodes .* of"), "signed by NODES of"),
@@ -126,7 +128,7 @@ class Exercises(ProcessTest):
         """Yields each command with what it should print and what it printed."""
         self.cluster.start()
         self.cluster.settle()
-        leader = self.cluster.leader()
+        leader = steady_leader(self.cluster)
         names = {"5": str(leader), str(leader): "5"}
         for command, expected in steps_of(exercise, "### begin"):
             # Ids of nodes are digits that stand alone, but for these.
@@ -148,15 +150,21 @@ class Exercises(ProcessTest):
                 self.cluster[int(killed[1])].wait_exit()
             if "wipe" in meant:
                 wait_until("a block readmits it", lambda: "readmit:" in self.type("cairn chain"))
-            self.await_news(command)
+            self.await_news(command, names)
 
-    def await_news(self, command):
-        """What a person sees before he types the next line."""
-        if re.search("failProcess|pause|failLink|fixLink|delay|release", command):
-            wait_until(
-                "a node leads, or can't",
-                lambda: self.cluster.status()["leader"] or len(self.cluster.running()) < 3,
-            )
+    def await_news(self, command, names):
+        """Waits for what a person sees before typing the next line."""
+
+        def leaders():
+            return {str(n["id"]) for n in self.cluster.status()["nodes"] if n["role"] == "leader"}
+
+        if len(self.cluster.running()) < 3:
+            wait_until("no node leads", lambda: not leaders())
+        elif "failLink" in command:
+            majority = [{names.get(node, node)} for node in "123"]
+            wait_until("only the larger side has a leader", lambda: leaders() in majority)
+        elif re.search("failProcess|pause|fixLink|delay|release", command):
+            self.cluster.leader()
 
     def test_each_exercise_ends_as_its_text_says(self):
         text = EXERCISES.read_text("utf-8").split("## Eight exercises\n")[1].split("\n## ")[0]

@@ -148,6 +148,7 @@ class Readmission(ProcessTest):
         cluster[2].says(r"(?s)waits for node 3\b.*waits for nodes 1 and 3\b")
         cluster.start(1, 3)
         cluster.leader()
+        cluster.settle()
         self.assertNotEqual(incarnation(cluster[1]), old)
         form = cluster.cairn("chain", "--from", "1", "--to", "1").text
         for node_id in cluster.nodes:

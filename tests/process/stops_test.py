@@ -1,7 +1,7 @@
 """Stops: what a person can have a node suffer, where faults are allowed. Each is shown by the status,
 ends with its opposite, and breaks no rule."""
 
-from case import ProcessTest, SharedClusterTest
+from case import ProcessTest, SharedClusterTest, report_of
 from cluster import wait_until
 
 
@@ -14,15 +14,14 @@ class Stops(SharedClusterTest):
         return done.err
 
     def report(self, node_id):
-        return next(each for each in self.cluster.status()["nodes"] if each["id"] == node_id)
+        return report_of(self.cluster, node_id)
 
     def assert_shown(self, node_id, words):
         self.assertTrue(any(words in note for note in self.report(node_id)["notes"]), words)
 
     def tearDown(self):
-        self.cluster.settle()
         ours = ("delay", "hold", "pause", "crash", "slowDisk", "fullDisk")
-        for node in self.cluster.status()["nodes"]:
+        for node in self.cluster.settle():
             self.assertFalse([n for n in node["notes"] if any(f"{w} " in n for w in ours)], node)
 
     def test_what_a_delayed_node_says_is_late_and_counts_all_the_same(self):

@@ -2,10 +2,9 @@
 and what happened judged by the trace: in which order promises, syncs, votes and decisions came."""
 
 import copy
-import signal
 import unittest
 
-from case import ProcessTest
+from case import ProcessTest, report_of, steady_leader
 from cluster import Cluster, wait_until
 from load import Shell
 from watch import Watch, in_order, judge
@@ -44,7 +43,7 @@ class Tradition(ProcessTest):
         """Waits until all nodes run and agree, and the trace has told all of it: what a node that is
         killed has not told yet is lost. Returns the leader."""
         self.cluster.start()
-        leader = self.cluster.leader()
+        leader = steady_leader(self.cluster)
         tip = self.cluster.settle(*self.cluster.nodes)[0]["tip"]
         for node in self.cluster.nodes:
             self.watch.sees(0, {"node": node, "event": "synced", "tip": at_least(tip)})
@@ -66,6 +65,10 @@ class Tradition(ProcessTest):
         tip = self.cluster.settle()[0]["tip"]
         self.cluster.kill(self.follower)
         slot = [self.cluster.put("a", str(value)) for value in range(3)][-1]["slot"]
+        wait_until(
+            "the leader misses it",
+            lambda: report_of(self.cluster, self.leader)["links"][str(self.follower)] != "up",
+        )
         self.cluster.start(self.follower)
         decided = {"node": self.leader, "event": "decided", "slot": slot}
         follower = {"node": self.follower}
@@ -79,16 +82,14 @@ class Tradition(ProcessTest):
     def test_the_leader_fails_and_another_one_goes_on_with_what_was_accepted(self):
         others = [node for node in self.cluster.nodes if node != self.leader]
         client = Shell(self.cluster, self.leader)
-        client.ask("get a")  # Connect first: a leader that hears nobody soon steps down.
         for node in others:
-            self.cluster[node].signal(signal.SIGSTOP)
-        # The block reaches the sockets of the others, who can't answer.
+            self.cluster[node].answers("hold accepted", "keeps each Accepted")
         client.say("put a survives")
         accept = {"node": self.leader, "event": "Accept"}
         slot = self.watch.sees(self.since, accept)[0]["slot"]
         self.cluster.kill(self.leader)
         for node in others:
-            self.cluster[node].signal(signal.SIGCONT)
+            self.cluster[node].answers("release", "holds nothing back")
         self.assertTrue(client.hear()["ok"])
         client.close()
         self.assertEqual(self.cluster.get("a"), b"survives")
@@ -114,6 +115,7 @@ class Tradition(ProcessTest):
             decided | {"from": lambda node: node != self.leader},
         )
         self.assertEqual(self.cluster.cairn("fault", "fixLink", *ends).code, 0)
+        self.rest()
         slot = self.cluster.put("a", "fixed")["slot"]
         self.watch.sees(self.since, decided | {"slot": at_least(slot), "from": self.leader})
 

@@ -24,8 +24,7 @@ class VerifyCluster(ProcessTest):
                     self.assertTrue(all(node["equal"] for node in done.json["nodes"]), done)
         finally:
             writer.finish()
-        cluster.settle()
-        tip = cluster.status()["nodes"][0]
+        tip = cluster.settle()[0]
         done = self.verify(cluster, "--json", "--full")
         self.assertEqual(done.json["common_slot"], tip["tip"], done)
         self.assertEqual(done.json["hash"], tip["tip_hash"], done)
