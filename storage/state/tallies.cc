@@ -21,7 +21,7 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
                              std::uint64_t /*file_size*/) override {
     if (key.ToStringView().starts_with(kv::kEntryPrefix)) {
       const bool is_record = type == rocksdb::kEntryPut || type == rocksdb::kEntryMerge;
-      Add(key.ToStringView(), is_record ? std::optional(value.ToStringView()) : std::nullopt);
+      Count(key.ToStringView(), is_record ? std::optional(value.ToStringView()) : std::nullopt);
     }
     return rocksdb::Status::OK();
   }
@@ -38,7 +38,7 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
   [[nodiscard]] const char* Name() const override { return kProperty; }
 
  private:
-  void Add(std::string_view key, std::optional<std::string_view> record) {
+  void Count(std::string_view key, std::optional<std::string_view> record) {
     if (tally_.entries == 0) {
       first_ = key;
       is_plain_ = true;
