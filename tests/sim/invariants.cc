@@ -62,6 +62,17 @@ Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acc
   return std::nullopt;
 }
 
+Invariants::Breach Invariants::FormedByAll(NodeId node, const Disk& disk) {
+  if (const BlockPtr block = disk.Read(1)) {
+    founders_[block->hash].insert(node);
+  }
+  const auto decided = decided_.find(1);
+  if (decided != decided_.end() && founders_[decided->second].size() < nodes_) {
+    return "R7: the cluster is formed before all nodes have accepted block 1";
+  }
+  return std::nullopt;
+}
+
 Invariants::Breach Invariants::SaidOnlyWhatIsDurable(NodeId node, const Disk& disk,
                                                      const replica::Message& message) {
   const replica::LedgerHead& head = disk.head();

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,9 @@ class Invariants {
   Breach AcceptsNothingBelowItsPromise(NodeId node, const paxos::Acceptor& acceptor);
   /// R5: each slot has one block, on all nodes, forever; its parent is the block before it.
   Breach DecidedNeverChanges(NodeId node, const paxos::Acceptor& acceptor, const Disk& disk);
+  /// R7: block 1 is decided only after it has been on the disk of every node. Call it after
+  /// DecidedNeverChanges.
+  Breach FormedByAll(NodeId node, const Disk& disk);
   /// R6: the content of a message is on the sender's disk.
   Breach SaidOnlyWhatIsDurable(NodeId node, const Disk& disk, const replica::Message& message);
   /// R4: a log that is accepted in a ballot ends in a block that is decided, or that the ballot's
@@ -62,8 +66,9 @@ class Invariants {
   std::map<NodeId, Ballot> seen_accepted_;
   std::map<NodeId, Slot> seen_decided_;
   std::map<Slot, Hash> decided_;
-  chain::HistoryTree history_;  // of the decided blocks
-  std::vector<Hash> roots_;     // for each size, from 1 on
+  chain::HistoryTree history_;                 // of the decided blocks
+  std::vector<Hash> roots_;                    // for each size, from 1 on
+  std::map<Hash, std::set<NodeId>> founders_;  // the nodes that have had each block 1
   Incarnations incarnations_;
   std::map<NodeId, Slot> admitted_at_;
   std::map<Ballot, NodeId> leaders_;

@@ -218,11 +218,12 @@ void World::FinishTurn(NodeId id) {
 
 void World::CheckRules(NodeId id) {
   const Node& node = nodes_.at(id);
-  for (auto breach : {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
-                      invariants_.AcceptsNothingBelowItsPromise(id, node.replica->acceptor()),
-                      invariants_.DecidedNeverChanges(id, node.replica->acceptor(), node.disk),
-                      invariants_.LogIsTheLeaders(id, node.disk),
-                      invariants_.OneLeaderABallot(id, *node.replica)}) {
+  for (auto breach :
+       {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
+        invariants_.AcceptsNothingBelowItsPromise(id, node.replica->acceptor()),
+        invariants_.DecidedNeverChanges(id, node.replica->acceptor(), node.disk),
+        invariants_.FormedByAll(id, node.disk), invariants_.LogIsTheLeaders(id, node.disk),
+        invariants_.OneLeaderABallot(id, *node.replica)}) {
     if (breach) {
       Fail(*breach);
     }
