@@ -66,8 +66,8 @@ bool Leases::MakeRoom(api::LeaseId id, std::size_t keys, const Store& store, Slo
   if (lease->second.keys + keys > kMaxLeaseKeys && lease->second.swept != slot) {
     lease->second.swept = slot;
     for (const std::string& key : Members(id)) {
-      const std::optional<Entry> entry = store.GetLatest(key);
-      if (!entry || entry->lease != id) {
+      const std::optional<RecordHead> head = store.GetHead(key);
+      if (!head || head->lease != id) {
         table_->Erase(MemberKey(id, key));
         --lease->second.keys;
       }
@@ -104,8 +104,8 @@ std::vector<std::string> Leases::End(api::LeaseId id, Store* store) {
   std::vector<std::string> deleted;
   for (const std::string& key : Members(id)) {
     table_->Erase(MemberKey(id, key));
-    const std::optional<Entry> entry = store->GetLatest(key);
-    if (entry && entry->lease == id) {
+    const std::optional<RecordHead> head = store->GetHead(key);
+    if (head && head->lease == id) {
       store->Delete(key);
       deleted.push_back(key);
     }

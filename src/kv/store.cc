@@ -43,21 +43,24 @@ void Store::Put(std::string_view key, std::string_view value, std::uint64_t leas
 }
 
 bool Store::Delete(std::string_view key) {
-  const std::string_view table_key = TableKey(key);
-  const std::optional<std::string> record = table_->Get(table_key);
-  if (!record) {
+  const std::optional<RecordHead> head = GetHead(key);
+  if (!head) {
     return false;
   }
-  std::string_view value;
-  const RecordHead head = DecodeRecord(*record, &value);
-  deleted_.push_back({head.created, head.version});
-  table_->Erase(table_key);
+  deleted_.push_back({head->created, head->version});
+  table_->Erase(TableKey(key));
   return true;
 }
 
 std::optional<Entry> Store::Get(std::string_view key) const {
   const std::optional<std::string> record = table_->Get(Prefixed(key));
   return record ? std::optional<Entry>(EntryView{key, *record}.Copy()) : std::nullopt;
+}
+
+std::optional<RecordHead> Store::GetHead(std::string_view key) const {
+  const std::optional<std::string> record = table_->GetHead(Prefixed(key));
+  std::string_view value;
+  return record ? std::optional(DecodeRecord(*record, &value)) : std::nullopt;
 }
 
 std::size_t Store::SizeOf(std::string_view key) const { return table_->SizeOf(Prefixed(key)); }

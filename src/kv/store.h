@@ -53,6 +53,8 @@ class Store {
   [[nodiscard]] std::vector<Age> TakeDeleted() { return std::exchange(deleted_, {}); }
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
+  /// Like Get, without the value, which it avoids loading.
+  [[nodiscard]] std::optional<RecordHead> GetHead(std::string_view key) const;
   /// About the bytes of the value; 0 if there is no such key. Cheaper than reading it.
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const;
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.

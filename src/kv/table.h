@@ -47,6 +47,10 @@ class Table : public TableView {
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
   /// Like Get, but a merged record may still continue an older one (record.h): cheaper.
   [[nodiscard]] virtual std::optional<std::string> GetLatest(std::string_view key) const = 0;
+  /// Like Get, but a record may have a place instead of its value (record.h): cheaper.
+  [[nodiscard]] virtual std::optional<std::string> GetHead(std::string_view key) const {
+    return Get(key);
+  }
   /// The size of what GetLatest returns.
   [[nodiscard]] virtual std::size_t SizeOf(std::string_view key) const {
     return GetLatest(key).value_or("").size();

@@ -293,6 +293,8 @@ std::optional<std::string> State::GetLatest(std::string_view key) const {
   return impl_->WithValue(key, TextOf(impl_->Latest(key)));
 }
 
+std::optional<std::string> State::GetHead(std::string_view key) const { return impl_->Get(key); }
+
 std::size_t State::SizeOf(std::string_view key) const {
   const std::string_view record = impl_->Latest(key).value_or("");
   return impl_->placed.IsPlaced(key, record) ? kv::WholeSize(record) : record.size();

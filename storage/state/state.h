@@ -69,6 +69,7 @@ class State final : public kv::Table {
   // next block.
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override;
+  [[nodiscard]] std::optional<std::string> GetHead(std::string_view key) const override;
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const override;
   void Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) override;
   void Put(std::string_view key, std::string_view value) override;

@@ -134,6 +134,17 @@ TEST_F(PlacedValuesTest, APartOfARangeEndsWhereItWouldWithTheValues) {
   EXPECT_EQ(kv::ReadRange(*machine_, {.keys_only = true}).next, "b");
 }
 
+// A lease may have gigabytes of values, and it ends in one turn.
+TEST_F(PlacedValuesTest, ADeleteAndTheEndOfALeaseLoadNoValue) {
+  Apply({Of(Op::kLease, "", api::EncodeGrant({.id = 7, .seconds = 10})),
+         Of(Op::kPut, "a", Value(50'000)),
+         Txn({.then = {api::TxnPut{.key = "b", .value = Value(50'000), .lease = 7}}})});
+  ASSERT_EQ(All(*state_).size(), 2U);
+  Apply({Of(Op::kDel, "a", ""), Of(Op::kRevoke, "", api::EncodeRevoke({7}))});
+  EXPECT_TRUE(All(*state_).empty());
+  EXPECT_LT(state_->loaded_bytes(), 50'000U);
+}
+
 TEST_F(PlacedValuesTest, ACrashCostsTheReplayOfFewValues) {
   for (int block = 0; block < 20; ++block) {
     Apply({Of(Op::kPut, "a", Value(500'000))});
