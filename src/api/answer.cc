@@ -11,7 +11,7 @@ std::string DescribeOutcome(Code code) {
     case Code::kConditionFailed:
       return "the condition does not hold";
     case Code::kNoLease:
-      return "there is no such lease; it may have ended, or belong to another key: nothing was "
+      return "there is no such lease; it may have ended, or belong to another client: nothing was "
              "applied";
     case Code::kCompacted:
       return "the revision was compacted, so it can no longer be read: nothing was applied";

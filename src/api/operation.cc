@@ -90,7 +90,8 @@ Status CheckOperation(Op op, std::string_view key, std::string_view value) {
     return Status::Usage("a " + NameOf(op) + " has no key of its own");
   }
   if (value.size() > kMaxValueBytes) {
-    return TooLong("value", value.size(), kMaxValueBytes, "1 MiB");
+    return TooLong(IsTransaction(op) ? "request with its keys, values and options" : "value",
+                   value.size(), kMaxValueBytes, "1 MiB");
   }
   if (!row->has_value && !value.empty()) {
     return Status::Usage("a " + NameOf(op) + " has no value");

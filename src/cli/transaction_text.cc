@@ -338,7 +338,8 @@ bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part) {
 
 std::string CutText(const api::TxnOperation& operation) {
   return "the result of " + std::visit(OperationText{}, operation) +
-         " is not complete, because a transaction returns 4,096 keys and 256 KiB at most; "
+         " is not complete, because a transaction looks at 4,096 keys with 8 MiB of "
+         "values and returns 256 KiB at most; "
          "`cairn get --at REVISION` reads all";
 }
 

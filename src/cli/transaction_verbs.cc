@@ -197,7 +197,8 @@ int Verbs::DelRange(const std::string& from, const std::string& to, bool previou
                   : DelLargeRange(from, to);
 }
 
-int Verbs::DelLargeRange(std::string from, const std::string& to) {
+int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
+  std::string from = first;
   std::uint64_t deleted = 0;
   std::uint64_t steps = 0;
   std::uint64_t step = kKeysAStep;
@@ -229,7 +230,7 @@ int Verbs::DelLargeRange(std::string from, const std::string& to) {
   const std::string what = std::to_string(deleted) + " keys deleted in " + std::to_string(steps) +
                            " steps, each of which is one transaction";
   if (json_) {
-    text::Json json = OperationJson({"del", from, {}}, done.result, false);
+    text::Json json = OperationJson({"del", first, {}}, done.result, false);
     json["deleted"] = deleted;
     json["steps"] = steps;
     *streams_.out << text::Dump(json) << "\n";
@@ -264,8 +265,8 @@ int Verbs::Txn(const std::string& text) {
     }
   });
   if (!result.ok() && result.code != Code::kConditionFailed) {
-    *streams_.err << "cairn txn: " << result.message << (decided ? "; nothing was changed" : "")
-                  << "\n";
+    *streams_.err << "cairn txn: " << result.message
+                  << (result.code == Code::kNotFound ? "; nothing was applied" : "") << "\n";
   } else {
     *streams_.err << (!result.ok()                    ? "the condition does not hold; "
                       : transaction->compares.empty() ? ""

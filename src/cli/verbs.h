@@ -108,7 +108,7 @@ class Verbs {
   /// `lease`: that was made for the key; 0: none.
   int SayChange(const std::string& op, const std::string& key, bool is_delete, Done done,
                 api::LeaseId lease = 0);
-  int DelLargeRange(std::string from, const std::string& to);
+  int DelLargeRange(const std::string& first, const std::string& to);
   /// What the change has replaced or deleted; nothing if it can't be read any more.
   std::optional<api::RangePart> Before(const api::Entry& change);
   void SayWatched(const api::Entry& change, bool previous);

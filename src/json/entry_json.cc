@@ -12,7 +12,7 @@ text::Json EntryJson(const api::Entry& entry, bool with_value) {
   }
   json["slot"] = entry.slot;
   json["revision"] = entry.revision;
-  json["created"] = entry.created;
+  json["created"] = entry.deleted() ? 0 : entry.created;
   json["version"] = entry.version;
   json["lease"] =
       entry.lease == 0 ? text::Json(nullptr) : text::Json(text::ClientText(entry.lease));

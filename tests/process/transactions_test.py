@@ -50,6 +50,24 @@ class Transactions(SharedClusterTest):
         self.fill((f"long/{number:04091}" for number in range(2100)), "v")
         self.assertEqual(self.cluster.cairn("del", "long/", "--prefix", "--json").json["deleted"], 2100)
 
+    def test_the_limits_that_large_values_meet_are_named(self):
+        value = b"v" * (1 << 20)
+        for number in range(9):
+            self.assertEqual(self.cluster.cairn("put", f"big/{number}", "-", stdin=value).code, 0)
+        with self.subTest("a count"):
+            self.assertIn("8 MiB", self.txn("\nget big/ --prefix --count\n").err)
+        with self.subTest("a put with an option"):
+            refused = self.cluster.cairn("put", "big/0", "-", "--prev", stdin=value)
+            self.assertIn("keys, values and options", refused.err)
+        deleted = self.cluster.cairn("del", "big/", "--prefix", "--json").json
+        self.assertEqual((deleted["key"], deleted["deleted"], deleted["steps"]), ("big/", 9, 2))
+
+    def test_a_deletion_has_no_revision_of_creation(self):
+        self.cluster.cairn("put", "gone", "x")
+        self.cluster.cairn("del", "gone")
+        deletion, put = self.cluster.cairn("history", "gone", "--json").lines
+        self.assertEqual((deletion["created"], put["created"]), (0, put["revision"]))
+
     def test_each_increment_of_a_contended_counter_counts_once(self):
         self.cluster.cairn("put", "counter", "0")
 
