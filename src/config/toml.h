@@ -1,6 +1,8 @@
 #pragma once
 // toml++ without two claims about its input that are wrong.
 
+#include <cstdint>
+
 // It asserts what its next lines report as an error: a table's name that starts with a wrong character.
 #define TOML_ASSERT(condition) static_assert(true)
 

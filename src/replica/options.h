@@ -6,6 +6,7 @@
 
 #include "common/block.h"
 #include "common/signers.h"
+#include "paxos/election.h"
 #include "paxos/patience.h"
 #include "replica/effects.h"
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/ballot.h"
 #include "common/types.h"
 
 namespace cairn::replica {
