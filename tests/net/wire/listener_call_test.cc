@@ -130,6 +130,20 @@ TEST_F(ListenerCallTest, WhoeverLacksTheRightKeyIsNoPartner) {
   EXPECT_TRUE(IsRefused(DialKeys{borrowed, own_.public_key}));
 }
 
+// Attack 1: unlike a listener without keys, an impostor does not hang up.
+TEST_F(ListenerCallTest, ACallerWithKeysLeavesAServerThatOffersNone) {
+  const int port = ListenAt("127.0.0.1", called_.port = testing::FreePort(), "port").value();
+  const Listener::Id id = Call(DialKeys{client_, own_.public_key});
+  int fd = -1;
+  ASSERT_TRUE(Until([&] { return (fd = ::accept(port, nullptr, nullptr)) >= 0; }));
+  const std::string greeting = ZmtpGreeting();
+  ASSERT_EQ(::send(fd, greeting.data(), greeting.size(), 0), ssize_t(greeting.size()));
+  EXPECT_TRUE(Until([&] { return caller_.listener->IsOpen(id) || !caller_.listener->Has(id); }));
+  EXPECT_FALSE(caller_.listener->Has(id));
+  ::close(fd);
+  ::close(port);
+}
+
 TEST_F(ListenerCallTest, WhereNobodyListensOrAnswersTheConnectionEnds) {
   EXPECT_EQ(caller_.listener->Call("no address", 1, std::nullopt), 0U);
   const Listener::Id vain = caller_.listener->Call("127.0.0.1", testing::FreePort(), std::nullopt);
