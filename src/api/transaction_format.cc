@@ -1,5 +1,6 @@
 #include "api/transaction_format.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/coding.h"
@@ -17,6 +18,8 @@ constexpr std::uint8_t kWithin = 4;
 constexpr std::uint8_t kFirstFlag = 1;
 constexpr std::uint8_t kSecondFlag = 2;
 constexpr std::uint8_t kThirdFlag = 4;
+/// Comparisons and operations in all three lists, those of transactions within included.
+constexpr std::size_t kMostElements = 3 * kMaxTxnOperations;
 
 Status Malformed() { return Status::Usage("the bytes of a transaction are malformed"); }
 
@@ -135,10 +138,10 @@ void PutLists(const Transaction& transaction, const ValueForm& form, Writer& w) 
   }
 }
 
-Transaction TakeLists(Reader& r, std::size_t depth, bool* wrong);
+/// `room`: how many more elements all lists together may have.
+Transaction TakeLists(Reader& r, std::size_t* room, bool* wrong);
 
-/// `depth`: how deep transactions may stand in it.
-TxnOperation TakeOperation(Reader& r, std::size_t depth, bool* wrong) {
+TxnOperation TakeOperation(Reader& r, std::size_t* room, bool* wrong) {
   switch (r.U8()) {
     case kGet: {
       TxnGet get{.keys = TakeSpan(r, wrong), .limit = r.U64()};
@@ -167,10 +170,7 @@ TxnOperation TakeOperation(Reader& r, std::size_t depth, bool* wrong) {
       return del;
     }
     case kWithin:
-      if (depth > 0) {
-        return TakeLists(r, depth - 1, wrong);
-      }
-      [[fallthrough]];
+      return TakeLists(r, room, wrong);
     default:
       *wrong = true;
       return TxnGet{};
@@ -179,24 +179,25 @@ TxnOperation TakeOperation(Reader& r, std::size_t depth, bool* wrong) {
 
 /// Takes a list whose elements `take` reads. The count may be false, so the bytes are checked first.
 template <typename Element, typename Take>
-std::vector<Element> TakeList(Reader& r, std::size_t most, bool* wrong, const Take& take) {
+std::vector<Element> TakeList(Reader& r, std::size_t* room, bool* wrong, const Take& take) {
   std::vector<Element> list;
   const std::uint32_t count = r.U32();
-  *wrong = *wrong || count > most;
+  *wrong = *wrong || count > *room;
+  *room -= std::min<std::size_t>(count, *room);
   for (std::uint32_t i = 0; i < count && r.ok() && !*wrong; ++i) {
     list.push_back(take(r, wrong));
   }
   return list;
 }
 
-Transaction TakeLists(Reader& r, std::size_t depth, bool* wrong) {
-  const auto take = [depth](Reader& from, bool* problem) {
-    return TakeOperation(from, depth, problem);
+Transaction TakeLists(Reader& r, std::size_t* room, bool* wrong) {
+  const auto take = [room](Reader& from, bool* problem) {
+    return TakeOperation(from, room, problem);
   };
   Transaction transaction;
-  transaction.compares = TakeList<Compare>(r, kMaxTxnOperations, wrong, TakeCompare);
-  transaction.then = TakeList<TxnOperation>(r, kMaxTxnOperations, wrong, take);
-  transaction.otherwise = TakeList<TxnOperation>(r, kMaxTxnOperations, wrong, take);
+  transaction.compares = TakeList<Compare>(r, room, wrong, TakeCompare);
+  transaction.then = TakeList<TxnOperation>(r, room, wrong, take);
+  transaction.otherwise = TakeList<TxnOperation>(r, room, wrong, take);
   return transaction;
 }
 
@@ -221,7 +222,8 @@ TxnPart TakePart(Reader& r, bool* wrong) {
   TxnPart part;
   part.count = r.U64();
   part.more = r.U8() != 0;
-  part.entries = TakeList<Entry>(r, r.left(), wrong, TakeEntry);
+  std::size_t room = r.left();
+  part.entries = TakeList<Entry>(r, &room, wrong, TakeEntry);
   return part;
 }
 
@@ -242,7 +244,8 @@ Result<Transaction> DecodeTransaction(std::string_view bytes) {
                          ", and this program reads up to version " + std::to_string(kVersion));
   }
   bool wrong = false;
-  Transaction transaction = TakeLists(r, kMaxTxnOperations, &wrong);
+  std::size_t room = kMostElements;
+  Transaction transaction = TakeLists(r, &room, &wrong);
   const std::uint8_t present = VersionOf(transaction);
   if (wrong || !r.AtEnd() || version > present) {
     return Malformed();
@@ -269,7 +272,8 @@ Result<TxnResult> DecodeResult(std::string_view bytes) {
   bool wrong = false;
   TxnResult result;
   result.succeeded = r.U8() != 0;
-  result.parts = TakeList<TxnPart>(r, kMaxTxnOperations, &wrong, TakePart);
+  std::size_t room = kMaxTxnOperations;
+  result.parts = TakeList<TxnPart>(r, &room, &wrong, TakePart);
   if (wrong || !r.AtEnd()) {
     return Malformed();
   }

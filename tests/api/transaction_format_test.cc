@@ -46,6 +46,18 @@ TEST(TransactionFormatTest, AFalseCountTakesNoMemory) {
   EXPECT_FALSE(DecodeTransaction(std::string("\1\xff\xff\xff\xff", 5)).ok());
 }
 
+// Anybody can send such bytes, and some checks of a transaction take the square of its size.
+TEST(TransactionFormatTest, ListsWithinListsAreNotReadBeyondTheLimit) {
+  const auto refusal = [](std::size_t lists) {
+    const Transaction within{.then = {100, TxnDelete{.keys = {"", ""}}}};
+    std::string bytes = EncodeTransaction({.then = {lists, within}});
+    return DecodeTransaction(bytes).status().message();
+  };
+  EXPECT_EQ(refusal(1), "");
+  EXPECT_NE(refusal(2).find("has 202 comparisons or operations"), std::string::npos);
+  EXPECT_NE(refusal(4).find("malformed"), std::string::npos) << "they were not even counted";
+}
+
 TEST(TransactionFormatTest, ResultsComeBackAsTheyWere) {
   const TxnResult result{
       true, {{}, {3, true, {{"key", std::string("\0v", 2), 1, 2, 3, 4, 5}, {"b", ""}}}}};
