@@ -360,7 +360,7 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
         if (table.loaded_bytes() >= load_until) {
           return IndexLags();
         }
-        const std::optional<Entry> present = machine_->Get(key->first);
+        const std::optional<RecordHead> present = machine_->store().GetHead(key->first);
         CAIRN_CHECK(present && present->revision == changes[i].revision,
                     "the state has the last put of a key");
         age = {present->created, present->version};

@@ -32,10 +32,7 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
     bytes += entry.bytes();
     ++part.count;
     if (!range.count_only) {
-      part.entries.push_back(entry.Copy());
-      if (range.keys_only) {
-        part.entries.back().value.clear();
-      }
+      part.entries.push_back(range.keys_only ? entry.WithoutValue() : entry.Copy());
     }
     return true;
   };

@@ -34,6 +34,11 @@ RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   return head;
 }
 
+std::size_t ValueSize(std::string_view record) {
+  std::string_view value;
+  return DecodeRecord(record, &value).placed ? Reader(value).U32() : value.size();
+}
+
 std::size_t WholeSize(std::string_view record) {
   if (!IsPlaced(record)) {
     return record.size();

@@ -64,7 +64,9 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 /// `value` receives a view into the record. Requires: the bytes are a record.
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
 
-/// The size of the record with its value, also if it is placed: a place begins with that length, a u32.
+/// The size of the record's value, also if it is placed: a place begins with that length, a u32.
+[[nodiscard]] std::size_t ValueSize(std::string_view record);
+/// The size of the record with its value.
 [[nodiscard]] std::size_t WholeSize(std::string_view record);
 
 /// A record on top of an older one of the same key.

@@ -5,14 +5,23 @@ namespace {
 
 std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
 
+Entry EntryOf(const EntryView& entry, bool with_value) {
+  std::string_view value;
+  const RecordHead head = DecodeRecord(entry.record, &value);
+  return {.key = std::string(entry.key),
+          .value = std::string(with_value ? value : std::string_view()),
+          .slot = head.slot,
+          .revision = head.revision,
+          .created = head.created,
+          .version = head.version,
+          .lease = head.lease};
+}
+
 }  // namespace
 
-Entry EntryView::Copy() const {
-  std::string_view value;
-  const RecordHead head = DecodeRecord(record, &value);
-  return {std::string(key), std::string(value), head.slot, head.revision,
-          head.created,     head.version,       head.lease};
-}
+Entry EntryView::Copy() const { return EntryOf(*this, true); }
+
+Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView&)>& visit, bool heads_only,
@@ -61,6 +70,21 @@ std::optional<RecordHead> Store::GetHead(std::string_view key) const {
   const std::optional<std::string> record = table_->GetHead(Prefixed(key));
   std::string_view value;
   return record ? std::optional(DecodeRecord(*record, &value)) : std::nullopt;
+}
+
+void Store::ScanHeads(const api::KeySpan& keys,
+                      const std::function<bool(const EntryView&)>& visit) const {
+  if (!keys.to) {
+    if (const std::optional<std::string> record = table_->GetHead(Prefixed(keys.from))) {
+      visit({keys.from, *record});
+    }
+  } else if (keys.to->empty() || keys.from < *keys.to) {
+    ScanEntries(*table_, keys.from, *keys.to, visit, /*heads_only=*/true);
+  }
+}
+
+Entry Store::Load(const EntryView& entry) const {
+  return IsPlaced(entry.record) ? Get(entry.key).value() : entry.Copy();
 }
 
 std::size_t Store::SizeOf(std::string_view key) const { return table_->SizeOf(Prefixed(key)); }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/range.h"
+#include "api/transaction.h"
 #include "kv/record.h"
 #include "kv/table.h"
 
@@ -24,7 +25,9 @@ struct EntryView {
   std::string_view key;
   std::string_view record;  ///< kv/record.h
 
+  /// Requires: the value is not placed (Store::Load).
   [[nodiscard]] Entry Copy() const;
+  [[nodiscard]] Entry WithoutValue() const;
   /// Of the key and the record, with its value even if that is placed.
   [[nodiscard]] std::size_t bytes() const { return key.size() + WholeSize(record); }
 };
@@ -66,6 +69,11 @@ class Store {
     ScanEntries(*table_, from, to,
                 [&visit](const EntryView& entry) { return visit(entry.Copy()); });
   }
+  /// Like Scan, but it loads no placed values. `visit` may call Load.
+  void ScanHeads(const api::KeySpan& keys,
+                 const std::function<bool(const EntryView& entry)>& visit) const;
+  /// The entry that ScanHeads is visiting, with its value.
+  [[nodiscard]] Entry Load(const EntryView& entry) const;
 
  private:
   std::string_view TableKey(std::string_view key);

@@ -89,8 +89,8 @@ class Run {
       if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
         code = CheckPut(*put, &attached);
       } else if (const auto* const del = std::get_if<TxnDelete>(chosen.operation)) {
-        code = Visit(del->keys, &checks_, [](const Entry&) { return true; }) ? Code::kOk
-                                                                             : Code::kTooLarge;
+        const bool within = Visit(del->keys, &checks_, [](const EntryView&) { return true; });
+        code = within ? Code::kOk : Code::kTooLarge;
       }
       if (code != Code::kOk) {
         return code;
@@ -128,14 +128,14 @@ class Run {
       part.more = true;
       return part;
     }
-    const bool all = Visit(get.keys, &gets_, [&](const Entry& entry) {
+    const bool all = Visit(get.keys, &gets_, [&](const EntryView& entry) {
       if (get.limit != 0 && part.count == get.limit) {
         part.more = true;
         return false;
       }
       ++part.count;
       if (!get.count_only) {
-        Add(get.keys_only ? WithoutValue(entry) : entry, &part);
+        Add(entry, !get.keys_only, &part);
       }
       return true;
     });
@@ -145,12 +145,16 @@ class Run {
 
   TxnPart operator()(const TxnPut& put) {
     TxnPart part;
-    const std::optional<Entry> entry =
-        put.previous || put.keep_value || put.keep_lease ? store_->Get(put.key) : std::nullopt;
-    if (entry && put.previous) {
-      Add(*entry, &part);
+    std::optional<Entry> entry;  // The same transaction may have deleted the key meanwhile.
+    if (put.previous || put.keep_value || put.keep_lease) {
+      store_->ScanHeads({put.key, {}}, [&](const EntryView& found) {
+        entry = put.keep_value ? store_->Load(found) : found.WithoutValue();
+        if (put.previous) {
+          Add(found, true, &part);
+        }
+        return true;
+      });
     }
-    // The same transaction may have deleted the key meanwhile.
     const std::string& value = put.keep_value && entry ? entry->value : put.value;
     const api::LeaseId lease = put.keep_lease && entry ? entry->lease : put.lease;
     if (put.keep_value) {
@@ -171,10 +175,10 @@ class Run {
     TxnPart part;
     std::vector<std::string> keys;
     Budget budget = of_a_delete_;
-    Visit(del.keys, &budget, [&](const Entry& entry) {
-      keys.push_back(entry.key);
+    Visit(del.keys, &budget, [&](const EntryView& entry) {
+      keys.emplace_back(entry.key);
       if (del.previous) {
-        Add(entry, &part);
+        Add(entry, true, &part);
       }
       return true;
     });
@@ -201,9 +205,10 @@ class Run {
     for (const Compare& compare : compares) {
       bool any = false;
       bool holds = true;
-      too_many_ = !Visit(compare.keys, &checks_, [&](const Entry& entry) {
+      too_many_ = !Visit(compare.keys, &checks_, [&](const EntryView& entry) {
         any = true;
-        holds = Holds(compare, entry);
+        holds = Holds(compare, compare.field == Compare::Field::kValue ? store_->Load(entry)
+                                                                       : entry.WithoutValue());
         return holds;
       });
       if (!any) {
@@ -225,44 +230,34 @@ class Run {
       return Code::kTooLarge;
     }
     bool found = !put.keep_value && !put.keep_lease;
-    const bool within =
-        found || Visit({put.key, {}}, &checks_, [&found](const Entry&) { return found = true; });
+    const bool within = found || Visit({put.key, {}}, &checks_,
+                                       [&found](const EntryView&) { return found = true; });
     return !within ? Code::kTooLarge : found ? Code::kOk : Code::kNotFound;
   }
 
-  static Entry WithoutValue(Entry entry) {
-    entry.value.clear();
-    return entry;
-  }
-
-  /// Visits the entries until `visit` returns false. False if the budget was used up before that.
+  /// Visits the entries until `visit` returns false. False if the budget was used up before that. Values
+  /// count whether or not they are loaded, because nodes differ in where they keep them (R11).
   bool Visit(const api::KeySpan& keys, Budget* budget,
-             const std::function<bool(const Entry&)>& visit) {
+             const std::function<bool(const EntryView&)>& visit) {
     bool within = true;
-    const auto look = [&](const Entry& entry) {
-      budget->bytes -= std::ssize(entry.key) + std::ssize(entry.value);
+    store_->ScanHeads(keys, [&](const EntryView& entry) {
+      budget->bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
       within = --budget->keys >= 0 && budget->bytes >= 0;
       return within && visit(entry);
-    };
-    if (!keys.to) {
-      if (const std::optional<Entry> entry = store_->Get(keys.from)) {
-        look(*entry);
-      }
-    } else if (keys.to->empty() || keys.from < *keys.to) {
-      store_->Scan(keys.from, *keys.to, look);
-    }
+    });
     return within;
   }
 
-  /// Adds the entry to the results, if there is room.
-  void Add(const Entry& entry, TxnPart* part) {
-    const std::size_t bytes = entry.key.size() + entry.value.size() + sizeof(Entry);
-    if (result_bytes_ > 0 && result_bytes_ + bytes > kMaxTxnResultBytes) {
-      part->more = true;
-      return;
+  /// Adds the entry to the results, if there is room. A part has no gaps: it ends at the first entry that
+  /// does not fit.
+  void Add(const EntryView& entry, bool with_value, TxnPart* part) {
+    const std::size_t bytes =
+        entry.key.size() + (with_value ? ValueSize(entry.record) : 0) + sizeof(Entry);
+    part->more = part->more || (result_bytes_ > 0 && result_bytes_ + bytes > kMaxTxnResultBytes);
+    if (!part->more) {
+      result_bytes_ += bytes;
+      part->entries.push_back(with_value ? store_->Load(entry) : entry.WithoutValue());
     }
-    result_bytes_ += bytes;
-    part->entries.push_back(entry);
   }
 
   const Request& request_;

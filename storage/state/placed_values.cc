@@ -42,12 +42,16 @@ void PlacedValues::BeginBlock(const Block& block) {
   searched_ = 0;
 }
 
-// Puts, also those of transactions, are applied in the order of their bytes. So one pass over the block
-// finds their values, whatever the format of the requests.
+// Puts, also those of transactions, are applied in the order of their bytes, and each value follows its
+// length. So one pass over the block finds their values, whatever else the requests hold.
 std::optional<std::size_t> PlacedValues::Find(std::string_view value) {
+  const std::string begin = Writer()
+                                .U32(static_cast<std::uint32_t>(value.size()))
+                                .Raw(value.substr(0, kSearchedBytes))
+                                .Take();
   while (searched_ < block_.size()) {
-    const std::size_t at =
-        std::min(block_.find(value.substr(0, kSearchedBytes), searched_), block_.size());
+    const std::size_t found = block_.find(begin, searched_);
+    const std::size_t at = found == block_.npos ? block_.size() : found + sizeof(std::uint32_t);
     const std::string_view there = block_.substr(at, value.size());
     if (there == value) {
       searched_ = at + value.size();

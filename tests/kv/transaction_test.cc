@@ -120,6 +120,16 @@ TEST_F(TransactionTest, ResultsAreBoundedAndSaySo) {
   EXPECT_LE(api::EncodeResult(applied.result).size(), kMaxAnswerBytes);
 }
 
+// A caller goes on after the last key that it got.
+TEST_F(TransactionTest, AResultThatIsCutHasNoGap) {
+  store_.Put("a", std::string(kMaxTxnResultBytes / 2, 'x'), 0, {1, ++revision_});
+  store_.Put("b", std::string(kMaxTxnResultBytes / 2, 'x'), 0, {1, ++revision_});
+  store_.Put("c", "x", 0, {1, ++revision_});
+  const api::TxnPart part = Do({.then = {TxnGet{.keys = {"", ""}}}}).result.parts.at(0);
+  EXPECT_TRUE(part.more);
+  EXPECT_EQ(part.entries.size(), 1U);
+}
+
 TEST_F(TransactionTest, DoesWhatTheModelDoes) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     RandomRequests random(seed);

@@ -96,6 +96,13 @@ TEST_F(PlacedValuesTest, LargeValuesOfPutsAndTransactionsAreWrittenOnce) {
   EXPECT_EQ(machine_->store().SizeOf("a"), model_.store().SizeOf("a"));
 }
 
+// The length before a value ends with zeros, too.
+TEST_F(PlacedValuesTest, AValueThatBeginsWithZerosIsWrittenOnce) {
+  Apply({Of(Op::kPut, "a", std::string(512, '\0') + Value(50'000))});
+  EXPECT_LT(Stored("a").size(), 40U);
+  EXPECT_EQ(ReadFinds("a"), Damaged::kNothing);
+}
+
 TEST_F(PlacedValuesTest, AValueStaysInItsRecordIfTheLedgerHasAnotherBlock) {
   const BlockPtr block = Next({Of(Op::kPut, "a", Value(50'000))});
   ledger_->Commit(Decide(1, {Next({Of(Op::kPut, "a", Value(60'000))})}));
@@ -143,6 +150,31 @@ TEST_F(PlacedValuesTest, ADeleteAndTheEndOfALeaseLoadNoValue) {
   Apply({Of(Op::kDel, "a", ""), Of(Op::kRevoke, "", api::EncodeRevoke({7}))});
   EXPECT_TRUE(All(*state_).empty());
   EXPECT_LT(state_->loaded_bytes(), 50'000U);
+}
+
+TEST_F(PlacedValuesTest, ATransactionLoadsNoValueThatItDoesNotNeed) {
+  Apply({Of(Op::kPut, "a", Value(50'000)), Of(Op::kPut, "b", Value(50'000))});
+  std::filesystem::remove(dir_.Sub("ledger/000001.blocks"));
+  Apply({Txn(
+      {.compares = {api::RevisionIs("a", 2)},
+       .then = {api::TxnGet{.keys = {"", ""}, .keys_only = true},
+                api::TxnPut{.key = "a", .keep_lease = true}, api::TxnDelete{.keys = {"b", ""}}}})});
+  EXPECT_TRUE(All(*state_) == All(table_));
+}
+
+// R11: a transaction has the same outcome and results wherever a node keeps the values.
+TEST_F(PlacedValuesTest, PlacedValuesCountTowardsTheLimitsOfATransaction) {
+  for (char key = '1'; key <= '9'; ++key) {
+    Apply({Of(Op::kPut, {key}, Value(1'000'000))});
+  }
+  for (const char* from : {"1", "2"}) {
+    Apply({Txn({.compares = {api::ValueIs("9", model_.Get("9")->value)}}),
+           Txn({.then = {api::TxnDelete{.keys = {from, ""}, .previous = true}}})});
+    EXPECT_EQ(All(*state_).size(), from[0] == '1' ? 9U : 1U);
+    for (const Sequence sequence : {sequence_ - 1, sequence_}) {
+      EXPECT_TRUE(machine_->ResultOf(1, sequence) == model_.ResultOf(1, sequence));
+    }
+  }
 }
 
 TEST_F(PlacedValuesTest, ACrashCostsTheReplayOfFewValues) {
