@@ -68,7 +68,10 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
           .key = KeyOf(cluster)};
 }
 
-void Node::AdmitCallers() { door_->SetCallers(CallersOf(cluster_), cluster_.plain_links); }
+void Node::AdmitCallers() {
+  door_->SetCallers(CallersOf(cluster_), cluster_.plain_links);
+  replica_.RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
+}
 
 Result<std::string> Node::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);

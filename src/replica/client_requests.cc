@@ -161,7 +161,12 @@ api::Answer ClientRequests::Refusal(bool maybe_applied) const {
 
 void ClientRequests::OnForwardWrite(NodeId from, const ForwardWrite& forward) {
   const Request& request = forward.request;
-  if (api::CheckRequest(request).ok()) {
+  if (requires_authors_ && request.author.IsNone()) {
+    Reject({from, forward.token},
+           Status::Denied("node " + std::to_string(from) +
+                          " admits clients without a key, and the leader does not: use a key, and "
+                          "give all nodes the same cluster file"));
+  } else if (api::CheckRequest(request).ok()) {
     Propose({from, forward.token}, request);
   }
 }

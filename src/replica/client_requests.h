@@ -44,6 +44,8 @@ class ClientRequests {
 
   // At the leader.
 
+  /// Whether the leader refuses a write that a peer forwards without an author.
+  void RequireAuthors(bool required) { requires_authors_ = required; }
   void OnForwardWrite(NodeId from, const ForwardWrite& forward);
   void OnForwardRead(NodeId from, const ForwardRead& forward);
   /// This node no longer leads: requests that are in no block go back to where they came from.
@@ -113,6 +115,7 @@ class ClientRequests {
   Reads reads_;
   LeaseClock lease_clock_;
   Micros next_lease_look_ = 0;
+  bool requires_authors_ = false;
   BatchDelay batch_delay_;
   std::map<NodeId, std::size_t> answer_room_;
   NodeId known_leader_ = 0;  // the node that requests are forwarded to

@@ -41,9 +41,10 @@ class LeaseClock {
   struct End {
     Slot granted = 0;
     Micros at = 0;  // 0: it is proposed
+
+    /// Starts the lease's time, unless this is its end already. An id may be granted again.
+    End& For(const kv::Leases::Lease& lease, Micros now);
   };
-  /// The end of a lease that exists.
-  End& EndOf(api::LeaseId id, const kv::Leases::Lease& lease, Micros now);
 
   std::map<api::LeaseId, End> ends_;
   api::LeaseId next_ = 0;  // where the next look begins

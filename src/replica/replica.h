@@ -78,6 +78,9 @@ class Replica {
     requests_.AskLease(token, lease, author);
   }
 
+  /// Whether all clients must have keys. Then a leader refuses writes without an author.
+  void RequireAuthors(bool required) { requests_.RequireAuthors(required); }
+
   /// Stands for election now, even if another node leads. Agreement must tolerate any number of
   /// candidates at any time, although R8 rarely lets a node stand. Does nothing without a vote.
   void Campaign();

@@ -117,6 +117,18 @@ TEST_F(ClientRequestsTest, ALeaderPutsARequestIntoOneBlockAndTellsAllWhoSentIt) 
   }
 }
 
+TEST_F(ClientRequestsTest, WhereKeysAreRequiredNoWriteWithoutAnAuthorEntersTheChain) {
+  node_.Lead();
+  requests_.RequireAuthors(true);
+  Request put = PutOf(kClient, 1);
+  requests_.OnForwardWrite(2, {9, put});
+  EXPECT_FALSE(requests_.queued());
+  EXPECT_EQ(node_.TakeSaid<ForwardAnswer>(2).at(0).answer.code, Code::kDenied);
+  put.author.bytes[0] = 1;
+  requests_.OnForwardWrite(2, {10, put});
+  EXPECT_TRUE(requests_.queued());
+}
+
 TEST_F(ClientRequestsTest, WhoLeadsNoMoreHandsBackWhatIsInNoBlock) {
   node_.Lead();
   requests_.OnForwardWrite(2, {9, PutOf(kClient, 1)});

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/limits.h"
+
 namespace cairn::replica {
 namespace {
 
@@ -50,6 +52,27 @@ TEST_F(LeaseClockTest, ALeaseWhoseEndIsProposedCanNoLongerBeKeptAlive) {
   EXPECT_EQ(Overdue(3 * kSecond), Ids{}) << "it is proposed once";
   EXPECT_TRUE(clock_.Answer({1, true}, leases_, 3 * kSecond).empty());
   EXPECT_EQ(clock_.Answer({}, leases_, 3 * kSecond).size(), 1U) << "the other one";
+}
+
+// A lease ends at most half a second late, and the leader looks ten times a second.
+TEST_F(LeaseClockTest, TwoLooksSeeAllLeasesThatThereMayBe) {
+  for (api::LeaseId id = 3; id <= kMaxLeases; ++id) {
+    leases_.Grant({id, id == kMaxLeases ? 2U : 10U}, 5);
+  }
+  EXPECT_EQ(Overdue(0), Ids{});
+  EXPECT_EQ(Overdue(0), Ids{});
+  EXPECT_EQ(Overdue(2 * kSecond), Ids{1});
+  EXPECT_EQ(Overdue(2 * kSecond), Ids{kMaxLeases});
+}
+
+TEST_F(LeaseClockTest, ALeaseKeepsItsTimeWhileOthersComeAndGo) {
+  leases_.Grant({4, 10}, 5);
+  EXPECT_EQ(Overdue(0), Ids{});
+  leases_.End(1, &store_);
+  leases_.Grant({3, 10}, 6);
+  EXPECT_EQ(Overdue(5 * kSecond), Ids{});
+  EXPECT_EQ(Overdue(10 * kSecond), (Ids{2, 4}));
+  EXPECT_EQ(Overdue(15 * kSecond), Ids{3});
 }
 
 TEST_F(LeaseClockTest, AnIdThatIsGrantedAgainHasATimeOfItsOwn) {
