@@ -29,8 +29,10 @@ std::uint32_t BigEndian(std::uint32_t value) {
 Hash HashPadded(const PaddedMessage& message) {
   SHA256_CTX context;
   CAIRN_CHECK(SHA256_Init(&context) == 1, "SHA-256 begins");
-  CAIRN_CHECK(SHA256_Update(&context, message.bytes(), message.blocks() * kSha256BlockBytes) == 1,
-              "SHA-256 takes bytes");
+  for (const std::string_view blocks : {message.head(), message.tail()}) {
+    CAIRN_CHECK(blocks.empty() || SHA256_Update(&context, blocks.data(), blocks.size()) == 1,
+                "SHA-256 takes bytes");
+  }
   Hash hash;
   for (std::size_t i = 0; i < std::size(context.h); ++i) {
     const std::uint32_t word = BigEndian(std::uint32_t{context.h[i]});

@@ -21,7 +21,7 @@ constexpr std::size_t kRounds = 64;
 using Lanes [[gnu::vector_size(sizeof(std::uint32_t) * kSha256Lanes)]] = std::uint32_t;
 using State = std::array<Lanes, 8>;
 using Words = std::array<Lanes, kWords>;
-using Places = std::array<const std::uint8_t*, kSha256Lanes>;
+using Places = std::array<const char*, kSha256Lanes>;
 
 // Section 4.2.2.
 constexpr std::array<std::uint32_t, kRounds> kRoundConstants = {
@@ -124,14 +124,14 @@ template <int kBits>
   std::size_t most = 0;
   for (std::size_t lane = 0; lane < kSha256Lanes; ++lane) {
     const PaddedMessage& message = messages[std::min(lane, messages.size() - 1)];
-    places[lane] = message.bytes();
+    places[lane] = message.block(0);
     most = std::max(most, message.blocks());
   }
   for (std::size_t block = 1; block <= most; ++block) {
     Compress(places, state);
     for (std::size_t lane = 0; lane < messages.size(); ++lane) {
       if (block < messages[lane].blocks()) {
-        places[lane] += kSha256BlockBytes;
+        places[lane] = messages[lane].block(block);
       } else if (block == messages[lane].blocks()) {
         *digests[lane] = DigestOf(state, lane);
       }

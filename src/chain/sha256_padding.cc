@@ -1,7 +1,7 @@
 #include "chain/sha256_padding.h"
 
-#include <algorithm>
 #include <bit>
+#include <cstdint>
 #include <cstring>
 
 namespace cairn::chain {
@@ -17,10 +17,18 @@ std::uint64_t BigEndian(std::uint64_t value) {
 }  // namespace
 
 bool PaddedMessage::Take(std::span<const std::string_view> parts) {
-  blocks_ = 0;
+  head_ = {};
+  tail_bytes_ = 0;
   std::size_t size = 0;
-  for (const std::string_view part : parts) {
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    std::string_view part = parts[i];
+    // A short message is copied, so that it is hashed in one piece.
+    if (i == 0 && part.size() + kLeastPadding > bytes_.size()) {
+      head_ = part.substr(0, part.size() / kSha256BlockBytes * kSha256BlockBytes);
+      part.remove_prefix(head_.size());
+    }
     if (part.size() + kLeastPadding > bytes_.size() - size) {
+      head_ = {};
       return false;
     }
     if (!part.empty()) {
@@ -28,13 +36,13 @@ bool PaddedMessage::Take(std::span<const std::string_view> parts) {
       size += part.size();
     }
   }
-  blocks_ = (size + kLeastPadding + kSha256BlockBytes - 1) / kSha256BlockBytes;
-  const std::size_t end = blocks_ * kSha256BlockBytes;
-  std::memset(bytes_.data() + size, 0, end - size);
-  bytes_[size] = 0x80;
+  tail_bytes_ =
+      (size + kLeastPadding + kSha256BlockBytes - 1) / kSha256BlockBytes * kSha256BlockBytes;
+  std::memset(bytes_.data() + size, 0, tail_bytes_ - size);
+  bytes_[size] = '\x80';
   // As a whole word: a load right after a write byte by byte would have to wait for it.
-  const std::uint64_t bits = BigEndian(std::uint64_t{8} * size);
-  std::memcpy(bytes_.data() + end - sizeof bits, &bits, sizeof bits);
+  const std::uint64_t bits = BigEndian(std::uint64_t{8} * (head_.size() + size));
+  std::memcpy(bytes_.data() + tail_bytes_ - sizeof bits, &bits, sizeof bits);
   return true;
 }
 

@@ -68,39 +68,35 @@ TEST(Sha256Test, ManyMessagesHaveTheDigestsThatEachHas) {
   }
 }
 
-TEST(Sha256Test, ShortMessagesOfEveryLengthAreHashedSideBySide) {
+std::vector<Hash> DigestsBy(HashSideBySide side_by_side, const std::vector<std::string>& messages) {
+  std::vector<PaddedMessage> padded(messages.size());
+  std::vector<Hash> digests(messages.size());
+  std::vector<Hash*> to;
+  for (std::size_t i = 0; i < messages.size(); ++i) {
+    EXPECT_TRUE(padded[i].Take(std::array<std::string_view, 1>{messages[i]}));
+    to.push_back(&digests[i]);
+  }
+  side_by_side(padded, to);
+  return digests;
+}
+
+TEST(Sha256Test, MessagesOfEveryLengthAreHashedSideBySide) {
   const HashSideBySide side_by_side = SideBySideByAvx2();
   if (side_by_side == nullptr) {
     GTEST_SKIP() << "this processor has no AVX2";
   }
   std::mt19937_64 random(1);
-  for (std::size_t length = 0; length < 400; ++length) {
+  for (std::size_t length = 0; length < 1200; length += length == 200 ? 850 : 1) {
     // All of one length, and some among others; from one message to as many as there are lanes.
     std::vector<std::string> messages = Messages(1 + length % kSha256Lanes, length);
+    std::vector<Hash> expected;
     for (std::string& message : messages) {
       if (length % 3 == 0 || random() % 2 == 0) {
         message.resize(length, 'x');
       }
+      expected.push_back(Sha256(message));
     }
-    std::array<PaddedMessage, kSha256Lanes> padded;
-    std::array<Hash, kSha256Lanes> digests;
-    std::array<Hash*, kSha256Lanes> to{};
-    std::size_t count = 0;
-    std::vector<Hash> expected;
-    for (const std::string& message : messages) {
-      const std::array<std::string_view, 1> parts{message};
-      if (padded[count].Take(parts)) {
-        to[count] = &digests[count];
-        ++count;
-        expected.push_back(Sha256(message));
-      }
-    }
-    if (count > 0) {
-      side_by_side(std::span(padded).first(count), std::span(to).first(count));
-    }
-    for (std::size_t i = 0; i < count; ++i) {
-      EXPECT_EQ(digests[i], expected[i]) << i << " of " << count << ", length " << length;
-    }
+    EXPECT_EQ(DigestsBy(side_by_side, messages), expected) << "length " << length;
   }
 }
 
