@@ -18,7 +18,7 @@ Election::Election(NodeId self, std::vector<NodeId> peers, Timing timing, Micros
 
 void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat& heartbeat,
                            Micros now) {
-  Peer& peer = known_.try_emplace(from, timing_).first->second;
+  Peer& peer = known_.contains(from) ? known_.at(from) : known_.Put(from, Peer(timing_));
   if (peer.incarnation != incarnation) {
     peer.silence.BeginAnew();
     peer.incarnation = incarnation;
@@ -39,11 +39,10 @@ void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat
 }
 
 void Election::OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, Micros now) {
-  const auto found = known_.find(from);
-  if (found == known_.end() || found->second.incarnation != incarnation) {
+  if (!known_.contains(from) || known_.at(from).incarnation != incarnation) {
     return;  // its next heartbeat will say who it is
   }
-  Peer& peer = found->second;
+  Peer& peer = known_.at(from);
   if (peer.life != life) {
     peer.silence.BeginAnew();
     peer.life = life;
@@ -52,13 +51,14 @@ void Election::OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, 
 }
 
 void Election::Echo(NodeId to, Micros now, Micros* echo, Micros* held) const {
-  const auto peer = known_.find(to);
-  *echo = peer == known_.end() ? 0 : peer->second.last.sent;
-  *held = peer == known_.end() ? 0 : now - peer->second.beat_at;
+  const Peer* const peer = known_.Find(to);
+  *echo = peer == nullptr ? 0 : peer->last.sent;
+  *held = peer == nullptr ? 0 : now - peer->beat_at;
 }
 
 Micros Election::ToAQuorum(Micros now) const {
   std::vector<Micros> bounds;
+  bounds.reserve(peers_.size());
   for (const NodeId node : peers_) {
     if (Heard(node, now)) {
       bounds.push_back(known_.at(node).round_trip.Bound());
@@ -73,18 +73,18 @@ Micros Election::ToAQuorum(Micros now) const {
 }
 
 Micros Election::ToAndFrom(NodeId node) const {
-  const auto peer = known_.find(node);
-  return peer == known_.end() ? 0 : peer->second.round_trip.Bound();
+  const Peer* const peer = known_.Find(node);
+  return peer == nullptr ? 0 : peer->round_trip.Bound();
 }
 
 Micros Election::HeardAt(NodeId node) const {
-  const auto peer = known_.find(node);
-  return peer == known_.end() ? 0 : peer->second.silence.last();
+  const Peer* const peer = known_.Find(node);
+  return peer == nullptr ? 0 : peer->silence.last();
 }
 
 bool Election::Heard(NodeId node, Micros now) const {
-  const auto peer = known_.find(node);
-  return peer != known_.end() && !peer->second.silence.Lasts(now);
+  const Peer* const peer = known_.Find(node);
+  return peer != nullptr && !peer->silence.Lasts(now);
 }
 
 bool Election::Linked(NodeId node, Micros now) const {
@@ -105,13 +105,13 @@ std::size_t Election::LinkedCount(Micros now) const {
 }
 
 const Heartbeat* Election::Last(NodeId node) const {
-  const auto peer = known_.find(node);
-  return peer == known_.end() ? nullptr : &peer->second.last;
+  const Peer* const peer = known_.Find(node);
+  return peer == nullptr ? nullptr : &peer->last;
 }
 
 Incarnation Election::IncarnationOf(NodeId node) const {
-  const auto peer = known_.find(node);
-  return peer == known_.end() ? 0 : peer->second.incarnation;
+  const Peer* const peer = known_.Find(node);
+  return peer == nullptr ? 0 : peer->incarnation;
 }
 
 NodeId Election::Leader(const Ballot& promised, Micros now) const {

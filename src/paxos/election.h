@@ -12,9 +12,9 @@
 //
 // This class only keeps the records; the replica acts.
 
-#include <map>
 #include <vector>
 
+#include "common/by_node.h"
 #include "common/roster.h"
 #include "paxos/message.h"
 #include "paxos/patience.h"
@@ -101,7 +101,7 @@ class Election {
   std::vector<NodeId> peers_;
   Timing timing_;
   Micros began_;
-  std::map<NodeId, Peer> known_;
+  ByNode<Peer> known_;
 };
 
 }  // namespace cairn::paxos

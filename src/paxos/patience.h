@@ -43,7 +43,8 @@ class Silence {
     return std::clamp(2 * Longest(now), floor_, cap_);
   }
   [[nodiscard]] bool Lasts(Micros now) const {
-    return !heard_ || (now > heard_at_ && now - heard_at_ > Bound(now));
+    // The floor first, because it takes no division.
+    return !heard_ || (now > heard_at_ + floor_ && now - heard_at_ > Bound(now));
   }
 
  private:

@@ -25,7 +25,8 @@ class AnswerCheck {
   /// A linearizable read was answered.
   void AddRead(const std::string& key, const api::Answer& answer, Micros called, Micros returned);
   /// All pages of a range were read, at `range.revision`.
-  void AddRange(const api::RangeCall& range, std::vector<api::Entry> entries);
+  void AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
+                std::vector<api::Entry> entries);
   /// The versions of a key were read, at least one. Those up to `compacted` may be missing.
   void AddVersions(std::vector<api::Entry> versions, Revision compacted);
   /// A watch from the first revision on has had `before` events, then these, and stands at `watch` now.

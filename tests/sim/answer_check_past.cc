@@ -22,7 +22,7 @@ bool AreSame(Entries told, const Entries& modelled) {
   return told == modelled;
 }
 
-Entries RangeOf(const api::RangeCall& range, const Entries& changes) {
+Entries RangeOf(const api::RangeCall& range, bool descending, const Entries& changes) {
   std::map<std::string, const api::Entry*> last;
   for (const api::Entry& change : changes) {
     if (change.revision <= range.revision && kv::IsIn(range, change.key)) {
@@ -31,9 +31,16 @@ Entries RangeOf(const api::RangeCall& range, const Entries& changes) {
   }
   Entries entries;
   for (const auto& [key, entry] : last) {
-    if (!entry->deleted() && (range.limit == 0 || entries.size() < range.limit)) {
+    if (!entry->deleted()) {
       entries.push_back(*entry);
+      entries.back().value = range.keys_only ? "" : entry->value;
     }
+  }
+  if (descending) {
+    std::ranges::reverse(entries);
+  }
+  if (range.limit != 0 && entries.size() > range.limit) {
+    entries.resize(range.limit);
   }
   return entries;
 }
@@ -53,10 +60,13 @@ Entries VersionsOf(const api::Entry& newest, Revision oldest, const Entries& cha
 
 }  // namespace
 
-void AnswerCheck::AddRange(const api::RangeCall& range, Entries entries) {
+void AnswerCheck::AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
+                           Entries entries) {
   claims_.push_back({"a range at revision " + std::to_string(range.revision),
-                     [range, told = std::move(entries)](const Entries& changes) {
-                       return AreSame(told, RangeOf(range, changes));
+                     [range, descending, count, told = std::move(entries)](const Entries& changes) {
+                       const Entries due = RangeOf(range, descending, changes);
+                       return count == due.size() &&
+                              AreSame(told, range.count_only ? Entries() : due);
                      }});
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 // The disk of one simulated node: it keeps what a ledger keeps, and loses what was not synced.
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -17,14 +16,14 @@ namespace cairn::sim {
 
 class Disk {
  public:
-  Disk(const BlockPtr& genesis, Incarnation incarnation) : incarnation_(incarnation) {
-    blocks_[0] = genesis;
-  }
+  Disk(const BlockPtr& genesis, Incarnation incarnation)
+      : incarnation_(incarnation), blocks_{genesis} {}
 
   /// Writes one synced batch. If a crash comes first, nothing of it is written.
   void Commit(const replica::LedgerWrite& write) {
+    blocks_.resize(write.head.tip + 1);
     for (const BlockPtr& block : write.blocks) {
-      blocks_[block->slot()] = block;
+      blocks_.at(block->slot()) = block;
     }
     for (const BlockPtr& block : write.repaired) {
       if (block->slot() == rotten_) {
@@ -34,7 +33,6 @@ class Disk {
     commits_ += replica::CountsAsCommit(write, head_) ? 1 : 0;
     head_ = write.head;
     member_ = member_ || head_.decided >= 1;
-    blocks_.erase(blocks_.upper_bound(head_.tip), blocks_.end());
   }
 
   /// The node gets a new incarnation (R7): its blocks stay, its promises no longer count.
@@ -49,7 +47,7 @@ class Disk {
     incarnation_ = incarnation;
     head_ = {};
     commits_ = 0;
-    blocks_.erase(blocks_.upper_bound(0), blocks_.end());
+    blocks_.resize(1);
     rotten_ = 0;
   }
   /// Whether the cluster that the node belongs to had formed.
@@ -71,9 +69,9 @@ class Disk {
   /// Stores a head that must be kept.
   void KeepHead(const std::string& note) { heads_.push_back(note); }
   /// Null above the tip.
-  [[nodiscard]] BlockPtr Read(Slot slot) const {
-    const auto found = blocks_.find(slot);
-    return found == blocks_.end() ? nullptr : found->second;
+  [[nodiscard]] const BlockPtr& Read(Slot slot) const {
+    static const BlockPtr kNone;
+    return slot < blocks_.size() ? blocks_[slot] : kNone;
   }
   /// `signers`: the slot of the last kIdentify request that is applied.
   [[nodiscard]] replica::Recovered Recover(Slot signers) const {
@@ -93,7 +91,7 @@ class Disk {
   Incarnation incarnation_;
   replica::LedgerHead head_;
   std::uint64_t commits_ = 0;
-  std::map<Slot, BlockPtr> blocks_;
+  std::vector<BlockPtr> blocks_;  // by slot
   std::vector<std::string> heads_;
   Slot rotten_ = 0;  // 0: none
   bool member_ = false;

@@ -63,11 +63,15 @@ Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acc
 }
 
 Invariants::Breach Invariants::FormedByAll(NodeId node, const Disk& disk) {
-  if (const BlockPtr block = disk.Read(1)) {
+  if (formed_) {
+    return std::nullopt;
+  }
+  if (const BlockPtr& block = disk.Read(1)) {
     founders_[block->hash].insert(node);
   }
   const auto decided = decided_.find(1);
-  if (decided != decided_.end() && founders_[decided->second].size() < nodes_) {
+  formed_ = decided != decided_.end();
+  if (formed_ && founders_[decided->second].size() < nodes_) {
     return "R7: the cluster is formed before all nodes have accepted block 1";
   }
   return std::nullopt;

@@ -69,6 +69,7 @@ class Invariants {
   chain::HistoryTree history_;                 // of the decided blocks
   std::vector<Hash> roots_;                    // for each size, from 1 on
   std::map<Hash, std::set<NodeId>> founders_;  // the nodes that have had each block 1
+  bool formed_ = false;
   Incarnations incarnations_;
   std::map<NodeId, Slot> admitted_at_;
   std::map<Ballot, NodeId> leaders_;

@@ -40,6 +40,17 @@ void Past::IndexUpTo(Slot slot) {
 }
 
 Result<api::RangePart> Past::Read(const api::RangeCall& call, Random& random) {
+  if (call.count_only && random.Chance(0.5)) {  // A count is cut where its entries would be.
+    api::RangeCall with_entries = call;
+    with_entries.count_only = false;
+    const Result<api::RangePart> read = Read(with_entries, random);
+    if (!read.ok()) {
+      return read.status();
+    }
+    api::RangePart part = read.value();
+    part.entries.clear();
+    return part;
+  }
   if (random.Chance(0.1)) {
     IndexUpTo(random.Below(machine_->applied() + 1));
   }

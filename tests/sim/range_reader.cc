@@ -24,11 +24,17 @@ void RangeReader::ReadRange(client::Client& client) {
     call.view = api::View::kAt;
     call.revision = 1 + random_->Below(watch_.revision);
   }
+  const std::uint64_t kind = random_->Below(5);
+  const bool descending = kind == 0;
+  call.count_only = kind == 1;
+  call.keys_only = !call.count_only && random_->Chance(0.3);
   const Micros called = world_->now();
   std::vector<api::Entry> entries;
   client::RangeRead read;
   const auto take = [&entries](const api::Entry& entry) { entries.push_back(entry); };
-  if (!client.Range(call, 0, take, &read).ok()) {
+  const Status status = descending ? client.RangeDescending(call, 0, take, &read)
+                                   : client.Range(call, 0, take, &read);
+  if (!status.ok()) {
     return;
   }
   if (call.view == api::View::kPresent) {
@@ -43,7 +49,7 @@ void RangeReader::ReadRange(client::Client& client) {
     call.revision = read.revision;
   }
   world_->Note(Situation::kRangeRead);
-  answers_->AddRange(call, std::move(entries));
+  answers_->AddRange(call, descending, read.count, std::move(entries));
 }
 
 void RangeReader::ReadVersions(client::Client& client) {

@@ -28,7 +28,7 @@ World::World(const WorldOptions& options)
   }
   genesis_ = GenesisOf(ids_, options_.max_sessions);
   for (const NodeId id : ids_) {
-    nodes_.emplace(id, Node(Disk(genesis_, random_.Next() | 1)));
+    nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1)));
     nodes_.at(id).clock_offset = random_.Below(5'000'000);
   }
   for (const NodeId id : ids_) {
@@ -39,26 +39,22 @@ World::World(const WorldOptions& options)
 // --- time
 
 void World::At(Micros time, std::function<void()> action) {
-  queue_.push_back({std::max(time, now_), order_++, std::move(action)});
-  std::ranges::push_heap(queue_, std::greater<>());
+  agenda_.Add(std::max(time, now_), std::move(action));
 }
 
 bool World::RunOne() {
-  if (queue_.empty() || failure_) {
+  if (agenda_.empty() || failure_) {
     return false;
   }
-  std::ranges::pop_heap(queue_, std::greater<>());
-  const Event event = std::move(queue_.back());
-  queue_.pop_back();
-  now_ = event.time;
+  now_ = agenda_.next();
   ++events_;
-  event.action();
+  agenda_.Take()();
   return true;
 }
 
 void World::RunFor(Micros duration) {
   const Micros end = now_ + duration;
-  while (!failure_ && !queue_.empty() && queue_.front().time <= end) {
+  while (!failure_ && !agenda_.empty() && agenda_.next() <= end) {
     RunOne();
   }
   now_ = std::max(now_, end);
@@ -144,9 +140,7 @@ void World::Turn(NodeId id) {
   Node& node = nodes_.at(id);
   const replica::Room before = node.room;
   node.replica->Advance(Clock(node), kWallStart + now_ + node.clock_offset);
-  for (const Waiting& waiting : TakeWaiting(node)) {
-    waiting.event(*node.replica);
-  }
+  HandleWaiting(node);
   node.syncing = node.replica->TakeEffects();
   TakeFromReserve(id, before, node.syncing->write);
   SayAll(id, node.syncing->before_sync);

@@ -14,9 +14,11 @@
 #include <string>
 #include <vector>
 
+#include "common/by_node.h"
 #include "kv/table.h"
 #include "replica/lane.h"
 #include "replica/replica.h"
+#include "sim/agenda.h"
 #include "sim/disk.h"
 #include "sim/hardship.h"
 #include "sim/invariants.h"
@@ -201,14 +203,6 @@ class World {
     std::map<replica::Token, OnAnswer> calls;
     std::optional<bool> kill_at_commit;  // true: before the write
   };
-  struct Event {
-    Micros time = 0;
-    std::uint64_t order = 0;
-    std::function<void()> action;
-    bool operator>(const Event& other) const {
-      return std::tie(time, order) > std::tie(other.time, other.order);
-    }
-  };
 
   bool RunOne();
   void ScheduleTick(NodeId id);
@@ -222,8 +216,8 @@ class World {
   /// Now and then, a client of the node wants a signed head.
   void WantHeads(replica::Replica* replica);
   void Deliver(NodeId from, const replica::Outbound& message);
-  /// Takes as many waiting events as this turn has time for.
-  std::vector<Waiting> TakeWaiting(Node& node);
+  /// Handles as many waiting events as this turn has time for.
+  void HandleWaiting(Node& node);
   void WorkOnApplied(Node& node, Slot before);
   void AnswerQuestions(Node& node);
   /// Ends the turn: the node receives nothing until its processor time has passed.
@@ -252,13 +246,12 @@ class World {
   WorldOptions options_;
   Random random_;
   std::vector<NodeId> ids_;
-  std::map<NodeId, Node> nodes_;
+  ByNode<Node, std::size_t{2} * kCopies> nodes_;
   std::set<std::pair<NodeId, NodeId>> cuts_;
   Hardship hardship_;
   std::map<std::tuple<NodeId, NodeId, replica::Lane>, Connection> connections_;
-  std::vector<Event> queue_;  // a heap with the next event in front
+  Agenda agenda_;
   Micros now_ = 1'000'000;
-  std::uint64_t order_ = 0;
   std::uint64_t events_ = 0;
   std::uint64_t trace_ = 0;
   replica::Token next_token_ = 1;

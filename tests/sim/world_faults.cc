@@ -24,8 +24,7 @@ void World::Kill(NodeId id) {
   node.kill_at_commit.reset();
   node.paused_until = 0;
   node.was_leading = false;
-  if (std::ranges::none_of(nodes_,
-                           [](const auto& other) { return other.second.replica != nullptr; })) {
+  if (std::ranges::none_of(nodes_.ids(), [this](NodeId other) { return Up(other); })) {
     situations_.Note(Situation::kAllNodesDown);
   }
 }
@@ -54,10 +53,10 @@ void World::SlowDisk(NodeId id, Micros sync, Micros duration) {
 }
 
 void World::Heal() {
-  const auto standing = [](const auto& node) {
-    return node.second.replica && node.second.replica->Report().role == "candidate";
+  const auto standing = [this](NodeId id) {
+    return Up(id) && replica(id).Report().role == "candidate";
   };
-  if (!cuts_.empty() && std::ranges::any_of(nodes_, standing)) {
+  if (!cuts_.empty() && std::ranges::any_of(nodes_.ids(), standing)) {
     situations_.Note(Situation::kHealedDuringPhaseOne);
   }
   cuts_.clear();
@@ -201,17 +200,17 @@ void World::StartCopies(const std::vector<NodeId>& ids) {
   for (const NodeId id : ids) {
     Trace("copy " + std::to_string(id));
     Node copy(nodes_.at(id).disk);
-    if (const auto before = nodes_.find(id + kCopies); before != nodes_.end()) {
-      copy.life = before->second.life;  // messages for the earlier copy do not reach this one
+    if (nodes_.contains(id + kCopies)) {
+      copy.life = life(id + kCopies);  // messages for the earlier copy do not reach this one
     }
-    nodes_.insert_or_assign(id + kCopies, std::move(copy));
+    nodes_.Put(id + kCopies, std::move(copy));
   }
   std::ranges::for_each(ids, [&](NodeId id) { Start(id + kCopies); });
 }
 
 void World::StopCopies() {
-  for (const auto& [place, node] : nodes_) {
-    if (IsCopy(place) && node.replica) {
+  for (const NodeId place : nodes_.ids()) {
+    if (IsCopy(place) && Up(place)) {
       Kill(place);
     }
   }

@@ -26,20 +26,19 @@ constexpr Micros kLongTurn = 5'000;
 
 }  // namespace
 
-std::vector<Waiting> World::TakeWaiting(Node& node) {
-  std::vector<Waiting> taken;
+void World::HandleWaiting(Node& node) {
   for (const auto& [share, until] : kSharesOfATurn) {
     std::deque<Waiting>& line = node.inbox.Line(share);
     while (!line.empty() && node.worked < until) {
-      node.worked += line.front().cost;
-      taken.push_back(std::move(line.front()));
+      const Waiting waiting = std::move(line.front());
       line.pop_front();
+      node.worked += waiting.cost;
+      waiting.event(*node.replica);
     }
   }
   if (!node.inbox.empty()) {
     situations_.Note(Situation::kMessageLeftToALaterTurn);
   }
-  return taken;
 }
 
 void World::WorkOnApplied(Node& node, Slot before) {
@@ -60,14 +59,14 @@ void World::AskForChain(NodeId id, std::size_t times) {
 
 /// Like Service::AnswerQuestions and Door::Pay.
 void World::AnswerQuestions(Node& node) {
+  std::size_t blocks = 0;
+  std::size_t bytes = 0;
+  while (node.questions > 0 && blocks < kMaxCatchUpBlocks && bytes < kMaxCatchUpBytes &&
+         blocks < node.disk.head().tip) {
+    bytes += node.disk.Read(++blocks)->encoded.size();
+  }
   const Micros until = node.worked + node::kQuestionsTime;
   while (node.questions > 0 && node.worked < until) {
-    std::size_t blocks = 0;
-    std::size_t bytes = 0;
-    while (blocks < kMaxCatchUpBlocks && bytes < kMaxCatchUpBytes &&
-           blocks < node.disk.head().tip) {
-      bytes += node.disk.Read(++blocks)->encoded.size();
-    }
     node.worked += options_.labour.Read(blocks, bytes) + options_.labour.Say(bytes);
     --node.questions;
     --node.questions_open;

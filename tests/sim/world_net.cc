@@ -30,8 +30,8 @@ void World::Endure(const Hardship& hardship) {
   if (!options_.labour.none()) {
     return;  // their clocks stand still now and then anyway
   }
-  for (auto& [id, node] : nodes_) {
-    node.clock = node.looked_at = now_;
+  for (const NodeId id : nodes_.ids()) {
+    nodes_.at(id).clock = nodes_.at(id).looked_at = now_;
   }
 }
 
@@ -92,21 +92,22 @@ void World::Deliver(NodeId from, const replica::Outbound& message) {
     if (!arrival) {
       continue;
     }
-    At(*arrival,
-       [this, from, to = place, inbound = std::move(inbound), life = nodes_.at(place).life] {
-         if (!nodes_.at(to).replica || cuts_.contains({from, to})) {
-           return;
-         }
-         if (options_.trace != nullptr) {
-           Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " +
-                 Describe(inbound.message));
-         }
-         NoteArrival(to, inbound, life);
-         nodes_.at(to).woken = true;
-         Happen(
-             to, [inbound](replica::Replica& replica) { replica.Step(inbound); }, Share::kPeers,
-             replica::SizeOf(inbound.message));
-       });
+    At(*arrival, [this, from, to = place, inbound = std::move(inbound),
+                  life = nodes_.at(place).life]() mutable {
+      if (!nodes_.at(to).replica || cuts_.contains({from, to})) {
+        return;
+      }
+      if (options_.trace != nullptr) {
+        Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " +
+              Describe(inbound.message));
+      }
+      NoteArrival(to, inbound, life);
+      nodes_.at(to).woken = true;
+      const std::size_t bytes = replica::SizeOf(inbound.message);
+      Happen(
+          to, [arrived = std::move(inbound)](replica::Replica& replica) { replica.Step(arrived); },
+          Share::kPeers, bytes);
+    });
   }
 }
 
