@@ -17,8 +17,9 @@ struct Answer {
   Slot slot = 0;        ///< Decided at (writes), read at (reads), or known as decided (errors).
   std::string value;    ///< Reads: the value. Transactions: their results (transaction_format.h).
   NodeId leader = 0;    ///< A hint: the node to ask next; 0 if unknown.
-  Revision revision =
-      0;  ///< The store's: right after a write, or when a read was made; 0: unknown.
+  /// The store's: right after a write, or when a read was made. Of a read that is kCompacted: the first one
+  /// that can be read. 0: unknown.
+  Revision revision = 0;
 };
 
 /// The outcome of a request, as words for a person; empty for kOk. `code` comes from the state.

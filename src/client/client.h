@@ -107,6 +107,9 @@ class Client {
   /// the changes that it returns: after an error the same call goes on at another node, and misses and
   /// repeats nothing. Waits for the first change, but no longer than 0.6 s; then there are none.
   OperationResult NextChanges(api::RangeCall* range);
+  /// Reads the entry that the key had before the revision of this change, into result.range. There is
+  /// none if the change creates the key.
+  OperationResult ReadBefore(const api::Entry& change);
   /// The result's revision is that of the store: NextChanges from there on reads what changes from now on.
   /// `key`: any that this client may read.
   OperationResult ReadRevision(const std::string& key);

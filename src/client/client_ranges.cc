@@ -118,6 +118,8 @@ Status Client::RangeDescending(const api::RangeCall& range, NodeId node,
   count.limit = 0;
   count.count_only = true;
   count.stale = node != 0;
+  // The node keeps this state for the second pass, which would otherwise need the index of versions.
+  count.goes_on = range.goes_on || range.view == api::View::kPresent;
   RangeRead whole;
   do {
     starts.push_back(count.from);
@@ -172,6 +174,18 @@ OperationResult Client::NextChanges(api::RangeCall* range) {
     range->goes_on = true;
   }
   return result;
+}
+
+OperationResult Client::ReadBefore(const api::Entry& change) {
+  if (change.version == 1) {
+    return ResultOf(Status::Ok());
+  }
+  return ReadPart({.from = change.key,
+                   .to = api::KeyAfter(change.key),
+                   .view = api::View::kAt,
+                   .revision = change.revision - 1,
+                   .goes_on = true},
+                  0);
 }
 
 OperationResult Client::ReadRevision(const std::string& key) {

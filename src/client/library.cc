@@ -209,25 +209,6 @@ std::future<Client::TransactionReply> Client::TransactAsync(const Transaction& t
   return future;
 }
 
-Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes) {
-  changes->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    api::RangeCall range{.from = watch->keys.key,
-                         .to = watch->keys.end.value_or(api::KeyAfter(watch->keys.key)),
-                         .revision = watch->revision,
-                         .place = watch->skip,
-                         .goes_on = watch->begun};
-    client::OperationResult result = client.NextChanges(&range);
-    watch->revision = range.revision;
-    watch->skip = range.place;
-    watch->begun = range.goes_on;
-    std::ranges::transform(result.range.entries, std::back_inserter(*changes), EntryOf);
-    reply = ReplyOf(std::move(result));
-  });
-  return reply;
-}
-
 std::string Client::EndOfPrefix(const std::string& prefix) { return api::EndOfPrefix(prefix); }
 
 std::vector<Client::Reply> Client::Run(const std::vector<Operation>& operations) {

@@ -142,7 +142,7 @@ Client::Reply Client::KeepAlive(std::uint64_t lease) {
     reply = ReplyOf(client.AskLease({lease, true}));
     const std::string answer = std::exchange(reply.value, {});
     if (reply.ok() && api::DecodeLeases(answer).empty()) {
-      reply.outcome = Outcome::kNotFound;
+      reply.outcome = Outcome::kNoLease;
       reply.message = api::DescribeOutcome(Code::kNoLease);
     }
   });

@@ -1,5 +1,7 @@
-// The ranges of the library.
+// The ranges and watches of the library.
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "api/range.h"
@@ -68,6 +70,41 @@ Client::Reply Client::History(const std::string& key, std::uint64_t limit,
     reply = ReplyOf(client.History(
         key, limit, [&visit](const api::Entry& version) { visit(EntryOf(version)); }));
   });
+  return reply;
+}
+
+Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
+                           std::vector<std::optional<Entry>>* previous) {
+  changes->clear();
+  std::vector<std::optional<Entry>> replaced;
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    api::RangeCall range = RangeOf(watch->keys);
+    range.revision = watch->revision;
+    range.place = watch->skip;
+    range.goes_on = watch->begun;
+    range.reads_previous = previous != nullptr;
+    const client::OperationResult result = client.NextChanges(&range);
+    const std::vector<api::Entry>& found = result.range.entries;
+    for (std::size_t i = 0; previous != nullptr && i < found.size(); ++i) {
+      const client::OperationResult before = client.ReadBefore(found[i]);
+      if (!before.ok()) {
+        replaced.clear();
+        reply = ReplyOf(before);
+        return;  // The watch stays where it was.
+      }
+      const std::vector<api::Entry>& entries = before.range.entries;
+      replaced.push_back(entries.empty() ? std::nullopt : std::optional(EntryOf(entries.front())));
+    }
+    watch->revision = range.revision;
+    watch->skip = range.place;
+    watch->begun = range.goes_on;
+    std::ranges::transform(found, std::back_inserter(*changes), EntryOf);
+    reply = ReplyOf(result);
+  });
+  if (previous != nullptr) {
+    *previous = std::move(replaced);
+  }
   return reply;
 }
 

@@ -16,14 +16,18 @@ Outcome OutcomeOf(Code code) {
     case Code::kOk:
       return Outcome::kOk;
     case Code::kNotFound:
-    case Code::kNoLease:
-    case Code::kCompacted:
       return Outcome::kNotFound;
+    case Code::kNoLease:
+      return Outcome::kNoLease;
+    case Code::kCompacted:
+      return Outcome::kCompacted;
+    case Code::kFutureRevision:
+      return Outcome::kFutureRevision;
+    case Code::kTooLarge:
+      return Outcome::kTooLarge;
     case Code::kConditionFailed:
       return Outcome::kConditionFailed;
     case Code::kUsage:
-    case Code::kTooLarge:
-    case Code::kFutureRevision:
       return Outcome::kUsage;
     case Code::kUnavailable:
       return Outcome::kUnavailable;

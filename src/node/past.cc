@@ -131,7 +131,8 @@ bool Past::Lags(const Status& read) const {
 }
 
 void Past::Refuse(const door::ReturnAddress& to, const Status& why) {
-  door_->Reply(to, api::Answer{why.code(), why.message(), 0, {}, 0});
+  const Revision first = why.code() == Code::kCompacted ? durable_->machine->compacted() : 0;
+  door_->Reply(to, api::Answer{why.code(), why.message(), 0, {}, 0, first});
 }
 
 std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up) {

@@ -69,7 +69,7 @@ TEST_F(LibraryTest, ALeaseThatHasEndedIsNotKeptAlive) {
         11, lives ? api::EncodeLeases({{lease, 10, 10 * kSecond}}) : api::EncodeLeases({}));
   });
   EXPECT_TRUE(client_.KeepAlive(lease).ok());
-  EXPECT_EQ(client_.KeepAlive(lease + 1).outcome, Outcome::kNotFound);
+  EXPECT_EQ(client_.KeepAlive(lease + 1).outcome, Outcome::kNoLease);
 }
 
 // Rule: a watch reads each change once, whatever happens between two calls.
@@ -96,6 +96,59 @@ TEST_F(LibraryTest, AWatchGoesOnWhereItWas) {
     EXPECT_EQ(watch.revision, revision);
   }
   EXPECT_EQ(watch.skip, 2U);
+}
+
+TEST_F(LibraryTest, AWatchThatCantReadWhatWasReplacedStaysWhereItWas) {
+  bool has_the_past = false;
+  fake_.SetAnswers([&](const api::CallBody& body) -> std::optional<api::ReplyBody> {
+    const auto& call = std::get<api::RangeCall>(body);
+    if (call.view == api::View::kChanges) {
+      return api::RangePart{.entries = {{.key = "a", .revision = 5, .version = 1},
+                                        {.key = "b", .revision = 6, .version = 2}},
+                            .count = 2,
+                            .revision = 6};
+    }
+    const api::Entry old{.key = call.from, .value = "at " + std::to_string(call.revision)};
+    return has_the_past ? std::optional(api::RangePart{.entries = {old}, .count = 1})
+                        : std::nullopt;
+  });
+  Client::Watch watch{.keys = {"a", "c"}, .revision = 4};
+  std::vector<Client::Entry> changes;
+  std::vector<std::optional<Client::Entry>> previous;
+  EXPECT_EQ(client_.Next(&watch, &changes, &previous).outcome, Outcome::kUnavailable);
+  EXPECT_TRUE(changes.empty() && previous.empty());
+  EXPECT_EQ(watch.revision, 4U);
+  has_the_past = true;
+  ASSERT_TRUE(client_.Next(&watch, &changes, &previous).ok());
+  ASSERT_EQ(previous.size(), 2U);
+  EXPECT_FALSE(previous[0].has_value());
+  EXPECT_EQ(previous[1].value().value, "at 5");
+  EXPECT_EQ(watch.revision, 6U);
+}
+
+TEST_F(LibraryTest, ARevisionThatCantBeReadIsNoMissingKey) {
+  for (const auto& [code, outcome] : {std::pair(Code::kCompacted, Outcome::kCompacted),
+                                      {Code::kFutureRevision, Outcome::kFutureRevision}}) {
+    fake_.SetAnswers([refusal = api::Answer{code, "no", 0, {}, 0, 100}](const api::CallBody&) {
+      return refusal;
+    });
+    EXPECT_EQ(client_.Range({"k"}, {.revision = 5}, [](const auto&) {}).outcome, outcome);
+    Client::Watch watch{.keys = {"k"}};
+    std::vector<Client::Entry> changes;
+    const Client::Reply reply = client_.Next(&watch, &changes);
+    EXPECT_EQ(reply.outcome, outcome);
+    EXPECT_EQ(reply.revision, 100U);
+  }
+}
+
+// Or the node would need its index of versions as soon as somebody writes between the two passes.
+TEST_F(LibraryTest, ADescendingRangeHasTheNodeKeepItsState) {
+  fake_.SetAnswers([](const api::CallBody& body) {
+    EXPECT_TRUE(std::get<api::RangeCall>(body).goes_on);
+    return api::RangePart{.slot = 9, .revision = 5};
+  });
+  EXPECT_TRUE(client_.Range({"a", "z"}, {.descending = true}, [](const auto&) {}).ok());
+  EXPECT_EQ(fake_.order.size(), 2U);
 }
 
 TEST_F(LibraryTest, AClientThatSpreadsItsRangesAsksTheNodesInTurn) {

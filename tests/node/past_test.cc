@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/compaction.h"
 #include "node/fixture.h"
 
 namespace cairn::node {
@@ -44,6 +45,20 @@ TEST(PastTest, AWatchWithoutChangesLearnsHowFarItHasCome) {
       leader, api::RangeCall{.from = "a", .to = "b", .view = api::View::kChanges, .wait_ms = 20}));
   EXPECT_TRUE(part.entries.empty());
   EXPECT_EQ(part.revision, put.revision);
+}
+
+TEST(PastTest, AWatchOfACompactedRevisionIsToldWhereItMayBegin) {
+  Nodes nodes(1);
+  nodes.Start();
+  const NodeId leader = nodes.AwaitLeader();
+  nodes.Put(leader, "a", "1");
+  const Revision first = nodes.Put(leader, "a", "2").revision;
+  nodes.Call(leader, api::Write{{77, 1, 1, 0, Op::kCompact, {}, api::EncodeCompaction(first)}});
+  api::RangeCall watch{.view = api::View::kChanges};
+  const auto refusal = std::get<api::Answer>(nodes.Call(leader, watch));
+  EXPECT_EQ(refusal.code, Code::kCompacted);
+  watch.revision = refusal.revision - 1;
+  EXPECT_EQ(PartOf(nodes.Call(leader, watch)).entries.at(0).revision, first);
 }
 
 /// 300 keys with 100 versions each.

@@ -45,7 +45,7 @@ class Client {
 
   enum class Outcome : std::uint8_t {
     kOk,
-    kNotFound,         ///< There is no such key, or no such lease; nothing was applied.
+    kNotFound,         ///< There is no such key; nothing was applied.
     kConditionFailed,  ///< A comparison of a transaction did not hold: `otherwise` was applied.
     kUsage,            ///< The request is invalid; nothing was applied.
     kUnavailable,      ///< Surely not applied; a retry may succeed later.
@@ -54,6 +54,11 @@ class Client {
     kDenied,
     kIntegrity,  ///< A node sent data that does not verify, or belongs to another cluster.
     kOther,
+    // Nothing was applied:
+    kNoLease,  ///< There is no such lease; it may have ended.
+    kTooLarge,  ///< The range of a transaction, or a lease, has too many keys; or too many leases exist.
+    kCompacted,       ///< The revision can no longer be read.
+    kFutureRevision,  ///< The store has not reached the revision.
   };
 
   struct Reply {
@@ -254,9 +259,9 @@ class Client {
   /// Makes a lease that nobody keeps alive, and sets `lease` to its id. It ends when it was not kept
   /// alive for `life`; then the keys that were put with it are deleted.
   Reply GrantLease(std::chrono::seconds life, std::uint64_t* lease);
-  /// Gives the lease its full life again. kNotFound if it has ended.
+  /// Gives the lease its full life again. kNoLease if it has ended.
   Reply KeepAlive(std::uint64_t lease);
-  /// Ends the lease now. kNotFound if it has ended before.
+  /// Ends the lease now. kNoLease if it has ended before.
   Reply EndLease(std::uint64_t lease);
   struct LeaseState {
     std::uint64_t id = 0;
@@ -268,9 +273,12 @@ class Client {
 
   /// Sets `changes` to those that come next, in order, and moves the watch on. Waits for the first one,
   /// but no longer than 0.6 s: no changes is a normal reply. After an error, call again: nothing is
-  /// missed. Other operations of this client wait meanwhile: use a separate client to watch. Range at the
-  /// revision before a change reads what it has replaced.
-  Reply Next(Watch* watch, std::vector<Entry>* changes);
+  /// missed. Only kCompacted lasts: then the reply's revision is the first one whose changes can be read.
+  /// Other operations of this client wait meanwhile: use a separate client to watch.
+  /// `previous`, if not null, gets an element for each change: what the key had before that revision, or
+  /// nothing if the change creates the key.
+  Reply Next(Watch* watch, std::vector<Entry>* changes,
+             std::vector<std::optional<Entry>>* previous = nullptr);
 
   /// The first key after all keys that begin with the prefix; empty: there is none.
   static std::string EndOfPrefix(const std::string& prefix);
