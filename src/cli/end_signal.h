@@ -7,5 +7,7 @@ namespace cairn::cli {
 void CatchEnd();
 /// The signal that came since the last call; 0: none.
 [[nodiscard]] int TakeEnd();
+/// Whether the last signal was a Ctrl-C on the terminal, which the whole process group gets.
+[[nodiscard]] bool EndWasTyped();
 
 }  // namespace cairn::cli

@@ -121,7 +121,15 @@ void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
                          return RunLock(*words, &client, c.streams, c.global->json);
                        });
   AddBytes(lock, "NAME", &words->name, "the lock; whoever waits for it gets it in turn");
-  lock->add_option("COMMAND", words->command, "the command and its arguments, behind --")
+  const auto take = [words](const CLI::results_t& typed) {
+    words->command = typed;
+    return true;
+  };
+  // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
+  lock->add_option("COMMAND", take, "the command and its arguments, behind --")
+      ->expected(CLI::detail::expected_max_vector_size, -1)
+      ->allow_extra_args(false)
+      ->take_all()
       ->required()
       ->type_name("");
   AddTtl(lock, &words->seconds);
@@ -142,7 +150,7 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddBytes(elect, "NAME", &words->name, "the office; one candidate at a time holds it");
   CLI::Option* value =
       elect->add_option("VALUE", words->value, "what others read of this candidate")->type_name("");
-  elect->add_flag("--observe", *observes, "do not stand: print who holds it, after each change")
+  elect->add_flag("--observe", *observes, "do not stand: print who holds it, now and later")
       ->excludes(value);
   AddTtl(elect, &words->seconds);
 }

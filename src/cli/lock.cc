@@ -32,9 +32,6 @@ int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Str
     if (code) {
       return lost ? ExitCode(Code::kUnavailable) : *code;
     }
-    if (const int signal = TakeEnd(); signal != 0) {
-      command.Signal(signal);
-    }
     ::usleep(client::KeptLease::kKeepEvery);
   }
 }

@@ -1,5 +1,6 @@
 #include "cli/supervised_command.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -87,6 +88,11 @@ void EndDescendants(Micros kill_at) {
   }
 }
 
+bool HasATerminal() {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_CLOEXEC);
+  return terminal >= 0 && ::close(terminal) == 0;
+}
+
 /// Starts the command in that process group; 0: in a new one. Returns what to send signals to: the new
 /// group, or else the process alone. 0 if there is no process.
 pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
@@ -117,6 +123,8 @@ pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
 struct SupervisedCommand::Shared {
   std::atomic<Micros> deadline;
   std::atomic<bool> overdue;
+  std::atomic<bool> interrupted;
+  std::atomic<bool> typed;  // a Ctrl-C that the supervisor has not yet seen
 };
 
 Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
@@ -130,25 +138,25 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
     return NoProcess();
   }
   SupervisedCommand started;
-  started.shared_.reset(new (memory) Shared{deadline, false},
+  started.grace_ = grace;
+  started.shared_.reset(new (memory) Shared{deadline, false, false, false},
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the supervisor is killed
   std::signal(SIGCHLD, SIG_DFL);       // If it is ignored, exit codes are lost.
   const pid_t parent = ::getpid();
-  // Only the group of this process may read its terminal.
-  const pid_t group = ::isatty(STDIN_FILENO) == 1 ? ::getpgrp() : 0;
+  // Only the group of this process may read its terminal, as ssh and sudo do whatever their input is.
+  const pid_t group = HasATerminal() ? ::getpgrp() : 0;
   started.supervisor_ = ::fork();
   if (started.supervisor_ == 0) {  // Other threads are gone; the allocator is made for that.
     ::setpgid(0, 0);               // What stops or kills the group of the parent does not reach it.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const pid_t child = Spawn(command, group);
-    ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child, grace));
+    ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child));
   }
   return started.supervisor_ < 0 ? Result<SupervisedCommand>(NoProcess()) : started;
 }
 
-int SupervisedCommand::Supervise(pid_t parent, pid_t command, Micros grace) const {
-  bool interrupted = false;
+int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
   for (;;) {
     int status = 0;
     const pid_t ended = ::waitpid(-1, &status, WNOHANG);
@@ -157,14 +165,18 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command, Micros grace) cons
     shared_->overdue = now >= deadline || ::getppid() != parent;
     if (overdue() || ended == std::abs(command)) {
       // A command that ends by itself may leave a daemon on purpose.
-      if (overdue() || interrupted || WIFSIGNALED(status)) {
-        EndDescendants(std::min(now, deadline) + grace);
+      if (overdue() || shared_->interrupted || WIFSIGNALED(status)) {
+        EndDescendants(std::min(now, deadline) + grace_);
       }
       return ExitCodeOf(status);
     }
     if (const int signal = TakeEnd(); signal != 0) {
-      interrupted = true;
+      shared_->interrupted = true;
       ::kill(command, signal);
+    }
+    // Within that group the command got the Ctrl-C itself, and many skip their clean-up at a second one.
+    if (shared_->typed.exchange(false) && ::getpgid(std::abs(command)) != ::getpgid(parent)) {
+      ::kill(command, SIGINT);
     }
     if (ended == 0) {
       AwaitChild();
@@ -174,17 +186,26 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command, Micros grace) cons
 
 void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline = deadline; }
 
-void SupervisedCommand::Signal(int signal) const { ::kill(supervisor_, signal); }
-
 bool SupervisedCommand::overdue() const { return shared_->overdue; }
 
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
-  if (::waitpid(supervisor_, &status, WNOHANG) <= 0) {
+  const bool ended = ::waitpid(supervisor_, &status, WNOHANG) > 0;
+  if (const int signal = TakeEnd(); signal != 0) {
+    shared_->interrupted = true;
+    if (EndWasTyped()) {
+      shared_->typed = true;
+    } else if (!ended) {
+      ::kill(supervisor_, signal);
+    }
+  }
+  if (!ended) {
     return std::nullopt;
   }
   if (WIFSIGNALED(status)) {
     EndDescendants(0);
+  } else if (shared_->interrupted) {  // The command may have ended before the supervisor knew that.
+    EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_);
   }
   return ExitCodeOf(status);
 }

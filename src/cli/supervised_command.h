@@ -28,20 +28,20 @@ class SupervisedCommand {
 
   /// No effect once the command is overdue.
   void SetDeadline(Micros deadline) const;
-  /// Passes SIGINT, SIGTERM or SIGHUP on to the command.
-  void Signal(int signal) const;
   /// Whether the deadline has come before the end of the command.
   [[nodiscard]] bool overdue() const;
   /// The exit code, once: when the command has ended and, if it is overdue or got a signal, all its
-  /// descendants, too. The code of an overdue command means nothing.
+  /// descendants, too. The code of an overdue command means nothing. Call it often: it also passes the
+  /// signals of CatchEnd on to the command.
   [[nodiscard]] std::optional<int> TakeExitCode() const;
 
  private:
   struct Shared;
-  [[nodiscard]] int Supervise(pid_t parent, pid_t command, Micros grace) const;
+  [[nodiscard]] int Supervise(pid_t parent, pid_t command) const;
 
   std::shared_ptr<Shared> shared_;  // with the supervisor
   pid_t supervisor_ = 0;
+  Micros grace_ = 0;
 };
 
 }  // namespace cairn::cli

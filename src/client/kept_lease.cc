@@ -17,7 +17,17 @@ Status KeptLease::Grant() {
 
 bool KeptLease::Keep() {
   const Micros lost_at = LostAt();  // An answer after that time does not bring it back.
-  return system::MonotonicNow() < lost_at && Renew() && system::MonotonicNow() < lost_at;
+  return system::MonotonicNow() < lost_at && HasKey() && Renew() &&
+         system::MonotonicNow() < lost_at;
+}
+
+bool KeptLease::HasKey() {
+  // Not while a renewal is due, which needs the time.
+  if (key_.empty() || system::MonotonicNow() >= renewed_ + life_ / 6 ||
+      std::exchange(looked_after_, renewed_) == renewed_) {
+    return true;
+  }
+  return client_->Get(key_).code != Code::kNotFound;
 }
 
 bool KeptLease::IsFresh() const { return system::MonotonicNow() < renewed_ + life_ / 2; }

@@ -8,6 +8,8 @@
 //   1        the cluster may end it
 
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include "api/lease.h"
 #include "client/client.h"
@@ -24,6 +26,8 @@ class KeptLease {
   Status Grant();
   /// Renews the lease when it is time for that: call it every kKeepEvery. False if the lease is lost.
   bool Keep();
+  /// From now on the lease also counts as lost if this key is gone. Keep looks for it after each renewal.
+  void Require(std::string key) { key_ = std::move(key); }
   /// Like Keep, while the lease protects nothing yet: false only if the cluster says that it has ended.
   bool Renew();
   /// Whether there is time for an attempt to renew it before it counts as lost.
@@ -37,10 +41,15 @@ class KeptLease {
   [[nodiscard]] api::LeaseId id() const { return lease_.id; }
 
  private:
+  /// False only if the cluster says that the required key is gone.
+  bool HasKey();
+
   Client* client_;
   Micros life_;
   api::LeaseGrant lease_;
   Micros renewed_ = 0;
+  std::string key_;          // empty: none is required
+  Micros looked_after_ = 0;  // the last renewal after which it looked for the key
 };
 
 }  // namespace cairn::client

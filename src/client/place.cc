@@ -35,6 +35,7 @@ Result<bool> Place::Enter(const std::function<bool()>& goes_on) {
     return Status(put.code, put.message);
   }
   revision_ = put.revision;
+  lease_->Require(key_);
   do {
     if (!lease_->Renew()) {
       return Status(Code::kNoLease, "its lease ended while it waited in the queue");

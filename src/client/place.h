@@ -5,7 +5,7 @@
 // created first holds the lock; the others wait in turn, each for the key created right before its
 // own (the recipe of ZooKeeper and etcd). The revision at which the holder's key was created is the
 // fencing token: it only grows from holder to holder, so that a resource can refuse one that does not
-// yet know that it has lost the lock (Kleppmann 2016). The place is lost with its lease.
+// yet know that it has lost the lock (Kleppmann 2016). The place is lost with its lease, or if somebody deletes its key.
 
 #include <functional>
 #include <optional>

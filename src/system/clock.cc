@@ -4,28 +4,23 @@
 #include <time.h>
 
 #include <cerrno>
-#include <chrono>
 
 #include "common/check.h"
 
 namespace cairn::system {
 namespace {
 
-template <typename Clock>
-Micros Now() {
-  const auto since = Clock::now().time_since_epoch();
-  return static_cast<Micros>(std::chrono::duration_cast<std::chrono::microseconds>(since).count());
+Micros Now(clockid_t clock) {
+  timespec time{};
+  CAIRN_CHECK(::clock_gettime(clock, &time) == 0, "the kernel has this clock");
+  return static_cast<Micros>(time.tv_sec) * 1'000'000 + static_cast<Micros>(time.tv_nsec) / 1000;
 }
 
 }  // namespace
 
-Micros MonotonicNow() { return Now<std::chrono::steady_clock>(); }
+Micros MonotonicNow() { return Now(CLOCK_BOOTTIME); }
 
-Micros ThreadTime() {
-  timespec spent{};
-  CAIRN_CHECK(::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &spent) == 0, "a thread has a clock");
-  return static_cast<Micros>(spent.tv_sec) * 1'000'000 + static_cast<Micros>(spent.tv_nsec) / 1000;
-}
+Micros ThreadTime() { return Now(CLOCK_THREAD_CPUTIME_ID); }
 
 bool WorkLimit::IsOver() {
   const Micros now = MonotonicNow();
@@ -42,7 +37,7 @@ bool WorkLimit::IsOver() {
   return time >= until_;
 }
 
-Micros WallNow() { return Now<std::chrono::system_clock>(); }
+Micros WallNow() { return Now(CLOCK_REALTIME); }
 
 std::uint64_t RandomBits() {
   std::uint64_t bits = 0;

@@ -7,7 +7,8 @@
 
 namespace cairn::system {
 
-/// Microseconds since an arbitrary start; never goes back.
+/// Microseconds since an arbitrary start; never goes back. It goes on while the machine is suspended,
+/// as the time of a lease does.
 [[nodiscard]] Micros MonotonicNow();
 /// Processor time that this thread has used.
 [[nodiscard]] Micros ThreadTime();

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "api/transaction_format.h"
+#include "system/clock.h"
 
 namespace cairn::crash {
 namespace {
@@ -131,12 +132,6 @@ class Recorder {
   client::Client client_;
 };
 
-Micros Now() {
-  return static_cast<Micros>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                 std::chrono::steady_clock::now().time_since_epoch())
-                                 .count());
-}
-
 }  // namespace
 
 Workload::Workload(config::Cluster cluster, WorkloadOptions options, std::ostream* history)
@@ -145,7 +140,7 @@ Workload::Workload(config::Cluster cluster, WorkloadOptions options, std::ostrea
 Workload::~Workload() { CAIRN_CHECK(threads_.empty(), "a workload is stopped before it goes"); }
 
 void Workload::Start() {
-  last_acknowledged_ = Now();
+  last_acknowledged_ = system::MonotonicNow();
   for (std::size_t i = 0; i < options_.clients; ++i) {
     threads_.emplace_back([this, i] { RunClient(i); });
   }
@@ -230,7 +225,7 @@ Counts Workload::Count() {
   const std::lock_guard<std::mutex> guard(mutex_);
   Counts counts = counts_;
   counts.keys = keys_.size();
-  const Micros now = Now();
+  const Micros now = system::MonotonicNow();
   if (!threads_.empty() && now > last_acknowledged_) {
     counts.longest_gap = std::max(counts.longest_gap, now - last_acknowledged_);
   }

@@ -1,14 +1,17 @@
 """Leases and locks: holders that die, stop or are cut off."""
 
+import fcntl
 import json
 import os
 import pathlib
 import signal
 import subprocess
+import sys
+import termios
 import time
 
 from case import ProcessTest
-from cluster import wait_until
+from cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
 
 
 def parent_of(process):
@@ -140,3 +143,74 @@ class Leases(ProcessTest):
         self.assertEqual(self.lock("exit 7", ttl="30").wait(60), 7)
         self.assertEqual(self.lock("exit 0", ttl="30").wait(60), 0)
         self.assertLess(time.monotonic() - began, 30, "the second one did not wait for the lease")
+
+
+class LockedCommands(ProcessTest):
+    """What a command under `cairn lock` gets: its words, its terminal, its signals."""
+
+    def setUp(self):
+        self.cluster = self.make_cluster(1).form()
+        self.note = self.cluster.directory / "note"
+        self.note.touch()
+
+    def lock_on_a_terminal(self, *command, stdin=None):
+        """The holder and its keyboard. `stdin`: in place of the terminal."""
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+
+        def take_the_terminal():
+            die_with_the_tests()
+            fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
+
+        holder = subprocess.Popen(
+            [PROGRAM, "lock", "L", "--ttl", "30", "--", *command], stdin=stdin or terminal,
+            env=clean_environment(CAIRN_CONFIG=self.cluster.config), pass_fds=[terminal],
+            start_new_session=True, preexec_fn=take_the_terminal)  # fmt: skip
+        return self.cluster.adopt(holder), keyboard
+
+    def test_a_command_gets_its_words_as_they_were_typed(self):
+        words = ["[0-9]", "[1,2]", "[]", "", "a,b", "--ttl", "--", "++", "%%", "{}", "lock"]
+        done = self.cluster.cairn("lock", "L", "--", "printf", "%s\\n", *words)
+        self.assertEqual((done.code, done.text.splitlines()), (0, words))
+        self.assertEqual(self.cluster.cairn("lock", "L", "--").code, 2)
+
+    def test_a_command_can_ask_for_a_password(self):
+        script = "read code </dev/tty; exit $code"
+        holder, keyboard = self.lock_on_a_terminal("sh", "-c", script, stdin=subprocess.DEVNULL)
+        os.write(keyboard, b"7\n")
+        self.assertEqual(holder.wait(60), 7)
+
+    def test_ctrl_c_ends_all_that_a_command_has_started_before_the_lock_is_free(self):
+        script = f"trap '' HUP; trap 'exit 9' INT; sleep 100 & echo $! >{self.note}; wait"
+        holder, keyboard = self.lock_on_a_terminal("sh", "-c", script)
+        wait_until("it works", self.note.read_text)
+        os.write(keyboard, b"\x03")
+        self.assertEqual(holder.wait(60), 9)
+        self.assertFalse((pathlib.Path("/proc") / self.note.read_text().strip()).exists())
+
+    def test_ctrl_c_reaches_a_command_that_has_left_the_process_group(self):
+        script = f"echo >{self.note}; exec sleep 100"
+        holder, keyboard = self.lock_on_a_terminal("timeout", "100", "sh", "-c", script)
+        wait_until("it works", self.note.read_text)
+        os.write(keyboard, b"\x03")
+        self.assertNotEqual(holder.wait(60), 0)
+
+    def test_a_command_gets_one_ctrl_c_once(self):
+        script = f"""if True:
+            import signal, sys
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+            open("{self.note}", "w").write("ready")
+            signal.sigwait([signal.SIGINT])
+            sys.exit(0 if signal.sigtimedwait([signal.SIGINT], 1) is None else 9)"""
+        holder, keyboard = self.lock_on_a_terminal(sys.executable, "-c", script)
+        wait_until("it works", self.note.read_text)
+        os.write(keyboard, b"\x03")
+        self.assertEqual(holder.wait(60), 0)
+
+    def test_a_holder_whose_key_was_deleted_has_lost_the_lock(self):
+        holder = self.cluster.start_client("lock", "L", "--", "sh", "-c", f"echo >{self.note}; sleep 100")
+        wait_until("it works", self.note.read_text)
+        self.assertEqual(self.cluster.cairn("del", "L/", "--prefix").code, 0)
+        self.assertEqual(holder.wait(60), 4)
