@@ -48,7 +48,7 @@ Record RecordOf(const Json& json) {
   return record;
 }
 
-/// The put or delete of a request. The clients' transactions have one operation each.
+/// The put or delete of a request. That of a transaction is its first operation.
 ChainBlock::Entry WriteOf(const Json& request) {
   const bool is_txn = request.at("op") == "txn";
   const Json& write = is_txn ? request.at("value").at("then").at(0) : request;
@@ -58,6 +58,9 @@ ChainBlock::Entry WriteOf(const Json& request) {
   entry.key = !is_txn ? write.at("key") : write.at(is_put ? "put" : "del");
   entry.value = is_put ? NameOf(write.at("value")) : "";
   entry.lease = write.contains("lease") ? FromHex(write.at("lease")) : 0;
+  if (is_txn && !request.at("value").value("compare", Json::array()).empty()) {
+    entry.if_turn = request.at("value").at("compare").at(0).at("revision").get<Revision>();
+  }
   entry.client = FromHex(request.at("client"));
   entry.sequence = request.at("sequence");
   return entry;

@@ -6,6 +6,7 @@
 // a name. NameOf returns the name only if every byte of the value is correct.
 
 #include <istream>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,9 @@ struct Record {
 /// Fails with Usage and the line number if a line is not a record.
 [[nodiscard]] Result<std::vector<Record>> ReadHistory(std::istream& lines);
 
+/// The key for which the holders of leases compete, by compare-and-set.
+inline constexpr char kTurnKey[] = "turn";
+
 /// The fields that the checker needs of a block of a chain, as `cairn chain --json` prints it.
 struct ChainBlock {
   Slot slot = 0;
@@ -52,6 +56,8 @@ struct ChainBlock {
     ClientId client = 0;
     Sequence sequence = 0;
     api::LeaseId lease = 0;  ///< That is granted, ended, or the one of the key that is put.
+    /// The put happens only if kTurnKey has this revision, and writes its value under that key, too.
+    std::optional<Revision> if_turn = {};
   };
   std::vector<Entry> entries;
   Micros time = 0;  ///< The leader's clock: the time of day.

@@ -21,7 +21,8 @@ Seen SeenOf(const Json& json) {
           .revision = json.at("revision"),
           .slot = json.at("slot"),
           .key = json.at("key"),
-          .value = json.at("value")};
+          .value = json.at("value"),
+          .told = json.contains("told")};
 }
 
 /// The changes that the chain makes, and when each lease ended.
@@ -53,10 +54,21 @@ class Story {
     } else if (entry.op == Op::kRevoke) {
       End(block, entry.lease);
     } else if (entry.op == Op::kPut && (entry.lease == 0 || Lives(entry.lease))) {
-      keys_[entry.key] = entry.lease;
-      Note(++revision_, block.slot, entry.key, entry.value);
+      Put(block, entry);
     } else if (entry.op == Op::kDel && keys_.erase(entry.key) > 0) {
       Note(++revision_, block.slot, entry.key, "");
+    }
+  }
+
+  void Put(const ChainBlock& block, const ChainBlock::Entry& entry) {
+    if (entry.if_turn && *entry.if_turn != turn_) {
+      return;
+    }
+    keys_[entry.key] = entry.lease;
+    Note(++revision_, block.slot, entry.key, entry.value);
+    if (entry.if_turn) {
+      turn_ = revision_;
+      Note(revision_, block.slot, kTurnKey, entry.value);
     }
   }
 
@@ -91,11 +103,28 @@ class Story {
   std::map<api::LeaseId, Micros> leases_;
   std::vector<Seen> changes_;
   Revision revision_ = 1;
+  Revision turn_ = 0;  // the revision of kTurnKey
 };
 
 void Breach(const std::string& words, Verdict* verdict) {
   if (++verdict->breach_count <= kMaxBreaches) {
     verdict->breaches.push_back(words);
+  }
+}
+
+void JudgeTurns(const std::vector<Seen>& seen, const Story& story, Verdict* verdict) {
+  std::map<std::string, Revision> turns;  // by value
+  for (const Seen& change : story.changes()) {
+    if (change.key == kTurnKey) {
+      turns[change.value] = change.revision;
+    }
+  }
+  for (const Seen& one : seen) {
+    if (one.told && turns[one.value] != one.revision) {
+      Breach("W4 transactions: the chain has revision " + std::to_string(turns[one.value]) +
+                 ", and a client was told " + LineOf(one),
+             verdict);
+    }
   }
 }
 
@@ -105,12 +134,15 @@ std::string LineOf(const Seen& seen) {
   if (seen.lease != 0) {
     return Json{{"lease", text::ClientText(seen.lease)}, {"until", seen.until}}.dump();
   }
-  return Json{{"watcher", seen.watcher},
-              {"revision", seen.revision},
-              {"slot", seen.slot},
-              {"key", seen.key},
-              {"value", seen.value}}
-      .dump();
+  Json json{{"watcher", seen.watcher},
+            {"revision", seen.revision},
+            {"slot", seen.slot},
+            {"key", seen.key},
+            {"value", seen.value}};
+  if (seen.told) {
+    json["told"] = true;
+  }
+  return json.dump();
 }
 
 Result<std::vector<Seen>> ReadSeen(std::istream& lines) {
@@ -120,8 +152,12 @@ Result<std::vector<Seen>> ReadSeen(std::istream& lines) {
 void JudgeSeen(const std::vector<Seen>& seen, std::uint64_t watchers,
                const std::vector<ChainBlock>& chain, Verdict* verdict) {
   const Story story(chain);
+  JudgeTurns(seen, story, verdict);
   std::vector<std::size_t> next(watchers, 0);
   for (Seen one : seen) {
+    if (one.told) {
+      continue;
+    }
     if (one.lease != 0) {
       const auto ended = story.leases().find(one.lease);
       if (ended == story.leases().end() ||

@@ -4,6 +4,7 @@
 //   W1  each watcher saw every change that the chain makes, once and in order, and no other
 //   W2  no lease ended before the time until which its holder was promised that it lives
 //   W3  every lease ended
+//   W4  each compare-and-set ran the branch that its client was told, and read what the chain had
 //
 // The checker replays the chain by the rules that src/cli/README.md has for users, and not with the
 // program's own code.
@@ -15,13 +16,15 @@
 
 namespace cairn::crash {
 
-/// A change, or, if `lease` is not 0, a promise.
+/// A change, an answer of a compare-and-set, or, if `lease` is not 0, a promise.
 struct Seen {
   std::uint64_t watcher = 0;
   Revision revision = 0;
   Slot slot = 0;
   std::string key = {};
   std::string value = {};  ///< Its name; empty: the key was deleted.
+  /// An answer says that kTurnKey got this value at this revision; 0: that it did not get it.
+  bool told = false;
 
   api::LeaseId lease = 0;
   Micros until = 0;  ///< The lease lives until then: the time of day.
@@ -31,7 +34,7 @@ struct Seen {
 
 /// One line, without the newline.
 [[nodiscard]] std::string LineOf(const Seen& seen);
-/// Fails with Usage and the line number if a line is neither.
+/// Fails with Usage and the line number if a line is none of these.
 [[nodiscard]] Result<std::vector<Seen>> ReadSeen(std::istream& lines);
 
 /// Adds to the verdict. `watchers`: how many there were.

@@ -62,7 +62,21 @@ TEST_F(WatchedTest, FindsALeaseThatEndsTooEarlyOrNever) {
   EXPECT_EQ(Breaches(), "W3");
 }
 
+TEST_F(WatchedTest, FindsACompareAndSetThatWasToldTheOtherBranch) {
+  chain.push_back(
+      {7, {{Op::kPut, "p", "won", kAnn, 8, 0, 0}, {Op::kPut, "q", "lost", kAnn, 9, 0, 0}}});
+  seen.insert(seen.end(), {{0, 7, 7, "p", "won"}, {0, 7, 7, kTurnKey, "won"}});
+  seen.push_back({.revision = 7, .value = "won", .told = true});
+  seen.push_back({.revision = 0, .value = "lost", .told = true});
+  EXPECT_EQ(Breaches(), "");
+  seen.back().revision = 8;
+  EXPECT_EQ(Breaches(), "W4");
+  seen.back() = {.revision = 0, .value = "won", .told = true};
+  EXPECT_EQ(Breaches(), "W4");
+}
+
 TEST_F(WatchedTest, ReadsBackWhatItWrote) {
+  seen.push_back({.revision = 7, .value = "won", .told = true});
   std::stringstream lines;
   for (const Seen& one : seen) {
     lines << LineOf(one) << '\n';

@@ -16,6 +16,7 @@ namespace {
 constexpr Micros kTimeout = 4'000'000;
 /// The longest life of a lease is a tenth of it.
 constexpr Micros kPatience = 60 * kSecond;
+constexpr int kMostAttempts = 4;
 
 }  // namespace
 
@@ -88,13 +89,7 @@ void Watchers::Hold(std::size_t index) {
       continue;
     }
     for (const char* name : {"a", "b"}) {  // both are deleted at one revision
-      (void)client.Do(
-          {Op::kTxn,
-           {},
-           api::EncodeTransaction(
-               {.then = {api::TxnPut{.key = "held-" + text::ClientText(lease.id()) + name,
-                                     .value = ValueOf(name, 0),
-                                     .lease = lease.id()}}})});
+      TakeTurn(client, "held-" + text::ClientText(lease.id()) + name, lease.id());
     }
     const Micros ends = system::MonotonicNow() + random() % (10 * kSecond);
     while (holding_ && system::MonotonicNow() < ends && lease.Keep()) {
@@ -104,6 +99,31 @@ void Watchers::Hold(std::size_t index) {
     Write({.lease = lease.id(),
            .until = system::WallNow() - system::MonotonicNow() + lease.LostAt() +
                     seconds * kSecond / 3});
+  }
+}
+
+void Watchers::TakeTurn(client::Client& client, const std::string& key, api::LeaseId lease) {
+  Revision turn = 0;
+  for (int attempt = 0; attempt < kMostAttempts; ++attempt) {
+    const std::string name = key + "-" + std::to_string(attempt);
+    const api::Transaction transaction{
+        .compares = {api::RevisionIs(kTurnKey, turn)},
+        .then = {api::TxnPut{.key = key, .value = ValueOf(name, 0), .lease = lease},
+                 api::TxnPut{.key = kTurnKey, .value = ValueOf(name, 0)}},
+        .otherwise = {api::TxnGet{.keys = {kTurnKey, {}}}}};
+    const client::OperationResult result =
+        client.Do({Op::kTxn, {}, api::EncodeTransaction(transaction)});
+    if (!client::IsDecided(result.code)) {
+      return;
+    }
+    Write({.revision = result.ok() ? result.revision : 0, .value = name, .told = true});
+    const Result<api::TxnResult> read = api::DecodeResult(result.value);
+    if (result.code != Code::kConditionFailed || !read.ok()) {
+      return;
+    }
+    const api::Entry& other = read->parts.at(0).entries.at(0);
+    turn = other.revision;
+    Write({.revision = turn, .value = NameOf(other.value), .told = true});
   }
 }
 

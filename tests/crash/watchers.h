@@ -1,7 +1,7 @@
 #pragma once
 // The onlookers of the crash loop. Watchers read all changes of the store from the first one on, each at
-// another node first, while nodes are killed. Holders make leases, put keys with them, keep them alive
-// for a while, and forget them. What they see is judged by watched.h.
+// another node first, while nodes are killed. Holders make leases, put keys with them by compare-and-set, keep
+// them alive for a while, and forget them. What they see is judged by watched.h.
 
 #include <atomic>
 #include <mutex>
@@ -33,6 +33,8 @@ class Watchers {
  private:
   void Watch(std::size_t index);
   void Hold(std::size_t index);
+  /// Puts the key and kTurnKey together, if nobody has written kTurnKey since this client read it.
+  void TakeTurn(client::Client& client, const std::string& key, api::LeaseId lease);
   void Write(const Seen& seen);
   void Join(std::vector<std::thread>* threads);
 
