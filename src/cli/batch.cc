@@ -225,6 +225,10 @@ class BatchRun {
       ++done_;
       not_found_ += result.code == Code::kNotFound ? 1 : 0;
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
+      if (operations[i].write == Op::kTxn && result.value.empty()) {
+        *streams_.err << "cairn batch: line " << first_ + i
+                      << " was executed, but what it read is no longer remembered\n";
+      }
       Show(operations[i], result);
     }
     if (const Micros now = system::MonotonicNow(); progress_ && now >= said_ + kSayEvery) {

@@ -14,7 +14,7 @@ std::string EntryText(const api::Entry& entry, bool with_value) {
 std::string VersionText(const api::Entry& version, const std::string& author) {
   return "revision " + std::to_string(version.revision) + "  slot " + std::to_string(version.slot) +
          "  " + text::TimeText(version.time) + (author.empty() ? "  " : "  " + author + "  ") +
-         (version.deleted() ? "deleted" : text::Quote(version.value)) + "\n";
+         (version.deleted() ? "deleted" : text::Quote(version.value, kMaxValueBytes)) + "\n";
 }
 
 text::Json ChangeJson(const api::Entry& change, const std::string& author) {

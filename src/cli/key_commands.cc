@@ -134,6 +134,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddConditions(put, put_words);
   CLI::Option* lease =
       put->add_option("--lease", put_words->lease, "delete KEY when this lease ends")
+          ->check(NotEmpty("write the id that `cairn lease grant` printed"))
           ->type_name("ID");
   put->add_option("--ttl", put_words->ttl, "delete KEY after so many seconds, by a new lease")
       ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))

@@ -7,6 +7,7 @@
 #include "api/compaction.h"
 #include "cli/entry_text.h"
 #include "cli/verbs.h"
+#include "common/limits.h"
 #include "json/entry_json.h"
 #include "text/text.h"
 
@@ -14,10 +15,8 @@ namespace cairn::cli {
 namespace {
 
 std::string ChangeText(const api::Entry& change) {
-  return "revision " + std::to_string(change.revision) + "  " +
-         (change.deleted() ? "del " + text::Quote(change.key)
-                           : "put " + text::Quote(change.key) + " = " + text::Quote(change.value)) +
-         "\n";
+  return "revision " + std::to_string(change.revision) + (change.deleted() ? "  del " : "  put ") +
+         EntryText(change, !change.deleted());
 }
 
 void SayThatItWaits(std::ostream& err, const std::string& why) {
@@ -61,20 +60,12 @@ int Verbs::Compact(Revision first) {
 }
 
 std::optional<api::RangePart> Verbs::Before(const api::Entry& change) {
-  if (change.version == 1) {
-    return api::RangePart();  // it was not there
-  }
-  const api::RangeCall then = {.from = change.key,
-                               .to = api::KeyAfter(change.key),
-                               .view = api::View::kAt,
-                               .revision = change.revision - 1,
-                               .goes_on = true};
-  client::OperationResult result = client_->ReadPart(then, 0);
+  client::OperationResult result = client_->ReadBefore(change);
   if (result.code == Code::kUnavailable) {
     SayThatItWaits(*streams_.err, result.message);
   }
   while (result.code == Code::kUnavailable) {
-    result = client_->ReadPart(then, 0);
+    result = client_->ReadBefore(change);
   }
   return result.ok() ? std::optional(result.range) : std::nullopt;
 }
@@ -86,7 +77,7 @@ void Verbs::SayWatched(const api::Entry& change, bool previous) {
   if (!json_ && streams_.to_terminal) {
     std::string text = ChangeText(change);
     if (replaced != nullptr) {
-      text.insert(text.size() - 1, ", was " + text::Quote(replaced->value));
+      text.insert(text.size() - 1, ", was " + text::Quote(replaced->value, kMaxValueBytes));
     }
     *streams_.out << text;
     return;

@@ -9,6 +9,7 @@
 #include "api/operation.h"
 #include "api/range.h"
 #include "cli/entry_text.h"
+#include "common/limits.h"
 #include "json/lease_id.h"
 #include "json/transaction_json.h"
 #include "json/transaction_names.h"
@@ -361,7 +362,7 @@ std::string CurrentText(const std::string& key, const api::TxnPart& found) {
   }
   const api::Entry& entry = found.entries.front();
   return text::Quote(key) + " has revision " + std::to_string(entry.revision) + " and the value " +
-         text::Quote(entry.value);
+         text::Quote(entry.value, kMaxValueBytes);
 }
 
 std::string TransactionText(const api::Transaction& transaction) {

@@ -20,6 +20,7 @@ using api::Compare;
 
 /// Keys that one step of a large delete takes. Others may add keys meanwhile.
 constexpr std::uint64_t kKeysAStep = 1000;
+constexpr char kLost[] = "; what the transaction read is no longer remembered";
 
 std::vector<Compare> ComparesOf(const std::string& key, const Condition& condition) {
   std::vector<Compare> compares;
@@ -95,7 +96,7 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
                                      : text::Json(part.count);
     }
     json[result.code == Code::kConditionFailed ? "current" : "previous"] =
-        EntriesJson(part.entries);
+        done.lost ? text::Json(nullptr) : EntriesJson(part.entries);
     if (result.ok() && lease != 0) {
       json["lease"] = text::ClientText(lease);
     }
@@ -109,7 +110,7 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
     *streams_.err << (is_delete && part.count > 1 ? std::to_string(part.count) + " keys deleted, "
                                                   : "")
                   << DecidedText(result) << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
-                  << "\n";
+                  << (done.lost ? kLost : "") << "\n";
   }
   return Written(streams_, result.code);
 }
@@ -271,9 +272,7 @@ int Verbs::Txn(const std::string& text) {
     *streams_.err << (!result.ok()                    ? "the condition does not hold; "
                       : transaction->compares.empty() ? ""
                                                       : "the condition holds; ")
-                  << DecidedText(result)
-                  << (done.lost ? "; what the transaction read is no longer remembered" : "")
-                  << "\n";
+                  << DecidedText(result) << (done.lost ? kLost : "") << "\n";
   }
   return Written(streams_, result.code);
 }

@@ -72,6 +72,8 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
 CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char* what);
 /// Adds a key or value that is taken exactly as typed: the parser's conversion would change some.
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what);
+/// Refuses an empty word, such as a shell makes of a variable that is not set. `hint`: what to write instead.
+[[nodiscard]] CLI::Validator NotEmpty(const std::string& hint);
 /// Adds the options that turn one key into a range.
 void AddRange(CLI::App* verb, const std::shared_ptr<Words>& words);
 

@@ -1,6 +1,7 @@
 #include "json/transaction_json.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -137,16 +138,25 @@ class JsonReader {
 
   KeySpan Span(const Json& json, const char* name) {
     KeySpan keys{Bytes(json, name), {}};
-    if (json.contains("to")) {
+    const std::array kinds = {json.contains("to"), Flag(json, "prefix"), Flag(json, "from_key")};
+    const auto [has_end, prefix, from_key] = kinds;
+    if (std::ranges::count(kinds, true) > 1) {
+      Fail("a range has only one of the fields to, prefix and from_key");
+    } else if (has_end) {
       keys.to = Bytes(json, "to");
-    } else if (Flag(json, "prefix")) {
-      keys.to = api::EndOfPrefix(keys.from);
+      if (keys.to->empty()) {
+        Fail("\"to\" is empty; \"from_key\": true makes a range without an end");
+      }
+    } else if (prefix || from_key) {
+      keys.to = prefix ? api::EndOfPrefix(keys.from) : "";
     }
     return keys;
   }
 
   Compare ReadCompare(const Json& json) {
-    Expect(json, {"key", "to", "prefix", "is", "value", "version", "created", "revision", "lease"},
+    Expect(json,
+           {"key", "to", "prefix", "from_key", "is", "value", "version", "created", "revision",
+            "lease"},
            "a comparison");
     Compare compare;
     if (!problem_.empty()) {
@@ -181,14 +191,15 @@ class JsonReader {
       return ReadPut(json);
     }
     if (json.is_object() && json.contains("get")) {
-      Expect(json, {"get", "to", "prefix", "limit", "keys_only", "count_only"}, "a get");
+      Expect(json, {"get", "to", "prefix", "from_key", "limit", "keys_only", "count_only"},
+             "a get");
       return TxnGet{.keys = Span(json, "get"),
                     .limit = Number(json, "limit"),
                     .keys_only = Flag(json, "keys_only"),
                     .count_only = Flag(json, "count_only")};
     }
     if (json.is_object() && json.contains("del")) {
-      Expect(json, {"del", "to", "prefix", "previous"}, "a del");
+      Expect(json, {"del", "to", "prefix", "from_key", "previous"}, "a del");
       return TxnDelete{.keys = Span(json, "del"), .previous = Flag(json, "previous")};
     }
     if (json.is_object() && json.contains("txn") && depth > 0) {
@@ -205,7 +216,9 @@ class JsonReader {
 
 void PutSpan(const KeySpan& keys, const char* name, Json* json) {
   (*json)[name] = text::BytesJson(keys.from);
-  if (keys.to) {
+  if (keys.to && keys.to->empty()) {
+    (*json)["from_key"] = true;
+  } else if (keys.to) {
     (*json)["to"] = text::BytesJson(*keys.to);
   }
 }

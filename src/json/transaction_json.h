@@ -1,5 +1,5 @@
 #pragma once
-// Transactions as JSON, with `to` (empty: no end) or "prefix": true for a range:
+// Transactions as JSON. A range has "to": END, "prefix": true or "from_key": true:
 //
 //   {"compare": [{"key": "a", "value": "1"}, {"key": "b", "version": 3, "is": ">"}],
 //    "then":    [{"put": "a", "value": "2", "previous": true}, {"get": "b", "limit": 10}],

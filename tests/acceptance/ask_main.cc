@@ -5,7 +5,7 @@
 //   {"txn": TRANSACTION}                      cli/transaction_json.h; revision succeeded results
 //   {"put": KEY, "value": VALUE}              revision
 //   {"del": KEY}                              revision
-//   {"get": FROM, "to": END, "limit": N, "keys_only": B, "count_only": B, "at": REVISION,
+//   {"get": FROM, "to": END or "from_key": true, "limit": N, "keys_only": B, "count_only": B, "at": REVISION,
 //    "descending": B}                         count, or entries
 //   {"lease": ID, "seconds": N}, {"revoke": ID}, {"leases": true}      ids are hexadecimal
 //   {"changes": REVISION}                     all changes after the revision: entries
@@ -61,7 +61,7 @@ Json Transact(Client& client, const Json& json) {
 
 Json Get(Client& client, const Json& json) {
   api::RangeCall range{.from = BytesIn(json, "get"),
-                       .to = BytesIn(json, "to"),
+                       .to = json.contains("from_key") ? "" : BytesIn(json, "to"),
                        .limit = json.value("limit", std::uint64_t{0}),
                        .keys_only = json.value("keys_only", false),
                        .count_only = json.value("count_only", false)};

@@ -171,7 +171,8 @@ class CairnAnswers:
 
     def _span(self, name, keys):
         first, end = keys
-        return {name: self._text(first), **({} if end is None else {"to": self._text(end)})}
+        rest = {} if end is None else {"to": self._text(end)} if end else {"from_key": True}
+        return {name: self._text(first), **rest}
 
     def _step(self, kind, step):
         if kind == "put":

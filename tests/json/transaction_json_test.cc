@@ -38,6 +38,8 @@ TEST(TransactionJsonTest, AFieldThatNobodyReadsIsAnError) {
            {R"({"then":[{"put":"a","value":"b","prefix":true}]})", "no field \"prefix\""},
            {R"({"then":[{"put":"a","value":"b","keep_value":true}]})", "no field \"value\""},
            {R"({"then":[{"get":"a","limit":-1}]})", "number of 0 or more"},
+           {R"({"then":[{"del":"a","to":""}]})", "\"to\" is empty"},
+           {R"({"then":[{"del":"a","to":"b","prefix":true}]})", "only one of the fields"},
            {R"({"then":[{"got":"a"}]})", "one of the fields put, get, del and txn"},
            {R"({"compare":[{"key":"a"}]})", "has one of value, version"},
            {R"({"compare":[{"key":"a","value":"1","version":1}]})", "has one of value, version"},

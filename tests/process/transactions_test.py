@@ -34,6 +34,19 @@ class Transactions(SharedClusterTest):
         self.assertEqual(wrong.code, 2)
         self.assertIn("line 1", wrong.err)
 
+    def test_a_variable_that_is_not_set_changes_nothing(self):
+        self.cluster.put("unset", "kept")
+        for words in (("put", "unset", "v", "--lease", ""), ("del", "unset", "--to", "")):
+            self.assertEqual(self.cluster.cairn(*words).code, 2, words)
+        self.assertEqual(self.txn('{"then": [{"del": "unset", "to": ""}]}').code, 2)
+        self.assertEqual(self.cluster.get("unset"), b"kept")
+
+    def test_a_long_value_is_shown_whole(self):
+        value = "long" * 100
+        self.cluster.put("whole", value)
+        self.assertIn(value, self.cluster.cairn("history", "whole").text)
+        self.assertIn(value, self.cluster.cairn("cas", "whole", "other", "new").err)
+
     def fill(self, keys, value):
         lines = "".join(f"put {key} {value}\n" for key in keys)
         self.assertEqual(self.cluster.cairn("batch", stdin=lines.encode()).code, 0)

@@ -62,7 +62,7 @@ class Requests:
         if self._flag(single):
             return key, None
         ends = [end_of_prefix(key), TO_THE_END, *[other for other in KEYS if other > key]]
-        return key, self._random.choice(ends)
+        return key, self._random.choice(KEYS if self._flag(0.1) else ends)  # some ranges are empty
 
     def _make_put(self, unknown=0.1):
         lease = self._random.choice(self._granted) if self._granted and self._flag(0.3) else 0
