@@ -277,6 +277,7 @@ class Client {
   /// Other operations of this client wait meanwhile: use a separate client to watch.
   /// `previous`, if not null, gets an element for each change: what the key had before that revision, or
   /// nothing if the change creates the key.
+  /// Each is a further read, which may wait some seconds for the index of versions.
   Reply Next(Watch* watch, std::vector<Entry>* changes,
              std::vector<std::optional<Entry>>* previous = nullptr);
 
