@@ -179,7 +179,6 @@ cairn_library(cli src/cli cairn_start cairn_offline cairn_load cairn_terminal ca
 
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
-target_link_options(cairn PRIVATE -Wl,--wrap=getpid)  # system/process_id.h
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 # The allocator. Requests are allocated and freed by the hundred, which exceeds glibc's per-thread
 # cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.

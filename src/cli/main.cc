@@ -24,7 +24,6 @@
 #include "offline/verify.h"
 #include "start/needs.h"
 #include "system/descriptors.h"
-#include "system/process_id.h"
 
 namespace {
 
@@ -161,7 +160,6 @@ int CheckNeeds(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   cairn::system::HoldStandardDescriptors();
-  cairn::system::RememberProcessId();
   CLI::App app{
       "cairn: a replicated key-value store that survives crashes and can prove that it kept your "
       "data"};
