@@ -7,7 +7,8 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-jobs=2
+export CAIRN_WERROR=ON
+jobs=$(nproc)
 release_summary=
 
 usage() {
