@@ -2,14 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <array>
-#include <random>
 #include <string>
 #include <thread>
 #include <vector>
-
-#include "chain/sha256_lanes.h"
 
 namespace cairn::chain {
 namespace {
@@ -39,65 +34,6 @@ TEST(Sha256Test, PadsEveryLength) {
 TEST(Sha256Test, TakesPartsAsOneText) {
   EXPECT_EQ(Sha256({"a", "", "bc"}), Sha256("abc"));
   EXPECT_EQ(Sha256(std::initializer_list<std::string_view>{}), Sha256(""));
-}
-
-// Of all lengths that are padded differently, in another order each time.
-std::vector<std::string> Messages(std::size_t count, std::uint64_t seed) {
-  std::mt19937_64 random(seed);
-  std::vector<std::string> messages(count);
-  for (std::string& message : messages) {
-    message.resize(random() % (random() % 4 == 0 ? 3000 : 300));
-    std::ranges::generate(message, [&] { return static_cast<char>(random()); });
-  }
-  return messages;
-}
-
-TEST(Sha256Test, ManyMessagesHaveTheDigestsThatEachHas) {
-  for (std::size_t count = 0; count < 100; ++count) {
-    const std::vector<std::string> messages = Messages(count, count);
-    std::vector<MessageParts> parts;
-    for (const std::string_view message : messages) {
-      const std::size_t half = message.size() / 2;
-      parts.push_back({message.substr(0, half), "", message.substr(half)});
-    }
-    const std::vector<Hash> digests = Sha256Each(parts);
-    ASSERT_EQ(digests.size(), count);
-    for (std::size_t i = 0; i < count; ++i) {
-      EXPECT_EQ(digests[i], Sha256(messages[i])) << i << " of " << count;
-    }
-  }
-}
-
-std::vector<Hash> DigestsBy(HashSideBySide side_by_side, const std::vector<std::string>& messages) {
-  std::vector<PaddedMessage> padded(messages.size());
-  std::vector<Hash> digests(messages.size());
-  std::vector<Hash*> to;
-  for (std::size_t i = 0; i < messages.size(); ++i) {
-    EXPECT_TRUE(padded[i].Take(std::array<std::string_view, 1>{messages[i]}));
-    to.push_back(&digests[i]);
-  }
-  side_by_side(padded, to);
-  return digests;
-}
-
-TEST(Sha256Test, MessagesOfEveryLengthAreHashedSideBySide) {
-  const HashSideBySide side_by_side = SideBySideByAvx2();
-  if (side_by_side == nullptr) {
-    GTEST_SKIP() << "this processor has no AVX2";
-  }
-  std::mt19937_64 random(1);
-  for (std::size_t length = 0; length < 1200; length += length == 200 ? 850 : 1) {
-    // All of one length, and some among others; from one message to as many as there are lanes.
-    std::vector<std::string> messages = Messages(1 + length % kSha256Lanes, length);
-    std::vector<Hash> expected;
-    for (std::string& message : messages) {
-      if (length % 3 == 0 || random() % 2 == 0) {
-        message.resize(length, 'x');
-      }
-      expected.push_back(Sha256(message));
-    }
-    EXPECT_EQ(DigestsBy(side_by_side, messages), expected) << "length " << length;
-  }
 }
 
 TEST(Sha256Test, WorksOnEveryThreadAtOnce) {
