@@ -19,6 +19,7 @@
 #include "cli/server.h"
 #include "cli/usage.h"
 #include "cli/verbs.h"
+#include "keys/key.h"
 #include "net/wire/wire.h"
 #include "offline/quorum_loss_recovery.h"
 #include "offline/verify.h"
@@ -160,6 +161,7 @@ int CheckNeeds(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   cairn::system::HoldStandardDescriptors();
+  cairn::keys::InitSodium();
   CLI::App app{
       "cairn: a replicated key-value store that survives crashes and can prove that it kept your "
       "data"};

@@ -10,6 +10,7 @@
 #include "client/library_types.h"
 #include "common/limits.h"
 #include "config/own_key.h"
+#include "keys/key.h"
 
 namespace cairn {
 namespace {
@@ -138,6 +139,7 @@ void Client::Impl::RunAll(std::deque<Job> jobs) {
 // --- the library
 
 std::unique_ptr<Client> Client::Open(const Options& options, std::string* error) {
+  keys::InitSodium();
   const auto fail = [error](const cairn::Status& status) {
     if (error != nullptr) {
       *error = status.message();

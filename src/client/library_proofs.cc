@@ -5,6 +5,7 @@
 #include "client/library.h"
 #include "client/library_types.h"
 #include "client/proof_client.h"
+#include "keys/key.h"
 
 namespace cairn {
 
@@ -35,6 +36,7 @@ Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
 
 Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                                    Proven* proven) {
+  keys::InitSodium();
   if (!chain::IsOrigin(cluster_key)) {
     return ReplyOf(cairn::Status::Usage(
         "this is no cluster key: it is the line that `cairn key` prints, cairn/…"));

@@ -4,9 +4,15 @@
 
 #include <algorithm>
 
+#include "common/check.h"
 #include "text/text.h"
 
 namespace cairn::keys {
+
+void InitSodium() {
+  static const int result = sodium_init();
+  CAIRN_CHECK(result >= 0, "libsodium starts");
+}
 
 std::string PublicKey::Text() const {
   return text::Base64({reinterpret_cast<const char*>(bytes.data()), bytes.size()});

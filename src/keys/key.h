@@ -15,6 +15,10 @@ namespace cairn::keys {
 
 inline constexpr std::size_t kKeyBytes = 32;
 
+/// Lets libsodium find its source of randomness and the fastest code for this processor. Every entry
+/// of the program and of the client library calls this; only the first call has an effect.
+void InitSodium();
+
 struct PublicKey {
   std::array<std::uint8_t, kKeyBytes> bytes{};
 
