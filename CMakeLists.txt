@@ -22,7 +22,7 @@ endif()
 if(CAIRN_SANITIZE MATCHES "address")
   add_compile_definitions(CAIRN_ASAN)
 endif()
-add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wshadow -Wnon-virtual-dtor)
+add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-restrict)  # false alarms of g++ 12 in std::string (GCC bug 105651)
 endif()
@@ -34,15 +34,6 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
-# RocksDB, ZeroMQ, Protobuf and what they use are linked statically, because loading them takes longer
-# than a one-shot verb runs. OpenSSL is not, so that its security updates need no new build. Sanitizer
-# builds use shared libraries, because the sanitizers tell library code from ours by its file.
-if(CAIRN_SANITIZE)
-  set(CAIRN_LINKAGE so)
-else()
-  set(CAIRN_LINKAGE a)
-  set(Protobuf_USE_STATIC_LIBS ON)
-endif()
 find_package(Protobuf REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
@@ -51,69 +42,37 @@ find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(GTest REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(ZMQ REQUIRED libzmq)
-find_library(ROCKSDB_LIBRARY librocksdb.${CAIRN_LINKAGE} REQUIRED)
-find_library(ZMQ_LIBRARY libzmq.${CAIRN_LINKAGE} REQUIRED)
+# Libraries are shared, so that the distribution's security updates arrive without a new build.
+pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
+pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
+pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+
+# The exception is RocksDB: only in its archive can the linker replace its slow CRC-32C
+# (storage/files/checksum.h). Where that does not link, the shared library serves. It also serves the
+# sanitizers, which tell library code from ours by its file.
+find_library(ROCKSDB_ARCHIVE librocksdb.a)
+set(rocksdb_static ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd Threads::Threads)
+set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
+if(ROCKSDB_ARCHIVE AND NOT CAIRN_SANITIZE)
+  include(CheckCXXSourceCompiles)
+  set(CMAKE_REQUIRED_LIBRARIES ${rocksdb_static})
+  set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--require-defined=${crc32c})
+  check_cxx_source_compiles("#include <rocksdb/db.h>
+                             int main() { return rocksdb::DestroyDB({}, {}).ok(); }"
+                            CAIRN_WRAP_CRC32C)
+  unset(CMAKE_REQUIRED_LIBRARIES)
+  unset(CMAKE_REQUIRED_LINK_OPTIONS)
+endif()
 add_library(cairn_rocksdb INTERFACE)
-target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_LIBRARY})
-set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)  # storage/files/checksum.cc
-target_link_options(cairn_rocksdb INTERFACE -Wl,--wrap=${crc32c} -Wl,--undefined=__wrap_${crc32c})
-add_library(cairn_zmq UNKNOWN IMPORTED)
-set_target_properties(cairn_zmq PROPERTIES IMPORTED_LOCATION ${ZMQ_LIBRARY})
-# For keys and signatures. ZeroMQ uses the same library.
-add_library(cairn_sodium INTERFACE)
-target_include_directories(cairn_zmq SYSTEM INTERFACE ${ZMQ_INCLUDE_DIRS})
-add_library(cairn_edit INTERFACE)
-add_library(cairn_nghttp2 INTERFACE)
-add_library(cairn_spdlog INTERFACE)
-if(CAIRN_SANITIZE)
-  target_link_libraries(cairn_spdlog INTERFACE spdlog::spdlog fmt::fmt)
-  target_link_libraries(cairn_nghttp2 INTERFACE nghttp2)
-  target_link_libraries(cairn_sodium INTERFACE sodium)
-  target_link_libraries(cairn_edit INTERFACE edit)
+if(CAIRN_WRAP_CRC32C)
+  target_link_libraries(cairn_rocksdb INTERFACE ${rocksdb_static})
+  target_link_options(cairn_rocksdb INTERFACE -Wl,--wrap=${crc32c} -Wl,--undefined=__wrap_${crc32c})
+  target_compile_definitions(cairn_rocksdb INTERFACE CAIRN_WRAP_CRC32C)
 else()
-  function(link_archives target)
-    foreach(name ${ARGN})
-      find_library(${name}_ARCHIVE lib${name}.a REQUIRED)
-      target_link_libraries(${target} INTERFACE ${${name}_ARCHIVE})
-    endforeach()
-  endfunction()
-  link_archives(cairn_sodium sodium)
-  link_archives(cairn_nghttp2 nghttp2)
-  link_archives(cairn_edit edit bsd md tinfo)
-  link_archives(cairn_rocksdb snappy z bz2 lz4 zstd)
-  link_archives(cairn_zmq pgm norm protokit bsd md)
-  target_link_libraries(cairn_zmq INTERFACE cairn_sodium cairn_no_kerberos)
-  # ZeroMQ knows Kerberos, which cairn never asks for. Its eight libraries would cost every start a
-  # millisecond, so these functions take their place.
-  set(no_kerberos "extern \"C\" {\nvoid *GSS_C_NT_HOSTBASED_SERVICE, *GSS_C_NT_USER_NAME;\n")
-  foreach(name accept_sec_context acquire_cred delete_sec_context display_name import_name
-               init_sec_context release_buffer release_cred release_name unwrap wrap)
-    string(APPEND no_kerberos "void gss_${name}() { __builtin_trap(); }\n")
-  endforeach()
-  file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/no_kerberos.cc CONTENT "${no_kerberos}}\n")
-  add_library(cairn_no_kerberos STATIC ${PROJECT_BINARY_DIR}/no_kerberos.cc)
-  # Debian has no archives of spdlog and fmt, but their headers have all of the code, which one file
-  # compiles here.
-  foreach(header fmt/format spdlog/spdlog spdlog/common spdlog/logger spdlog/pattern_formatter
-                 spdlog/details/backtracer spdlog/details/log_msg spdlog/details/log_msg_buffer
-                 spdlog/details/os spdlog/details/periodic_worker spdlog/details/registry
-                 spdlog/sinks/sink spdlog/sinks/ansicolor_sink)
-    string(APPEND spdlog_code "#include <${header}-inl.h>\n")
-  endforeach()
-  string(APPEND spdlog_code
-         "template char fmt::detail::decimal_point_impl(fmt::detail::locale_ref);\n"
-         "template fmt::detail::thousands_sep_result<char>"
-         " fmt::detail::thousands_sep_impl(fmt::detail::locale_ref);\n"
-         "using Mutex = spdlog::details::console_mutex;\n"
-         "template class spdlog::sinks::ansicolor_sink<Mutex>;\n"
-         "template class spdlog::sinks::ansicolor_stderr_sink<Mutex>;\n")
-  file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/spdlog_code.cc CONTENT "${spdlog_code}")
-  add_library(cairn_spdlog_code STATIC ${PROJECT_BINARY_DIR}/spdlog_code.cc)
-  target_compile_options(cairn_spdlog_code PRIVATE -w)
-  target_compile_definitions(cairn_spdlog_code PUBLIC SPDLOG_COMPILED_LIB SPDLOG_FMT_EXTERNAL)
-  target_link_libraries(cairn_spdlog INTERFACE cairn_spdlog_code)
-  add_link_options(-Wl,--gc-sections -Wl,--as-needed)
+  find_library(ROCKSDB_SHARED rocksdb REQUIRED)
+  target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_SHARED})
 endif()
 
 # One library for each folder of src, with its subfolders, and one for storage.
@@ -130,15 +89,13 @@ cairn_library(common src/common)
 cairn_library(api src/api cairn_common)
 cairn_library(text src/text cairn_common nlohmann_json::nlohmann_json)
 cairn_library(system src/system cairn_common)
-cairn_library(keys src/keys cairn_text cairn_system cairn_sodium)
+cairn_library(keys src/keys cairn_text cairn_system PkgConfig::SODIUM)
 cairn_library(json src/json cairn_api cairn_text)
 cairn_library(paxos src/paxos cairn_common)
-cairn_library(chain src/chain cairn_api cairn_text cairn_sodium OpenSSL::Crypto)
-target_compile_definitions(cairn_chain PRIVATE OPENSSL_API_COMPAT=0x10100000L)  # src/chain/sha256.cc
+cairn_library(chain src/chain cairn_api cairn_text PkgConfig::SODIUM OpenSSL::Crypto)
 cairn_library(kv src/kv cairn_api)
 cairn_library(replica src/replica cairn_paxos cairn_chain cairn_kv)
-find_library(XXHASH_LIBRARY libxxhash.${CAIRN_LINKAGE} REQUIRED)
-cairn_library(storage storage cairn_replica cairn_rocksdb ${XXHASH_LIBRARY} Threads::Threads)
+cairn_library(storage storage cairn_replica cairn_rocksdb PkgConfig::XXHASH Threads::Threads)
 cairn_library(config src/config cairn_chain cairn_keys)  # with the headers of toml++ alone
 # One library for the messages of each folder of proto. The program has the whole Protobuf library,
 # because the etcd door translates messages to JSON; two variants of it in one program would disturb
@@ -150,14 +107,21 @@ function(cairn_messages name folder)
   target_link_libraries(cairn_${name} PUBLIC protobuf::libprotobuf)
   target_compile_options(cairn_${name} PRIVATE -w)
   set_target_properties(cairn_${name} PROPERTIES UNITY_BUILD OFF)
-  protobuf_generate(TARGET cairn_${name} PROTOS ${protos} IMPORT_DIRS ${PROJECT_SOURCE_DIR}/proto
-                    PROTOC_OUT_DIR ${PROJECT_BINARY_DIR}/proto)
+  foreach(proto ${protos})
+    get_filename_component(stem ${proto} NAME_WE)
+    set(stem ${PROJECT_BINARY_DIR}/proto/${folder}/${stem})
+    add_custom_command(OUTPUT ${stem}.pb.cc ${stem}.pb.h
+                       COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}
+                               --cpp_out=${PROJECT_BINARY_DIR}/proto ${proto}
+                       DEPENDS ${protos} protobuf::protoc VERBATIM)
+    target_sources(cairn_${name} PRIVATE ${stem}.pb.cc ${stem}.pb.h)
+  endforeach()
 endfunction()
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/proto)
 cairn_messages(proto proto)
 cairn_messages(etcd_proto proto/etcd)
-cairn_library(net src/net cairn_replica cairn_keys cairn_proto cairn_zmq)
-cairn_library(door src/door cairn_net cairn_json cairn_etcd_proto cairn_nghttp2 OpenSSL::SSL)
+cairn_library(net src/net cairn_replica cairn_keys cairn_proto PkgConfig::ZMQ)
+cairn_library(door src/door cairn_net cairn_json cairn_etcd_proto PkgConfig::NGHTTP2 OpenSSL::SSL)
 # The page is part of the program.
 file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/*)
 string(REPLACE ";" "," page_list "${page_files}")
@@ -170,10 +134,10 @@ set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
 cairn_library(client src/client cairn_net cairn_config)
 cairn_library(load src/load cairn_client)
-cairn_library(terminal src/terminal cairn_text cairn_edit)
-cairn_library(node src/node cairn_door cairn_storage cairn_config cairn_spdlog)
+cairn_library(terminal src/terminal cairn_text PkgConfig::EDIT)
+cairn_library(node src/node cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
 cairn_library(start src/start cairn_node)
-cairn_library(offline src/offline cairn_storage cairn_system cairn_text cairn_spdlog)
+cairn_library(offline src/offline cairn_storage cairn_system cairn_text spdlog::spdlog fmt::fmt)
 cairn_library(cli src/cli cairn_start cairn_offline cairn_load cairn_terminal cairn_json
               CLI11::CLI11)
 
@@ -185,8 +149,6 @@ set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY
 if(NOT CAIRN_SANITIZE)
   find_package(mimalloc REQUIRED)
   target_link_libraries(cairn PRIVATE mimalloc)
-  # No shared library needs these two any more, and the symbols of the first take long to resolve.
-  target_link_options(cairn PRIVATE -static-libstdc++ -static-libgcc)
   target_compile_definitions(cairn PRIVATE CAIRN_MIMALLOC)
 endif()
 
@@ -198,13 +160,17 @@ include(CMakePackageConfigHelpers)
 set(library_objects)
 foreach(part common api text system keys paxos chain kv replica config proto net client)
   list(APPEND library_objects $<TARGET_OBJECTS:cairn_${part}>)
+  # The archive may become part of a shared object. The option keeps calls direct and inlined.
+  set_target_properties(cairn_${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  target_compile_options(cairn_${part} PRIVATE -fno-semantic-interposition)
 endforeach()
 add_library(cairn_library STATIC ${library_objects})
 set_target_properties(cairn_library PROPERTIES OUTPUT_NAME cairn EXPORT_NAME client
                       LINKER_LANGUAGE CXX)
 target_include_directories(cairn_library INTERFACE $<INSTALL_INTERFACE:include>)
 target_link_libraries(cairn_library INTERFACE protobuf::libprotobuf-lite OpenSSL::Crypto
-                      Threads::Threads sodium)
+                      Threads::Threads)
+target_compile_features(cairn_library INTERFACE cxx_std_20)
 install(TARGETS cairn)
 install(TARGETS cairn_library EXPORT cairnTargets)
 install(FILES src/client/cairn/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/cairn)

@@ -90,16 +90,18 @@ mask_services() {
 }
 
 # configure PRESET DIRECTORY [OPTION]...: creates the build directory; silent unless it fails. Ninja
-# reruns CMake itself when a CMakeLists.txt changes.
+# reruns CMake itself when a CMakeLists.txt changes. Warnings are errors only with CAIRN_WERROR=ON, as
+# in the test run: a newer compiler must not stop a user's build.
 configure() {
-  local preset=$1 directory=$2
+  local preset=$1 directory=$2 werror=CMAKE_COMPILE_WARNING_AS_ERROR:BOOL=${CAIRN_WERROR:-OFF}
   shift 2
   if [[ -f $directory/build.ninja && $directory/build.ninja -nt CMakePresets.json ]] &&
+    grep -qxF "$werror" "$directory/CMakeCache.txt" &&
     grep -qxF "CMAKE_HOME_DIRECTORY:INTERNAL=$cairn_root" "$directory/CMakeCache.txt"; then
     return 0
   fi
   mkdir -p "$directory"
-  if ! cmake --preset "$preset" "$@" >"$directory/configure.log" 2>&1; then
+  if ! cmake --preset "$preset" "-D$werror" "$@" >"$directory/configure.log" 2>&1; then
     cat "$directory/configure.log" >&2
     fail "cmake could not configure $cairn_root/$directory; what it said is above." \
       "If the directory comes from another place or machine, delete it and run this again."

@@ -1,5 +1,7 @@
 #include "storage/files/checksum.h"
 
+#ifdef CAIRN_WRAP_CRC32C
+
 #include <cstring>
 
 // The linker prescribes these names.
@@ -39,3 +41,5 @@ std::uint32_t __wrap__ZN7rocksdb6crc32c6ExtendEjPKcm(std::uint32_t crc, const ch
   return __real__ZN7rocksdb6crc32c6ExtendEjPKcm(crc, data, size);
 }
 // NOLINTEND(bugprone-reserved-identifier)
+
+#endif

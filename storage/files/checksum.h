@@ -3,7 +3,8 @@
 // Debian builds RocksDB for every x86-64 processor, so that its own function does without and takes
 // several times as long: two fifths of the time of a node that serves values of 1 MB.
 //
-// The linker (--wrap) redirects RocksDB's calls to this function.
+// The linker (--wrap) redirects RocksDB's calls to this function. That needs RocksDB's archive:
+// CMakeLists.txt defines CAIRN_WRAP_CRC32C where it has one, and elsewhere the function is left out.
 
 #include <cstddef>
 #include <cstdint>
