@@ -7,9 +7,10 @@ names are no exception.
 
     scripts/clang_tidy.py BUILD_DIRECTORY [JOBS]
 
-The directory holds compile_commands.json. A source that passed is remembered there, in
-clang-tidy-passed/, by the hash of all that the verdict rests on: the source, the headers of the
-project that it includes, its compile command, .clang-tidy and the version of clang-tidy.
+The directory holds compile_commands.json, where a source is a batch of files of one folder. A source
+that passed is remembered there, in clang-tidy-passed/, by the hash of all that the verdict rests on:
+the source, the headers of the project that it includes, the compile flags, .clang-tidy and the version
+of clang-tidy. Only the other sources are joined and checked.
 """
 
 import concurrent.futures
@@ -60,21 +61,23 @@ def sources_in(build):
     return [entry for entry in entries if entry["file"].startswith(ours)]
 
 
-def join(folder, entries, count):
-    """Joins the entries' sources into at most `count` files in the folder; returns new entries."""
-    flags = [word for entry in entries for word in FLAG.findall(entry["command"])]
+def join(folder, entries, flags, count):
+    """Joins the sources of the entries, which are given by key, into at most `count` files in the
+    folder; returns new entries, each with the keys of its sources."""
     folder.mkdir(exist_ok=True)
     joined = []
-    share = -(-len(entries) // count)
+    share = max(1, -(-len(entries) // count))
     for first in range(0, len(entries), share):
         path = folder / f"joined_{first // share}.cc"
-        sources = [entry["file"] for entry in entries[first : first + share]]
+        keys = list(entries)[first : first + share]
+        sources = [entries[key]["file"] for key in keys]
         path.write_text("".join(f'#include "{source}"\n' for source in sources), encoding="utf-8")
         # The flags are those of g++. A joined file's sources see each other's names.
-        words = [*dict.fromkeys(flags), "-Wno-unknown-warning-option", "-Wno-shadow"]
+        words = [*flags, "-Wno-unknown-warning-option", "-Wno-shadow"]
         command = f"c++ -std=c++20 {' '.join(words)} -c {path}"
-        joined.append({"directory": str(folder), "command": command, "file": str(path)})
-    (folder / "compile_commands.json").write_text(json.dumps(joined), encoding="utf-8")
+        joined.append(({"directory": str(folder), "command": command, "file": str(path)}, keys))
+    commands = json.dumps([entry for entry, _ in joined])
+    (folder / "compile_commands.json").write_text(commands, encoding="utf-8")
     return joined
 
 
@@ -93,30 +96,32 @@ def main(arguments):
     build = pathlib.Path(arguments[0]).resolve()
     jobs = int(arguments[1]) if len(arguments) == 2 else os.cpu_count()
     version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
-    common = version + (ROOT / ".clang-tidy").read_bytes()
+    sources = sources_in(build)
+    flags = dict.fromkeys(word for entry in sources for word in FLAG.findall(entry["command"]))
+    common = version + (ROOT / ".clang-tidy").read_bytes() + " ".join(flags).encode()
     folders = [ROOT / "src", ROOT, build / "proto", build]
     passed = build / "clang-tidy-passed"
     passed.mkdir(exist_ok=True)
 
-    joined = join(build / "clang-tidy", sources_in(build), jobs)
-    entries = {key_of(entry, folders, common): entry for entry in joined}
+    entries = {key_of(entry, folders, common): entry for entry in sources}
     waiting = {key: entry for key, entry in entries.items() if not (passed / key).exists()}
+    print(f"clang-tidy: checking {len(waiting)} of {len(entries)} sources", flush=True)
+    joined = join(build / "clang-tidy", waiting, flags, jobs)
     bad = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        runs = {pool.submit(check, build / "clang-tidy", entry): key for key, entry in waiting.items()}
+        runs = {pool.submit(check, build / "clang-tidy", entry): keys for entry, keys in joined}
         for run in concurrent.futures.as_completed(runs):
             good, output = run.result()
             if good:
-                (passed / runs[run]).touch()
+                for key in runs[run]:
+                    (passed / key).touch()
             else:
                 bad += 1
                 print(output.rstrip(), flush=True)
     for old in passed.iterdir():
         if old.name not in entries:
             old.unlink()
-    print(
-        f"clang-tidy: {len(entries)} sources, {len(waiting)} checked now, {bad} with something to mend"
-    )
+    print(f"clang-tidy: {bad} of {len(joined)} joined files with something to mend")
     return 1 if bad or not entries else 0
 
 
