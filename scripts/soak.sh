@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs random seeds of the simulator on all cores until the time is over, with a progress line, and
-# prints a summary at the end. The first failing seed is shrunk and printed with the command that
-# replays it.
+# Runs the long tests of real processes (soak.* in ctest, about a minute). Then runs random seeds of the
+# simulator on all cores until the time is over, with a progress line, and prints a summary at the end.
+# The first failing seed is shrunk and printed with the command that replays it.
 #
 #   scripts/soak.sh MINUTES
 set -euo pipefail
@@ -12,9 +12,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 minutes=$1
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}"
-configure release build
-cmake --build --preset release --target cairn-sim --parallel "$(nproc)" >/dev/null ||
-  fail "the simulator does not compile; run scripts/build.sh to see why."
+build_quietly cairn cairn-sim
+ctest --test-dir build --output-on-failure --no-tests=error --tests-regex '^soak\.'
+SECONDS=0
 
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT

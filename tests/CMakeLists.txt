@@ -57,6 +57,11 @@ cairn_test(start cairn_start cairn_client)
 cairn_test(offline cairn_offline cairn_start cairn_client)
 cairn_test(cli cairn_cli)
 
+# The tests of the checksum alone, for the release build: they depend on how the program is linked.
+add_executable(cairn-checksum-test EXCLUDE_FROM_ALL storage/files/checksum_test.cc)
+target_include_directories(cairn-checksum-test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(cairn-checksum-test PRIVATE cairn_storage GTest::gtest GTest::gtest_main)
+
 # A library that makes system calls fail. It is linked into the tests of a node's start, and
 # preloaded into a node by process/refusals.py.
 add_library(cairn-refuse SHARED refusals/refuse.cc)
@@ -114,6 +119,7 @@ target_link_libraries(cairn-lag PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # Tests of real processes: each class of process/*_test.py is the test process.<Class>.
+# A class whose name ends in Soak is soak.<Class>, which scripts/soak.sh runs.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB process_tests CONFIGURE_DEPENDS process/*_test.py)
 foreach(file ${process_tests})
@@ -122,10 +128,14 @@ foreach(file ${process_tests})
   file(STRINGS ${file} classes REGEX "^class [A-Za-z]+\\(")
   foreach(line ${classes})
     string(REGEX REPLACE "^class ([A-Za-z]+).*" "\\1" class "${line}")
-    add_test(NAME process.${class}
+    set(test process.${class})
+    if(class MATCHES "Soak$")
+      set(test soak.${class})
+    endif()
+    add_test(NAME ${test}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest -v ${module}.${class}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
-    set_tests_properties(process.${class} PROPERTIES TIMEOUT 240
+    set_tests_properties(${test} PROPERTIES TIMEOUT 240
                          ENVIRONMENT "CAIRN_PROGRAM=$<TARGET_FILE:cairn>")
   endforeach()
 endforeach()

@@ -4,6 +4,10 @@ import sys
 import unittest
 
 from cluster import Cluster, wait_until
+from stalls import Stalls
+
+# Seconds. A processor that stands still for so long can cost a leader.
+STALL = 0.1
 
 
 def report_of(cluster, node_id):
@@ -43,10 +47,17 @@ class ProcessTest(unittest.TestCase):
         return cluster
 
     def undisturbed(self, scenario, tries=3):
-        """Runs `scenario` until it returns true: for rules about leaders that stay. A machine that
-        stalls all nodes at once, as a busy one does, costs a leader by itself; but a program that
-        breaks the rule breaks it every time."""
-        self.assertTrue(any(scenario() for _ in range(tries)), f"in none of {tries} tries")
+        """`scenario` must return true: for rules about leaders that stay. A machine that stalls
+        costs a leader by itself, so a failed try is repeated if a stall was measured during it."""
+        for _ in range(tries):
+            with Stalls() as stalls:
+                if scenario():
+                    return
+            longest = f"the longest pause of a processor was {stalls.longest * 1000:.0f} ms"
+            if stalls.longest < STALL:
+                self.fail(f"the rule was broken, and the machine did not stall: {longest}")
+            print(f"{self.id()}: a try failed while the machine stalled: {longest}", file=sys.stderr)
+        self.fail(f"the rule was broken in {tries} tries, and the machine stalled in each")
 
     def run(self, result=None):
         failures, errors = len(result.failures), len(result.errors)

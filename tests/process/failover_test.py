@@ -3,7 +3,7 @@
 import signal
 import time
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import Node, wait_until
 from load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
 
@@ -118,6 +118,7 @@ class Failover(ProcessTest):
         writer = Writer(cluster, cluster.leader(), unique_puts("w"))
 
         def ballots_stay():
+            steady_leader(cluster)
             before = self.ballots()
             follower = cluster.follower()
             for end in (Node.kill, Node.stop):

@@ -5,7 +5,7 @@ import os
 import random
 import time
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import Cluster, wait_until
 from raw_client import RawClient, chain, get, header_of, stale, status
 
@@ -100,7 +100,7 @@ class Greedy(ProcessTest):
         self.undisturbed(self.leads_on_under_thousands_of_questions)
 
     def leads_on_under_thousands_of_questions(self):
-        leader = self.cluster.leader()
+        leader = steady_leader(self.cluster)
         ballot = self.ballot(leader)
         questions = b"".join(chain(0, 1 << 40, number) for number in range(4096))
         asker = self.client(leader)

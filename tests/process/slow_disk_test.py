@@ -5,7 +5,7 @@ import re
 import subprocess
 
 import durability_test
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import wait_until
 from load import Writer, unique_puts
 
@@ -54,7 +54,7 @@ class SlowDisk(ProcessTest):
         """True if no other ballot was begun."""
         self.cluster = self.make_cluster(3).form()
         self.cluster.settle()
-        leader = self.cluster.leader()
+        leader = steady_leader(self.cluster)
         before = self.ballots()
         self.assertEqual(len(before), 1)
         node = self.cluster[leader]

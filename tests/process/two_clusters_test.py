@@ -1,6 +1,6 @@
 """Two clusters of one name and one file, as the template makes them, and a wrong address."""
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import wait_until
 
 
@@ -44,6 +44,7 @@ class TwoClusters(ProcessTest):
         self.assertEqual(self.b.get("whose"), b"b 19")
 
     def b_runs_and_a_keeps_its_ballot(self):
+        steady_leader(self.a)
         ballots = {node["ballot"] for node in self.a.settle()}
         self.b.start(1, 2)
         said = self.a[3].says(
