@@ -10,6 +10,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 export CAIRN_WERROR=ON
 jobs=$(nproc)
 release_summary=
+head_start=
+asan_tests=()
+tsan_tests=(cairn_node_test cairn_net_test cairn_door_test cairn_client_test)
 
 usage() {
   echo "usage: scripts/test.sh (no arguments); runs all checks and tests" >&2
@@ -30,6 +33,7 @@ part() {
 
 say_what_was_red() {
   local code=$?
+  end_head_start
   if ((code != 0)) && [[ -n ${current:-} ]]; then
     printf '\ntest.sh: red at "%s"; its words are above. Nothing after it was tried.\n' \
       "$current" >&2
@@ -49,18 +53,66 @@ check_rules() {
   scripts/tidy.py
 }
 
+check_lint() {
+  scripts/lint.py --self-test
+  scripts/lint.py
+}
+
 # Whole clusters, real and simulated, run as people run them: optimized. Unit tests run once, below.
 build_clusters() {
   scripts/build.sh
   cmake --build --preset release --parallel "$jobs" \
-    --target cairn-sim cairn_sim_test cairn-crash cairn-power-loss cairn-refuse
+    --target cairn-sim cairn_sim_test cairn-crash cairn-power-loss cairn-refuse cairn-checksum-test
+  build/tests/cairn-checksum-test --gtest_brief=1
+}
+
+configure_sanitizers() {
+  configure asan build/asan
+  configure tsan build/tsan
+  mapfile -t asan_tests < <(cmake --build --preset asan --target help |
+    sed -n 's/^\(cairn_[a-z]*_test\): phony$/\1/p' | grep -v '^cairn_sim_test$' |
+    sort -r)  # the slowest are among the first then
+  ((${#asan_tests[@]} > 0)) || fail "build/asan has no test programs"
+}
+
+# Both take a prefix for the command. They call ninja itself, because `cmake --build` does not wait
+# for it after a signal.
+build_asan() { "$@" ninja -C build/asan -j "$jobs" cairn-sim "${asan_tests[@]}"; }
+build_tsan() { "$@" ninja -C build/tsan -j "$jobs" cairn_storage_test "${tsan_tests[@]}"; }
+
+# Builds the sanitizers' trees with the processor time that nothing else wants. Their own parts build
+# the rest later, so an error of the compiler is shown there.
+begin_head_start() {
+  local idle=(nice -n 19)
+  if chrt --idle 0 true 2>/dev/null; then idle+=(chrt --idle 0); fi
+  echo "The sanitizers' trees are built meanwhile: build/head_start.log"
+  # A process group, not a session: the kernel may give each session an equal share of time.
+  set -m
+  (
+    trap exit TERM  # takes effect when ninja has ended its compilers
+    build_asan "${idle[@]}"
+    build_tsan "${idle[@]}"
+  ) </dev/null >build/head_start.log 2>&1 &
+  head_start=$!
+  set +m
+}
+
+end_head_start() {
+  [[ -n $head_start ]] || return 0
+  if jobs -rp | grep -x "$head_start" >/dev/null; then
+    kill -- "-$head_start" 2>/dev/null || true
+  fi
+  wait "$head_start" || true
+  head_start=
 }
 
 run_clusters() {
+  begin_head_start
   # One more at a time than there are processors, because these tests wait most of the time.
   ctest --test-dir build --output-on-failure --parallel $((jobs + 1)) --no-tests=error \
     --tests-regex '^(process|sim)\.' | tee build/ctest.log
   release_summary=$(sed -n '/tests passed/,$p' build/ctest.log)
+  end_head_start
 }
 
 check_code() {
@@ -92,26 +144,18 @@ export -f run_part
 
 # Whole clusters would take half an hour here. A few seeds of the simulator stand for them.
 run_sanitized() {
-  local targets
-  configure asan build/asan
-  mapfile -t targets < <(cmake --build --preset asan --target help |
-    sed -n 's/^\(cairn_[a-z]*_test\): phony$/\1/p' | grep -v '^cairn_sim_test$' |
-    sort -r)  # the slowest are among the first then
-  ((${#targets[@]} > 0)) || fail "build/asan has no test programs"
-  cmake --build --preset asan --parallel "$jobs" --target cairn-sim "${targets[@]}"
-  run_units build/asan "${targets[@]}"
+  build_asan
+  run_units build/asan "${asan_tests[@]}"
   build/asan/cairn-sim --from 1 --count 20
 }
 
 # Tests of the code that uses threads. Libraries without instrumentation are ignored
 # (tests/tsan.supp).
 run_threads() {
-  configure tsan build/tsan
-  cmake --build --preset tsan --parallel "$jobs" \
-    --target cairn_net_test cairn_door_test cairn_client_test cairn_node_test cairn_storage_test
+  build_tsan
   export TSAN_OPTIONS="suppressions=$cairn_root/tests/tsan.supp ignore_noninstrumented_modules=1"
   GTEST_FILTER='State*' run_units build/tsan cairn_storage_test
-  run_units build/tsan cairn_node_test cairn_net_test cairn_door_test cairn_client_test
+  run_units build/tsan "${tsan_tests[@]}"
 }
 
 (($# == 0)) || usage
@@ -120,7 +164,9 @@ cd "$cairn_root"
 part "packages" ensure_packages "${build_packages[@]}" "${test_packages[@]}"
 part "format" check_format
 part "rules of the house" check_rules
+part "lint of new files" check_lint
 part "release build" build_clusters
+part "configuration of the sanitizers" configure_sanitizers
 part "whole clusters" run_clusters
 part "clang-tidy" check_code
 part "unit tests, under ASan and UBSan" run_sanitized
