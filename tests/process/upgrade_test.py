@@ -1,11 +1,41 @@
 """Data directories of older versions: today's program goes on with them."""
 
+import json
 import pathlib
+import re
 import tarfile
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
+from cluster import run_cairn
 
 ARCHIVES = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("*.tar.xz"))
+CLUSTERS = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("clusters/*.xz"))
+
+
+def unpack(archive, cluster):
+    """Gives the cluster the files of a sample, for their owner alone; returns what is recorded."""
+    with tarfile.open(archive) as files:
+        for member in files:
+            path = cluster.directory / member.name
+            for folder in reversed(pathlib.Path(member.name).parents):
+                (cluster.directory / folder).mkdir(mode=0o700, exist_ok=True)
+            path.write_bytes(files.extractfile(member).read())
+            path.chmod(0o600)
+    text = cluster.config.read_text()
+    for node_id in cluster.nodes:
+        text = text.replace("client_port = 0", f"client_port = {cluster.client_port(node_id)}", 1)
+        text = text.replace("peer_port = 0", f"peer_port = {cluster.peer_port(node_id)}", 1)
+    cluster.config.write_text(text)
+    return json.loads((cluster.directory / "recorded.json").read_text())
+
+
+def fields_of(then, now):
+    """`now` without the fields that JSON objects have gained since `then`."""
+    if isinstance(then, dict) and isinstance(now, dict):
+        return {name: fields_of(then[name], now[name]) for name in then if name in now}
+    if isinstance(then, list) and isinstance(now, list) and len(then) == len(now):
+        return [fields_of(*pair) for pair in zip(then, now)]
+    return now
 
 
 class Upgrade(ProcessTest):
@@ -31,3 +61,74 @@ class Upgrade(ProcessTest):
                 cluster.stop()
                 verified = cluster.cairn("verify", str(cluster.directory / "node1"))
                 self.assertEqual(verified.code, 0, verified)
+
+    def test_a_cluster_goes_on_with_all_that_an_older_version_has_stored(self):
+        self.assertTrue(CLUSTERS)
+        for archive in CLUSTERS:
+            with self.subTest(archive.name):
+                cluster = self.make_cluster(3, name="upgrade")
+                recorded = unpack(archive, cluster)
+                self.assert_proves(cluster.directory / "contract.proof", recorded)
+                cluster.verify_all()
+                cluster.start()
+                steady_leader(cluster)
+                self.check_answers(cluster, recorded)
+                self.check_leases(cluster, recorded)
+                self.check_keys(cluster)
+                self.check_members(cluster, recorded)
+                self.assertEqual(cluster.stop(), [0, 0, 0])
+                cluster.verify_all()
+                self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
+
+    def ok(self, cluster, *words):
+        done = cluster.cairn(*words, "--timeout", "30")
+        self.assertEqual(done.code, 0, done)
+        return done
+
+    def assert_proves(self, receipt, recorded):
+        done = run_cairn("prove", "verify", receipt, "--cluster-key", recorded["cluster_key"],
+                         "--key", "contract")
+        self.assertEqual(done.code, 0, done)
+
+    def check_answers(self, cluster, recorded):
+        """Entries, their past with its authors, and the chain with its transactions."""
+        for answer in recorded["answers"]:
+            lines = self.ok(cluster, *answer["words"], "--json").lines
+            self.assertEqual(fields_of(answer["lines"], lines), answer["lines"], answer["words"])
+        accounts = self.ok(cluster, "get", "account/", "--prefix", "--json").lines
+        self.assertEqual([entry["value"] for entry in accounts], ["60", "40", "once"])
+        large = cluster.get("large")
+        self.assertGreater(len(large), 64 * 1024)
+        cluster.settle()
+        for node_id in cluster.nodes:
+            self.assertEqual(cluster.get("large", "--stale", "--node", str(node_id)), large)
+
+    def check_leases(self, cluster, recorded):
+        """They are there however old the sample is: a new leader gives each its full time."""
+        leases = self.ok(cluster, "lease", "list", "--json").lines
+        self.assertEqual({lease["id"]: lease["seconds"] for lease in leases}, recorded["leases"])
+        lease = self.ok(cluster, "get", "worker/1", "--json").json["entry"]["lease"]
+        self.ok(cluster, "lease", "keep-alive", lease)
+        self.ok(cluster, "lease", "revoke", lease)
+        left = self.ok(cluster, "get", "worker/", "--prefix", "--json").lines
+        self.assertEqual([entry["key"] for entry in left], ["worker/freed"])
+        self.assertEqual(cluster.get("other"), b"up")
+
+    def check_keys(self, cluster):
+        billing = ("--key", cluster.directory / "keys/billing.key")
+        self.assertEqual(cluster.cairn("put", "color", "blue", *billing).code, 7)
+        cluster.put("billing/1", "refunded", *billing)
+        versions = self.ok(cluster, "history", "billing/1", "--json").lines
+        self.assertEqual([version["author"] for version in versions], ["billing", "billing"])
+
+    def check_members(self, cluster, recorded):
+        """Node 3 votes and signs as who it was readmitted, and no node has forgotten since."""
+        readmitted = re.findall(r"readmit: node (\d) is (\w+)", self.ok(cluster, "chain").text)
+        self.assertEqual([node for node, _ in readmitted], ["3"])
+        self.assertIn(readmitted[0][1], (cluster[3].data / "identity").read_text())
+        self.assertEqual(cluster[1].stop(), 0)
+        self.ok(cluster, "put", "color", "blue")
+        self.ok(cluster, "receipt", "--of", "contract", "-o", cluster.directory / "new.proof")
+        self.assert_proves(cluster.directory / "new.proof", recorded)
+        cluster.start(1)
+        cluster.settle()

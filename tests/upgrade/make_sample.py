@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, and
+what the release answers about its data. process.Upgrade asks today's program the same.
+
+    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py COMMIT
+"""
+
+import argparse
+import io
+import json
+import pathlib
+import re
+import shutil
+import socket
+import sys
+import tarfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(HERE.parent / "process"))
+
+from case import steady_leader  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+
+# RocksDB writes the host's name into each table, under a checksum. So nodes get a name of their
+# own, in a namespace.
+HOST = "sample"
+RENAMED = ("unshare", "--map-root-user", "--uts", "sh", "-c", f'hostname {HOST} && exec "$@"', "-")
+# Logs of RocksDB name paths, and locks a process. No start needs them.
+LEFT_OUT = re.compile(r"LOG(\.old\..*)?|LOCK")
+LARGE = b"".join(b"line %d of a large value\n" % (line % 100) for line in range(4000))
+# Each leader gives a lease its full time anew, so this only has to outlast one run of the test.
+LEASE_SECONDS = "300"
+QUESTIONS = (
+    ("get", "", "--prefix"),
+    ("get", "", "--prefix", "--at", "4"),
+    ("history", "color"),
+    ("history", "billing/1"),
+    ("history", "account/a"),
+    ("history", "revoked"),
+)
+
+
+def ok(cluster, *words, **options):
+    done = cluster.cairn(*words, **options)
+    assert done.code == 0, done
+    return done
+
+
+def fill(cluster):
+    def lease_with(*keys):
+        lease = ok(cluster, "lease", "grant", LEASE_SECONDS, "--json").json["id"]
+        for key in keys:
+            cluster.put(key, "up", "--lease", lease)
+        return lease
+
+    cluster.put("color", "green")
+    cluster.put("color", "red")
+    cluster.put("deleted", "soon")
+    cluster.put("billing/1", "paid", "--key", cluster.directory / "keys/billing.key")
+    cluster.put("account/a", "100")
+    transfer = json.dumps({
+        "compare": [{"key": "account/a", "value": "100"}],
+        "then": [{"put": "account/a", "value": "60"}, {"put": "account/b", "value": "40"},
+                 {"del": "deleted"}],
+        "else": [{"put": "account/refused", "value": "once"}],
+    }).encode()
+    assert [cluster.cairn("txn", stdin=transfer).code for _ in range(2)] == [0, 3]
+    lease_with("worker/1", "worker/2", "worker/freed")
+    cluster.put("worker/freed", "stays")
+    lease_with("other")
+    ok(cluster, "lease", "revoke", lease_with("revoked"))
+    ok(cluster, "put", "large", "-", stdin=LARGE)
+
+    cluster.kill(3)
+    shutil.rmtree(cluster[3].data)
+    cluster.start(3)
+    wait_until("node 3 is readmitted, and its new key is in the chain", lambda: re.search(
+        r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
+    steady_leader(cluster)
+    ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof")
+
+
+def record(cluster):
+    """What the release says about the data."""
+    cluster.settle()
+    chain = ("chain", "--to", str(cluster.chain(1)[-1]["slot"]))
+    leases = ok(cluster, "lease", "list", "--json").lines
+    return {
+        "cluster_key": ok(cluster, "key").text.strip(),
+        "leases": {lease["id"]: lease["seconds"] for lease in leases},
+        "answers": [{"words": words, "lines": ok(cluster, *words, "--json").lines}
+                    for words in (*QUESTIONS, chain)],
+    }
+
+
+def pack(cluster, recorded, path):
+    root = cluster.directory
+    files = {
+        "cluster.toml": re.sub(r"(?m)^(\w+_port) = \d+$", r"\1 = 0",
+                               cluster.config.read_text()).encode(),
+        "recorded.json": json.dumps(recorded, indent=1).encode(),
+    }
+    for file in sorted([*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof"]):
+        if file.is_file() and not LEFT_OUT.fullmatch(file.name):
+            files[str(file.relative_to(root))] = file.read_bytes()
+    private = (str(root), f"host.identity{socket.gethostname()}")
+    for name, content in files.items():
+        assert not any(text.encode() in content for text in private), f"{name} has one of {private}"
+    with tarfile.open(path, "w:xz") as archive:
+        for name, content in files.items():
+            member = tarfile.TarInfo(name)
+            member.size, member.mode = len(content), 0o600
+            archive.addfile(member, io.BytesIO(content))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("commit", help="of the program; it names the archive")
+    path = HERE / "clusters" / f"{parser.parse_args().commit}.tar.xz"
+    if path.exists():
+        sys.exit(f"{path} exists, and the sample of a release stays as it is.")
+    cluster = Cluster(3, name="upgrade")
+    cluster.wrap_of = lambda node: RENAMED
+    try:
+        ok(cluster, "keys", "init")
+        table = ok(cluster, "keys", "new", "billing",
+                   "--out", cluster.directory / "keys/billing.key").text
+        with cluster.config.open("a") as file:
+            file.write(f'{table}prefixes = ["billing/"]\n')
+        fill(cluster.form())
+        recorded = record(cluster)
+        assert cluster.stop() == [0, 0, 0]
+        pack(cluster, recorded, path)
+    finally:
+        cluster.close()
+    print(f"{path}: {path.stat().st_size:,} bytes")
+
+
+if __name__ == "__main__":
+    main()
