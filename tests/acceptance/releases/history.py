@@ -1,0 +1,66 @@
+"""Programs of earlier releases, built from the git history."""
+
+import os
+import pathlib
+import platform
+import shutil
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+WAY_OUT = "name a program of that release with --old PROGRAM"
+
+
+def git(*words):
+    return subprocess.run(["git", "-C", ROOT, *words], capture_output=True, check=False)
+
+
+def sources_of(commit):
+    """The files of the commit, as a tar archive."""
+    archive = git("archive", commit)
+    if archive.returncode == 0:
+        return archive.stdout
+    if git("rev-parse", "--is-shallow-repository").stdout.strip() == b"true":
+        sys.exit(f"This clone is shallow and lacks {commit}. "
+                 f"Run `git fetch --unshallow`, or {WAY_OUT}.")
+    sys.exit(f"git can't read {commit} in {ROOT}: {archive.stderr.decode().strip()}\n"
+             f"Run this in a clone with the whole history, or {WAY_OUT}.")
+
+
+def require_a_system_for(commit):
+    try:
+        system = platform.freedesktop_os_release()
+    except OSError:
+        return
+    if system["ID"] == "debian" and system.get("VERSION_ID") != "12":
+        sys.exit(f"{commit} compiles on Debian 12, but not on Debian 13 or later, and this is "
+                 f"{system['PRETTY_NAME']}. Run this part on Debian 12, or {WAY_OUT}.")
+
+
+def program_of(commit):
+    """Builds the program of the commit, unless build/releases has it; returns its path."""
+    folder = ROOT / "build" / "releases" / commit
+    program, source, log = folder / "cairn", folder / "source", folder / "build.log"
+    if program.exists():
+        return program
+    require_a_system_for(commit)
+    sources = sources_of(commit)
+    print(f"Building {commit}, once; that takes some minutes. The log is {log}", flush=True)
+    shutil.rmtree(source, ignore_errors=True)
+    source.mkdir(parents=True)
+    subprocess.run(["tar", "-x", "-C", source], input=sources, check=True)
+    # As in scripts/lib.sh: compiled files are shared with checkouts in other folders.
+    environment = {**os.environ, "CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
+    jobs = str(len(os.sched_getaffinity(0)))
+    with log.open("wb") as output:
+        for words in (["--preset", "release"],
+                      ["--build", "--preset", "release", "--target", "cairn", "--parallel", jobs]):
+            done = subprocess.run(["cmake", *words], cwd=source, env=environment, stdout=output,
+                                  stderr=subprocess.STDOUT, check=False)
+            if done.returncode != 0:
+                tail = "\n".join(log.read_text("utf-8", "replace").splitlines()[-20:])
+                sys.exit(f"{tail}\n{commit} can't be built; the whole log is {log}. "
+                         f"Build it on Debian 12, or {WAY_OUT}.")
+    (source / "build" / "cairn").rename(program)
+    shutil.rmtree(source)
+    return program

@@ -1,0 +1,286 @@
+"""A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
+keys, while clients of that release write and read. No put fails, and none is lost.
+
+The release is built from the git history, once, into build/releases. It compiles on Debian 12 and
+not on Debian 13: there, name a program of it with --old. These packages are what it is built with.
+
+packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-dev
+"""
+
+import argparse
+import itertools
+import os
+import pathlib
+import random
+import subprocess
+import sys
+import threading
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / "process"), str(HERE / "releases")]
+
+from case import report_of, steady_leader  # noqa: E402
+from cluster import PATIENCE, PROGRAM, Cluster, clean_environment, wait_until  # noqa: E402
+from history import program_of  # noqa: E402
+from load import Shell  # noqa: E402
+from readmission_test import incarnation  # noqa: E402
+
+RELEASE = "3b89c5c"
+# For each client: the bytes of its values, and the seconds that it rests after a put. The state
+# has only the place of a value as large as the last.
+LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
+
+
+class MixedCluster(Cluster):
+    """Three nodes, each of the kind "old" or "new". Verbs are those of the old program."""
+
+    def __init__(self, programs):
+        super().__init__(3, prefix="cairn-upgrade-")
+        self.programs = programs
+        self.kinds = dict.fromkeys(self.nodes, "old")
+        # The shell puts the node's program in the place of the one that Node.start names.
+        self.wrap_of = lambda node: (
+            "sh", "-c", 'shift; exec "$0" "$@"', programs[self.kinds[node.id]])
+
+    def cairn(self, *words, kind="old", **options):
+        return super().cairn(*words, program=self.programs[kind], **options)
+
+    def ok(self, *words, **options):
+        done = self.cairn(*words, **options)
+        assert done.code == 0, done
+        return done
+
+    def named(self, node_id):
+        return f"node {node_id} ({self.kinds[node_id]})"
+
+
+class OldShell(Shell):
+    """A console of the old program."""
+
+    def __init__(self, cluster, node_id):
+        self.process = cluster.adopt(subprocess.Popen(
+            [cluster.programs["old"], "client", str(node_id), "--json", "--timeout", "30"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            env=clean_environment(CAIRN_CONFIG=cluster.config)))
+
+
+class Client(threading.Thread):
+    """Puts new keys, and after each put reads one of its keys. It ends at the first fault."""
+
+    def __init__(self, cluster, node_id, size, rest):
+        super().__init__(daemon=True)
+        self.shell = OldShell(cluster, node_id)
+        self.size = size
+        self.rest = rest
+        self.acknowledged = []
+        self.error = None
+        self.told_to_stop = threading.Event()
+        self.start()
+
+    def value_of(self, key):
+        return random.Random(key).randbytes(self.size // 2).hex()
+
+    def ask(self, verb, key, value=""):
+        answer = self.shell.ask(f"{verb} {key} {value}")
+        assert answer["ok"], f"{verb} {key} failed: {answer['error']}: {answer.get('message')}"
+        return answer
+
+    def run(self):
+        try:
+            while not self.told_to_stop.wait(self.rest):
+                key = f"load/{self.size}/{len(self.acknowledged)}"
+                self.ask("put", key, self.value_of(key))
+                self.acknowledged.append(key)
+                key = random.choice(self.acknowledged)
+                assert self.ask("get", key)["value"] == self.value_of(key), f"{key} has changed"
+        except Exception as error:
+            self.error = error
+
+    def count(self):
+        """Of the acknowledged puts; fails if the client has."""
+        assert self.error is None, f"a client: {self.error}"
+        return len(self.acknowledged)
+
+
+class Story:
+    """The steps of one upgrade and its way back."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.clients = []
+        self.forwarded = itertools.count()
+        self.began = time.monotonic()
+
+    def say(self, text):
+        puts = sum(client.count() for client in self.clients)
+        print(f"{time.monotonic() - self.began:6.1f} s {puts:6} puts  {text}", flush=True)
+
+    def await_puts(self):
+        """Three more of each client."""
+        goals = {client: client.count() + 3 for client in self.clients}
+        wait_until("puts go on", lambda: all(c.count() >= goal for c, goal in goals.items()))
+
+    def await_caught_up(self, node_id):
+        """Until all nodes hear each other, and this one has what is decided by then."""
+        goal = report_of(self.cluster, steady_leader(self.cluster))["decided"]
+
+        def caught_up():
+            report = report_of(self.cluster, node_id)
+            return report["role"] in ("leader", "follower") and report["applied"] >= goal
+
+        wait_until(f"{self.cluster.named(node_id)} has applied slot {goal}", caught_up)
+
+    def restart(self, node_id, kind=None):
+        """The node misses some puts, and comes back: as it was, or as `kind`."""
+        cluster = self.cluster
+        before = incarnation(cluster[node_id])
+        code = cluster[node_id].stop()
+        assert code == 0, f"{cluster.named(node_id)} ended with {code}"
+        self.await_puts()
+        cluster.kinds[node_id] = kind or cluster.kinds[node_id]
+        cluster.start(node_id)
+        self.await_caught_up(node_id)
+        assert incarnation(cluster[node_id]) == before, f"{cluster.named(node_id)} has forgotten"
+        self.await_puts()
+
+    def ask_each_node(self):
+        """The load finds the leader; these requests stay with one node, which forwards them."""
+        for kind, node_id in itertools.product(self.cluster.programs, self.cluster.nodes):
+            value = f"value-{next(self.forwarded)}"
+            done = self.cluster.ok("client", str(node_id), "--only", "--json", "--timeout", "30",
+                                   stdin=f"put asked {value}\nget asked\n".encode(), kind=kind)
+            assert done.lines[1]["value"] == value, done
+
+    def cut_and_mend(self, at, other):
+        """Both commands are typed at the node `at`, and both ends must follow."""
+        cluster = self.cluster
+        for command, state in (("failLink", "cut"), ("fixLink", "up")):
+            cluster[at].type(f"{command}({at},{other})")
+            wait_until(
+                f"after {command} at {cluster.named(at)} the link is {state} at both ends",
+                lambda: all(report_of(cluster, one)["links"][str(two)] == state
+                            for one, two in ((at, other), (other, at))))
+            self.await_puts()
+        for node_id in (at, other):
+            self.await_caught_up(node_id)
+        self.say(f"{cluster.named(at)} has cut and mended its link to {cluster.named(other)}")
+
+    def try_the_mixture(self):
+        """Two nodes are of one kind and the odd one of the other. Each way has both mixtures, and
+        one of the two alike is made to lead, so both kinds lead."""
+        cluster = self.cluster
+        kinds = list(cluster.kinds.values())
+        odd = next(node for node, kind in cluster.kinds.items() if kinds.count(kind) == 1)
+
+        def leader_after_absence():
+            self.restart(odd)
+            leader = steady_leader(cluster)
+            return leader if leader != odd else None
+
+        leader = wait_until(f"another node than {cluster.named(odd)} leads", leader_after_absence)
+        self.say(f"{cluster.named(leader)} leads; {cluster.named(odd)} was down and has caught up")
+        self.ask_each_node()
+        (third,) = set(cluster.nodes) - {leader, odd}
+        self.restart(third)
+        self.say(f"{cluster.named(leader)} and {cluster.named(odd)} have decided by themselves")
+        self.cut_and_mend(odd, leader)
+        self.cut_and_mend(leader, odd)
+
+    def change_all_to(self, kind):
+        for node_id in self.cluster.nodes:
+            self.restart(node_id, kind)
+            self.say(f"node {node_id} runs the {kind} program and has caught up")
+            self.ask_each_node()
+            if len(set(self.cluster.kinds.values())) > 1:
+                self.try_the_mixture()
+
+    def make_receipt(self, kind):
+        path = self.cluster.directory / f"{kind}.proof"
+        self.cluster.ok("put", f"proven/{kind}", "signed", "--receipt", path, "--timeout", "30",
+                        kind=kind)
+        return path
+
+    def read_back(self):
+        for client in self.clients:
+            client.told_to_stop.set()
+        for client in self.clients:
+            client.join(PATIENCE)
+            assert not client.is_alive(), "a client got no answer"
+        self.cluster.settle()
+        for client in self.clients:
+            entries = self.cluster.ok("get", f"load/{client.size}/", "--prefix", "--json",
+                                      "--timeout", "30").lines
+            found = {entry["key"]: (entry["value"], entry["version"]) for entry in entries}
+            wrong = [key for key in client.acknowledged
+                     if found.get(key) != (client.value_of(key), 1)]
+            assert not wrong, f"lost, changed or applied twice: {wrong[:10]}"
+        self.say("no put has failed, and each one is read back")
+
+    def verify(self, receipts, cluster_key):
+        cluster = self.cluster
+        cluster.ok("verify", "--cluster", "--timeout", "30")
+        tips = {report["tip_hash"] for report in cluster.settle()}
+        codes = cluster.stop()
+        assert not any(codes), f"the nodes ended with {codes}"
+        for kind in cluster.programs:
+            for node in cluster.nodes.values():
+                tips.add(cluster.ok("verify", node.data, "--json", kind=kind).json["tip_hash"])
+            cluster.ok("prove", "verify", *receipts, "--cluster-key", cluster_key, kind=kind)
+        assert len(tips) == 1, f"the chains end in {tips}"
+        # A node that takes its data for damaged fetches them again, and no client notices.
+        for node in cluster.nodes.values():
+            aside = list(node.data.glob("quarantine/*"))
+            assert not aside, f"node {node.id} has moved data aside: {aside}"
+        self.say("the chains are equal; both programs verify the directories and the receipts")
+
+    def play(self):
+        cluster = self.cluster.form()
+        receipts = [self.make_receipt("old")]
+        cluster_key = cluster.ok("key").text.strip()
+        self.clients = [Client(cluster, node, *load) for node, load in zip(cluster.nodes, LOADS)]
+        self.await_puts()
+        self.say("all nodes run the old program")
+        self.change_all_to("new")
+        receipts.append(self.make_receipt("new"))
+        self.change_all_to("old")
+        self.read_back()
+        self.verify(receipts, cluster_key)
+
+
+def passes(programs, keys):
+    print("With keys" if keys else "Without keys", flush=True)
+    cluster = MixedCluster(programs)
+    try:
+        if keys:
+            cluster.ok("keys", "init")
+        Story(cluster).play()
+        return True
+    except AssertionError as error:
+        cluster.keep = True
+        print(f"{cluster.tails()}FAILED with the nodes {cluster.kinds}: {error}\n"
+              f"Their data and logs are in {cluster.directory}", file=sys.stderr)
+        return False
+    finally:
+        cluster.close()
+
+
+def executable(path):
+    if not (os.path.isfile(path) and os.access(path, os.X_OK)):
+        raise argparse.ArgumentTypeError(f"{path} is no program")
+    return os.path.abspath(path)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
+    parser.add_argument("--old", type=executable, metavar="PROGRAM",
+                        help=f"a program of {RELEASE} (else it is built)")
+    parser.add_argument("--new", type=executable, metavar="PROGRAM", default=PROGRAM,
+                        help="today's program (else $CAIRN_PROGRAM, else build/cairn)")
+    options = parser.parse_args()
+    programs = {"old": options.old or str(program_of(RELEASE)), "new": options.new}
+    return 0 if all(passes(programs, keys) for keys in (False, True)) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
