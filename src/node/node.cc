@@ -183,6 +183,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
 bool Node::ListenOnly(const std::vector<int>& fds) {
   const std::array<net::Port*, 1> ports = {door_.get()};
   const bool called = net::WaitFor(ports, kWaitMs, fds);
+  peers_->StayPaused();
   service_.TakeCallsWhilePaused(kMessagesATurn);
   service_.AnswerQuestions();
   return called;

@@ -16,6 +16,8 @@
 namespace cairn::node {
 namespace {
 
+// Before a staged crash: what the node has sent leaves through ZeroMQ's thread, which reports nothing.
+constexpr std::chrono::milliseconds kTimeToLeave(50);
 constexpr Micros kMillisecond = 1'000;
 
 std::string NameOf(HeldKind kind) {
@@ -194,6 +196,7 @@ void Stops::DieAt(Crash when) const {
   if (crash_ == when) {
     spdlog::warn("dies now, right {} a commit, as it was told",
                  when == Crash::kBeforeCommit ? "before" : "after");
+    std::this_thread::sleep_for(kTimeToLeave);
     ::kill(::getpid(), SIGKILL);
   }
 }

@@ -126,7 +126,7 @@ Result<std::uint64_t> BytesIn(const std::string& directory, std::string_view end
 
 }  // namespace
 
-Needs NeedsOfServer() { return {"a node", 128, 24, 1024 * kMiB, 128 * kMiB}; }
+Needs NeedsOfServer() { return {"a node", 192, 24, 1024 * kMiB, 128 * kMiB}; }
 
 Needs NeedsOfTool() { return {"this command", 64, 12, 512 * kMiB, kMiB}; }
 

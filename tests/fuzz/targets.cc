@@ -21,6 +21,7 @@
 #include "storage/directory/identity.h"
 #include "storage/ledger/schema.h"
 #include "tests/chain/proof_stage.h"
+#include "tests/fuzz/curve_client.h"
 #include "tests/net/random_messages.h"
 
 namespace cairn::fuzz {
@@ -72,34 +73,38 @@ std::vector<std::string> PeerSamples(std::uint64_t seed) {
   return {net::testing::PeerFrame(random.Header(), random.EveryPeerMessage()).value()};
 }
 
-/// The first byte says how the rest is cut into pieces, which side reads, and whether it has keys.
+using Read = net::ZmtpReader::Next;
+
+/// Passes the bytes on in pieces of this size; returns the last thing that the reader found.
+Read Feed(net::ZmtpReader& reader, std::string_view bytes, std::size_t piece = 4096) {
+  Read last = Read::kNothing;
+  while (!bytes.empty() && last != Read::kBroken) {
+    const std::span<char> room = reader.Room();
+    const std::size_t some = std::min({room.size(), bytes.size(), piece});
+    std::copy_n(bytes.begin(), some, room.begin());
+    reader.Received(some);
+    bytes.remove_prefix(some);
+    while (last != Read::kBroken) {
+      const Read next = reader.Take();
+      if (next == Read::kNothing) {
+        break;
+      }
+      last = next;
+    }
+  }
+  return last;
+}
+
+/// The first byte says how the rest is cut into pieces, and whether the port has keys.
 void Zmtp(std::string_view bytes) {
   if (bytes.empty()) {
     return;
   }
   const auto how = static_cast<std::uint8_t>(bytes.front());
-  bytes.remove_prefix(1);
-  const bool has_keys = (how & 2) != 0;
   auto admission = std::make_shared<net::Admission>();
   admission->plain = (how & 1) != 0;
-  net::ZmtpReader reader =
-      (how & 4) != 0 ? net::ZmtpReader(4096, has_keys ? std::optional<net::DialKeys>(std::in_place)
-                                                      : std::nullopt)
-                     : net::ZmtpReader(4096, has_keys ? std::move(admission) : nullptr);
-  while (true) {
-    auto next = reader.Take();
-    while (next != net::ZmtpReader::Next::kNothing && next != net::ZmtpReader::Next::kBroken) {
-      next = reader.Take();
-    }
-    if (bytes.empty() || next == net::ZmtpReader::Next::kBroken) {
-      return;
-    }
-    const std::span<char> room = reader.Room();
-    const std::size_t some = std::min({room.size(), bytes.size(), std::size_t{1} + how});
-    std::copy_n(bytes.begin(), some, room.begin());
-    reader.Received(some);
-    bytes.remove_prefix(some);
-  }
+  net::ZmtpReader reader(4096, (how & 2) != 0 ? std::move(admission) : nullptr);
+  Feed(reader, bytes.substr(1), std::size_t{1} + how);
 }
 std::vector<std::string> ZmtpSamples(std::uint64_t seed) {
   RandomMessages random(seed);
@@ -108,6 +113,53 @@ std::vector<std::string> ZmtpSamples(std::uint64_t seed) {
   std::ranges::copy(body, frame.Allocate(body.size()));
   const std::string start = std::string(1, static_cast<char>(random.Number(0, 255)));
   return {start + net::ZmtpGreeting() + net::ZmtpPing() + std::string(frame.Close(true))};
+}
+
+/// After a real HELLO and WELCOME. The bytes are pieces, each after its length in one byte, and each is
+/// sealed: the first as INITIATE, the others as MESSAGE. The first byte says whether a true vouch comes
+/// before the first piece, and whether the last one is sent as it is.
+void Curve(std::string_view bytes) {
+  static const keys::LinkKeys server = keys::NewLinkKeys();
+  static const keys::LinkKeys own = keys::NewLinkKeys();
+  if (bytes.empty()) {
+    return;
+  }
+  const auto how = static_cast<std::uint8_t>(bytes.front());
+  bytes.remove_prefix(1);
+  const auto piece = [&bytes] {
+    const std::size_t size = bytes.empty() ? 0 : static_cast<std::uint8_t>(bytes.front());
+    const std::string_view taken = bytes.substr(std::min<std::size_t>(1, bytes.size()), size);
+    bytes = std::string_view(taken.end(), bytes.end());
+    return std::string(taken);
+  };
+  net::ZmtpReader reader(4096, std::make_shared<net::Admission>(
+                                   net::Admission{.own = server, .known = {own.public_key}}));
+  CurveClient client(own, server.public_key);
+  const std::string greeting = net::ZmtpGreeting().substr(0, 64).replace(12, 5, "CURVE");
+  CAIRN_CHECK(Feed(reader, greeting + client.Hello()) == Read::kAnswer, "a true HELLO is answered");
+  client.TakeWelcome(reader.answer());
+  const bool vouches = (how & 1) != 0;
+  Feed(reader, client.Initiate((vouches ? client.Vouch() : "") + piece()));
+  CAIRN_CHECK(reader.open() == vouches, "a true vouch admits, and nothing else");
+  for (bool first = true; !bytes.empty(); first = false) {
+    const std::string content = piece();
+    if (bytes.empty() && (how & 2) != 0) {
+      Feed(reader, content);
+      return;
+    }
+    const Read read = Feed(reader, client.Message(content), std::size_t{1} + how);
+    if (first && vouches && content.starts_with('\0')) {
+      CAIRN_CHECK(read == Read::kMessage, "a sealed message arrives");
+    }
+  }
+}
+std::vector<std::string> CurveSamples(std::uint64_t seed) {
+  RandomMessages random(seed);
+  const auto piece = [](const std::string& bytes) {
+    return static_cast<char>(bytes.size()) + bytes;
+  };
+  return {static_cast<char>(seed) + piece(random.Bytes(200)) + piece('\0' + random.Bytes(200)) +
+          piece("\2\4PING12") + piece("\1") + piece('\0' + random.Bytes(200))};
 }
 
 /// What was decoded has exactly one encoding.
@@ -277,11 +329,12 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       std::to_string(body.size()) + "\r\n\r\n" + body};
 }
 
-constexpr std::array<Target, 11> kTargets = {{
+constexpr std::array<Target, 12> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
     {"zmtp", Zmtp, ZmtpSamples},
+    {"curve", Curve, CurveSamples},
     {"blocks", Blocks, BlockSamples},
     {"transactions", Transactions, TransactionSamples},
     {"proofs", Proofs, ProofSamples},

@@ -157,7 +157,7 @@ std::optional<InboundCall> ClientDoor::Next() {
         Drop("dropped a message to the client port: it has the wrong number of frames");
         break;
       case net::Listener::Next::kDenied:
-        Drop(net::DeniedText(*port_, "client port"));
+        Drop(net::DeniedText(port_->remote(), "client port", port_->key()));
         break;
       case net::Listener::Next::kMessage:
         OpenFrame();

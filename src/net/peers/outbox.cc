@@ -1,8 +1,6 @@
 #include "net/peers/outbox.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <string>
 #include <utility>
 
@@ -13,21 +11,26 @@ namespace {
 
 // A restarted node should be found soon.
 constexpr auto kOpenEvery = std::chrono::milliseconds(50);
-// If a peer may be without keys, it is the other way's turn after this time.
-constexpr auto kTryOtherWayAfter = std::chrono::seconds(2);
-// If more bytes than this are queued for a peer, no answers are added.
+// How often a socket is asked for answers although it has not signalled and no echo is due.
+constexpr auto kReadAllEvery = std::chrono::milliseconds(10);
+// No node has so many answers on their way at a time.
+constexpr int kMostAnswers = 1024;
+// If more bytes than this wait for a peer, no answers are added.
 constexpr std::size_t kMostBesideAnswers = kMaxPeerQueueBytes / 2;
+// If this many wait, even what the replica does not say again is dropped.
+constexpr std::size_t kMostWaiting = kMaxPeerQueueBytes + kMaxQueuedBytes;
 
 std::size_t Index(replica::Lane lane) { return static_cast<std::size_t>(lane); }
 
-Allocate In(ZmtpFrame& frame) {
-  return [&frame](std::size_t bytes) { return frame.Allocate(bytes); };
-}
-
 }  // namespace
 
-Outbox::Outbox(PeerHeader header, Listener* port, Links* links, WarnLimiter* limiter)
-    : header_(std::move(header)), port_(port), links_(links), limiter_(limiter) {}
+Outbox::Outbox(PeerHeader header, SocketSet* sockets, const Membership* membership, Links* links,
+               WarnLimiter* limiter)
+    : header_(std::move(header)),
+      sockets_(sockets),
+      membership_(membership),
+      links_(links),
+      limiter_(limiter) {}
 
 void Outbox::SetKeys(std::optional<keys::LinkKeys> own, bool plain) {
   keys_ = std::move(own);
@@ -35,20 +38,30 @@ void Outbox::SetKeys(std::optional<keys::LinkKeys> own, bool plain) {
 }
 
 void Outbox::Connect(const std::vector<PeerAddress>& peers) {
-  for (const auto& [id, peer] : peers_) {
-    for (const Connection& connection : peer.lanes) {
-      port_->Close(connection.id);
-    }
-  }
   const std::map<NodeId, Peer> before = std::exchange(peers_, {});
   for (const PeerAddress& peer : peers) {
     // What is known of a host stays known: its name server may be away now.
     const auto known = before.find(peer.id);
     const bool same = known != before.end() && known->second.address.host == peer.host;
-    peers_.emplace(peer.id, Peer{peer, same ? known->second.host : HostLookup(peer.host), {}});
+    peers_.emplace(peer.id, Peer{peer,
+                                 same ? known->second.host : HostLookup(peer.host),
+                                 {},
+                                 same && known->second.echoes});
   }
   tended_at_ = {};
   Tend();
+}
+
+void Outbox::SetEchoes(NodeId id, bool echoes) {
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end() || std::exchange(peer->second.echoes, echoes) == echoes || echoes) {
+    return;
+  }
+  for (const Connection& connection : peer->second.lanes) {
+    if (connection.dealer) {
+      connection.dealer->credit() = {};
+    }
+  }
 }
 
 void Outbox::Tend() {
@@ -57,99 +70,172 @@ void Outbox::Tend() {
     return;
   }
   tended_at_ = now;
+  clock_ += std::chrono::microseconds(kOpenEvery).count();
   for (auto& [id, peer] : peers_) {
     for (Connection& connection : peer.lanes) {
-      if (port_->IsOpen(connection.id)) {
-        connection.tried_since = now;
-      } else if (!port_->Has(connection.id)) {
-        Open(&peer, &connection, now);
+      Tend(&peer, &connection);
+    }
+  }
+}
+
+void Outbox::Tend(Peer* peer, Connection* connection) {
+  if (Dealer* const dealer = connection->open()) {
+    if (!dealer->credit().IsLost(clock_)) {
+      return;
+    }
+  } else if (connection->dealer && connection->dealer->state() == Dealer::State::kRefused) {
+    connection->other_way = !connection->other_way;
+  } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting) {
+    const Result<std::string> address = peer->host.Address();
+    if (!address.ok() || address.value() == connection->dealer->address()) {
+      return;
+    }
+  }
+  connection->dealer.reset();
+  Open(peer, connection);
+}
+
+void Outbox::Open(Peer* peer, Connection* connection) {
+  const PeerAddress& to = peer->address;
+  const Result<std::string> address = peer->host.Address();
+  if (!address.ok()) {
+    if (address.status().code() != Code::kUnavailable) {
+      limiter_->Warn("no link to node " + std::to_string(to.id) + ": " +
+                     address.status().message());
+    }
+    return;
+  }
+  std::optional<DialKeys> keys;
+  if (keys_ && to.key && (!plain_ || connection->other_way)) {
+    keys = DialKeys{*keys_, *to.key};
+  }
+  auto dealer = Dealer::Open(sockets_, address.value(), to.peer_port, keys);
+  if (!dealer.ok()) {
+    limiter_->Warn("can't connect to node " + std::to_string(to.id) + " at " + address.value() +
+                   ": " + dealer.status().message());
+    return;
+  }
+  connection->dealer = std::move(dealer).value();
+}
+
+void Outbox::Look() {
+  const Time now = std::chrono::steady_clock::now();
+  const bool all = now - read_all_at_ >= kReadAllEvery;
+  read_all_at_ = all ? now : read_all_at_;
+  for (auto& [id, peer] : peers_) {
+    for (Connection& connection : peer.lanes) {
+      Dealer* const dealer = connection.dealer.get();
+      if (dealer == nullptr) {
+        continue;
+      }
+      dealer->Look();
+      if ((all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
+          !ReadAnswers(peer.address, dealer)) {
+        limiter_->Warn("what answers at the address of node " + std::to_string(id) +
+                       " is no peer port of cairn: compare the addresses in the cluster files");
+        connection.dealer.reset();
       }
     }
   }
 }
 
-void Outbox::Open(Peer* peer, Connection* connection, Time now) {
-  const Result<std::string> address = peer->host.Address();
-  if (!address.ok()) {
-    if (address.status().code() != Code::kUnavailable) {
-      limiter_->Warn("no link to node " + std::to_string(peer->address.id) + ": " +
-                     address.status().message());
+bool Outbox::ReadAnswers(const PeerAddress& peer, Dealer* dealer) {
+  zmq::message_t frame;
+  for (int count = 0; dealer->socket().Receive(frame); ++count) {
+    traffic_.received += frame.size();
+    if (count == kMostAnswers || !ReadAnswer(peer, dealer, View(frame))) {
+      return false;
     }
-    return;
   }
-  const bool has_keys = keys_ && peer->address.key;
-  if (!has_keys || !plain_) {
-    connection->encrypted = has_keys;
-  } else if (now - connection->tried_since > kTryOtherWayAfter) {
-    connection->encrypted = !connection->encrypted;
-    connection->tried_since = now;
-  }
-  connection->id = port_->Call(
-      address.value(), peer->address.peer_port,
-      connection->encrypted ? std::optional(DialKeys{*keys_, *peer->address.key}) : std::nullopt);
-  if (connection->id == 0) {
-    limiter_->Warn("can't connect to node " + std::to_string(peer->address.id) + " at " +
-                   address.value() + ": " + std::strerror(errno));
-  }
+  return true;
 }
 
-void Outbox::HearRefusal(Listener::Id from, const PeerHeader& header,
-                         const Membership& membership) {
-  const auto peer = std::ranges::find_if(peers_, [from](const auto& entry) {
-    return std::ranges::find(entry.second.lanes, from, &Connection::id) != entry.second.lanes.end();
-  });
-  if (peer == peers_.end()) {
-    return;
+bool Outbox::ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_view frame) {
+  const Result<PeerHeader> header = decoder_.Open(frame);
+  if (!header.ok()) {
+    return false;
   }
-  const PeerAddress& address = peer->second.address;
-  const std::string at = address.host + ":" + std::to_string(address.peer_port);
-  const Result<NodeId> sender = SenderOf(header, at, membership);
+  if (decoder_.left() > 0) {
+    const Result<PeerBody> body = decoder_.Next();
+    if (const auto* echo = body.ok() ? std::get_if<Echo>(&body.value()) : nullptr) {
+      dealer->credit().Hear(echo->offset, clock_);
+      return true;
+    }
+    // A socket that has connected to its own port, by the kernel's chance, gets its own frames.
+    if (!body.ok() || !std::holds_alternative<Unheeded>(body.value())) {
+      return false;
+    }
+  }
+  // The other side ignores this node, and its header shows why.
+  const std::string at = peer.host + ":" + std::to_string(peer.peer_port);
+  const Result<NodeId> sender = SenderOf(header.value(), at, *membership_);
   if (!sender.ok()) {
     limiter_->Warn(sender.status().message());
-  } else if (sender.value() != address.id) {
-    limiter_->Warn("who answers at " + at + ", the address of node " + std::to_string(address.id) +
+  } else if (sender.value() != peer.id) {
+    limiter_->Warn("who answers at " + at + ", the address of node " + std::to_string(peer.id) +
                    " in this node's cluster file, is node " + std::to_string(sender.value()) +
                    ": compare the addresses in the cluster files");
   }
+  return true;
+}
+
+bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) {
+  const std::size_t bytes = frame.size();
+  if (!dealer->socket().Send(frame)) {
+    return false;
+  }
+  traffic_.sent += bytes;
+  if (!peer.echoes) {
+    return true;
+  }
+  dealer->credit().Sent(bytes);
+  if (const std::optional<std::uint64_t> offset = dealer->credit().Ask(clock_)) {
+    if (encoder_.Encode(header_, AskEcho{*offset}, InFrame(frame)).ok()) {
+      (void)dealer->socket().Send(frame);
+    }
+  }
+  return true;
 }
 
 template <typename Body>
-bool Outbox::SendNow(const Connection& connection, NodeId to, const Body& body) {
-  header_.to = to;
-  ZmtpFrame frame;
-  return port_->IsOpen(connection.id) && encoder_.Encode(header_, body, In(frame)).ok() &&
-         port_->Send(connection.id, std::move(frame), false);
+bool Outbox::SendNow(const Peer& peer, Dealer* dealer, const Body& body) {
+  header_.to = peer.address.id;
+  zmq::message_t frame;
+  return dealer != nullptr && dealer->waiting() < kMostWaiting &&
+         encoder_.Encode(header_, body, dealer->queued().InFrame(frame)).ok() &&
+         SendFrame(peer, dealer, frame);
 }
 
 void Outbox::Tell(NodeId id, const Unheeded& why) {
   const auto peer = peers_.find(id);
   if (peer != peers_.end() && !links_->IsCut(id)) {
-    (void)SendNow(peer->second.lanes[Index(replica::Lane::kQuick)], id, why);
+    (void)SendNow(peer->second, peer->second.lanes[Index(replica::Lane::kQuick)].open(), why);
   }
 }
 
 void Outbox::Announce(NodeId id) {
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    Announce(id, peer->second.lanes[Index(replica::Lane::kQuick)]);
+    Announce(peer->second, peer->second.lanes[Index(replica::Lane::kQuick)].open());
   }
 }
 
 // Retried with every frame to the peer until it could be sent.
-void Outbox::Announce(NodeId id, const Connection& connection) {
+void Outbox::Announce(const Peer& peer, Dealer* dealer) {
+  const NodeId id = peer.address.id;
   const std::optional<bool> cut = links_->Untold(id);
-  if (cut && SendNow(connection, id, LinkFault{.cut = *cut, .reminder = links_->IsReminder(id)})) {
+  if (cut && SendNow(peer, dealer, LinkFault{.cut = *cut, .reminder = links_->IsReminder(id)})) {
     links_->Told(id);
   }
 }
 
 std::size_t Outbox::AnswerRoom(NodeId id) const {
-  std::size_t queued = 0;
+  std::size_t waiting = 0;
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
     for (const Connection& connection : peer->second.lanes) {
-      queued += port_->unsent(connection.id);
+      waiting += connection.open() == nullptr ? 0 : connection.open()->waiting();
     }
   }
-  return kMostBesideAnswers - std::min(queued, kMostBesideAnswers);
+  return kMostBesideAnswers - std::min(waiting, kMostBesideAnswers);
 }
 
 void Outbox::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
@@ -167,40 +253,43 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
     for (std::size_t lane = 0; lane < peer.lanes.size(); ++lane) {
       if (!batches_[lane].empty()) {
         header_.seen = seen_of(id);
-        SendBatch(id, peer.lanes[lane], batches_[lane]);
+        SendBatch(peer, peer.lanes[lane].open(), batches_[lane]);
       }
     }
   }
 }
 
-void Outbox::SendBatch(NodeId id, const Connection& connection,
+void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
                        std::span<const replica::Message* const> batch) {
-  Announce(id, connection);
+  const NodeId id = peer.address.id;
+  Announce(peer, dealer);
   if (links_->IsCut(id)) {
+    return;
+  }
+  // Checked before anything is encoded: a node that is down needs no blocks.
+  if (dealer == nullptr) {
+    unsent_ += batch.size();
     return;
   }
   header_.to = id;
   std::span<const replica::Message* const> rest = batch;
   while (!rest.empty()) {
-    // Checked before anything is encoded: a node that is down needs no blocks.
-    if (!port_->IsOpen(connection.id)) {
-      unsent_ += rest.size();
-      return;
-    }
-    if (port_->unsent(connection.id) >= kMaxPeerQueueBytes && replica::IsSaidAgain(*rest.front())) {
+    if (dealer->waiting() >=
+        (replica::IsSaidAgain(*rest.front()) ? kMaxPeerQueueBytes : kMostWaiting)) {
       ++unsent_;
       rest = rest.subspan(1);
       continue;
     }
-    ZmtpFrame frame;
-    const Result<std::size_t> taken = encoder_.Encode(header_, rest, In(frame));
+    zmq::message_t frame;
+    const Result<std::size_t> taken =
+        encoder_.Encode(header_, rest, dealer->queued().InFrame(frame));
     if (!taken.ok()) {
       ++unsent_;
       limiter_->Warn("to node " + std::to_string(id) + ": " + taken.status().message());
       rest = rest.subspan(1);
       continue;
     }
-    if (!port_->Send(connection.id, std::move(frame), false)) {
+    if (!SendFrame(peer, dealer, frame)) {
       unsent_ += taken.value();
     }
     rest = rest.subspan(taken.value());

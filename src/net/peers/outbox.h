@@ -1,5 +1,5 @@
 #pragma once
-// Sends messages to peers, over two connections to each peer's port, one for each lane
+// Sends messages to peers, through two DEALER sockets for each peer, one for each lane
 // (replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
 // blocks; messages that could not be sent are counted.
 
@@ -8,16 +8,18 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
 
 #include "common/types.h"
+#include "net/peers/dealer.h"
 #include "net/peers/links.h"
 #include "net/peers/peer_codec.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/host_lookup.h"
-#include "net/wire/listener.h"
+#include "net/wire/port.h"
 #include "net/wire/sender.h"
 #include "net/wire/warn_limiter.h"
 #include "replica/lane.h"
@@ -28,8 +30,9 @@ namespace cairn::net {
 class Outbox {
  public:
   /// `header` is used in all frames; the receiver, the stamp and what was seen are filled in for
-  /// each. `port` has the connections. The pointers are not owned and must outlive this object.
-  Outbox(PeerHeader header, Listener* port, Links* links, WarnLimiter* limiter);
+  /// each. The pointers are not owned and must outlive this object.
+  Outbox(PeerHeader header, SocketSet* sockets, const Membership* membership, Links* links,
+         WarnLimiter* limiter);
 
   /// The keys of later connections. Nothing: they are not encrypted. `plain`: a peer may still be
   /// without keys, so both ways are tried in turn.
@@ -37,11 +40,14 @@ class Outbox {
 
   /// Opens the connections to these peers, and closes all connections that were open before.
   void Connect(const std::vector<PeerAddress>& peers);
+  /// Follows the connections, and reads the echoes and refusals that come back over them. Call it
+  /// before and after each wait.
+  void Look();
   /// Opens the connections that have ended. Call it regularly.
   void Tend();
-  /// A peer answers over such a connection only if it ignores this node (Unheeded): `membership` checks
-  /// the header, and a log line names the reason.
-  void HearRefusal(Listener::Id from, const PeerHeader& header, const Membership& membership);
+  /// Whether the peer answers an AskEcho, as the header of its last frame says. If not, only the
+  /// bytes that wait at this node are bounded.
+  void SetEchoes(NodeId id, bool echoes);
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   /// Whether the last Connect named the peer.
@@ -59,40 +65,56 @@ class Outbox {
   [[nodiscard]] std::size_t AnswerRoom(NodeId id) const;
   /// Messages that could not be sent: no connection, a full queue, too large.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
+  [[nodiscard]] const Traffic& traffic() const { return traffic_; }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
   struct Connection {
-    Listener::Id id = 0;  // of the last attempt
-    bool encrypted = false;
-    Time tried_since;  // since when it has not been open, or `encrypted` changed
+    std::unique_ptr<Dealer> dealer;  // null between two attempts
+    bool other_way = false;          // with keys, although the peer may be without
+
+    /// Null unless the handshake has succeeded and the connection lasts.
+    [[nodiscard]] Dealer* open() const {
+      return dealer && dealer->state() == Dealer::State::kOpen ? dealer.get() : nullptr;
+    }
   };
   struct Peer {
     PeerAddress address;
     HostLookup host;
     std::array<Connection, 2> lanes;
+    bool echoes = false;
   };
   using Batch = std::vector<const replica::Message*>;
 
-  void Open(Peer* peer, Connection* connection, Time now);
-  void Announce(NodeId id, const Connection& connection);
-  void SendBatch(NodeId id, const Connection& connection,
-                 std::span<const replica::Message* const> batch);
-  /// False if the connection is not open, or nothing can be encoded.
+  void Tend(Peer* peer, Connection* connection);
+  void Open(Peer* peer, Connection* connection);
+  /// Both are false if the connection does not lead to a peer port.
+  bool ReadAnswers(const PeerAddress& peer, Dealer* dealer);
+  bool ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_view frame);
+  void Announce(const Peer& peer, Dealer* dealer);
+  void SendBatch(const Peer& peer, Dealer* dealer, std::span<const replica::Message* const> batch);
+  /// False if `dealer` is null or does not take the frame.
   template <typename Body>
-  bool SendNow(const Connection& connection, NodeId to, const Body& body);
+  bool SendNow(const Peer& peer, Dealer* dealer, const Body& body);
+  bool SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame);
 
   PeerHeader header_;  // Of the next frame.
-  Listener* port_;
+  SocketSet* sockets_;
+  const Membership* membership_;
   Links* links_;
   WarnLimiter* limiter_;
   std::optional<keys::LinkKeys> keys_;
   bool plain_ = false;
   std::map<NodeId, Peer> peers_;
   Time tended_at_;
+  Time read_all_at_;
+  // Stands still while the loop is held up, so that its delays don't count against the peers.
+  Micros clock_ = 0;
   PeerEncoder encoder_;
+  PeerDecoder decoder_;
   std::array<Batch, 2> batches_;  // For one peer, by lane.
   std::uint64_t unsent_ = 0;
+  Traffic traffic_;
 };
 
 }  // namespace cairn::net

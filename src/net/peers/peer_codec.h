@@ -5,6 +5,7 @@
 // the frame.
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -27,7 +28,15 @@ struct Unheeded {
   Incarnation replaced = 0;  ///< Its incarnation, replaced by the chain; 0: headers don't fit.
 };
 
-using PeerBody = std::variant<replica::Message, LinkFault, Unheeded>;
+/// Flow control (credit.h): asks for an Echo as soon as all earlier frames of the connection are taken.
+struct AskEcho {
+  std::uint64_t offset = 0;
+};
+struct Echo {
+  std::uint64_t offset = 0;  ///< Of the AskEcho; 0: only a sign of life.
+};
+
+using PeerBody = std::variant<replica::Message, LinkFault, Unheeded, AskEcho, Echo>;
 
 /// Encodes frames one after the other, and reuses its memory.
 class PeerEncoder {
@@ -45,6 +54,8 @@ class PeerEncoder {
                              const Allocate& allocate);
   Status Encode(const PeerHeader& header, const LinkFault& fault, const Allocate& allocate);
   Status Encode(const PeerHeader& header, const Unheeded& why, const Allocate& allocate);
+  Status Encode(const PeerHeader& header, const AskEcho& ask, const Allocate& allocate);
+  Status Encode(const PeerHeader& header, const Echo& echo, const Allocate& allocate);
 
  private:
   struct Impl;

@@ -171,6 +171,7 @@ Result<PeerHeader> TakeHeader(const PeerEnvelope& envelope) {
   header.from = CheckedNodeNotNone(envelope.from(), check);
   header.to = CheckedNodeNotNone(envelope.to(), check);
   header.incarnation = envelope.incarnation();
+  header.echoes = envelope.echoes();
   header.stamp = CheckedStamp(envelope.stamp(), check);
   header.seen = CheckedSeen(envelope.seen(), check);
   if (!check.ok()) {
@@ -228,6 +229,10 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
                        .reminder = message.link_fault().reminder()};
     case PeerMessage::kUnheeded:
       return Unheeded{.replaced = message.unheeded().replaced()};
+    case PeerMessage::kAskEcho:
+      return AskEcho{message.ask_echo().offset()};
+    case PeerMessage::kEcho:
+      return Echo{message.echo().offset()};
     case PeerMessage::BODY_NOT_SET:
       break;
   }

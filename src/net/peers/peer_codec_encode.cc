@@ -191,6 +191,7 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
   envelope.set_from(header.from);
   envelope.set_to(header.to);
   envelope.set_incarnation(header.incarnation);
+  envelope.set_echoes(header.echoes);
   FillStamp(header.stamp, envelope.mutable_stamp());
   if (header.seen.incarnation != 0) {
     FillSeen(header.seen, envelope.mutable_seen());
@@ -200,6 +201,15 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
 }  // namespace
 
 struct PeerEncoder::Impl {
+  /// Writes a frame of one message, which `fill` sets.
+  template <typename Fill>
+  Status EncodeOne(const PeerHeader& header, const Allocate& allocate, const Fill& fill) {
+    auto* envelope = arena.New<PeerEnvelope>();
+    FillHeader(header, *envelope);
+    fill(*envelope->add_messages());
+    return WriteTo(*envelope, kMaxPeerFrameBytes, allocate);
+  }
+
   FrameArena arena;
 };
 
@@ -232,20 +242,27 @@ Result<std::size_t> PeerEncoder::Encode(const PeerHeader& header,
 
 Status PeerEncoder::Encode(const PeerHeader& header, const LinkFault& fault,
                            const Allocate& allocate) {
-  auto* envelope = impl_->arena.New<PeerEnvelope>();
-  FillHeader(header, *envelope);
-  wire::LinkFault& to = *envelope->add_messages()->mutable_link_fault();
-  to.set_cut(fault.cut);
-  to.set_reminder(fault.reminder);
-  return WriteTo(*envelope, kMaxPeerFrameBytes, allocate);
+  return impl_->EncodeOne(header, allocate, [&](PeerMessage& to) {
+    to.mutable_link_fault()->set_cut(fault.cut);
+    to.mutable_link_fault()->set_reminder(fault.reminder);
+  });
 }
 
 Status PeerEncoder::Encode(const PeerHeader& header, const Unheeded& why,
                            const Allocate& allocate) {
-  auto* envelope = impl_->arena.New<PeerEnvelope>();
-  FillHeader(header, *envelope);
-  envelope->add_messages()->mutable_unheeded()->set_replaced(why.replaced);
-  return WriteTo(*envelope, kMaxPeerFrameBytes, allocate);
+  return impl_->EncodeOne(header, allocate, [&](PeerMessage& to) {
+    to.mutable_unheeded()->set_replaced(why.replaced);
+  });
+}
+
+Status PeerEncoder::Encode(const PeerHeader& header, const AskEcho& ask, const Allocate& allocate) {
+  return impl_->EncodeOne(header, allocate,
+                          [&](PeerMessage& to) { to.mutable_ask_echo()->set_offset(ask.offset); });
+}
+
+Status PeerEncoder::Encode(const PeerHeader& header, const Echo& echo, const Allocate& allocate) {
+  return impl_->EncodeOne(header, allocate,
+                          [&](PeerMessage& to) { to.mutable_echo()->set_offset(echo.offset); });
 }
 
 }  // namespace cairn::net

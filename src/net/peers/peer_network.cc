@@ -9,7 +9,7 @@
 #include "net/peers/links.h"
 #include "net/peers/outbox.h"
 #include "net/peers/peer_codec.h"
-#include "net/wire/listener.h"
+#include "net/peers/router.h"
 #include "net/wire/sender.h"
 #include "net/wire/tcp.h"
 #include "net/wire/warn_limiter.h"
@@ -25,12 +25,11 @@ constexpr Clock::duration kBetweenAnswers = std::chrono::seconds(1);
 constexpr std::size_t kLivesWithAddress = 4;
 // Messages that one call of NextFromPeer checks, so that garbage can't keep the loop from its work.
 constexpr int kMostLooks = 64;
-// Two frames of the largest size may arrive at the same time. How much is queued for each peer is the
-// outbox's business.
-constexpr Listener::Bounds kPeerPort = {.max_frame_bytes = kMaxPeerFrameBytes,
-                                        .most_held = 2 * kMaxPeerFrameBytes,
-                                        .most_unsent = 32 * kMaxPeerQueueBytes,
-                                        .most_connections = 1024};
+// Connections of unknown senders whose last answer is remembered.
+constexpr std::size_t kMostAnswered = 1024;
+// Connections of one node that get signs of life: those of two lanes and two lives.
+constexpr std::size_t kAskersOfANode = 4;
+constexpr Clock::duration kBetweenSignsOfLife = std::chrono::milliseconds(500);
 
 Membership MembershipOf(const PeerNetworkOptions& options) {
   Membership membership{.self = options.self,
@@ -48,6 +47,7 @@ PeerHeader HeaderOf(const PeerNetworkOptions& options) {
   header.cluster = {.genesis = options.cluster, .name = options.cluster_name};
   header.from = options.self;
   header.incarnation = options.incarnation;
+  header.echoes = true;
   return header;
 }
 
@@ -61,15 +61,17 @@ struct PeerNetwork::Impl {
         limiter(options.warn) {}
 
   Status Bind();
-  void SetKeys();
-  [[nodiscard]] NodeId Proved() const;
-  [[nodiscard]] bool HasMessage();
+  Status SetKeys();
   void Connect(const std::vector<NodeId>& leave_out);
 
   void Drop(const std::string& why);
   std::optional<replica::Inbound> NextFromPeer();
   void OpenFromPeer();
   void AnswerStranger(const PeerHeader& header);
+  template <typename Body>
+  void Answer(const std::string& connection, NodeId to, const Body& body);
+  void AnswerAsk(const AskEcho& ask);
+  void SendSignsOfLife();
   void NoteAddress();
   std::optional<replica::Inbound> TakeFromPeer();
   void HearFault(NodeId peer, const LinkFault& fault);
@@ -82,12 +84,15 @@ struct PeerNetwork::Impl {
   Links links;
   WarnLimiter limiter;
   std::uint64_t dropped = 0;
-  std::vector<NodeId> left_out;                                  // by the last Reconnect
-  bool replaced = false;                                         // according to a peer
-  std::unordered_map<Listener::Id, Clock::time_point> answered;  // last answers to unknown senders
+  std::vector<NodeId> left_out;                                 // by the last Reconnect
+  bool replaced = false;                                        // according to a peer
+  std::unordered_map<std::string, Clock::time_point> answered;  // last answers to unknown senders
   PeerEncoder peer_encoder;
+  std::map<NodeId, std::vector<std::string>> askers;  // the last connections that asked for an echo
+  Clock::time_point sign_of_life_at;
 
-  std::unique_ptr<Listener> peers;
+  std::unique_ptr<SocketSet> sockets;  // Before the sockets, which it must outlive.
+  std::unique_ptr<Router> router;
   std::optional<Outbox> outbox;  // Since the port is open.
   PeerHeader said;               // The header of the frame whose messages peer_decoder returns.
   std::map<NodeId, std::vector<std::pair<std::uint64_t, std::string>>> addresses;  // by life
@@ -95,37 +100,31 @@ struct PeerNetwork::Impl {
 };
 
 Status PeerNetwork::Impl::Bind() {
-  auto port = Listener::Open(kPeerPort, options.host, options.peer_port, "peer_port");
+  auto set = SocketSet::Open();
+  if (!set.ok()) {
+    return set.status();
+  }
+  sockets = std::move(set).value();
+  auto port = Router::Open(sockets.get(), options.host, options.peer_port,
+                           [this](const std::string& why) { Drop(why); });
   if (!port.ok()) {
     return port.status();
   }
-  peers = std::move(port).value();
-  outbox.emplace(HeaderOf(options), peers.get(), &links, &limiter);
-  SetKeys();
-  return Status::Ok();
+  router = std::move(port).value();
+  outbox.emplace(HeaderOf(options), sockets.get(), &membership, &links, &limiter);
+  return SetKeys();
 }
 
-void PeerNetwork::Impl::SetKeys() {
+Status PeerNetwork::Impl::SetKeys() {
   outbox->SetKeys(options.key, options.plain_links);
-  if (!options.key) {
-    return;
+  if (!options.key || options.plain_links) {
+    return router->SetKeys(std::nullopt);
   }
-  auto admission = std::make_shared<Admission>();
-  admission->own = *options.key;
-  admission->plain = options.plain_links;
+  Router::Keys keys{.own = options.key->secret, .owners = {}};
   for (const PeerAddress& peer : options.peers) {
-    admission->known.insert(peer.key.value());
+    keys.owners.emplace(peer.key.value(), peer.id);
   }
-  peers->SetAdmission(std::move(admission));
-}
-
-// The node whose key the sender of the current frame has proved; 0: the link has no keys.
-NodeId PeerNetwork::Impl::Proved() const {
-  if (!peers->key()) {
-    return 0;
-  }
-  const auto owner = std::ranges::find(options.peers, peers->key(), &PeerAddress::key);
-  return owner == options.peers.end() ? options.self : owner->id;
+  return router->SetKeys(std::move(keys));
 }
 
 void PeerNetwork::Impl::Connect(const std::vector<NodeId>& leave_out) {
@@ -136,8 +135,6 @@ void PeerNetwork::Impl::Connect(const std::vector<NodeId>& leave_out) {
   });
   outbox->Connect(peers_to_reach);
 }
-
-bool PeerNetwork::Impl::HasMessage() { return peer_decoder.left() > 0 || peers->MayReceive(); }
 
 void PeerNetwork::Impl::Drop(const std::string& why) {
   ++dropped;
@@ -152,36 +149,22 @@ std::optional<replica::Inbound> PeerNetwork::Impl::NextFromPeer() {
       }
       continue;
     }
-    switch (peers->Receive()) {
-      case Listener::Next::kNone:
-        return std::nullopt;
-      case Listener::Next::kRefused:
-        Drop("dropped a message to the peer port: it has the wrong number of frames");
-        break;
-      case Listener::Next::kDenied:
-        Drop(DeniedText(*peers, "peer port"));
-        break;
-      case Listener::Next::kMessage:
-        OpenFromPeer();
-        break;
+    if (!router->Receive()) {
+      break;
     }
+    OpenFromPeer();
   }
   return std::nullopt;
 }
 
 void PeerNetwork::Impl::OpenFromPeer() {
-  const std::string& remote = peers->remote();
-  Result<PeerHeader> opened = peer_decoder.Open(peers->body());
+  const std::string remote = router->remote();
+  Result<PeerHeader> opened = peer_decoder.Open(router->body());
   if (!opened.ok()) {
     Drop("dropped a message from " + remote + " to the peer port: " + opened.status().message());
     return;
   }
-  if (peers->called()) {
-    peer_decoder.Skip();
-    outbox->HearRefusal(peers->from(), opened.value(), membership);
-    return;
-  }
-  const Result<NodeId> sender = SenderOf(opened.value(), remote, membership, Proved());
+  const Result<NodeId> sender = SenderOf(opened.value(), remote, membership, router->proved());
   if (!sender.ok()) {
     peer_decoder.Skip();
     AnswerStranger(opened.value());
@@ -189,27 +172,58 @@ void PeerNetwork::Impl::OpenFromPeer() {
     return;
   }
   said = std::move(opened).value();
+  router->Trust();
+  outbox->SetEchoes(said.from, said.echoes);
   links.Met(said.from, said.stamp.life);
   NoteAddress();
 }
 
 void PeerNetwork::Impl::AnswerStranger(const PeerHeader& header) {
   const Clock::time_point now = Clock::now();
-  if (answered.size() >= kPeerPort.most_connections) {
+  if (answered.size() >= kMostAnswered) {
     answered.clear();  // most of these connections are gone
   }
-  const auto [last, first] = answered.try_emplace(peers->from(), now);
+  const auto [last, first] = answered.try_emplace(router->from(), now);
   if (!first && now - last->second < kBetweenAnswers) {
     return;
   }
   last->second = now;
+  // Another version may name no node.
+  Answer(router->from(), header.from == 0 ? options.self : header.from, Unheeded{});
+}
+
+template <typename Body>
+void PeerNetwork::Impl::Answer(const std::string& connection, NodeId to, const Body& body) {
   PeerHeader own = HeaderOf(options);
   own.cluster = membership.cluster;
-  own.to = header.from == 0 ? options.self : header.from;  // Another version may name no node.
-  ZmtpFrame frame;
-  const auto allocate = [&](std::size_t bytes) { return frame.Allocate(bytes); };
-  if (peer_encoder.Encode(own, Unheeded{}, allocate).ok()) {
-    (void)peers->Send(peers->from(), std::move(frame), peers->delimited());
+  own.to = to;
+  zmq::message_t frame;
+  if (peer_encoder.Encode(own, body, InFrame(frame)).ok()) {
+    router->Send(connection, frame);
+  }
+}
+
+void PeerNetwork::Impl::AnswerAsk(const AskEcho& ask) {
+  const std::string connection = router->from();
+  Answer(connection, said.from, Echo{ask.offset});
+  std::vector<std::string>& connections = askers[said.from];
+  std::erase(connections, connection);
+  if (connections.size() >= kAskersOfANode) {
+    connections.erase(connections.begin());
+  }
+  connections.push_back(connection);
+}
+
+void PeerNetwork::Impl::SendSignsOfLife() {
+  const Clock::time_point now = Clock::now();
+  if (now - sign_of_life_at < kBetweenSignsOfLife) {
+    return;
+  }
+  sign_of_life_at = now;
+  for (const auto& [node, connections] : askers) {
+    for (const std::string& connection : connections) {
+      Answer(connection, node, Echo{});
+    }
   }
 }
 
@@ -222,7 +236,7 @@ void PeerNetwork::Impl::NoteAddress() {
   if (lives.size() >= kLivesWithAddress) {
     lives.erase(lives.begin());
   }
-  lives.emplace_back(said.stamp.life, peers->source());
+  lives.emplace_back(said.stamp.life, router->source());
 }
 
 std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
@@ -236,7 +250,11 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
     HearFault(said.from, *fault);
     return std::nullopt;
   }
-  if (links.IsCut(said.from) || !outbox->Knows(said.from)) {
+  if (const auto* ask = std::get_if<AskEcho>(&taken)) {
+    AnswerAsk(*ask);
+    return std::nullopt;
+  }
+  if (std::holds_alternative<Echo>(taken) || links.IsCut(said.from) || !outbox->Knows(said.from)) {
     return std::nullopt;
   }
   if (const auto* why = std::get_if<Unheeded>(&taken)) {
@@ -282,18 +300,32 @@ Result<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(PeerNetworkOptions option
 PeerNetwork::PeerNetwork(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 PeerNetwork::~PeerNetwork() = default;
 
-int PeerNetwork::descriptor() const { return impl_->peers->descriptor(); }
-bool PeerNetwork::MayReceive() { return impl_->HasMessage(); }
-void PeerNetwork::Look() { impl_->peers->Look(); }
+int PeerNetwork::descriptor() const { return impl_->sockets->descriptor(); }
+bool PeerNetwork::MayReceive() {
+  return impl_->peer_decoder.left() > 0 || impl_->router->MayReceive();
+}
+void PeerNetwork::Look() { impl_->sockets->Look(); }
+void PeerNetwork::Flush() { impl_->outbox->Look(); }
 void PeerNetwork::Tend() {
-  impl_->peers->Tend();
+  impl_->router->Tend(Router::Handshakes::kJudge);
+  impl_->outbox->Look();
   impl_->outbox->Tend();
-  (void)impl_->peers->TakeNews();  // the outbox sees for itself
 }
 
 std::optional<replica::Inbound> PeerNetwork::Next() { return impl_->NextFromPeer(); }
 
-void PeerNetwork::StayAlive() { impl_->peers->StayAlive(); }
+void PeerNetwork::StayAlive() {
+  Look();
+  impl_->router->Tend(Router::Handshakes::kKeepWaiting);
+  impl_->outbox->Look();
+  impl_->SendSignsOfLife();
+}
+
+void PeerNetwork::StayPaused() {
+  Look();
+  impl_->router->Tend(Router::Handshakes::kRefuse);
+  impl_->outbox->Look();
+}
 
 void PeerNetwork::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
                        const std::function<replica::Seen(NodeId)>& seen_of) {
@@ -311,7 +343,10 @@ std::size_t PeerNetwork::AnswerRoom(NodeId peer) const { return impl_->outbox->A
 void PeerNetwork::SetKeys(const std::vector<PeerAddress>& peers, bool plain_links) {
   impl_->options.peers = peers;
   impl_->options.plain_links = plain_links;
-  impl_->SetKeys();
+  impl_->peer_decoder.Skip();
+  if (const Status status = impl_->SetKeys(); !status.ok()) {
+    impl_->limiter.Warn(status.message());
+  }
   impl_->Connect(impl_->left_out);
 }
 
@@ -341,7 +376,9 @@ void PeerNetwork::TellReplaced(NodeId node, Incarnation incarnation) {
 }
 bool PeerNetwork::TakeReplaced() { return std::exchange(impl_->replaced, false); }
 
-Traffic PeerNetwork::traffic() const { return impl_->peers->traffic(); }
+Traffic PeerNetwork::traffic() const {
+  return impl_->router->traffic() += impl_->outbox->traffic();
+}
 std::uint64_t PeerNetwork::dropped() const { return impl_->dropped; }
 std::uint64_t PeerNetwork::unsent() const { return impl_->outbox->unsent(); }
 

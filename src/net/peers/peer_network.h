@@ -1,6 +1,6 @@
 #pragma once
-// The network between the nodes: a Listener at peer_port receives, and connections to the other nodes'
-// ports (outbox.h) send. The event loop owns it, and one thread uses it.
+// The network between the nodes, on ZeroMQ: a ROUTER at peer_port receives (router.h), and DEALERs to
+// the other nodes' ports send (outbox.h). The event loop owns it, and one thread at a time uses it.
 //
 // A frame holds many messages, because each frame has a fixed cost. Messages that are sent to one
 // peer in one call share a frame. The messages of a received frame are returned one by one, in
@@ -45,7 +45,7 @@ struct PeerNetworkOptions {
   std::vector<PeerAddress> peers;  ///< All nodes but self.
   /// This node's key; nothing if the links have none.
   std::optional<keys::LinkKeys> key = std::nullopt;
-  bool plain_links = false;  ///< Links without keys are accepted, too.
+  bool plain_links = false;  ///< The port has no keys yet, and a peer's may have none.
   /// Whether this node obeys another node's failLink.
   bool allow_faults = true;
   /// Writes a line to the log; called at a bounded rate.
@@ -66,6 +66,10 @@ class PeerNetwork final : public Port {
   void Look() override;
   void Tend() override;
   void StayAlive() override;
+  void Flush() override;
+  /// Takes the place of all other calls while the node is paused: refuses new connections, and takes
+  /// no message.
+  void StayPaused();
 
   /// Returns the next message; nothing if there is none. Refused messages are dropped on the way,
   /// but only a bounded number in one call, so that a flood of garbage can't hold up the caller.
@@ -79,8 +83,8 @@ class PeerNetwork final : public Port {
   void Send(const replica::Outbound& message, const replica::Stamp& stamp,
             const replica::Seen& seen);
   [[nodiscard]] const std::vector<NodeId>& peers() const;
-  /// From now on the peers have these keys, and connections by others are closed. Nothing else of
-  /// the peers may have changed.
+  /// From now on the peers have these keys; all connections are closed and opened again. Nothing
+  /// else of the peers may have changed.
   void SetKeys(const std::vector<PeerAddress>& peers, bool plain_links);
   /// As Outbox::AnswerRoom.
   [[nodiscard]] std::size_t AnswerRoom(NodeId peer) const;

@@ -19,16 +19,11 @@ constexpr std::size_t kHelloNonce = 112;
 constexpr std::size_t kHelloBox = 120;
 constexpr std::size_t kZeros = 64;
 constexpr std::size_t kCookie = 96;
-// WELCOME: name, nonce, box of the server's key of this connection and the cookie.
-constexpr std::size_t kWelcomeBox = 8 + kLongNonce;
-constexpr std::size_t kWelcomeBytes = kWelcomeBox + 32 + kCookie + kMac;
 // INITIATE: name, cookie, nonce, box of key, vouch and metadata.
 constexpr std::size_t kInitiateNonce = 9 + kCookie;
 constexpr std::size_t kInitiateBox = kInitiateNonce + kShortNonce;
 constexpr std::size_t kVouchBox = 32 + kLongNonce;
 constexpr std::size_t kMetadataBox = kVouchBox + 64 + kMac;
-// READY: name, nonce, box of metadata.
-constexpr std::size_t kReadyBox = 6 + kShortNonce;
 
 using Nonce = std::array<std::uint8_t, crypto_box_NONCEBYTES>;
 
@@ -62,22 +57,18 @@ std::uint64_t NumberOf(std::string_view bytes) {
   return number;
 }
 
-Nonce MessageNonce(bool of_server, std::string_view number) {
-  return NonceOf(of_server ? "CurveZMQMESSAGES" : "CurveZMQMESSAGEC", number);
-}
-
 }  // namespace
 
-void CurveBox::Seal(std::uint8_t* message, std::size_t bytes) {
+void CurveServer::Seal(std::uint8_t* message, std::size_t bytes) {
   const std::string number = Number(++sent_);
   std::uint8_t* const mac =
       std::ranges::copy(number, std::ranges::copy("\7MESSAGE"sv, message).out).out;
   std::uint8_t* const content = mac + kMac;
   crypto_box_detached_afternm(content, mac, content, bytes + 1,
-                              MessageNonce(is_server_, number).data(), shared_.data());
+                              NonceOf("CurveZMQMESSAGES", number).data(), shared_.bytes.data());
 }
 
-std::string_view CurveBox::Open(char* message, std::size_t size) {
+std::string_view CurveServer::Open(char* message, std::size_t size) {
   const std::string_view sealed(message, size);
   if (size < kSealBytes || !sealed.starts_with("\7MESSAGE"sv)) {
     return {};
@@ -88,15 +79,13 @@ std::string_view CurveBox::Open(char* message, std::size_t size) {
   const std::size_t bytes = size - (kSealBytes - 1);
   if (NumberOf(number) <= received_ ||
       crypto_box_open_detached_afternm(content, content, mac, bytes,
-                                       MessageNonce(!is_server_, number).data(),
-                                       shared_.data()) != 0) {
+                                       NonceOf("CurveZMQMESSAGEC", number).data(),
+                                       shared_.bytes.data()) != 0) {
     return {};
   }
   received_ = NumberOf(number);
   return Text(content, bytes);
 }
-
-// --- the server
 
 std::string CurveServer::Welcome(std::string_view hello) {
   if (hello.size() != kHelloBytes || !hello.starts_with("\5HELLO\1"sv)) {
@@ -110,7 +99,8 @@ std::string CurveServer::Welcome(std::string_view hello) {
     return {};
   }
   session_ = keys::NewLinkKeys();
-  if (crypto_box_beforenm(shared_.data(), client_.data(), session_.secret.bytes.data()) != 0) {
+  if (crypto_box_beforenm(shared_.bytes.data(), client_.data(), session_.secret.bytes.data()) !=
+      0) {
     return {};  // a key that would make the shared one known to all
   }
   // The cookie would hold this state if the server kept none until INITIATE; it does keep it.
@@ -138,7 +128,7 @@ std::optional<keys::PublicKey> CurveServer::Identify(std::string_view initiate) 
   auto* const open = reinterpret_cast<std::uint8_t*>(content.data());
   if (crypto_box_open_easy_afternm(open, Bytes(box), box.size(),
                                    NonceOf("CurveZMQINITIATE", number).data(),
-                                   shared_.data()) != 0) {
+                                   shared_.bytes.data()) != 0) {
     return std::nullopt;
   }
   received_ = NumberOf(number);
@@ -161,70 +151,8 @@ std::string CurveServer::Ready(std::string_view metadata) {
   std::string box(metadata.size() + kMac, '\0');
   const int sealed = crypto_box_easy_afternm(
       reinterpret_cast<std::uint8_t*>(box.data()), Bytes(metadata), metadata.size(),
-      NonceOf("CurveZMQREADY---", number).data(), shared_.data());
+      NonceOf("CurveZMQREADY---", number).data(), shared_.bytes.data());
   return sealed == 0 ? "\5READY" + number + box : std::string();
-}
-
-// --- the client
-
-std::string CurveClient::Hello() {
-  std::string hello = "\5HELLO\1";
-  hello.resize(kHelloKey);
-  hello += Text(session_.public_key.bytes.data(), session_.public_key.bytes.size());
-  const std::string number = Number(++sent_);
-  const std::array<std::uint8_t, kZeros> zeros{};
-  std::array<std::uint8_t, kZeros + kMac> box;
-  const int sealed = crypto_box_easy(box.data(), zeros.data(), zeros.size(),
-                                     NonceOf("CurveZMQHELLO---", number).data(),
-                                     keys_.server.bytes.data(), session_.secret.bytes.data());
-  return sealed == 0 ? hello.append(number).append(Text(box.data(), box.size())) : std::string();
-}
-
-std::string CurveClient::Initiate(std::string_view welcome, std::string_view metadata) {
-  std::array<std::uint8_t, 32 + kCookie> content;
-  if (welcome.size() != kWelcomeBytes || !welcome.starts_with("\7WELCOME"sv) ||
-      crypto_box_open_easy(content.data(), Bytes(welcome) + kWelcomeBox, content.size() + kMac,
-                           NonceOf("WELCOME-", welcome.substr(8, kLongNonce)).data(),
-                           keys_.server.bytes.data(), session_.secret.bytes.data()) != 0 ||
-      crypto_box_beforenm(shared_.data(), content.data(), session_.secret.bytes.data()) != 0) {
-    return {};
-  }
-  // The vouch (see CurveServer::Identify).
-  std::array<std::uint8_t, 64> vouch;
-  std::ranges::copy(keys_.server.bytes,
-                    std::ranges::copy(session_.public_key.bytes, vouch.begin()).out);
-  std::string random(kLongNonce, '\0');
-  randombytes_buf(random.data(), random.size());
-  std::array<std::uint8_t, vouch.size() + kMac> vouch_box;
-  if (crypto_box_easy(vouch_box.data(), vouch.data(), vouch.size(),
-                      NonceOf("VOUCH---", random).data(), content.data(),
-                      keys_.own.secret.bytes.data()) != 0) {
-    return {};
-  }
-  const std::string said = std::string(Text(keys_.own.public_key.bytes.data(), 32)) + random +
-                           std::string(Text(vouch_box.data(), vouch_box.size())) +
-                           std::string(metadata);
-  const std::string number = Number(++sent_);
-  std::string box(said.size() + kMac, '\0');
-  const int sealed =
-      crypto_box_easy_afternm(reinterpret_cast<std::uint8_t*>(box.data()), Bytes(said), said.size(),
-                              NonceOf("CurveZMQINITIATE", number).data(), shared_.data());
-  return sealed == 0
-             ? "\10INITIATE" + std::string(Text(content.data() + 32, kCookie)) + number + box
-             : std::string();
-}
-
-bool CurveClient::IsReady(std::string_view ready) {
-  if (ready.size() < kReadyBox + kMac || !ready.starts_with("\5READY"sv)) {
-    return false;
-  }
-  const std::string_view number = ready.substr(6, kShortNonce);
-  const std::string_view box = ready.substr(kReadyBox);
-  std::string metadata(box.size() - kMac, '\0');
-  received_ = NumberOf(number);
-  return crypto_box_open_easy_afternm(reinterpret_cast<std::uint8_t*>(metadata.data()), Bytes(box),
-                                      box.size(), NonceOf("CurveZMQREADY---", number).data(),
-                                      shared_.data()) == 0;
 }
 
 }  // namespace cairn::net

@@ -19,6 +19,12 @@ struct PeerAddress {
   std::optional<keys::PublicKey> key = std::nullopt;  ///< All nodes have one, or none.
 };
 
+/// The keys of an encrypted link, seen from the side that connects.
+struct DialKeys {
+  keys::LinkKeys own;
+  keys::PublicKey server;  ///< Nobody else can answer.
+};
+
 /// The IP address of a host name (or address), IPv4 if there is one.
 /// Other, with what to do, if the name is unknown.
 [[nodiscard]] Result<std::string> ResolveAddress(const std::string& host);

@@ -112,7 +112,6 @@ void Listener::Close(Id id) {
   Connection& connection = *found->second;
   ::close(connection.fd);
   strangers_.Remove(id, connection.remote);
-  calls_ -= connection.call == Stage::kNone ? 0 : 1;
   held_ -= connection.in.capacity();
   unsent_ -= connection.unsent;
   news_.push_back(id);
@@ -150,15 +149,9 @@ void Listener::Look() {
       connection.ends = connection.ends || (event.events & (EPOLLRDHUP | EPOLLHUP)) != 0;
       Enqueue(connection);
     }
-    if ((event.events & EPOLLOUT) != 0 && connection.call == Stage::kConnecting) {
-      Introduce(connection);
-    }
     if ((event.events & EPOLLOUT) != 0 && connection.blocked) {
       connection.blocked = false;
       sending_.push_back(connection.id);
-      if (connection.call != Stage::kNone) {
-        connection.heard = clock_;  // it takes what it is sent
-      }
     }
   }
   SendOn();
@@ -223,7 +216,7 @@ Listener::Next Listener::Receive() {
     if (connection.paused || connection.doomed) {
       continue;
     }
-    if (answers_ >= kAnswersATurn && !connection.in.open() && connection.call == Stage::kNone) {
+    if (answers_ >= kAnswersATurn && !connection.in.open()) {
       connection.queued = true;
       introductions_.push_back(connection.id);
       continue;
@@ -256,7 +249,7 @@ Listener::Next Listener::Receive() {
         EnqueueIfMore(connection);
         break;
       case ZmtpReader::Next::kAnswer:
-        answers_ += connection.call == Stage::kNone ? 1 : 0;
+        ++answers_;
         connection.heard = clock_;
         SendNow(connection, connection.in.answer());
         EnqueueIfMore(connection);
@@ -289,9 +282,6 @@ bool Listener::Read(Connection& connection) {
   if (count > 0) {
     const auto bytes = static_cast<std::size_t>(count);
     received_ += bytes;
-    if (connection.call != Stage::kNone) {
-      connection.heard = clock_;  // who is called may have nothing to say but signs of life
-    }
     if (connection.in.held() == 0) {
       connection.coming.Begin(clock_);
     }
@@ -306,15 +296,6 @@ bool Listener::Read(Connection& connection) {
     Doom(connection);
   }
   return false;
-}
-
-std::string Listener::source() const {
-  sockaddr_storage address{};
-  socklen_t size = sizeof address;
-  if (::getpeername(current_->fd, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-    return current_->remote;  // the connection is gone
-  }
-  return EndpointText(address, size);
 }
 
 // --- time
@@ -336,7 +317,6 @@ void Listener::Tend() {
   if (!accepting_) {
     SetAccepting(true);
   }
-  TendCalls();
   CloseStalled();
 }
 

@@ -1,8 +1,11 @@
 #pragma once
-// A port to which anybody may connect with ZeroMQ's protocol. It keeps the connections, the data
-// that they send, and the data that is still to be sent to them. The bytes are bounded for each
-// connection and for all of them together. One thread owns it; no call blocks. It can also connect to
-// other ports (Call), and then treats both kinds of connections alike.
+// The client port, to which anybody may connect with ZeroMQ's protocol. It keeps the connections, the
+// data that they send, and the data that is still to be sent to them. The bytes are bounded for each
+// connection and for all of them together. One thread owns it; no call blocks.
+//
+// It is no ROUTER socket of libzmq, as the peer port is, because clients are not trusted as nodes are. A
+// ROUTER can't bound a message of many frames, stop reading from one connection, close one, or take
+// clients with and without keys at the same time.
 //
 // Connections take turns: after each message another connection with a message is served. A
 // connection is not read from if it is paused, or if there is no memory for its frame; then the
@@ -13,8 +16,8 @@
 // processor time, so only a bounded number of introductions goes on in one turn. Strangers are closed
 // before all others when connections run out.
 //
-// Files: listener.cc (incoming data), listener_accept.cc (new connections), listener_call.cc (connections
-// to other ports), listener_send.cc (outgoing data).
+// Files: listener.cc (incoming data), listener_accept.cc (new connections),
+// listener_send.cc (outgoing data).
 
 #include <chrono>
 #include <cstddef>
@@ -52,7 +55,7 @@ class Listener {
   };
 
   /// Starts to listen. Other, with the address and what to do, if that fails. `setting` names what
-  /// to change in the cluster file ("peer_port").
+  /// to change in the cluster file ("client_port").
   static Result<std::unique_ptr<Listener>> Open(const Bounds& bounds, const std::string& host,
                                                 std::uint16_t port, const std::string& setting);
   ~Listener();
@@ -62,13 +65,8 @@ class Listener {
   /// From now on admits only these; closes the connections of all others. Null: admits everybody.
   void SetAdmission(std::shared_ptr<const Admission> admission);
 
-  /// Begins to connect to a port at this IP address. `keys`: nothing if the connection is not encrypted.
-  /// 0 if that is not possible now. A connection that fails or ends is closed, and not opened again.
-  Id Call(const std::string& address, std::uint16_t port, const std::optional<DialKeys>& keys);
   /// Closes a connection and drops what is queued for it. No effect if it is closed.
   void Close(Id id);
-  /// Whether the connection is there, and both sides have introduced themselves.
-  [[nodiscard]] bool IsOpen(Id id) const;
 
   /// Readable while Look has something to do.
   [[nodiscard]] int descriptor() const { return epoll_; }
@@ -92,17 +90,12 @@ class Listener {
   };
   [[nodiscard]] Next Receive();
   [[nodiscard]] Id from() const { return current_->id; }
-  /// Whether the message came over a connection that Call has opened.
-  [[nodiscard]] bool called() const { return current_->call != Stage::kNone; }
   [[nodiscard]] std::string_view body() const { return current_->in.body(); }
   [[nodiscard]] bool delimited() const { return current_->in.delimited(); }
   /// The key that the sender has proved; nothing if the connection is not encrypted.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return current_->in.key(); }
   /// The address that the message came from, for people: an IP address.
   [[nodiscard]] const std::string& remote() const { return current_->remote; }
-  /// The same with the port of the connection, by which a person finds the process: "address:port".
-  /// Use it rarely: it makes a system call.
-  [[nodiscard]] std::string source() const;
 
   /// Sends at once what the kernel accepts, and the rest later. False if the connection is closed.
   bool Send(Id to, ZmtpFrame frame, bool delimited);
@@ -114,8 +107,7 @@ class Listener {
   /// Connections that were closed, or whose queue became empty, since the last call.
   [[nodiscard]] std::vector<Id> TakeNews() { return std::exchange(news_, {}); }
   [[nodiscard]] bool Has(Id id) const { return connections_.contains(id); }
-  /// The connections are those that others have opened.
-  [[nodiscard]] Traffic traffic() const { return {received_, sent_, connections_.size() - calls_}; }
+  [[nodiscard]] Traffic traffic() const { return {received_, sent_, connections_.size()}; }
 
  private:
   using Time = std::chrono::steady_clock::duration;  // by clock_
@@ -131,8 +123,6 @@ class Listener {
     ZmtpFrame memory;
     std::string_view rest;
   };
-  /// Of a connection that Call has opened.
-  enum class Stage : std::uint8_t { kNone, kConnecting, kConnected };
   struct Connection {
     Connection(Id name, int descriptor, std::string address, ZmtpReader reader, Time now)
         : id(name), fd(descriptor), remote(std::move(address)), in(std::move(reader)), heard(now) {}
@@ -153,17 +143,12 @@ class Listener {
     Progress going;
     bool blocked = false;  // the kernel accepts no more data
     bool late = false;     // the kernel did not accept all of `out`
-    Stage call = Stage::kNone;
-    Time pinged{};  // when a call was last asked for a sign of life
   };
 
   Listener(const Bounds& bounds, int socket, int epoll);
   static bool WatchSocket(int epoll, int fd, std::uint32_t events, Id id);
   void Accept();
   void Admit(int fd, std::string remote);
-  void Introduce(Connection& connection);
-  [[nodiscard]] bool IsLost(const Connection& call) const;
-  void TendCalls();
   void Enqueue(Connection& connection);
   void EnqueueIfMore(Connection& connection);
   void Release(Connection& connection);
@@ -189,7 +174,6 @@ class Listener {
   Connection* current_ = nullptr;
   std::shared_ptr<const Admission> admission_;
   Strangers strangers_;
-  std::size_t calls_ = 0;
   std::size_t answers_ = 0;        // to introductions, in this turn
   std::vector<Id> introductions_;  // wait for the next turn
   std::deque<Id> ready_;
@@ -207,8 +191,5 @@ class Listener {
   Time last_tend_{};
   std::chrono::steady_clock::time_point last_ping_;
 };
-
-/// Says whom the listener has just denied. `port`: "client port".
-[[nodiscard]] std::string DeniedText(const Listener& listener, const std::string& port);
 
 }  // namespace cairn::net

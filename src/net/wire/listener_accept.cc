@@ -53,7 +53,7 @@ bool Listener::MakeRoom() {
     Close(first);
   } else if (full) {
     Close(std::ranges::min_element(connections_, {}, [](const auto& entry) {
-            return entry.second->call == Stage::kNone ? entry.second->heard : Time::max();
+            return entry.second->heard;
           })->first);
   }
   return true;
@@ -77,7 +77,7 @@ void Listener::Admit(int fd, std::string remote) {
 void Listener::SetAdmission(std::shared_ptr<const Admission> admission) {
   admission_ = std::move(admission);
   for (const auto& [id, connection] : connections_) {
-    if (connection->call == Stage::kNone && !IsAdmitted(*connection)) {
+    if (!IsAdmitted(*connection)) {
       Doom(*connection);
     }
   }

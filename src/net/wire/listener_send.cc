@@ -109,11 +109,4 @@ void Listener::SendOn() {
   }
 }
 
-std::string DeniedText(const Listener& listener, const std::string& port) {
-  const auto& key = listener.key();
-  return "refused a connection from " + listener.remote() + " to the " + port + ": " +
-         (key ? "its key " + key->Text() + " is not in the cluster file"
-              : "it has no key, or takes this node's key for another one");
-}
-
 }  // namespace cairn::net

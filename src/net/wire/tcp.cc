@@ -1,8 +1,8 @@
 #include "net/wire/tcp.h"
 
+#include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -87,26 +87,10 @@ Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::str
   return fd;
 }
 
-int ConnectTo(const std::string& address, std::uint16_t port) {
-  const auto at = AddressOf(address, port);
-  const int fd = at == nullptr ? -1 : NewSocket(*at);
-  if (fd >= 0) {
-    // If the kernel gives it a port at which a node of this machine wants to listen, the node still can.
-    Set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  }
-  const bool begins =
-      fd >= 0 && (::connect(fd, at->ai_addr, at->ai_addrlen) == 0 || errno == EINPROGRESS);
-  return begins ? fd : Abandon(fd);
-}
-
-bool IsItsOwnPeer(int fd) {
-  sockaddr_storage own{};
-  sockaddr_storage peer{};
-  socklen_t own_size = sizeof own;
-  socklen_t peer_size = sizeof peer;
-  return ::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &own_size) == 0 &&
-         ::getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &peer_size) == 0 &&
-         EndpointText(own, own_size) == EndpointText(peer, peer_size);
+std::uint64_t BytesReceived(int fd) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
 }
 
 void QueueLittle(int fd) { Set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kKernelUnsent); }
@@ -127,11 +111,17 @@ std::string AddressText(const sockaddr_storage& address, socklen_t size) {
   return error == 0 ? text.data() : "an unknown address";
 }
 
+std::uint16_t PortOf(const sockaddr_storage& address) {
+  if (address.ss_family == AF_INET6) {
+    return ntohs(reinterpret_cast<const sockaddr_in6&>(address).sin6_port);
+  }
+  return address.ss_family == AF_INET
+             ? ntohs(reinterpret_cast<const sockaddr_in&>(address).sin_port)
+             : 0;
+}
+
 std::string EndpointText(const sockaddr_storage& address, socklen_t size) {
-  const in_port_t port = address.ss_family == AF_INET6
-                             ? reinterpret_cast<const sockaddr_in6&>(address).sin6_port
-                             : reinterpret_cast<const sockaddr_in&>(address).sin_port;
-  return AddressText(address, size) + ":" + std::to_string(ntohs(port));
+  return AddressText(address, size) + ":" + std::to_string(PortOf(address));
 }
 
 void RaiseFileLimit() {

@@ -1,5 +1,5 @@
 #pragma once
-// Kernel sockets: a listening socket, a connecting one, and their options.
+// Kernel sockets: a listening socket, and the options and addresses of connections.
 
 #include <sys/socket.h>
 
@@ -14,16 +14,14 @@ namespace cairn::net {
 /// `setting` names what to change in the cluster file ("peer_port").
 [[nodiscard]] Result<int> ListenAt(const std::string& host, std::uint16_t port,
                                    const std::string& setting);
-/// Returns a non-blocking socket that begins to connect to the port at this IP address; -1 if that is
-/// not possible.
-[[nodiscard]] int ConnectTo(const std::string& address, std::uint16_t port);
-/// Whether a socket has connected to its own port. The kernel does that by chance if nobody listens at a
-/// port from which it takes those of outgoing connections; nobody else can listen there then.
-[[nodiscard]] bool IsItsOwnPeer(int fd);
 /// Sets options: small messages are sent at once, and a peer that disappears silently is detected.
 void TuneConnection(int fd);
+/// Bytes that have arrived over a connection; 0 if `fd` is none.
+[[nodiscard]] std::uint64_t BytesReceived(int fd);
 /// The kernel queues little unsent data for the connection, so that the caller can count the rest.
 void QueueLittle(int fd);
+/// The port of an IP address; 0 for an address of another family.
+[[nodiscard]] std::uint16_t PortOf(const sockaddr_storage& address);
 /// An IP address as text for people.
 [[nodiscard]] std::string AddressText(const sockaddr_storage& address, socklen_t size);
 /// The same with the port: "address:port".

@@ -57,6 +57,7 @@ struct PeerHeader {
   Incarnation incarnation = 0;
   replica::Stamp stamp = {};
   replica::Seen seen = {};
+  bool echoes = false;  ///< The sender answers an AskEcho (peer_codec.h).
 };
 
 /// The header of frames between client and node.

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -18,8 +19,6 @@ namespace {
 constexpr int kReconnect = 50;
 constexpr int kReconnectMax = 500;
 constexpr int kConnectTimeout = 2000;
-// Milliseconds. Until then a half-open connection takes a file descriptor.
-constexpr int kHandshakeMillis = 5000;
 // Milliseconds. TCP alone takes minutes to notice a cut cable.
 constexpr int kHeartbeat = 1000;
 constexpr int kHeartbeatTimeout = 3000;
@@ -43,6 +42,36 @@ void SetCommon(zmq::socket_t& socket, const SocketBounds& bounds, const std::str
 
 }  // namespace
 
+void SetDialKeys(zmq::socket_t& socket, const DialKeys& keys) {
+  socket.set(zmq::sockopt::curve_serverkey, zmq::buffer(keys.server.bytes));
+  socket.set(zmq::sockopt::curve_publickey, zmq::buffer(keys.own.public_key.bytes));
+  socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(keys.own.secret.bytes));
+}
+
+zmq::socket_t MonitorOf(zmq::context_t& context, zmq::socket_t& socket, int events) {
+  // ZeroMQ frees the name of a closed monitor later, so no name is used twice.
+  static std::atomic<std::uint64_t> monitors = 0;
+  const std::string name = "inproc://monitor-" + std::to_string(++monitors);
+  zmq::socket_t monitor(context, zmq::socket_type::pair);
+  monitor.set(zmq::sockopt::rcvhwm, 0);  // a full queue would block ZeroMQ's thread
+  if (zmq_socket_monitor(socket.handle(), name.c_str(), events) != 0) {
+    throw zmq::error_t();
+  }
+  monitor.connect(name);
+  return monitor;
+}
+
+std::optional<ConnectionEvent> EventIn(const zmq::message_t& frame) {
+  ConnectionEvent event;
+  if (frame.size() != sizeof event.kind + sizeof event.value || !frame.more()) {
+    return std::nullopt;
+  }
+  const auto* bytes = static_cast<const char*>(frame.data());
+  std::memcpy(&event.kind, bytes, sizeof event.kind);
+  std::memcpy(&event.value, bytes + sizeof event.kind, sizeof event.value);
+  return event;
+}
+
 Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bounds,
                                  const std::string& host, std::uint16_t port,
                                  const std::optional<DialKeys>& keys,
@@ -52,9 +81,7 @@ Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bo
     zmq::socket_t socket(context, zmq::socket_type::dealer);
     SetCommon(socket, bounds, host);
     if (keys) {
-      socket.set(zmq::sockopt::curve_serverkey, zmq::buffer(keys->server.bytes));
-      socket.set(zmq::sockopt::curve_publickey, zmq::buffer(keys->own.public_key.bytes));
-      socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(keys->own.secret.bytes));
+      SetDialKeys(socket, *keys);
     }
     // Without this option messages for a peer that is down are queued until it returns.
     socket.set(zmq::sockopt::immediate, true);
@@ -73,30 +100,15 @@ Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bo
 }
 
 RefusalWatch::RefusalWatch(zmq::context_t& context, zmq::socket_t& socket)
-    : events_(context, zmq::socket_type::pair) {
-  const std::string name =
-      "inproc://refusals-" + std::to_string(reinterpret_cast<std::uintptr_t>(socket.handle()));
-  constexpr int kWanted = ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
-  if (zmq_socket_monitor(socket.handle(), name.c_str(), kWanted) != 0) {
-    throw zmq::error_t();
-  }
-  events_.connect(name);
-}
+    : events_(MonitorOf(context, socket,
+                        ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)) {}
 
 RefusalWatch::Refusal RefusalWatch::Look() {
   Refusal refusal = Refusal::kNone;
   zmq::message_t frame;
   while (TryReceive(events_, frame)) {
-    // The first frame of an event is its number and a value; the second is the address.
-    std::uint16_t event = 0;
-    std::uint32_t value = 0;
-    if (frame.size() != sizeof event + sizeof value || !frame.more()) {
-      continue;
-    }
-    const auto* bytes = static_cast<const char*>(frame.data());
-    std::memcpy(&event, bytes, sizeof event);
-    std::memcpy(&value, bytes + sizeof event, sizeof value);
-    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
+    const auto [kind, value] = EventIn(frame).value_or(ConnectionEvent{});
+    if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
       constexpr std::uint32_t kUnknownKey = 400;
       refusal = value == kUnknownKey ? Refusal::kOwnKey : Refusal::kServerKey;
     } else if (value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {

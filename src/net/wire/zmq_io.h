@@ -9,10 +9,26 @@
 #include <zmq.hpp>
 
 #include "common/status.h"
-#include "net/wire/curve.h"
+#include "net/wire/endpoint.h"
 #include "net/wire/wire.h"
 
 namespace cairn::net {
+
+/// Milliseconds that a handshake may take. Until then a half-open connection takes a descriptor.
+inline constexpr int kHandshakeMillis = 5000;
+
+/// Makes the socket a CURVE client. Throws zmq::error_t.
+void SetDialKeys(zmq::socket_t& socket, const DialKeys& keys);
+
+/// What has happened to a connection, as zmq_socket_monitor(3) describes it.
+struct ConnectionEvent {
+  std::uint16_t kind = 0;  ///< ZMQ_EVENT_…
+  std::uint32_t value = 0;
+};
+/// A socket that receives these events of `socket`, which has no connection yet. Throws zmq::error_t.
+[[nodiscard]] zmq::socket_t MonitorOf(zmq::context_t& context, zmq::socket_t& socket, int events);
+/// The event in a frame of such a socket; nothing for the frame that follows it, with the address.
+[[nodiscard]] std::optional<ConnectionEvent> EventIn(const zmq::message_t& frame);
 
 /// Limits for the memory of one socket.
 struct SocketBounds {

@@ -49,7 +49,7 @@ std::uint8_t* ZmtpFrame::Allocate(std::size_t bytes) {
   return memory_.get() + kHeadroom;
 }
 
-std::string_view ZmtpFrame::Close(bool delimited, CurveBox* curve) {
+std::string_view ZmtpFrame::Close(bool delimited, CurveServer* curve) {
   CAIRN_CHECK(memory_ != nullptr, "a frame has a body");
   std::uint8_t* const body = memory_.get() + kHeadroom;
   const std::size_t seal = curve == nullptr ? 0 : kSealBytes;
@@ -67,17 +67,6 @@ std::string_view ZmtpFrame::Close(bool delimited, CurveBox* curve) {
     curve->Seal(body - kSealBytes, bytes_);
   }
   return {reinterpret_cast<const char*>(at), static_cast<std::size_t>(body + bytes_ - at)};
-}
-
-ZmtpReader::ZmtpReader(std::size_t max_frame_bytes, const std::optional<DialKeys>& keys)
-    : max_frame_bytes_(max_frame_bytes),
-      client_(keys ? std::make_unique<CurveClient>(*keys) : nullptr) {}
-
-CurveBox* ZmtpReader::curve() {
-  if (client_ != nullptr) {
-    return client_.get();
-  }
-  return server_.get();
 }
 
 ZmtpReader::Head ZmtpReader::HeadOf() const {
@@ -175,14 +164,10 @@ ZmtpReader::Next ZmtpReader::TakeFrame(std::uint8_t flags) {
       return TakeHello();
     case State::kInitiate:
       return TakeInitiate();
-    case State::kWelcome:
-      return TakeWelcome();
-    case State::kSealedReady:
-      return TakeSealedReady();
     default:
       break;
   }
-  CurveBox* const box = curve();
+  CurveServer* const box = curve();
   if (box == nullptr) {
     return (flags & kFrameCommand) != 0 ? TakeCommand() : TakePart((flags & kFrameMore) != 0);
   }

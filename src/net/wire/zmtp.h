@@ -1,10 +1,7 @@
 #pragma once
-// The part of ZMTP 3 (rfc.zeromq.org/spec/23 and 37) that a node needs: it accepts connections from
-// DEALERs and REQs, and is a DEALER where it connects to another node. It has no socket: bytes go in,
-// messages come out. Clients use ZeroMQ's own implementation. Nodes do not, for three reasons: a
-// stranger can drive a bound ZeroMQ socket into an assertion (by a full receive queue, or two
-// connections of one name); ZeroMQ does not tell how many bytes are queued for whom; and it sends in a
-// thread of its own, whose wake-up takes longer than sending a small message.
+// The part of ZMTP 3 (rfc.zeromq.org/spec/23 and 37) that the client port needs: it accepts connections
+// from DEALERs and REQs. It has no socket: bytes go in, messages come out. listener.h says why the port
+// does not use libzmq.
 //
 //   body                from a DEALER
 //   empty | body        from a REQ: the reply needs the empty frame too
@@ -35,13 +32,11 @@ inline constexpr std::uint8_t kSealedCommand = 2;
 /// What the bound side sends first. Without an admission: the greeting (mechanism NULL) and READY.
 /// With one, only the beginning of the greeting: the other side says first whether it has a key.
 [[nodiscard]] std::string ZmtpGreeting(bool has_admission = false);
-/// What the side that connects sends first: the greeting and, unless it has keys, READY.
-[[nodiscard]] std::string ZmtpCall(bool has_keys);
 /// A ping. The other side answers it, and counts it as a sign of life. `curve` seals it; null: the
 /// connection is not encrypted.
-[[nodiscard]] std::string ZmtpPing(CurveBox* curve = nullptr);
+[[nodiscard]] std::string ZmtpPing(CurveServer* curve = nullptr);
 /// The answer to a ping with this context.
-[[nodiscard]] std::string ZmtpPong(std::string_view context, CurveBox* curve = nullptr);
+[[nodiscard]] std::string ZmtpPong(std::string_view context, CurveServer* curve = nullptr);
 
 /// An outgoing message: one piece of memory that is written once.
 class ZmtpFrame {
@@ -51,7 +46,7 @@ class ZmtpFrame {
   /// Returns the frame as it is sent, after an empty frame if the other side wants one
   /// (`delimited`). `curve` seals both. Requires: Allocate was called; frames are sent in the order
   /// in which they are closed.
-  [[nodiscard]] std::string_view Close(bool delimited, CurveBox* curve = nullptr);
+  [[nodiscard]] std::string_view Close(bool delimited, CurveServer* curve = nullptr);
 
  private:
   std::unique_ptr<std::uint8_t[]> memory_;
@@ -66,8 +61,6 @@ class ZmtpReader {
   explicit ZmtpReader(std::size_t max_frame_bytes,
                       std::shared_ptr<const Admission> admission = nullptr)
       : max_frame_bytes_(max_frame_bytes), admission_(std::move(admission)) {}
-  /// For the side that connects. `keys`: nothing if the connection is not encrypted.
-  ZmtpReader(std::size_t max_frame_bytes, const std::optional<DialKeys>& keys);
 
   enum class Next : std::uint8_t {
     kNothing,  ///< More bytes are needed.
@@ -98,7 +91,7 @@ class ZmtpReader {
   /// The key that the other side has proved; nothing if it has none.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return key_; }
   /// Seals what is sent; null if the connection is not encrypted.
-  [[nodiscard]] CurveBox* curve();
+  [[nodiscard]] CurveServer* curve() { return server_.get(); }
 
   [[nodiscard]] std::string_view body() const { return body_; }
   [[nodiscard]] bool delimited() const { return delimited_; }
@@ -106,11 +99,9 @@ class ZmtpReader {
  private:
   enum class State : std::uint8_t {
     kGreeting,
-    kHello,        // the server waits for HELLO
-    kInitiate,     // the server waits for INITIATE
-    kWelcome,      // the client waits for WELCOME
-    kSealedReady,  // the client waits for READY
-    kReady,        // either side waits for READY, and nothing is encrypted
+    kHello,     // the server waits for HELLO
+    kInitiate,  // the server waits for INITIATE
+    kReady,     // the server waits for READY, and nothing is encrypted
     kOpen,
     kBroken
   };
@@ -121,7 +112,7 @@ class ZmtpReader {
   };
   [[nodiscard]] std::string_view bytes() const { return {memory_.get() + begin_, end_ - begin_}; }
   [[nodiscard]] Head HeadOf() const;
-  [[nodiscard]] bool is_sealed() const { return server_ != nullptr || client_ != nullptr; }
+  [[nodiscard]] bool is_sealed() const { return server_ != nullptr; }
   [[nodiscard]] std::size_t most_bytes() const {
     return max_frame_bytes_ + (is_sealed() ? kSealBytes : 0);
   }
@@ -132,8 +123,6 @@ class ZmtpReader {
   Next Greet(std::string_view mechanism);
   Next TakeHello();
   Next TakeInitiate();
-  Next TakeWelcome();
-  Next TakeSealedReady();
   Next Deny(std::string_view reason);
   Next TakeFrame(std::uint8_t flags);
   Next TakeCommand();
@@ -141,8 +130,7 @@ class ZmtpReader {
 
   std::size_t max_frame_bytes_;
   std::shared_ptr<const Admission> admission_;
-  std::unique_ptr<CurveServer> server_;  // null, like client_, if this side is not encrypted
-  std::unique_ptr<CurveClient> client_;
+  std::unique_ptr<CurveServer> server_;  // null if the connection is not encrypted
   std::optional<keys::PublicKey> key_;
   std::string answer_;
   State state_ = State::kGreeting;

@@ -17,7 +17,6 @@ constexpr std::size_t kMaxPingContext = 16;
 constexpr std::string_view kUnknownKey = "400";
 constexpr std::string_view kWrongServerKey = "500";
 constexpr std::string_view kRouter("\x0bSocket-Type\0\0\0\6ROUTER", 22);
-constexpr std::string_view kDealer("\x0bSocket-Type\0\0\0\6DEALER", 22);
 
 std::string CommandFrame(std::string_view body) {
   std::string head;
@@ -32,7 +31,7 @@ std::string CommandFrame(std::string_view body) {
   return head.append(body);
 }
 
-std::string Command(std::string_view name, std::string_view data, CurveBox* curve = nullptr) {
+std::string Command(std::string_view name, std::string_view data, CurveServer* curve = nullptr) {
   std::string body(1, static_cast<char>(name.size()));
   body.append(name).append(data);
   if (curve == nullptr) {
@@ -72,15 +71,11 @@ std::string ZmtpGreeting(bool has_admission) {
                        : Greeting("NULL", false) + Command("READY", kRouter);
 }
 
-std::string ZmtpCall(bool has_keys) {
-  return has_keys ? Greeting("CURVE", false) : Greeting("NULL", false) + Command("READY", kDealer);
-}
-
-std::string ZmtpPing(CurveBox* curve) {
+std::string ZmtpPing(CurveServer* curve) {
   return Command("PING", std::string_view("\0\0", 2), curve);
 }
 
-std::string ZmtpPong(std::string_view context, CurveBox* curve) {
+std::string ZmtpPong(std::string_view context, CurveServer* curve) {
   return Command("PONG", context, curve);
 }
 
@@ -103,11 +98,6 @@ ZmtpReader::Next ZmtpReader::Greet(std::string_view mechanism) {
     return mechanism.starts_with(name) &&
            mechanism.find_first_not_of('\0', name.size()) == std::string_view::npos;
   };
-  if (client_ != nullptr) {
-    state_ = State::kWelcome;
-    answer_ = CommandFrame(client_->Hello());
-    return is("CURVE") ? Next::kAnswer : Break();
-  }
   if (admission_ == nullptr) {
     state_ = State::kReady;
     return is("NULL") ? Next::kNothing : Break();
@@ -160,18 +150,6 @@ ZmtpReader::Next ZmtpReader::TakeInitiate() {
   state_ = State::kOpen;
   answer_ = CommandFrame(server_->Ready(kRouter));
   return Next::kAnswer;
-}
-
-ZmtpReader::Next ZmtpReader::TakeWelcome() {
-  const std::string initiate = client_->Initiate(body_, kDealer);
-  answer_ = CommandFrame(initiate);
-  state_ = State::kSealedReady;
-  return initiate.empty() ? Break() : Next::kAnswer;
-}
-
-ZmtpReader::Next ZmtpReader::TakeSealedReady() {
-  state_ = State::kOpen;
-  return client_->IsReady(body_) ? Next::kNothing : Break();
 }
 
 ZmtpReader::Next ZmtpReader::TakeCommand() {

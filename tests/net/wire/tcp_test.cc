@@ -73,26 +73,6 @@ TEST(TcpTest, SmallMessagesLeaveAtOnceAndADeadPeerIsNoticed) {
   ::close(fd);
 }
 
-TEST(TcpTest, ASocketThatHasConnectedToItselfIsNoticedAndKeepsNobodyFromItsPort) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int yes = 1;
-  ASSERT_EQ(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);  // as ConnectTo
-  const sockaddr_in own = testing::Loopback(testing::BindToAny(fd));
-  ASSERT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&own), sizeof own), 0);
-  EXPECT_TRUE(IsItsOwnPeer(fd));
-  ::close(fd);
-  const Result<int> later = ListenAt("127.0.0.1", ntohs(own.sin_port), "port");
-  ASSERT_TRUE(later.ok()) << later.status().message();
-  ::close(later.value());
-  const std::uint16_t port = testing::FreePort();
-  const Result<int> other = ListenAt("127.0.0.1", port, "port");
-  const int caller = ConnectTo("127.0.0.1", port);
-  EXPECT_FALSE(IsItsOwnPeer(caller));
-  EXPECT_EQ(Option(caller, SOL_SOCKET, SO_REUSEADDR), 1);
-  ::close(caller);
-  ::close(other.value());
-}
-
 TEST(TcpTest, AddressesAreWrittenAsPeopleWriteThem) {
   const sockaddr_in four = testing::Loopback(5001);
   EXPECT_EQ(AddressText(StorageOf(&four, sizeof four), sizeof four), "127.0.0.1");

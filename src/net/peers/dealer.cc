@@ -1,0 +1,62 @@
+#include "net/peers/dealer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cairn::net {
+namespace {
+
+// Only echoes and refusals come back.
+constexpr std::int64_t kMostBytesBack = 4096;
+// Milliseconds; ZeroMQ adds up to as much again. A restarted node should be found soon.
+constexpr int kConnectEvery = 35;
+constexpr int kConnectFor = 2000;
+
+}  // namespace
+
+Dealer::Dealer(SocketSet* sockets, std::string address)
+    : socket_(sockets, zmq::socket_type::dealer,
+              ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED),
+      address_(std::move(address)) {}
+
+Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::string& address,
+                                             std::uint16_t port,
+                                             const std::optional<DialKeys>& keys) {
+  try {
+    std::unique_ptr<Dealer> dealer(new Dealer(sockets, address));
+    // It has no routing id, so that a restarted node is never mistaken for its dead connection.
+    zmq::socket_t& socket = dealer->socket_.get();
+    socket.set(zmq::sockopt::sndhwm, 0);  // the outbox counts bytes
+    socket.set(zmq::sockopt::immediate, true);
+    socket.set(zmq::sockopt::maxmsgsize, kMostBytesBack);
+    socket.set(zmq::sockopt::reconnect_ivl, kConnectEvery);
+    socket.set(zmq::sockopt::connect_timeout, kConnectFor);
+    if (keys) {
+      SetDialKeys(socket, *keys);
+    }
+    // With a source address ZeroMQ sets SO_REUSEADDR. If the kernel then chooses a port at which a
+    // node of this machine wants to listen, the node still can.
+    const bool ipv6 = address.find(':') != std::string::npos;
+    socket.set(zmq::sockopt::ipv6, ipv6);
+    socket.connect((ipv6 ? "tcp://[::]:0;[" + address + "]:" : "tcp://0.0.0.0:0;" + address + ":") +
+                   std::to_string(port));
+    return dealer;
+  } catch (const zmq::error_t& error) {
+    return Status::Other(error.what());
+  }
+}
+
+void Dealer::Look() {
+  while (const std::optional<ConnectionEvent> event = socket_.NextEvent()) {
+    const bool opened = event->kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    if (state_ == State::kConnecting) {
+      state_ = opened ? State::kOpen : State::kRefused;
+    } else if (state_ == State::kOpen) {
+      state_ = State::kEnded;
+    }
+  }
+}
+
+std::size_t Dealer::waiting() const { return std::max(queued_.count(), credit_.unread()); }
+
+}  // namespace cairn::net

@@ -1,0 +1,181 @@
+#include "net/peers/router.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "common/check.h"
+#include "net/wire/admission.h"
+#include "net/wire/curve.h"
+#include "net/wire/tcp.h"
+
+namespace cairn::net {
+namespace {
+
+// Bound the work of one call.
+constexpr int kEventsATend = 1024;
+constexpr int kPartsAReceive = 1024;
+constexpr auto kWeighEvery = std::chrono::milliseconds(10);
+// Frames that wait for one connection. Each is an echo or a refusal, of some hundred bytes.
+constexpr int kFramesBack = 256;
+
+Status NoRouter(const zmq::error_t& error) {
+  return Status::Other(std::string("can't open a ZeroMQ socket for peer_port: ") + error.what() +
+                       "; too many files may be open");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Router>> Router::Open(SocketSet* sockets, const std::string& host,
+                                             std::uint16_t port,
+                                             std::function<void(const std::string&)> dropped) {
+  const Result<int> listening = ListenAt(host, port, "peer_port");
+  if (!listening.ok()) {
+    return listening.status();
+  }
+  try {
+    return std::unique_ptr<Router>(
+        new Router(sockets, listening.value(), port, std::move(dropped)));
+  } catch (const zmq::error_t& error) {
+    ::close(listening.value());
+    return NoRouter(error);
+  }
+}
+
+Router::Router(SocketSet* sockets, int listening, std::uint16_t port,
+               std::function<void(const std::string&)> dropped)
+    : sockets_(sockets),
+      listening_(listening),
+      port_(port),
+      dropped_(std::move(dropped)),
+      handler_(sockets, dropped_),
+      visitors_(port) {}
+
+Router::~Router() { ::close(listening_); }
+
+Status Router::SetKeys(std::optional<Keys> keys) {
+  secret_ = keys ? std::optional(keys->own) : std::nullopt;
+  handler_.Admit(keys ? std::optional(std::move(keys->owners)) : std::nullopt);
+  return Listen();
+}
+
+Status Router::Listen() {
+  socket_.reset();
+  visitors_ = Visitors(port_);
+  handshake_failed_ = skipping_ = false;
+  const int duplicate = ::fcntl(listening_, F_DUPFD_CLOEXEC, 0);
+  if (duplicate < 0) {
+    return NoRouter(zmq::error_t());
+  }
+  try {
+    // ROUTER_HANDOVER stays off: it stops the input of a connection that lives on.
+    constexpr int kEvents =
+        ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED;
+    zmq::socket_t& socket = socket_.emplace(sockets_, zmq::socket_type::router, kEvents).get();
+    socket.set(zmq::sockopt::sndhwm, kFramesBack);
+    socket.set(zmq::sockopt::maxmsgsize,
+               static_cast<std::int64_t>(kMaxPeerFrameBytes + (secret_ ? kSealBytes : 0)));
+    socket.set(zmq::sockopt::zap_domain, "cairn");
+    if (secret_) {
+      socket.set(zmq::sockopt::curve_server, true);
+      socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(secret_->bytes));
+    }
+    socket.set(zmq::sockopt::use_fd, duplicate);
+    socket.bind("tcp://*:" + std::to_string(port_));  // only a name: the descriptor is bound
+    return Status::Ok();
+  } catch (const zmq::error_t& error) {
+    socket_.reset();
+    ::close(duplicate);
+    return NoRouter(error);
+  }
+}
+
+void Router::Tend(Handshakes handshakes) {
+  if (!socket_ && !Listen().ok()) {
+    return;
+  }
+  // A connection is known before it is admitted, and so before its first frame.
+  FollowConnections();
+  if (handshakes != Handshakes::kKeepWaiting) {
+    handler_.Answer(handshakes == Handshakes::kRefuse);
+  }
+  if (const Clock::time_point now = Clock::now(); now - weighed_at_ >= kWeighEvery) {
+    weighed_at_ = now;
+    visitors_.Weigh();
+  }
+}
+
+void Router::FollowConnections() {
+  for (int i = 0; i < kEventsATend && socket_; ++i) {
+    const std::optional<ConnectionEvent> event = socket_->NextEvent();
+    if (!event) {
+      return;
+    }
+    const auto fd = static_cast<int>(event->value);
+    if (event->kind == ZMQ_EVENT_ACCEPTED) {
+      visitors_.Accepted(fd);
+    } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
+      if (handshake_failed_ && secret_) {
+        dropped_(DeniedText(visitors_.RemoteOf(fd), "peer port", std::nullopt));
+      }
+      visitors_.Closed(fd);
+    }
+    handshake_failed_ = event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
+  }
+}
+
+bool Router::MayReceive() const {
+  return socket_ && (socket_->MayReceive() || socket_->MayHaveEvent() || handler_.MayReceive());
+}
+
+bool Router::Receive() {
+  if (skipping_) {
+    SkipParts();
+    return false;
+  }
+  if (!socket_ || !socket_->Receive(from_) || !socket_->Receive(body_)) {
+    return false;
+  }
+  received_ += body_.size();
+  skipping_ = body_.more();
+  if (skipping_) {
+    dropped_("dropped a message to the peer port: it has the wrong number of frames");
+  }
+  return !skipping_;
+}
+
+void Router::SkipParts() {
+  for (int i = 0; i < kPartsAReceive && skipping_; ++i) {
+    skipping_ = socket_ && socket_->Receive(body_) && body_.more();
+    received_ += body_.size();
+  }
+}
+
+NodeId Router::proved() const {
+  if (!secret_) {
+    return 0;
+  }
+  const char* const user = zmq_msg_gets(body_.handle(), "User-Id");
+  const auto node = static_cast<NodeId>(user == nullptr ? 0 : std::strtoul(user, nullptr, 10));
+  CAIRN_CHECK(node != 0, "the ZAP handler has named the sender of a sealed frame");
+  return node;
+}
+
+std::string Router::remote() const {
+  const char* const address = zmq_msg_gets(body_.handle(), "Peer-Address");
+  return address == nullptr ? visitors_.RemoteOf(connection()) : address;
+}
+
+int Router::connection() const { return zmq_msg_get(body_.handle(), ZMQ_SRCFD); }
+
+void Router::Send(const std::string& to, zmq::message_t& frame) {
+  zmq::message_t name(to);
+  const std::size_t bytes = frame.size();
+  if (socket_ && socket_->Send(name, true) && socket_->Send(frame)) {
+    sent_ += bytes;
+  }
+}
+
+}  // namespace cairn::net

@@ -1,0 +1,98 @@
+#pragma once
+// A node's peer port: the ROUTER socket on which it receives from all other nodes. With keys the socket
+// is a CURVE server, and zap_handler.h decides whom it admits. No call blocks.
+//
+// The socket's queues have no limit (socket_set.cc says why). Nodes limit themselves (credit.h), and
+// visitors.h bounds what strangers can cost.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+#include "net/peers/socket_set.h"
+#include "net/peers/visitors.h"
+#include "net/peers/zap_handler.h"
+#include "net/wire/port.h"
+
+namespace cairn::net {
+
+class Router {
+ public:
+  struct Keys {
+    keys::SecretKey own;
+    ZapHandler::Owners owners;
+  };
+
+  /// Binds the port; Other, with the address and what to do, if that fails. It serves from the first
+  /// SetKeys on. `dropped` gets a sentence for each refused connection and each message that is not
+  /// one frame. `sockets` must outlive the router.
+  static Result<std::unique_ptr<Router>> Open(SocketSet* sockets, const std::string& host,
+                                              std::uint16_t port,
+                                              std::function<void(const std::string&)> dropped);
+  ~Router();
+  Router(const Router&) = delete;
+  Router& operator=(const Router&) = delete;
+
+  /// Closes all connections, and from now on admits only these keys; nothing: everybody. A ZeroMQ
+  /// socket has one mechanism, so a new one takes over the port. Other if there is no room for it;
+  /// then Tend tries again.
+  Status SetKeys(std::optional<Keys> keys);
+
+  /// What becomes of the handshakes that wait for this node.
+  enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
+  /// Follows the connections that come and go, and keeps strangers within their bounds.
+  void Tend(Handshakes handshakes);
+  /// Whether Tend or Receive may have work without another signal.
+  [[nodiscard]] bool MayReceive() const;
+
+  /// Takes the next frame, which the functions below describe until the next Receive. False if there
+  /// is none, or if the call has only dropped something.
+  [[nodiscard]] bool Receive();
+  [[nodiscard]] std::string_view body() const { return View(body_); }
+  /// The connection, as the ROUTER names it.
+  [[nodiscard]] std::string from() const { return from_.to_string(); }
+  /// The node whose key the sender has proved; 0: the link has no keys.
+  [[nodiscard]] NodeId proved() const;
+  /// For people: the sender's IP address, and the same with the port of its connection.
+  [[nodiscard]] std::string remote() const;
+  [[nodiscard]] std::string source() const { return visitors_.SourceOf(connection()); }
+  /// The frame is that of a node, so its connection is no stranger.
+  void Trust() { visitors_.Trust(connection()); }
+
+  /// Sends a frame back over a connection. It is lost if that is gone, or takes nothing.
+  void Send(const std::string& to, zmq::message_t& frame);
+  [[nodiscard]] Traffic traffic() const { return {received_, sent_, visitors_.count()}; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  Router(SocketSet* sockets, int listening, std::uint16_t port,
+         std::function<void(const std::string&)> dropped);
+  Status Listen();
+  void FollowConnections();
+  void SkipParts();
+  [[nodiscard]] int connection() const;
+
+  SocketSet* sockets_;
+  int listening_;  // each ROUTER gets a duplicate, so the port stays bound between two of them
+  std::uint16_t port_;
+  std::function<void(const std::string&)> dropped_;
+  ZapHandler handler_;
+  std::optional<keys::SecretKey> secret_;
+  std::optional<MonitoredSocket> socket_;
+  Visitors visitors_;
+  Clock::time_point weighed_at_;
+  bool handshake_failed_ = false;  // of the connection whose end is the next event
+  bool skipping_ = false;          // the parts of a message that has too many
+  zmq::message_t from_;
+  zmq::message_t body_;
+  std::uint64_t received_ = 0;
+  std::uint64_t sent_ = 0;
+};
+
+}  // namespace cairn::net

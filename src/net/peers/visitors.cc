@@ -1,0 +1,91 @@
+#include "net/peers/visitors.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "net/wire/tcp.h"
+
+namespace cairn::net {
+namespace {
+
+constexpr const char* kUnknownAddress = "an unknown address";
+
+}  // namespace
+
+// ZeroMQ's reports come late: the descriptor may be closed, or stand for something else by now.
+Visitors::Visitor Visitors::Identify(int fd) const {
+  sockaddr_storage own{};
+  sockaddr_storage other{};
+  socklen_t own_size = sizeof own;
+  socklen_t other_size = sizeof other;
+  if (::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &own_size) != 0 ||
+      PortOf(own) != port_ ||
+      ::getpeername(fd, reinterpret_cast<sockaddr*>(&other), &other_size) != 0) {
+    return {.remote = kUnknownAddress, .source = kUnknownAddress};
+  }
+  return {.remote = AddressText(other, other_size), .source = EndpointText(other, other_size)};
+}
+
+void Visitors::Accepted(int fd) {
+  Closed(fd);
+  Visitor& visitor = visitors_[fd] = Identify(fd);
+  visitor.stranger = ++last_stranger_;
+  strangers_.Add(visitor.stranger, visitor.remote);
+  descriptors_.emplace(visitor.stranger, fd);
+  if (strangers_.count() > kMostStrangers) {
+    CutOff(descriptors_.at(strangers_.First()));
+  }
+}
+
+void Visitors::Closed(int fd) {
+  Trust(fd);
+  visitors_.erase(fd);
+}
+
+void Visitors::Trust(int fd) {
+  const auto found = visitors_.find(fd);
+  if (found != visitors_.end() && found->second.stranger != 0) {
+    const Strangers::Id stranger = std::exchange(found->second.stranger, 0);
+    strangers_.Remove(stranger, found->second.remote);
+    descriptors_.erase(stranger);
+  }
+}
+
+void Visitors::CutOff(int fd) {
+  const std::string source = Identify(fd).source;
+  if (source != kUnknownAddress && source == visitors_.at(fd).source) {
+    (void)::shutdown(fd, SHUT_RDWR);
+  }
+  Trust(fd);
+}
+
+void Visitors::Weigh() {
+  std::vector<std::pair<std::uint64_t, int>> senders;
+  senders.reserve(descriptors_.size());
+  for (const auto& [stranger, fd] : descriptors_) {
+    senders.emplace_back(BytesReceived(fd), fd);
+  }
+  std::ranges::sort(senders);
+  std::uint64_t sum = 0;
+  for (const auto& [bytes, fd] : senders) {
+    sum += bytes;
+    if (sum > kMostStrangerBytes) {
+      CutOff(fd);
+    }
+  }
+}
+
+std::string Visitors::RemoteOf(int fd) const {
+  const auto found = visitors_.find(fd);
+  return found == visitors_.end() ? kUnknownAddress : found->second.remote;
+}
+
+std::string Visitors::SourceOf(int fd) const {
+  const auto found = visitors_.find(fd);
+  return found == visitors_.end() ? kUnknownAddress : found->second.source;
+}
+
+}  // namespace cairn::net

@@ -1,0 +1,57 @@
+#pragma once
+// The connections to a node's ROUTER, by their descriptors. ZeroMQ accepts any number of connections,
+// and holds a frame of any allowed size for each, even before its handshake. So this class bounds the
+// number and the bytes of strangers: connections that have not brought a frame of a node yet. ZeroMQ
+// owns the descriptors; a connection is ended by shutdown(2), which ZeroMQ takes for the other side's
+// close.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "net/wire/strangers.h"
+#include "net/wire/wire.h"
+
+namespace cairn::net {
+
+class Visitors {
+ public:
+  /// Beyond this number, the oldest stranger of the address that has most of them is cut off.
+  static constexpr std::size_t kMostStrangers = 128;
+  /// Bytes that the present strangers may have sent together; beyond them the largest sender is cut
+  /// off. Two nodes may begin with a frame of the largest size.
+  static constexpr std::size_t kMostStrangerBytes = 2 * kMaxPeerFrameBytes;
+
+  /// `port`: where the ROUTER listens.
+  explicit Visitors(std::uint16_t port) : port_(port) {}
+
+  void Accepted(int fd);
+  void Closed(int fd);
+  /// The connection has brought a frame of a node.
+  void Trust(int fd);
+  /// Enforces kMostStrangerBytes. It makes a system call for each stranger.
+  void Weigh();
+
+  [[nodiscard]] std::size_t count() const { return visitors_.size(); }
+  /// For people: the IP address of the other side, and the same with its port.
+  [[nodiscard]] std::string RemoteOf(int fd) const;
+  [[nodiscard]] std::string SourceOf(int fd) const;
+
+ private:
+  struct Visitor {
+    Strangers::Id stranger = 0;  // 0: it is none, or was cut off
+    std::string remote;
+    std::string source;
+  };
+  [[nodiscard]] Visitor Identify(int fd) const;
+  void CutOff(int fd);
+
+  std::uint16_t port_;
+  std::map<int, Visitor> visitors_;
+  Strangers strangers_;
+  std::map<Strangers::Id, int> descriptors_;  // of the strangers
+  Strangers::Id last_stranger_ = 0;
+};
+
+}  // namespace cairn::net

@@ -1,0 +1,66 @@
+#include "net/peers/zap_handler.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "net/wire/admission.h"
+
+namespace cairn::net {
+namespace {
+
+constexpr int kRequestsALook = 64;
+// The frames of a request: version, id, domain, address, routing id, mechanism; for CURVE the key.
+constexpr std::size_t kRequestId = 1;
+constexpr std::size_t kRequestAddress = 3;
+constexpr std::size_t kRequestKey = 6;
+
+}  // namespace
+
+ZapHandler::ZapHandler(SocketSet* sockets, std::function<void(const std::string&)> denied)
+    : socket_(sockets, zmq::socket_t(sockets->context(), zmq::socket_type::rep)),
+      denied_(std::move(denied)) {
+  socket_.get().set(zmq::sockopt::linger, 0);
+  socket_.get().bind("inproc://zeromq.zap.01");
+}
+
+void ZapHandler::Answer(bool closed) {
+  zmq::message_t frame;
+  for (int i = 0; i < kRequestsALook && socket_.Receive(frame); ++i) {
+    std::vector<std::string> request = {frame.to_string()};
+    while (frame.more() && socket_.Receive(frame)) {
+      request.push_back(frame.to_string());
+    }
+    request.resize(kRequestKey + 1);
+    const std::optional<std::string> user =
+        closed ? std::nullopt : Judge(request[kRequestAddress], request[kRequestKey]);
+    // Version, id, status, its text, User-Id, metadata.
+    const std::array<std::string, 6> reply = {"1.0", request[kRequestId], user ? "200" : "400",
+                                              "",    user.value_or(""),   ""};
+    for (const std::string& part : reply) {
+      frame.rebuild(part.data(), part.size());
+      (void)socket_.Send(frame, &part != &reply.back());
+    }
+  }
+}
+
+std::optional<std::string> ZapHandler::Judge(const std::string& address,
+                                             const std::string& credential) const {
+  if (!owners_) {
+    return "";
+  }
+  keys::PublicKey key;
+  if (credential.size() != key.bytes.size()) {
+    return std::nullopt;  // it began its handshake with a ROUTER that had no keys
+  }
+  std::ranges::copy(credential, key.bytes.begin());
+  const auto owner = owners_->find(key);
+  if (owner == owners_->end()) {
+    denied_(DeniedText(address, "peer port", key));
+    return std::nullopt;
+  }
+  return std::to_string(owner->second);
+}
+
+}  // namespace cairn::net
