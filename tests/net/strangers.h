@@ -2,6 +2,7 @@
 // Strangers: connections that belong to no node and no client of cairn, and send arbitrary data.
 
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,6 +27,11 @@ class RawConnection {
 
   /// Ignores errors, because the other side may close the connection at any time.
   void Say(const std::string& bytes) { (void)send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL); }
+  /// Whether the other side has closed the connection.
+  [[nodiscard]] bool Ended() const {
+    pollfd item{fd_, POLLRDHUP, 0};
+    return poll(&item, 1, 0) > 0;
+  }
 
  private:
   int fd_;
