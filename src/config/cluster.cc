@@ -378,14 +378,11 @@ Result<Cluster> Load(const std::string& path, bool lenient) {
   if (!text.ok()) {
     return text.status();
   }
-  try {
-    const toml::table root = toml::parse(text.value(), absolute);
-    return FileReader(root, absolute, lenient).Read();
-  } catch (const toml::parse_error& error) {
-    return Status::Usage(absolute + ":" + std::to_string(error.source().begin.line) +
-                         ": this is not TOML: " + std::string(error.description()) +
-                         "; correct the line (data/cluster.toml of the project is an example)");
+  const Result<toml::table> root = ParseToml(text.value(), absolute);
+  if (!root.ok()) {
+    return root.status();
   }
+  return FileReader(root.value(), absolute, lenient).Read();
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "common/limits.h"
+#include "config/toml.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::config {
@@ -242,6 +243,27 @@ TEST_F(ClusterTest, NamesTheLineThatIsNotToml) {
             std::string::npos);
   EXPECT_EQ(ErrorOf("[cluster]\n[!node]\n").find(":2: this is not TOML: "), 0U);
   EXPECT_EQ(ErrorOf("[cluster]\nname = 1 \u03d7\n").find(":2: this is not TOML: "), 0U);
+}
+
+// toml++ has undefined behaviour when it asks whether one of these letters is space.
+TEST_F(ClusterTest, LettersBeyondAsciiStandOnlyInStringsAndComments) {
+  for (const std::string letter : {"\u00e9", "\u03d7", "\u3042", "\ufe7f"}) {
+    for (const std::string& line : {letter + " = 1", "a = 1" + letter, "[" + letter + "]",
+                                    "a = 'b'" + letter, R"(a = """\)" + letter + R"(""")"}) {
+      const std::string error = ErrorOf("[cluster]\n" + line + "\n");
+      EXPECT_EQ(error.find(":2: this is not TOML: "), 0U) << error;
+      EXPECT_NE(error.find("beyond ASCII"), std::string::npos) << error;
+    }
+    EXPECT_EQ(ErrorOf("a = \"\"\"\\\n  " + letter + "\"\"\"\n").find(":2: a line after a"), 0U);
+    const std::string text = "\ufeff# x\n'x' = ['x', \"x\\\\x\", '''\nx''', \"\"\"\nx\"\"\"] #x\n";
+    std::string with_letters;
+    for (const char c : text) {
+      with_letters += c == 'x' ? letter : std::string(1, c);
+    }
+    const Result<toml::table> parsed = ParseToml(with_letters, "file");
+    ASSERT_TRUE(parsed.ok()) << parsed.status().message();
+    EXPECT_EQ(parsed.value()[letter][1].value_or(std::string()), letter + "\\" + letter);
+  }
 }
 
 TEST_F(ClusterTest, SaysWhyAFileCannotBeRead) {
