@@ -34,7 +34,11 @@ namespace {
 void KeepMemoryForTheNextBlock() {
 #ifdef CAIRN_MIMALLOC
   constexpr long kKeptMs = 10'000;
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set(mi_option_purge_delay, kKeptMs);
+#else
   mi_option_set(mi_option_decommit_delay, kKeptMs);
+#endif
 #endif
 }
 

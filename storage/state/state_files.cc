@@ -81,9 +81,9 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
 rocksdb::Status RemoveEmptyLogs(rocksdb::Env* env, const std::string& path) {
   std::vector<rocksdb::Env::FileAttributes> files;
   rocksdb::Status status = env->GetChildrenFileAttributes(path, &files);
-  for (const auto& [name, bytes] : files) {
-    if (status.ok() && bytes == 0 && name.ends_with(".log")) {
-      status = env->DeleteFile(path + "/" + name);
+  for (const rocksdb::Env::FileAttributes& file : files) {
+    if (status.ok() && file.size_bytes == 0 && file.name.ends_with(".log")) {
+      status = env->DeleteFile(path + "/" + file.name);
     }
   }
   return status;

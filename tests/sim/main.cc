@@ -104,7 +104,12 @@ int main(int argc, char** argv) {
   const std::uint64_t first = std::max(arguments.seed, arguments.from);
   std::signal(SIGABRT, NameTheSeed);
 #ifdef CAIRN_MIMALLOC
-  mi_option_set(mi_option_decommit_delay, 10'000);  // ms; the next seed needs the same memory
+  constexpr long kKeptMs = 10'000;  // the next seed needs the same memory
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set(mi_option_purge_delay, kKeptMs);
+#else
+  mi_option_set(mi_option_decommit_delay, kKeptMs);
+#endif
 #endif
   std::optional<Report> total;
   for (std::uint64_t seed = first; seed < first + arguments.count; ++seed) {
