@@ -59,7 +59,12 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   options.keep_log_file_num = 2;
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
+  // What decides the form of the files is not left to RocksDB's defaults, which change from version
+  // to version: a directory moves between RocksDB 7.8 and 9 in both directions.
+  options.level_compaction_dynamic_level_bytes = false;
   rocksdb::BlockBasedTableOptions table;
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   table.block_cache = rocksdb::NewLRUCache(sizes.block_cache_bytes);
   if (sizes.bloom_filter) {
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "rocksdb/table.h"
+
 namespace cairn::storage {
 namespace {
 
@@ -27,6 +29,15 @@ TEST(RocksTest, NothingGrowsWithoutBound) {
   EXPECT_EQ(options.max_bgerror_resume_count, 0);
   EXPECT_LE(options.keep_log_file_num * options.max_log_file_size, std::size_t{8} << 20);
   EXPECT_GT(options.max_open_files, 0);
+}
+
+TEST(RocksTest, FilesHaveTheFormThatVersion7Reads) {
+  const rocksdb::Options options = BaseOptions({});
+  const auto* table = options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  ASSERT_NE(table, nullptr);
+  EXPECT_EQ(table->format_version, 5U);
+  EXPECT_EQ(table->checksum, rocksdb::kXXH3);
+  EXPECT_FALSE(options.level_compaction_dynamic_level_bytes);
 }
 
 }  // namespace
