@@ -6,9 +6,6 @@
 
 // The linker prescribes these names.
 // NOLINTBEGIN(bugprone-reserved-identifier)
-extern "C" std::uint32_t __real__ZN7rocksdb6crc32c6ExtendEjPKcm(std::uint32_t crc, const char* data,
-                                                                std::size_t size);
-
 #ifdef __x86_64__
 namespace {
 

@@ -13,3 +13,7 @@
 extern "C" std::uint32_t
 __wrap__ZN7rocksdb6crc32c6ExtendEjPKcm(  // NOLINT(bugprone-reserved-identifier)
     std::uint32_t crc, const char* data, std::size_t size);
+/// RocksDB's own function.
+extern "C" std::uint32_t
+__real__ZN7rocksdb6crc32c6ExtendEjPKcm(  // NOLINT(bugprone-reserved-identifier)
+    std::uint32_t crc, const char* data, std::size_t size);
