@@ -51,5 +51,17 @@ class Install(SharedClusterTest):
         self.run_here("c++", "-std=c++20", "-o", "example", EXAMPLE / "main.cc", *flags)
         self.serves("./example")
 
+    def test_it_becomes_part_of_a_shared_object(self):
+        (pc,) = self.prefix.rglob("cairn.pc")
+        flags = self.run_here("env", f"PKG_CONFIG_PATH={pc.parent}", "pkg-config", "--cflags",
+                              "--libs", "cairn").split()
+        # All of the archive, and with every symbol found in the libraries that the file names.
+        self.run_here("c++", "-shared", "-o", "libwhole.so", "-Wl,--no-undefined",
+                      "-Wl,--whole-archive", next(self.prefix.rglob("libcairn.a")),
+                      "-Wl,--no-whole-archive", *flags)
+        self.run_here("c++", "-std=c++20", "-o", "example", EXAMPLE / "main.cc",
+                      f"-I{self.prefix}/include", self.directory / "libwhole.so")
+        self.serves("./example")
+
     def test_the_program_is_installed_too(self):
         self.assertIn("cairn", self.run_here(self.prefix / "bin" / "cairn", "--version"))
