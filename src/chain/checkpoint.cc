@@ -89,6 +89,7 @@ NoteSignature LogLineOf(const Head& head, const SignerSeed& seed) {
 std::uint64_t SignedHead::Time() const {
   CAIRN_CHECK(!signed_at.empty(), "a head without signatures has no time");
   std::vector<std::uint64_t> times;
+  times.reserve(signed_at.size());
   for (const auto& [node, seconds] : signed_at) {
     times.push_back(seconds);
   }

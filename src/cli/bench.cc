@@ -52,6 +52,7 @@ Result<NodeId> ParseNode(const std::string& word, const config::Cluster& cluster
     return id;
   }
   std::vector<NodeId> known;
+  known.reserve(cluster.nodes.size());
   for (const config::NodeAddress& node : cluster.nodes) {
     known.push_back(node.id);
   }

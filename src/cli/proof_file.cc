@@ -101,6 +101,7 @@ Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trust
 
 std::string HeadText(const chain::Proven& proven) {
   std::vector<NodeId> nodes;
+  nodes.reserve(proven.head.signed_at.size());
   for (const auto& [node, seconds] : proven.head.signed_at) {
     nodes.push_back(node);
   }

@@ -41,9 +41,9 @@ bool ReadOptions(const std::vector<std::string>& arguments, std::size_t first,
     if (terminal::SameWord(name, "--node") && *number >= 1 && *number <= kMaxNodes) {
       options->node = static_cast<NodeId>(*number);
     } else if (terminal::SameWord(name, "--from")) {
-      options->from = *number;
+      options->from = number;
     } else if (terminal::SameWord(name, "--to")) {
-      options->to = *number;
+      options->to = number;
     } else {
       return false;
     }

@@ -33,6 +33,7 @@ constexpr int kTurnsInARow = 16;
 
 std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
   std::vector<NodeId> ids;
+  ids.reserve(cluster.nodes.size());
   for (const config::NodeAddress& node : cluster.nodes) {
     ids.push_back(node.id);
   }

@@ -186,6 +186,7 @@ std::vector<Origin> Proposals::ClearQueue() {
 
 std::vector<api::QueueEntry> Proposals::Describe() const {
   std::vector<api::QueueEntry> entries;
+  entries.reserve(open_.size());
   for (const auto& [key, open] : open_) {
     entries.push_back({open.what, open.slot == 0
                                       ? "a place in a block"
@@ -258,6 +259,7 @@ std::optional<Reads::Pending> Reads::TakeReady(Slot applied, const Open& open) {
 
 void Reads::Forget(Micros oldest) {
   std::vector<NodeId> nodes;
+  nodes.reserve(confirmed_.size());
   for (const auto& [node, reads] : confirmed_) {
     nodes.push_back(node);
   }

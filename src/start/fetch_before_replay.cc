@@ -120,6 +120,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   }
   net::PeerNetworkOptions options = node::PeerOptions(cluster, directory.identity());
   std::vector<NodeId> peers;
+  peers.reserve(options.peers.size());
   for (const net::PeerAddress& peer : options.peers) {
     peers.push_back(peer.id);
   }

@@ -63,8 +63,11 @@ std::size_t EndOfDocument(std::string_view text) {
       in_string = true;
     } else if (c == '{' || c == '[') {
       ++depth;
-    } else if ((c == '}' || c == ']') && (depth == 0 || --depth == 0)) {
-      return i + 1;
+    } else if (c == '}' || c == ']') {
+      if (depth <= 1) {
+        return i + 1;
+      }
+      --depth;
     }
   }
   return std::string_view::npos;
