@@ -11,7 +11,23 @@ build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev l
   libnghttp2-dev libxxhash-dev)
 # Also needed to check it. The sanitizers' builds use clang++, which compiles them in half of the time
 # that g++ takes.
-test_packages=(clang libclang-rt-14-dev clang-format clang-tidy openssl strace tmux etcd-client)
+# clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because
+# each version has its own verdicts.
+test_packages=(clang libclang-rt-dev clang-format-19 clang-tidy-19 flake8 shellcheck eslint mypy git
+  make patch procps xz-utils openssl strace tmux etcd-client)
+
+# How to see on a system without apt that a package is there: a header, or a program.
+declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
+  [pkg-config]=pkg-config [python3]=python3 [librocksdb-dev]=rocksdb/db.h [libzmq3-dev]=zmq.h
+  [cppzmq-dev]=zmq.hpp [libsodium-dev]=sodium.h [libprotobuf-dev]=google/protobuf/message.h
+  [protobuf-compiler]=protoc [libssl-dev]=openssl/evp.h [libgtest-dev]=gtest/gtest.h
+  [libcli11-dev]=CLI/CLI.hpp [libtomlplusplus-dev]=toml++/toml.h [libspdlog-dev]=spdlog/spdlog.h
+  [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
+  [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
+  [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
+  [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
+  [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
+  [tmux]=tmux [etcd-client]=etcdctl)
 
 # Compiled files are shared between checkouts in different folders.
 export CCACHE_BASEDIR=$cairn_root CCACHE_NOHASHDIR=1
@@ -47,10 +63,39 @@ root_command() {
   fi
 }
 
+# Whether the header or the program is there.
+has_sign() {
+  if [[ $1 == *.h || $1 == *.hpp ]]; then
+    [[ -f /usr/include/$1 ]] || printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" |
+      "${CXX:-c++}" -E -x c++ - &>/dev/null
+  else
+    command -v "$1" >/dev/null
+  fi
+}
+
+# For a system without apt: says which of the named packages are missing. That is no error, because
+# CMake may find a library where the compiler alone does not.
+name_missing_packages() {
+  local package sign missing=() unknown=()
+  for package in "$@"; do
+    sign=${sign_of[$package]:-}
+    if [[ -z $sign ]]; then
+      unknown+=("$package")
+    elif ! has_sign "$sign"; then
+      missing+=("$sign (in Debian: $package)")
+    fi
+  done
+  if ((${#missing[@]} > 0)); then
+    echo "These are missing, and this system has no apt; install them by its own means:"
+    printf '  %s\n' "${missing[@]}"
+  fi
+  ((${#unknown[@]} == 0)) || echo "Needed, and not checked without apt: ${unknown[*]}"
+}
+
 # Installs those of the named Debian packages that are missing. Prints nothing if none is.
 ensure_packages() {
-  if ! command -v dpkg-query >/dev/null; then
-    echo "This is no Debian system, so the packages are not checked. Needed: $*" >&2
+  if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+    name_missing_packages "$@" >&2
     return 0
   fi
   local missing by_hand as_root log

@@ -10,7 +10,7 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 seeds=5000
-ensure_packages "${build_packages[@]}"
+ensure_packages "${build_packages[@]}" patch
 cd "$cairn_root"
 mkdir -p build/mutants
 exec 9>build/mutants/lock
