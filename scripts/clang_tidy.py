@@ -23,6 +23,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+PROGRAM = "clang-tidy-19"
 FLAG = re.compile(r"-[DI]\S+|-isystem \S+|-W\S+")
 QUOTED = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 
@@ -84,7 +85,7 @@ def join(folder, entries, flags, count):
 def check(folder, entry):
     # A joined source includes others by design.
     checks = "--checks=-bugprone-suspicious-include"
-    command = ["clang-tidy", "--quiet", checks, "-p", str(folder), entry["file"]]
+    command = [PROGRAM, "--quiet", checks, "-p", str(folder), entry["file"]]
     run = subprocess.run(command, capture_output=True, text=True, cwd=ROOT, check=False)
     return run.returncode == 0, run.stdout if run.stdout.strip() else run.stderr
 
@@ -95,7 +96,7 @@ def main(arguments):
         return 2
     build = pathlib.Path(arguments[0]).resolve()
     jobs = int(arguments[1]) if len(arguments) == 2 else os.cpu_count()
-    version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+    version = subprocess.run([PROGRAM, "--version"], capture_output=True, check=True).stdout
     sources = sources_in(build)
     flags = dict.fromkeys(word for entry in sources for word in FLAG.findall(entry["command"]))
     common = version + (ROOT / ".clang-tidy").read_bytes() + " ".join(flags).encode()

@@ -44,7 +44,7 @@ say_what_was_red() {
 check_format() {
   local files
   mapfile -t files < <(find src storage tests -name '*.h' -o -name '*.cc' | sort)
-  clang-format --dry-run -Werror "${files[@]}"
+  clang-format-19 --dry-run -Werror "${files[@]}"
   echo "clang-format: ${#files[@]} files are as .clang-format says"
 }
 

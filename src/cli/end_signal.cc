@@ -16,11 +16,11 @@ extern "C" void NoteEnd(int signal, siginfo_t* info, void* /*context*/) {
 }  // namespace
 
 void CatchEnd() {
-  struct sigaction note {};
+  struct sigaction note{};
   note.sa_sigaction = NoteEnd;
   note.sa_flags = SA_SIGINFO | SA_RESTART;
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-    struct sigaction before {};
+    struct sigaction before{};
     if (::sigaction(signal, nullptr, &before) == 0 && before.sa_handler != SIG_IGN) {
       ::sigaction(signal, &note, nullptr);
     }

@@ -59,7 +59,7 @@ class Sink : public StandardError {
  public:
   explicit Sink(NodeId id) : StandardError(spdlog::color_mode::automatic) {
     set_color(spdlog::level::trace, ColourOf(id));
-    struct stat file {};
+    struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
       patient_ = new PatientWriter;  // lives until the process ends, as its thread does
     }
@@ -103,7 +103,7 @@ class Sink : public StandardError {
 
 /// The path of a descriptor's file; empty if it is not a file, or if the file has no path any more.
 std::string PathOf(int fd) {
-  struct stat file {};
+  struct stat file{};
   if (::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink == 0) {
     return {};
   }
@@ -115,7 +115,7 @@ std::string PathOf(int fd) {
 /// Redirects the descriptor to the end of the file at `path`, which is created if necessary. False,
 /// with errno set, if that fails.
 bool OpenAgain(int fd, const std::string& path) {
-  struct stat before {};
+  struct stat before{};
   const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
   if (file < 0) {

@@ -218,7 +218,7 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
 
 /// Who can change the cluster file can let anybody in.
 void WarnOfWriters(const config::Cluster& cluster) {
-  struct stat info {};
+  struct stat info{};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
       (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
     spdlog::warn("other users may write {}, and so may let anybody in: chmod go-w ends that",

@@ -174,7 +174,7 @@ struct OperationWords {
     struct Flag {
       const char* name;
       const char* operations;
-      bool OperationWords::*set;
+      bool OperationWords::* set;
     };
     constexpr std::array<Flag, 9> kFlags = {
         {{"--prefix", "get del", &OperationWords::prefix},

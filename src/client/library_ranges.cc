@@ -55,8 +55,7 @@ Client::Reply Client::Count(const Keys& keys, std::uint64_t* count) {
   Reply reply = Closed();
   impl_->Read([&](client::Client& client) {
     client::RangeRead read;
-    const cairn::Status status = client.Range(
-        range, 0, [](const api::Entry&) {}, &read);
+    const cairn::Status status = client.Range(range, 0, [](const api::Entry&) {}, &read);
     *count = read.count;
     reply = RangeReply(status, read);
   });

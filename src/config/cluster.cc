@@ -26,7 +26,7 @@ namespace {
 
 struct PortKey {
   const char* name;
-  std::uint16_t NodeAddress::*place;
+  std::uint16_t NodeAddress::* place;
   bool needed;
   const char* example;
 };

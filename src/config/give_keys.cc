@@ -75,7 +75,7 @@ Result<std::string> ReadText(const std::string& path) {
 /// the new text is no cluster file with keys.
 Status Replace(const std::string& path, const std::string& text, const std::string& old) {
   const std::string draft = path + ".new";
-  struct stat info {};
+  struct stat info{};
   (void)::stat(path.c_str(), &info);
   if (Status status = Write(draft, text, info.st_mode & 0777); !status.ok()) {
     return status;

@@ -84,7 +84,7 @@ Result<KeyFile> Parse(std::string_view text, const std::string& path) {
 }
 
 Status CheckAccess(int file, const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::fstat(file, &info) != 0 || !S_ISREG(info.st_mode)) {
     return Status::Usage(path + " is no file; name a key file with --key");
   }

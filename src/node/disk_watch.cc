@@ -21,7 +21,7 @@ constexpr Micros kSlowWorst = kSecond;
 
 /// "vda1", or "8:1" if the kernel names no device.
 std::string DeviceOf(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {
     return "unknown";
   }
@@ -74,7 +74,7 @@ replica::Room DiskWatch::LookForRoom(Micros now) {
     return room_;
   }
   looked_at_ = now;
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(directory_.c_str(), &disk) != 0) {
     return room_;
   }

@@ -28,7 +28,7 @@ std::string Amount(std::uint64_t count, std::uint64_t unit) {
 
 Status CheckLimit(__rlimit_resource limit, const char* name, const char* option, std::uint64_t unit,
                   const std::string& who, std::uint64_t need) {
-  struct rlimit limits {};
+  struct rlimit limits{};
   if (::getrlimit(limit, &limits) != 0) {
     return Status::Ok();
   }
@@ -85,7 +85,7 @@ Status CheckThreads(const Needs& needs) {
   Crowd crowd;
   while (crowd.size() < needs.threads) {
     if (const int error = crowd.Add(); error != 0) {
-      struct rlimit now {};
+      struct rlimit now{};
       const bool known = ::getrlimit(RLIMIT_NPROC, &now) == 0 && now.rlim_cur != RLIM_INFINITY;
       return Status::Other(fmt::format(
           "only {} of the {} threads that {} needs can be started ({}): raise the limit of "
@@ -144,7 +144,7 @@ Status CheckLimits(const Needs& needs) {
 
 Status CheckRoom(const std::string& directory) {
   const std::string path = storage::AbsolutePath(directory);
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(Nearest(path).c_str(), &disk) != 0) {
     return storage::SystemError("ask for the room of the disk of", path, errno);
   }

@@ -87,7 +87,7 @@ std::string AbsolutePath(const std::string& path) {
 }
 
 Result<bool> Exists(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path.c_str(), &info) == 0) {
     return true;
   }
@@ -105,7 +105,7 @@ Result<bool> Exists(const std::string& path) {
 }
 
 Status MakeDirectories(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) == 0) {
     return S_ISDIR(info.st_mode)
                ? Status::Ok()
@@ -127,7 +127,7 @@ Status MakeDirectories(const std::string& path) {
 }
 
 Result<std::uint64_t> FileBytes(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) != 0) {
     return errno == ENOENT ? Status::NotFound("there is no " + path + ".")
                            : SystemError("look at", path, errno);
@@ -170,7 +170,7 @@ Result<std::vector<std::string>> ListFiles(const std::string& path, std::string_
   std::vector<std::string> files;
   for (const std::string& name : names.value()) {
     const std::string file = path + "/" + name;
-    struct stat info {};
+    struct stat info{};
     if (!name.ends_with(ending)) {
       continue;
     }

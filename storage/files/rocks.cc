@@ -28,7 +28,7 @@ rocksdb::CompressionType Lz4OrNone() {
 int OpenFilesOfOne() {
   constexpr std::uint64_t kMost = 256;
   constexpr std::uint64_t kForTheRest = 64;
-  struct rlimit limit {};
+  struct rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max == RLIM_INFINITY) {
     return static_cast<int>(kMost);
   }

@@ -179,7 +179,8 @@ class Travel:
         self.cairn(root, "history", next(iter(small)))  # makes versions/
 
     def read(self, root):
-        found = map(json.loads, self.cairn(root, "get", "small/", "--prefix", "--json").splitlines())
+        lines = self.cairn(root, "get", "small/", "--prefix", "--json").splitlines()
+        found = map(json.loads, lines)
         if {entry["key"]: entry["value"] for entry in found} != self.small:
             raise Failure("the small values are not those that were written")
         for key, value in self.large.items():

@@ -47,7 +47,7 @@ TEST_F(KeyFileTest, NeverOverwritesAKey) {
 
 // Attack 20.
 TEST_F(KeyFileTest, AFileThatOthersCanReadIsRefused) {
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(::stat(path_.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600U);
   ASSERT_EQ(::chmod(path_.c_str(), 0640), 0);

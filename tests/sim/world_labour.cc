@@ -52,8 +52,7 @@ void World::WorkOnApplied(Node& node, Slot before) {
 void World::AskForChain(NodeId id, std::size_t times) {
   for (std::size_t i = 0; i < times && nodes_.at(id).replica; ++i) {
     ++nodes_.at(id).questions_open;
-    Happen(
-        id, [this, id](replica::Replica&) { ++nodes_.at(id).questions; }, Share::kClients);
+    Happen(id, [this, id](replica::Replica&) { ++nodes_.at(id).questions; }, Share::kClients);
   }
 }
 

@@ -25,7 +25,7 @@ class LowLimit {
 
  private:
   __rlimit_resource resource_;
-  struct rlimit before_ {};
+  struct rlimit before_{};
 };
 
 Needs Nothing() { return {"a test", 0, 0, 0, 0}; }
@@ -37,7 +37,7 @@ TEST(NeedsTest, AnOrdinaryProcessHasEnough) {
 
 TEST(NeedsTest, ALimitIsNamedWithItsValueAndTheNeed) {
   Needs needs = Nothing();
-  struct rlimit limit {};
+  struct rlimit limit{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
   needs.files = limit.rlim_max + 1;
   const Status status = CheckLimits(needs);

@@ -60,7 +60,7 @@ std::span<const Method> Methods() {
   return kMethods;
 }
 
-const Method* Find(std::string_view name, std::string_view Method::*field) {
+const Method* Find(std::string_view name, std::string_view Method::* field) {
   const auto method = std::ranges::find(Methods(), name, field);
   return name.empty() || method == Methods().end() ? nullptr : &*method;
 }

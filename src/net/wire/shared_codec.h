@@ -159,8 +159,7 @@ template <typename Verb>
       bytes += kSmall + entry.key.size() + entry.value.size();
     }
     return bytes;
-  } else if constexpr (
-      requires { verb.notes; } || requires { verb.events; }) {
+  } else if constexpr (requires { verb.notes; } || requires { verb.events; }) {
     return kReport;
   } else {
     return kSmall;

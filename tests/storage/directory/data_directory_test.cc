@@ -37,7 +37,7 @@ TEST(DataDirectoryTest, IsMadeOnFirstStartForItsOwnerOnly) {
   EXPECT_EQ(data->path(), dir.Sub("deep/node1"));
   EXPECT_NE(data->identity().incarnation, 0U);
   for (const char* made : {"deep", "deep/node1"}) {
-    struct stat info {};
+    struct stat info{};
     ASSERT_EQ(::stat(dir.Sub(made).c_str(), &info), 0);
     EXPECT_EQ(info.st_mode & 0777, 0700U);
   }

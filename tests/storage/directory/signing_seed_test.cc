@@ -24,7 +24,7 @@ TEST_F(SigningSeedTest, StaysTheSameAndOnlyItsOwnerReadsIt) {
   const chain::SignerSeed seed = Seed();
   EXPECT_NE(seed, chain::SignerSeed{});
   EXPECT_EQ(Seed(), seed);
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(::stat(directory_.Sub("key").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600U);
 }

@@ -25,7 +25,7 @@ TEST(FilesTest, AReplacedFileIsWholeAndItsOwnersOnly) {
   ASSERT_TRUE(ReplaceFile(dir.Sub("f"), "new").ok());
   EXPECT_EQ(ReadSmallFile(dir.Sub("f"), 100).value(), "new");
   EXPECT_FALSE(Exists(TemporaryName(dir.Sub("f"))).value());
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(::stat(dir.Sub("f").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600U);
 }

@@ -57,8 +57,7 @@ class TalliesTest : public ::testing::Test {
       skipped += tally.entries;
       return true;
     };
-    kv::ScanEntries(
-        table, "", "", [](const kv::EntryView&) { return true; }, true, take);
+    kv::ScanEntries(table, "", "", [](const kv::EntryView&) { return true; }, true, take);
     return skipped;
   }
 
