@@ -1,10 +1,13 @@
-"""The links between real nodes: a peer that stands still costs bounded memory at both ends."""
+"""The links between real nodes: a peer that stands still costs bounded memory at both ends, and
+connections leave the disk its descriptors."""
 
 import pathlib
 import re
 import signal
+import socket
 
 from case import ProcessTest, steady_leader
+from cluster import wait_until
 
 MIB = 1024 * 1024
 
@@ -44,3 +47,17 @@ class Links(ProcessTest):
             return do
 
         self.stand_still(fault("pause"), fault("resume"))
+
+    def test_idle_connections_leave_a_node_of_nine_descriptors_at_its_lowest_limit(self):
+        cluster = self.make_cluster(9)
+        cluster.form(wrap_of=lambda _: ["prlimit", "--nofile=192:192"])
+        steady_leader(cluster)
+        connections = []
+        for port in (cluster.client_port(1), cluster.peer_port(1)):
+            for _ in range(100):
+                connections.append(socket.create_connection(("127.0.0.1", port), timeout=30))
+                self.addCleanup(connections[-1].close)
+        files = pathlib.Path(f"/proc/{cluster[1].process.pid}/fd")
+        cluster.put("key", "value", "--node", "1")
+        wait_until("the node has cut off enough", lambda: len(list(files.iterdir())) <= 184)
+        self.assertTrue(cluster[1].running)

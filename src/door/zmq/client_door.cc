@@ -1,7 +1,5 @@
 #include "door/zmq/client_door.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -48,11 +46,12 @@ std::size_t BytesOf(const api::CallBody& body) {
                      body);
 }
 
-// Each connection takes a file descriptor, and the disk needs some, too.
+// Each connection takes a file descriptor, and the disk needs some, too. An idle node of nine has 121
+// open, most of them for its links.
 std::size_t MostConnections() {
-  rlimit limit{};
-  const bool known = ::getrlimit(RLIMIT_NOFILE, &limit) == 0;
-  return known ? std::min<std::size_t>(kMostConnections, limit.rlim_cur / 2) : kMostConnections;
+  constexpr std::size_t kOfAnIdleNode = 128;
+  const std::size_t spare = std::max(net::FileLimit(), kOfAnIdleNode + 2) - kOfAnIdleNode;
+  return std::min<std::size_t>(kMostConnections, spare / 2);
 }
 
 }  // namespace

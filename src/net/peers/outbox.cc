@@ -11,6 +11,12 @@ namespace {
 
 // A restarted node should be found soon.
 constexpr auto kOpenEvery = std::chrono::milliseconds(50);
+// Each refusal in a row adds so much to the rest before the next attempt, which costs both sides a
+// handshake.
+constexpr Micros kMoreRest = 25'000;
+constexpr Micros kLongestRest = kSecond;
+// If more time than this has passed since the last Tend, the loop was held up.
+constexpr auto kLongestStep = std::chrono::milliseconds(200);
 // How often a socket is asked for answers although it has not signalled and no echo is due.
 constexpr auto kReadAllEvery = std::chrono::milliseconds(10);
 // No node has so many answers on their way at a time.
@@ -52,13 +58,15 @@ void Outbox::Connect(const std::vector<PeerAddress>& peers) {
   Tend();
 }
 
-void Outbox::SetEchoes(NodeId id, bool echoes) {
+void Outbox::Heard(NodeId id, bool echoes) {
   const auto peer = peers_.find(id);
-  if (peer == peers_.end() || std::exchange(peer->second.echoes, echoes) == echoes || echoes) {
+  if (peer == peers_.end()) {
     return;
   }
-  for (const Connection& connection : peer->second.lanes) {
-    if (connection.dealer) {
+  const bool echoed = std::exchange(peer->second.echoes, echoes);
+  for (Connection& connection : peer->second.lanes) {
+    connection.open_at = 0;
+    if (connection.dealer && echoed && !echoes) {
       connection.dealer->credit() = {};
     }
   }
@@ -69,8 +77,8 @@ void Outbox::Tend() {
   if (now - tended_at_ < kOpenEvery) {
     return;
   }
-  tended_at_ = now;
-  clock_ += std::chrono::microseconds(kOpenEvery).count();
+  const auto step = std::min<Time::duration>(now - std::exchange(tended_at_, now), kLongestStep);
+  clock_ += std::chrono::duration_cast<std::chrono::microseconds>(step).count();
   for (auto& [id, peer] : peers_) {
     for (Connection& connection : peer.lanes) {
       Tend(&peer, &connection);
@@ -80,11 +88,14 @@ void Outbox::Tend() {
 
 void Outbox::Tend(Peer* peer, Connection* connection) {
   if (Dealer* const dealer = connection->open()) {
+    connection->rest = 0;
     if (!dealer->credit().IsLost(clock_)) {
       return;
     }
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kRefused) {
     connection->other_way = !connection->other_way;
+    connection->open_at = clock_ + connection->rest;
+    connection->rest = std::min(connection->rest + kMoreRest, kLongestRest);
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting) {
     const Result<std::string> address = peer->host.Address();
     if (!address.ok() || address.value() == connection->dealer->address()) {
@@ -92,7 +103,9 @@ void Outbox::Tend(Peer* peer, Connection* connection) {
     }
   }
   connection->dealer.reset();
-  Open(peer, connection);
+  if (clock_ >= connection->open_at) {
+    Open(peer, connection);
+  }
 }
 
 void Outbox::Open(Peer* peer, Connection* connection) {

@@ -45,9 +45,9 @@ class Outbox {
   void Look();
   /// Opens the connections that have ended. Call it regularly.
   void Tend();
-  /// Whether the peer answers an AskEcho, as the header of its last frame says. If not, only the
-  /// bytes that wait at this node are bounded.
-  void SetEchoes(NodeId id, bool echoes);
+  /// A frame of the peer has come, so a refused connection to it is worth another attempt. `echoes`:
+  /// as in its header. If not, only the bytes that wait at this node are bounded.
+  void Heard(NodeId id, bool echoes);
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   /// Whether the last Connect named the peer.
@@ -72,6 +72,8 @@ class Outbox {
   struct Connection {
     std::unique_ptr<Dealer> dealer;  // null between two attempts
     bool other_way = false;          // with keys, although the peer may be without
+    Micros rest = 0;                 // after the last refusal; it grows with each
+    Micros open_at = 0;              // by clock_
 
     /// Null unless the handshake has succeeded and the connection lasts.
     [[nodiscard]] Dealer* open() const {

@@ -173,7 +173,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
   }
   said = std::move(opened).value();
   router->Trust();
-  outbox->SetEchoes(said.from, said.echoes);
+  outbox->Heard(said.from, said.echoes);
   links.Met(said.from, said.stamp.life);
   NoteAddress();
 }

@@ -12,8 +12,16 @@ namespace cairn::net {
 namespace {
 
 constexpr const char* kUnknownAddress = "an unknown address";
+// Both lanes of eight peers may connect at the same time.
+constexpr std::size_t kFewestStrangers = 16;
+// Strangers may take this part of the files that the process may open.
+constexpr std::size_t kStrangersPart = 8;
 
 }  // namespace
+
+Visitors::Visitors(std::uint16_t port)
+    : port_(port),
+      most_strangers_(std::clamp(FileLimit() / kStrangersPart, kFewestStrangers, kMostStrangers)) {}
 
 // ZeroMQ's reports come late: the descriptor may be closed, or stand for something else by now.
 Visitors::Visitor Visitors::Identify(int fd) const {
@@ -35,7 +43,7 @@ void Visitors::Accepted(int fd) {
   visitor.stranger = ++last_stranger_;
   strangers_.Add(visitor.stranger, visitor.remote);
   descriptors_.emplace(visitor.stranger, fd);
-  if (strangers_.count() > kMostStrangers) {
+  if (strangers_.count() > most_strangers_) {
     CutOff(descriptors_.at(strangers_.First()));
   }
 }

@@ -17,14 +17,15 @@ namespace cairn::net {
 
 class Visitors {
  public:
-  /// Beyond this number, the oldest stranger of the address that has most of them is cut off.
+  /// Beyond this number, the oldest stranger of the address that has most of them is cut off. It is
+  /// lower if the process may open few files.
   static constexpr std::size_t kMostStrangers = 128;
   /// Bytes that the present strangers may have sent together; beyond them the largest sender is cut
   /// off. Two nodes may begin with a frame of the largest size.
   static constexpr std::size_t kMostStrangerBytes = 2 * kMaxPeerFrameBytes;
 
   /// `port`: where the ROUTER listens.
-  explicit Visitors(std::uint16_t port) : port_(port) {}
+  explicit Visitors(std::uint16_t port);
 
   void Accepted(int fd);
   void Closed(int fd);
@@ -48,6 +49,7 @@ class Visitors {
   void CutOff(int fd);
 
   std::uint16_t port_;
+  std::size_t most_strangers_;
   std::map<int, Visitor> visitors_;
   Strangers strangers_;
   std::map<Strangers::Id, int> descriptors_;  // of the strangers

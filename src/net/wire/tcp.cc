@@ -132,4 +132,9 @@ void RaiseFileLimit() {
   }
 }
 
+std::size_t FileLimit() {
+  rlimit limit{};
+  return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : RLIM_INFINITY;
+}
+
 }  // namespace cairn::net

@@ -3,6 +3,7 @@
 
 #include <sys/socket.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -30,5 +31,7 @@ void QueueLittle(int fd);
 /// Raises this process's limit on open files as far as the system allows, because each connection
 /// takes one. It is no error if that fails.
 void RaiseFileLimit();
+/// How many files this process may have open now.
+[[nodiscard]] std::size_t FileLimit();
 
 }  // namespace cairn::net

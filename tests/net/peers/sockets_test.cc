@@ -265,7 +265,7 @@ TEST_F(PeerKeysTest, ANodeWithKeysNeitherHearsNorTellsOneWithout) {
   ASSERT_TRUE(nodes().RunUntil([&] {
     nodes().Send(1, 2, 1);
     nodes().Send(2, 1, 1);
-    return nodes()[1].dropped() >= 20 || !nodes()[1].messages.empty();
+    return nodes()[1].dropped() >= 10 || !nodes()[1].messages.empty();
   }));
   EXPECT_TRUE(Warned(1, "to the peer port: it has no key"));
   EXPECT_TRUE(nodes()[1].messages.empty());
