@@ -2,6 +2,7 @@
 // The decoders that scripts/fuzz.sh feeds with mutated bytes. Each accepts what it may, refuses the
 // rest with a Status, and never ends the process.
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
