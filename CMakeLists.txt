@@ -146,8 +146,10 @@ target_link_libraries(cairn PRIVATE cairn_cli)
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 # The allocator. Requests are allocated and freed by the hundred, which exceeds glibc's per-thread
 # cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
-if(NOT CAIRN_SANITIZE)
-  find_package(mimalloc REQUIRED)
+# mimalloc 3.0 (Debian 13) is left out: with it, a node that serves values of 1 MiB grows to 1 GiB
+# instead of 50 MiB (process.Greedy).
+find_package(mimalloc REQUIRED)
+if(NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
   target_link_libraries(cairn PRIVATE mimalloc)
   target_compile_definitions(cairn PRIVATE CAIRN_MIMALLOC)
 endif()
