@@ -23,13 +23,13 @@ class BenchTest : public CommandFixture {
   /// All nodes say that this one leads, and answer everything else like this.
   void Lead(NodeId leader, const api::ReplyBody& answer) {
     for (auto& [id, node] : fake_.nodes) {
-      node.answer = [id = id, leader, answer](const api::CallBody& body) {
+      node.answer = [self = id, leader, answer](const api::CallBody& body) {
         if (!std::holds_alternative<api::StatusCall>(body)) {
           return answer;
         }
         api::StatusReport report;
-        report.replica.node = id;
-        report.replica.role = id == leader ? "leader" : "follower";
+        report.replica.node = self;
+        report.replica.role = self == leader ? "leader" : "follower";
         report.replica.leader = leader;
         report.replica.quorum = true;
         return api::ReplyBody(report);

@@ -60,9 +60,9 @@ class ClientCallsTest : public ::testing::Test {
 TEST_F(ClientCallsTest, AsksAllNodesForTheirStatusAtOnce) {
   for (auto& [id, node] : fake_.nodes) {
     node.delay = 100'000;
-    node.answer = [id = id](const api::CallBody&) {
+    node.answer = [self = id](const api::CallBody&) {
       api::StatusReport report;
-      report.replica.node = id;
+      report.replica.node = self;
       return report;
     };
   }

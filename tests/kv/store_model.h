@@ -50,7 +50,7 @@ class StoreModel {
         return {Code::kNoLease, revision_, {}};
       }
       leases_.erase(id);
-      Erase([id = id](const api::Entry& entry) { return entry.lease == id; });
+      Erase([ended = id](const api::Entry& entry) { return entry.lease == ended; });
     } else {
       const api::Transaction txn = api::DecodeTransaction(request.value).value();
       held_.clear();
