@@ -20,6 +20,8 @@ namespace cairn::start {
 namespace {
 
 constexpr int kWaitMs = 50;
+// A peer that asks without pause must not keep the loop from opening its own connections.
+constexpr int kFetcherMessagesATurn = 64;
 constexpr Micros kPatience = 300'000;
 constexpr Micros kSayEvery = 5'000'000;
 
@@ -42,7 +44,11 @@ class BlockFetcher {
   void Turn() {
     const std::array<net::Port*, 2> ports = {network_, door_};
     net::WaitFor(ports, kWaitMs, {});
-    while (const auto message = network_->Next()) {
+    for (int i = 0; i < kFetcherMessagesATurn; ++i) {
+      const auto message = network_->Next();
+      if (!message) {
+        break;
+      }
       if (const auto* fetch = std::get_if<paxos::Fetch>(&message->message)) {
         Serve(message->from, *fetch);
       } else if (const auto* blocks = std::get_if<paxos::Blocks>(&message->message)) {
