@@ -30,6 +30,7 @@ struct ReturnAddress {
   bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
   std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
+  bool old_client = false;  ///< It speaks version 2 of cairn's protocol.
 };
 
 struct InboundCall {
