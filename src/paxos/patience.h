@@ -4,7 +4,8 @@
 //
 // Silence: the longest time between two messages of a node in the last minute or so. The mean is of
 // no use: a lossy network or a busy machine is quick a hundred times and then slow, and each time
-// that this is taken for a failure costs an election.
+// that this is taken for a failure costs an election. An outage is no sample: a silence that is far
+// longer than all recent ones, of a peer that had been well, tells nothing about the next one.
 //
 // RoundTrip: mean and deviation, as in TCP (RFC 6298), for messages that are merely sent again.
 
@@ -23,12 +24,7 @@ class Silence {
   /// A message came.
   void Heard(Micros now) {
     if (heard_ && now > heard_at_ && 2 * (now - heard_at_) > floor_) {
-      // One long silence may be an outage: its weight is limited. Several of them raise the bound.
-      const Micros gap = std::min(now - heard_at_, kGrowth * Bound(now));
-      if (gap > Longest(now)) {
-        longest_ = gap;
-        longest_at_ = now;
-      }
+      Weigh(now - heard_at_, now);
     }
     heard_ = true;
     heard_at_ = now;
@@ -38,6 +34,8 @@ class Silence {
 
   /// When the last message came; 0 if there was none.
   [[nodiscard]] Micros last() const { return heard_at_; }
+  /// When the last outage ended; 0 if there was none.
+  [[nodiscard]] Micros back_at() const { return back_at_; }
   /// After this time of silence the peer counts as gone.
   [[nodiscard]] Micros Bound(Micros now) const {
     return std::clamp(2 * Longest(now), floor_, cap_);
@@ -51,6 +49,26 @@ class Silence {
   /// A silence that recurs within a minute is remembered until it recurs.
   static constexpr Micros kHalfLife = 60'000'000;
   static constexpr Micros kGrowth = 2;
+  /// No shorter silence is an outage: TCP's first two retransmissions take less.
+  static constexpr Micros kLongestPause = 1'250'000;
+  /// A peer that is not heard for this long between two outages is slow.
+  static constexpr Micros kWell = 1'000'000;
+
+  void Weigh(Micros gap, Micros now) {
+    const Micros most = kGrowth * Bound(now);
+    if (gap > std::max(kLongestPause, most)) {
+      const bool was_well = back_at_ == 0 || heard_at_ - back_at_ >= kWell;
+      back_at_ = now;
+      if (was_well) {
+        return;
+      }
+    }
+    // The weight of one silence is limited. Several of them raise the bound.
+    if (std::min(gap, most) > Longest(now)) {
+      longest_ = std::min(gap, most);
+      longest_at_ = now;
+    }
+  }
 
   [[nodiscard]] Micros Longest(Micros now) const {
     const Micros age = now > longest_at_ ? now - longest_at_ : 0;
@@ -66,6 +84,7 @@ class Silence {
   Micros cap_;
   bool heard_ = false;
   Micros heard_at_ = 0;
+  Micros back_at_ = 0;
   Micros longest_ = 0;
   Micros longest_at_ = 0;
 };

@@ -47,6 +47,16 @@ TEST(SilenceTest, OnePauseIsNoHabit) {
   EXPECT_LE(silence.Bound(now), 4 * kFloor);
 }
 
+TEST(SilenceTest, OutagesOfAPeerThatIsWellBetweenThemChangeNothing) {
+  Silence silence(kFloor, kCap);
+  Micros now = 1;
+  for (const Micros outage : {5 * kSecond, 2 * kSecond, 1'500'000UL, kMinute, 5 * kSecond}) {
+    now = Speak(silence, now, 40'000, 2 * kSecond) + outage;
+    silence.Heard(now);
+    EXPECT_EQ(silence.Bound(now), kFloor) << outage;
+  }
+}
+
 TEST(SilenceTest, AfterQuietMinutesItIsAsQuickAsEver) {
   Silence silence(kFloor, kCap);
   Micros now = Speak(silence, 1, kSecond, kMinute);
