@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kEvery(40);  // the interval of heartbeats
 constexpr Micros kFrom = 80'000;
-// If the disk does not come back by then, others should lead.
+// If the disk does not come back by then, the node falls silent like one that is down.
 constexpr Micros kUntil = 15'000'000;
 // After this many checks without a sync, the thread sleeps until the next one.
 constexpr int kLooksInVain = 25;

@@ -7,6 +7,12 @@
 #include "common/check.h"
 
 namespace cairn::paxos {
+namespace {
+
+/// A peer's sync may take this many times as long as this node's own.
+constexpr Micros kSlowerDisk = 3;
+
+}  // namespace
 
 Election::Election(NodeId self, std::vector<NodeId> peers, Timing timing, Micros began)
     : self_(self), peers_(std::move(peers)), timing_(timing), began_(began) {
@@ -27,12 +33,14 @@ void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat
   const bool again =
       heartbeat.sent != 0 && heartbeat.sent == peer.last.sent;  // node/heartbeat_during_sync.h
   peer.last = heartbeat;
+  peer.repeats_for = again ? now - peer.beat_at : 0;
   if (again) {
     return;
   }
   peer.beat_at = now;
-  // An echo from another life of this process means nothing.
-  if (heartbeat.echo != 0 && heartbeat.echo >= began_ && heartbeat.echo <= now &&
+  // An echo from another life of this process, or from before an outage, means nothing.
+  const Micros earliest = std::max(began_, peer.silence.back_at());
+  if (heartbeat.echo != 0 && heartbeat.echo >= earliest && heartbeat.echo <= now &&
       heartbeat.held <= now - heartbeat.echo) {
     peer.round_trip.Took(std::min(now - heartbeat.echo - heartbeat.held, timing_.patience));
   }
@@ -87,8 +95,21 @@ bool Election::Heard(NodeId node, Micros now) const {
   return peer != nullptr && !peer->silence.Lasts(now);
 }
 
-bool Election::Linked(NodeId node, Micros now) const {
+bool Election::HearsEachOther(NodeId node, Micros now) const {
   return Heard(node, now) && (known_.at(node).last.heard >> self_ & 1U) != 0;
+}
+
+bool Election::Stalled(NodeId node) const {
+  return known_.at(node).repeats_for > std::max(timing_.stall, kSlowerDisk * own_sync_);
+}
+
+bool Election::Linked(NodeId node, Micros now) const {
+  if (!HearsEachOther(node, now)) {
+    return false;
+  }
+  const auto works = [&](NodeId other) { return HearsEachOther(other, now) && !Stalled(other); };
+  return !Stalled(node) || 1 + static_cast<std::size_t>(std::ranges::count_if(peers_, works)) <
+                               QuorumOf(peers_.size() + 1);
 }
 
 std::uint32_t Election::HeardMask(Micros now) const {

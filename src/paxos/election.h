@@ -10,6 +10,11 @@
 // connected node take over (quorum loss). It is enough if only one node hears a quorum (constrained
 // election). In a chain of nodes, the one in the middle keeps its leader.
 //
+// A node that waits for its disk repeats its last heartbeat (node/heartbeat_during_sync.h). It is
+// stalled once it has done so for much longer than this node's own last sync took. If the other
+// nodes are a quorum, a stalled node counts as gone. So a leader with a bad disk is replaced, and one
+// whose disk is as slow as the others' stays.
+//
 // This class only keeps the records; the replica acts.
 
 #include <vector>
@@ -29,6 +34,7 @@ struct Timing {
   Micros patience = 10'000'000;  ///< The most that `silence` grows to for a slow node.
   Micros election = 300'000;     ///< The time that a candidate has before another one stands.
   Micros deference = 60'000;     ///< The lead that a node gives to one with a better log.
+  Micros stall = 1'100'000;      ///< A sync of a peer that takes less is waited for.
   Micros park = 700'000;         ///< How long a request waits for a leader before it is refused.
   Micros settled = 10'000'000;   ///< After this time with the same leader a node knows its network.
   Micros expire = 10'000'000;    ///< A request without an answer is given up after this time.
@@ -43,6 +49,8 @@ class Election {
   void OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat& heartbeat, Micros now);
   /// Every message shows that its sender is alive. `life` is that of its process.
   void OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, Micros now);
+  /// This node's own last sync took that long.
+  void NoteSync(Micros took) { own_sync_ = took; }
   /// What a heartbeat to that node must carry, so that the node can measure the round trip.
   void Echo(NodeId to, Micros now, Micros* echo, Micros* held) const;
   /// The time in which a quorum mostly answers; 0 if that was not measured. At most
@@ -53,7 +61,8 @@ class Election {
   [[nodiscard]] Micros HeardAt(NodeId node) const;
   /// Whether the node was heard lately.
   [[nodiscard]] bool Heard(NodeId node, Micros now) const;
-  /// Whether the node was heard lately, and says that it hears this node.
+  /// Whether the node was heard lately, says that it hears this node, and is not given up as
+  /// stalled.
   [[nodiscard]] bool Linked(NodeId node, Micros now) const;
   /// Bit i: node i is heard.
   [[nodiscard]] std::uint32_t HeardMask(Micros now) const;
@@ -94,13 +103,18 @@ class Election {
     std::uint64_t life = 0;
     Heartbeat last;
     Micros beat_at = 0;
+    Micros repeats_for = 0;  // the time for which it has repeated `last`
     RoundTrip round_trip;
   };
+
+  [[nodiscard]] bool HearsEachOther(NodeId node, Micros now) const;
+  [[nodiscard]] bool Stalled(NodeId node) const;
 
   NodeId self_;
   std::vector<NodeId> peers_;
   Timing timing_;
   Micros began_;
+  Micros own_sync_ = 0;
   ByNode<Peer> known_;
 };
 
