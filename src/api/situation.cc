@@ -64,8 +64,10 @@ std::string Describe(const Situation& situation) {
     case Kind::kNotHeeded:
       return "the chain has replaced " + node +
              " as it is in this data directory (by `cairn recover`, or because it had lost its "
-             "disk): the other nodes say so, and do not heed it. Stop it, move its data directory "
-             "away, and start it with the one that the chain knows, or with an empty one";
+             "disk): the other nodes say so, and do not heed it. Unless the cluster was recovered, "
+             "it begins anew as soon as the directory that replaced it is silent. Otherwise stop "
+             "it, move its data directory away, and start it with the one that the chain knows, "
+             "or with an empty one";
     case Kind::kDoubted:
       return other + " says that it remembers more of " + node +
              " than there is in its data directory: it asks back, and does not vote until it knows";

@@ -278,6 +278,21 @@ bool StateMachine::IsReplaced(NodeId node, Incarnation incarnation) const {
          std::ranges::find(replaced_, std::pair(node, incarnation)) != replaced_.end();
 }
 
+bool StateMachine::IsFromBeforeARecovery(NodeId node, Incarnation incarnation) const {
+  bool replaced = false;
+  std::size_t ascending = 0;  // nodes in a row
+  NodeId before = 0;
+  for (const auto& entry : replaced_) {
+    replaced = replaced || entry == std::pair(node, incarnation);
+    ascending = entry.first > before ? ascending + 1 : 1;
+    before = entry.first;
+    if (replaced && ascending == incarnations_.size()) {
+      return true;
+    }
+  }
+  return false;
+}
+
 std::string StateMachine::EffectsOf(Slot slot) const {
   std::optional<std::string> effects = table_->Get(EffectsKey(slot));
   CAIRN_CHECK(effects.has_value(), "the effects of every applied block are recorded");

@@ -106,6 +106,9 @@ class StateMachine {
   [[nodiscard]] const SignerList& signers() const { return signers_; }
   /// Whether the applied chain once named this incarnation of the node, and now names another (R7).
   [[nodiscard]] bool IsReplaced(NodeId node, Incarnation incarnation) const;
+  /// Whether all nodes were replaced in one step, with this incarnation or after it. The state does
+  /// not tell that from readmissions of all nodes in the order of their ids, which count, too.
+  [[nodiscard]] bool IsFromBeforeARecovery(NodeId node, Incarnation incarnation) const;
   [[nodiscard]] std::size_t session_count() const { return sessions_.size(); }
 
  private:

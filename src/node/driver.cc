@@ -52,7 +52,9 @@ void Driver::Commit(const replica::LedgerWrite& write) {
   ledger_->Commit(write);
   stops_.AfterCommit();
   heartbeat_during_sync_.End();
-  hooks_.on_commit(write, system::MonotonicNow() - began);
+  const Micros took = system::MonotonicNow() - began;
+  replica_->NoteSync(took);
+  hooks_.on_commit(write, took);
 }
 
 void Driver::Send(const std::vector<replica::Outbound>& messages) {

@@ -165,11 +165,13 @@ bool Node::RunOnce(const std::vector<int>& fds) {
       return called;  // the memory was given up: write and send nothing on its behalf
     }
   }
+  // After a slow sync the next heartbeats come first, or the others would see no progress.
   int turns = 0;
   do {
     driver_.Turn();
     service_.AnswerQuestions();
-  } while (driver_.HasWork() && ++turns < kTurnsInARow && !driver_.stops().slow_disk() &&
+  } while (driver_.HasWork() && ++turns < kTurnsInARow &&
+           system::MonotonicNow() - now < kLongestDelay &&
            system::ThreadTime() - began < kTurnTime);
   if (replica_.IsIdle() || service_.watches() > 0) {  // A watch that falls behind needs the index.
     service_.WorkAhead();
@@ -231,10 +233,7 @@ api::StatusReport Node::Report() const {
   report.signers = machine().signers().signers;
   for (const config::NodeAddress& node : cluster_.nodes) {
     if (node.id != self_) {
-      report.links.push_back({node.id, peers_->IsCut(node.id)            ? "cut"
-                                       : replica_.Hears(node.id)         ? "up"
-                                       : replica_.HearsReplaced(node.id) ? "replaced"
-                                                                         : "silent"});
+      report.links.push_back({node.id, peers_->IsCut(node.id) ? "cut" : replica_.LinkTo(node.id)});
     }
   }
   report.dropped = peers_->dropped() + door_->dropped();

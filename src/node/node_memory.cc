@@ -101,9 +101,18 @@ void Node::TellOfStrangers() {
         peers_->TellReplaced(stranger.node, stranger.incarnation);
         spdlog::warn(
             "node {} at {} speaks as incarnation {}, which the chain has replaced: nothing that it "
-            "says is heeded. Stop it, move its data directory away, and start it with the one that "
-            "the chain knows, or with an empty one",
+            "says is heeded. If it does not begin anew within seconds, stop it, move its data "
+            "directory away, and start it with the one that the chain knows, or with an empty one",
             stranger.node, at, incarnation);
+        break;
+      case Kind::kForked:
+      case Kind::kSaysForked:
+        spdlog::error(
+            "node {} at {} has another chain than this node: their decided blocks do not link, so "
+            "the two do not work together. One of them runs on a directory from before `cairn "
+            "recover`, or from a copy of the cluster. Stop that one, move its data directory away, "
+            "and start it with the one that the recovery made, or with an empty one",
+            stranger.node, at);
         break;
       case Kind::kOlderMemory:
         spdlog::warn(

@@ -135,6 +135,32 @@ void Acceptor::OnDecided(const Ballot& ballot, Slot decided) {
   }
 }
 
+bool Acceptor::Contradicts(std::span<const BlockPtr> blocks) const {
+  const Block* before = nullptr;
+  for (const BlockPtr& block : blocks) {
+    const Slot slot = block->slot();
+    const bool follows = before == nullptr || slot > before->slot() + 1 ||
+                         (slot > before->slot() && block->header.parent == before->hash);
+    const bool fits = slot <= log_.decided()
+                          ? slot < log_.first() || log_.Has(slot, block->hash)
+                          : slot > log_.decided() + 1 || log_.Has(slot - 1, block->header.parent);
+    if (!follows || !fits) {
+      return true;
+    }
+    before = block.get();
+  }
+  return false;
+}
+
+bool Acceptor::Contradicts(const Promise& promise) const {
+  if (promise.decided < log_.decided() || promise.decided > promise.tip) {
+    return false;
+  }
+  const bool other_tip = promise.tip == log_.decided() && promise.tip_hash != Hash{} &&
+                         !log_.Has(promise.tip, promise.tip_hash);
+  return other_tip || Contradicts(promise.blocks);
+}
+
 bool Acceptor::Learn(std::span<const BlockPtr> blocks) {
   bool replaced = false;
   for (const BlockPtr& block : blocks) {

@@ -50,8 +50,13 @@ class Acceptor {
   Verdict OnAccept(const Accept& accept);
   /// The leader of `ballot` says that all up to `decided` is decided.
   void OnDecided(const Ballot& ballot, Slot decided);
+  /// Whether a node that knows these blocks as decided has another chain than this one: they do not
+  /// link with each other, or with what is decided here.
+  [[nodiscard]] bool Contradicts(std::span<const BlockPtr> blocks) const;
+  /// The same for the decided part of the log that a promise describes.
+  [[nodiscard]] bool Contradicts(const Promise& promise) const;
   /// Learns blocks that another node knows as decided. True if they replaced an undecided block of
-  /// this log: a leader must then stop leading (R5).
+  /// this log: a leader must then stop leading (R5). Requires: !Contradicts(blocks).
   bool Learn(std::span<const BlockPtr> blocks);
 
   /// The candidate's own promise (R1). Requires: ballot > promised().

@@ -42,6 +42,8 @@ struct Heartbeat {
   bool behind_blocks = false;
   SignerKey signer_key = {};  ///< With which the sender's incarnation signs heads; zeros: none.
   bool watched = false;  ///< Clients of the sender wait for changes: the leader tells it at once.
+  /// The receiver's life, if the sender ignores it because their chains differ (R5); else 0.
+  std::uint64_t forked = 0;
 };
 
 struct Prepare {

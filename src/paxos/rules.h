@@ -21,12 +21,15 @@
 //     two: a node acknowledges to the leader only what the leader itself said).
 // R5  Block s is decided when a quorum has accepted it in the leader's ballot, the leader's own
 //     disk included. All blocks before it are then decided, too. A decided block never changes.
+//     A peer that knows another block as decided belongs to another cluster (one that `cairn
+//     recover` has left behind, or a copy), and is not heeded.
 // R6  Nothing leaves a node before what it depends on is durable (node/driver.h).
 // R7  The chain says which incarnation of a node counts: block 1 names every node's incarnation and
 //     is decided by all nodes. A node with another incarnation learns, without a vote, until a
 //     decided block readmits it. Votes for a block are counted by the log before it. An incarnation
 //     that the chain has replaced is not heeded. Incarnations are durable as soon as they are
-//     decided.
+//     decided. A directory whose incarnation was replaced takes a new one when the leader says, in
+//     answer to its question, that its successor is silent and that no recovery lies between.
 // R8  A node that hears a majority can lead; one that merely came back deposes no leader
 //     (election.h).
 // R9  A read is answered when a quorum has confirmed, after the read arrived, that the leader's

@@ -45,6 +45,15 @@ bool Replica::StuckOnFullDisks() const {
          core_.now - since > core_.options.timing.election;
 }
 
+const char* Replica::LinkTo(NodeId node) const {
+  const auto as = [&](Stranger::Kind kind) { return strangers_.Hears(kind, node, core_.now); };
+  return as(Stranger::Kind::kSaysForked) ? "forked"
+         : Hears(node)                   ? "up"
+         : as(Stranger::Kind::kReplaced) ? "replaced"
+         : as(Stranger::Kind::kForked)   ? "forked"
+                                         : "silent";
+}
+
 std::uint32_t Replica::AcceptedBy(Slot slot) const {
   std::uint32_t nodes = 0;
   const Incarnations who = core_.log().IncarnationsAt(slot - 1);  // R7: these vote on this block

@@ -28,6 +28,7 @@ void Learner::Run(bool goes_on) {
   waits_ = false;
   if (core_.leader || !disks_.MayTake()) {
     catch_up_.Stop();
+    AskWhoIsAhead();
     return;
   }
   if (decided - core_.machine->applied() > core_.options.recent_blocks) {
@@ -62,6 +63,17 @@ void Learner::AskForMore(bool goes_on) {
     catch_up_.BePatient(core_.ElectionTime());
     for (const CatchUp::Question& question : catch_up_.Ask(decided, sources, core_.now)) {
       core_.Send(question.to, question.fetch);
+    }
+  }
+}
+
+void Learner::AskWhoIsAhead() {
+  if (!core_.leader || !core_.Formed() || core_.GoalSlot() <= core_.log().decided()) {
+    return;
+  }
+  for (const NodeId node : core_.Forgetful()) {
+    if (core_.election.Last(node)->decided > core_.log().decided()) {
+      FetchForCandidate(node);
     }
   }
 }
@@ -156,7 +168,8 @@ void Learner::LearnInOrder() {
 }
 
 void Learner::Learn(const std::vector<BlockPtr>& blocks) {
-  if (core_.acceptor.Learn(blocks)) {
+  // A piece may have waited here for its parent. If it does not fit, it is asked for again.
+  if (!core_.acceptor.Contradicts(blocks) && core_.acceptor.Learn(blocks)) {
     on_overruled_();  // R5: others decided something else
   }
 }

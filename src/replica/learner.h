@@ -49,6 +49,8 @@ class Learner {
 
  private:
   void AskForMore(bool goes_on);
+  /// A node without a vote that is ahead of the leader may have another chain. Its blocks show that.
+  void AskWhoIsAhead();
   void Learn(const std::vector<BlockPtr>& blocks);
   void LearnInOrder();
 

@@ -3,6 +3,13 @@
 #include "replica/replica.h"
 
 namespace cairn::replica {
+namespace {
+
+/// A node that is silent for less may only be restarting: an older directory does not take its place.
+constexpr Micros kSuccessorSilent = 3 * kSecond;
+constexpr Micros kAskToReturnEvery = kSecond;
+
+}  // namespace
 
 bool Replica::Heeds(const Inbound& inbound) {
   const auto [node, incarnation] = std::pair(inbound.from, inbound.incarnation);
@@ -10,12 +17,25 @@ bool Replica::Heeds(const Inbound& inbound) {
     // That node may know another chain as decided (after `cairn recover`), and vote for it.
     strangers_.Note({Stranger::Kind::kReplaced, node, incarnation, inbound.stamp.life, 0},
                     core_.now);
+    const auto* ask = std::get_if<AskMemory>(&inbound.message);
+    if (ask != nullptr && MayReturn(node, incarnation)) {
+      core_.Send(node, TellMemory{ask->number, {incarnation, inbound.stamp.life, 0, 0}});
+    }
+    return false;
+  }
+  if (IsForked(inbound)) {
+    strangers_.Note({Stranger::Kind::kForked, node, incarnation, inbound.stamp.life, 0}, core_.now);
     return false;
   }
   const PeerMemory::Hearing hearing =
       peer_memory_.Hear(node, incarnation, inbound.stamp, core_.now);
   if (hearing == PeerMemory::Hearing::kHeeded) {
     HearMemory(node, inbound.seen);
+    const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+    if (beat != nullptr && beat->forked == core_.options.life) {
+      strangers_.Note({Stranger::Kind::kSaysForked, node, incarnation, inbound.stamp.life, 0},
+                      core_.now);
+    }
     return !forgotten_;
   }
   if (const auto* ask = std::get_if<AskMemory>(&inbound.message)) {
@@ -27,6 +47,40 @@ bool Replica::Heeds(const Inbound& inbound) {
                    incarnation, inbound.stamp.life, heard},
                   core_.now);
   return false;
+}
+
+bool Replica::IsForked(const Inbound& inbound) {
+  const auto* blocks = std::get_if<paxos::Blocks>(&inbound.message);
+  const auto* promise = std::get_if<paxos::Promise>(&inbound.message);
+  if ((blocks != nullptr && !blocks->by_hash && core_.acceptor.Contradicts(blocks->blocks)) ||
+      (promise != nullptr && core_.acceptor.Contradicts(*promise))) {
+    forked_[inbound.from] = inbound.stamp.life;
+  }
+  const auto known = forked_.find(inbound.from);
+  return known != forked_.end() && known->second == inbound.stamp.life;
+}
+
+/// Only a leader says so, and only if no node that it hears has heard the successor lately.
+bool Replica::MayReturn(NodeId node, Incarnation incarnation) const {
+  const paxos::Election& election = core_.election;
+  const auto hears_it = [&](NodeId other) {
+    return election.Linked(other, core_.now) && (election.Last(other)->heard >> node & 1U) != 0;
+  };
+  return core_.leader && IsSatisfied() &&
+         core_.now - std::max(leads_since_, election.HeardAt(node)) >= kSuccessorSilent &&
+         std::ranges::none_of(election.peers(), hears_it) &&
+         !core_.machine->IsFromBeforeARecovery(node, incarnation);
+}
+
+void Replica::AskToReturn() {
+  if (core_.now >= replaced_until_ || core_.now < ask_to_return_at_) {
+    return;
+  }
+  ask_to_return_at_ = core_.now + core_.AtLeast(kAskToReturnEvery);
+  return_number_ = core_.Random(0) | 1U;
+  for (const NodeId node : core_.election.peers()) {
+    core_.Send(node, AskMemory{return_number_});
+  }
 }
 
 void Replica::HearMemory(NodeId from, const Seen& seen) {
@@ -50,6 +104,14 @@ void Replica::OnAskMemory(NodeId from, Incarnation /*incarnation*/, const AskMem
 }
 
 void Replica::OnTellMemory(NodeId from, Incarnation /*incarnation*/, const TellMemory& told) {
+  if (return_number_ != 0 && told.number == return_number_ &&
+      told.seen == Seen{core_.options.incarnation, core_.options.life, 0, 0}) {
+    forgotten_ =
+        "node " + std::to_string(from) +
+        ", which leads, says that the chain has replaced this data directory by a later "
+        "one, and that the later one is silent: this is an older copy of what the node had";
+    return;
+  }
   if (!doubts_.Settle(from, told.number) || told.seen.accused != core_.options.life ||
       !SpeaksAgainst(told.seen, core_.options.incarnation, began_)) {
     return;

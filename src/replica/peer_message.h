@@ -46,7 +46,9 @@ struct AskMemory {
   std::uint64_t number = 0;  ///< Random: only a node that was asked can answer.
 };
 
-/// The answer. If seen.incarnation is 0, nothing is remembered against the asker's life.
+/// The answer. If seen.incarnation is 0, nothing is remembered against the asker's life. If it
+/// accuses that life and names no earlier one, the chain has replaced the asker's incarnation, and
+/// its successor is silent.
 struct TellMemory {
   std::uint64_t number = 0;
   Seen seen;

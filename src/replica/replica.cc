@@ -71,6 +71,7 @@ void Replica::Tick(Micros now, Micros wall) {
     requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
   }
   requests_.GiveUpWaiting();
+  AskToReturn();
   learner_.Run(false);
   learner_.AskForRepair();
   heads_.Run();
@@ -370,6 +371,7 @@ void Replica::SendHeartbeats() {
   }
   for (const NodeId node : core_.election.peers()) {
     core_.election.Echo(node, core_.now, &beat.echo, &beat.held);
+    beat.forked = forked_.contains(node) ? forked_.at(node) : 0;
     core_.Send(node, beat);
     if (also_behind_blocks) {
       beat.behind_blocks = true;

@@ -90,8 +90,11 @@ class Replica {
   void SetRoom(Room room);
 
   /// A peer says that the chain has replaced this node's incarnation, and no longer heeds it. That
-  /// may be wrong, so the node only tells people for a while and does nothing else.
+  /// may be wrong, so for a while the node only tells people, and asks back.
   void NoteReplaced() { replaced_until_ = core_.now + kToldReplaced; }
+
+  /// The last commit took that long.
+  void NoteSync(Micros took) { core_.election.NoteSync(took); }
 
   /// Clients of this node wait for changes. For a second the leader tells it at once what is decided.
   void NoteWatched() { watched_until_ = core_.now + kSecond; }
@@ -142,10 +145,8 @@ class Replica {
     return {core_.options.life, commits, began_.began};
   }
   [[nodiscard]] Seen SeenOf(NodeId node) const { return peer_memory_.Of(node); }
-  /// Whether the node sends messages under an incarnation that the chain has replaced.
-  [[nodiscard]] bool HearsReplaced(NodeId node) const {
-    return strangers_.HearsReplaced(node, core_.now);
-  }
+  /// What this node hears of the other one, in the words of api::LinkStatus.
+  [[nodiscard]] const char* LinkTo(NodeId node) const;
   /// Senders that claim to be a node and are not heeded, since the last call.
   [[nodiscard]] std::vector<Stranger> TakeStrangers() { return strangers_.Take(); }
   /// Why the last message given to Step was refused, if it was.
@@ -189,6 +190,9 @@ class Replica {
 
   // Memory (memory.cc).
   [[nodiscard]] bool Heeds(const Inbound& inbound);
+  [[nodiscard]] bool IsForked(const Inbound& inbound);
+  [[nodiscard]] bool MayReturn(NodeId node, Incarnation incarnation) const;
+  void AskToReturn();
   void HearMemory(NodeId from, const Seen& seen);
   void OnAskMemory(NodeId from, Incarnation incarnation, const AskMemory& ask);
   void OnTellMemory(NodeId from, Incarnation incarnation, const TellMemory& told);
@@ -285,7 +289,10 @@ class Replica {
   Doubts doubts_;
   Strangers strangers_;
   Micros replaced_until_ = 0;
-  Stamp began_;  // the stamp with which this life began
+  std::uint64_t return_number_ = 0;  // of the last question of AskToReturn; 0: none
+  Micros ask_to_return_at_ = 0;
+  std::map<NodeId, std::uint64_t> forked_;  // the life that has shown another chain
+  Stamp began_;                             // the stamp with which this life began
   std::optional<std::string> forgotten_;
 };
 

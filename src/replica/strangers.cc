@@ -25,11 +25,10 @@ void Strangers::Note(const Stranger& stranger, Micros now) {
   }
 }
 
-bool Strangers::HearsReplaced(NodeId node, Micros now) const {
+bool Strangers::Hears(Stranger::Kind kind, NodeId node, Micros now) const {
   return std::ranges::any_of(known_, [&](const auto& entry) {
     const auto& [who, known] = entry;
-    return who.first == node && known.kind == Stranger::Kind::kReplaced &&
-           now - known.last <= lasting_;
+    return who.first == node && known.kind == kind && now - known.last <= lasting_;
   });
 }
 

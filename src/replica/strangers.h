@@ -1,7 +1,7 @@
 #pragma once
 // Senders that claim to be a node and are not heeded (R7), for the node's log: an incarnation that
-// the chain has replaced, a life whose memory is older than that of an earlier life, or a second
-// life beside the one that is heard. Each is reported once, and again after a while.
+// the chain has replaced, a life whose memory is older than that of an earlier life, a second
+// life beside the one that is heard, or a life with another chain (R5). Each is reported once, and again after a while.
 
 #include <map>
 #include <optional>
@@ -17,6 +17,8 @@ struct Stranger {
     kReplaced,     ///< Of an incarnation that the chain has replaced.
     kOlderMemory,  ///< It began with fewer commits than an earlier life, and no life is heard.
     kSecondLife,   ///< Another life of the same node is heard: `heard`.
+    kForked,       ///< It knows other blocks as decided than this node.
+    kSaysForked,   ///< It says the same of this node, and does not heed it.
   };
   Kind kind = Kind::kReplaced;
   NodeId node = 0;
@@ -34,8 +36,8 @@ class Strangers {
   explicit Strangers(Micros lasting) : lasting_(lasting) {}
 
   void Note(const Stranger& stranger, Micros now);
-  /// Whether the node now sends messages under an incarnation that the chain has replaced.
-  [[nodiscard]] bool HearsReplaced(NodeId node, Micros now) const;
+  /// Whether the node now sends messages as such a stranger.
+  [[nodiscard]] bool Hears(Stranger::Kind kind, NodeId node, Micros now) const;
   /// The strangers to report since the last call.
   std::vector<Stranger> Take() { return std::exchange(told_, {}); }
 

@@ -106,6 +106,24 @@ TEST(AcceptorDeathTest, TwoDifferentDecidedBlocksAtOneSlotStopTheNode) {
   EXPECT_FALSE(acceptor.Learn(Part(chain, 1, 4)));
 }
 
+TEST(AcceptorTest, KnowsAnotherChainBeforeItLearnsFromIt) {
+  const auto chain = Chain(6, "mine");
+  const auto other = Grow(Part(chain, 0, 2), 4, "theirs");
+  const Acceptor acceptor = Made(5, chain, 4);
+  EXPECT_FALSE(acceptor.Contradicts(Part(chain, 1, 6)));
+  EXPECT_FALSE(acceptor.Contradicts(Part(other, 6, 6))) << "nothing shows it";
+  for (const std::vector<BlockPtr>& blocks :
+       {Part(other, 3, 3), Part(other, 5, 6), {chain[5], other[6]}, {chain[5], chain[5]}}) {
+    EXPECT_TRUE(acceptor.Contradicts(blocks)) << blocks.back()->slot();
+  }
+  const auto promise = [](const BlockPtr& tip, Slot decided) {
+    return Promise{BallotOf(6), BallotOf(5), tip->slot(), decided, {}, tip->hash};
+  };
+  EXPECT_TRUE(acceptor.Contradicts(promise(other[4], 4)));
+  EXPECT_FALSE(acceptor.Contradicts(promise(other[4], 2))) << "its blocks are undecided";
+  EXPECT_FALSE(acceptor.Contradicts(promise(chain[4], 4)));
+}
+
 // --- the candidate's and the leader's own log
 
 // R1

@@ -273,3 +273,22 @@ class Readmission(ProcessTest):
         self.assert_nothing_is_lost(cluster, 2 * KEYS)
         cluster.put("k", "v")
         self.assert_sound(cluster)
+
+    def test_a_backup_from_before_a_readmission_is_readmitted_when_its_successor_is_gone(self):
+        cluster = self.form(3)
+        backup = cluster.directory / "backup"
+        cluster.kill(1)
+        first = incarnation(cluster[1])
+        shutil.move(cluster[1].data, backup)
+        cluster.start(1)
+        self.await_readmission(cluster, 1)
+        second = incarnation(cluster[1])
+        cluster.kill(1)
+        shutil.rmtree(cluster[1].data)
+        shutil.move(backup, cluster[1].data)
+        cluster.start(1)
+        cluster[1].says("the later one is silent")
+        self.await_readmission(cluster, 1)
+        self.assertNotIn(incarnation(cluster[1]), (first, second))
+        cluster.kill(2)
+        self.assert_nothing_is_lost(cluster)

@@ -20,9 +20,9 @@ TEST(StrangersTest, AReplacedNodeIsHeardForAsLongAsItSpeaks) {
   Strangers strangers(kSecond / 2);
   strangers.Note({Stranger::Kind::kReplaced, 1, 7, 11, 0}, kSecond);
   strangers.Note({Stranger::Kind::kSecondLife, 2, 7, 12, 13}, kSecond);
-  EXPECT_TRUE(strangers.HearsReplaced(1, kSecond + kSecond / 4));
-  EXPECT_FALSE(strangers.HearsReplaced(2, kSecond + kSecond / 4));
-  EXPECT_FALSE(strangers.HearsReplaced(1, 3 * kSecond));
+  EXPECT_TRUE(strangers.Hears(Stranger::Kind::kReplaced, 1, kSecond + kSecond / 4));
+  EXPECT_FALSE(strangers.Hears(Stranger::Kind::kReplaced, 2, kSecond + kSecond / 4));
+  EXPECT_FALSE(strangers.Hears(Stranger::Kind::kReplaced, 1, 3 * kSecond));
 }
 
 TEST(StrangersTest, ARestartIsNoStranger) {

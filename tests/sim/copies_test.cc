@@ -86,5 +86,84 @@ TEST(CopiesTest, AnOriginalThatWritesOnIsHeededAgainAfterARestartBesideItsCopy) 
   }
 }
 
+/// Two worlds of one seed have one past. Then each decides other blocks, as a recovered cluster and
+/// its old nodes have, and node 1 of the other world takes the place of this world's.
+void MeetsAnotherChain(std::uint64_t seed, int writes_here, int writes_there) {
+  Scenario here(5, seed);
+  Scenario there(5, seed);
+  for (Scenario* s : {&here, &there}) {
+    ASSERT_TRUE(s->Form());
+    ASSERT_TRUE(s->Writes(2, kSecond));
+    s->world.RunFor(kSecond);
+  }
+  ASSERT_TRUE(there.world.LoseDisk(1));
+  ASSERT_TRUE(there.world.RunUntil([&] { return there.Settled(); }, 5 * kSecond));
+  for (auto [s, writes] : {std::pair(&here, writes_here), std::pair(&there, writes_there)}) {
+    for (int i = 0; i < writes; ++i) {
+      ASSERT_TRUE(s->Writes(2, kSecond));
+    }
+    s->world.RunFor(kSecond);
+  }
+  here.world.StandIn(1, there.world.disk(1));
+  for (const NodeId node : {2U, 3U}) {
+    if (seed % 2 == 0) {
+      here.world.MakeStand(node);
+    }
+    here.world.RunFor(kSecond);
+    EXPECT_TRUE(here.Writes(node, 2 * kSecond)) << "seed " << seed;
+  }
+  here.world.RunFor(kSecond);
+  for (const NodeId node : here.Except({1})) {
+    EXPECT_STREQ(here.world.replica(node).LinkTo(1), "forked") << node << ", seed " << seed;
+    EXPECT_STREQ(here.world.copy(1)->LinkTo(node), "forked") << node << ", seed " << seed;
+  }
+  EXPECT_EQ(here.Trouble(), "none");
+}
+
+TEST(CopiesTest, ANodeWithAnotherChainIsRefusedAndNamedWhicheverChainIsLonger) {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    for (const int writes : {1, 2, 3, 4, 5, 300}) {
+      MeetsAnotherChain(1300 + seed, writes, 1);
+    }
+    MeetsAnotherChain(1300 + seed, 1, 300);
+  }
+}
+
+/// Node 1 has lost its disk and was readmitted. Returns the disk that it had before.
+Disk ReplaceTheDisk(Scenario* s) {
+  EXPECT_TRUE(s->Form());
+  EXPECT_TRUE(s->Writes(2, kSecond));
+  Disk backup = s->world.Backup(1);
+  EXPECT_TRUE(s->world.LoseDisk(1));
+  EXPECT_TRUE(s->world.RunUntil([&] { return s->Settled(); }, 5 * kSecond));
+  EXPECT_TRUE(s->Writes(2, kSecond));
+  return backup;
+}
+
+TEST(CopiesTest, ARestoredDirectoryWhoseSuccessorIsSilentIsReadmittedAsANewIncarnation) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    Scenario s(seed % 2 == 0 ? 3 : 5, 1400 + seed);
+    const Disk backup = ReplaceTheDisk(&s);
+    s.world.RestoreDisk(1, backup);
+    s.world.Start(1);
+    EXPECT_TRUE(s.world.RunUntil([&] { return s.Settled(); }, 8 * kSecond)) << "seed " << seed;
+    EXPECT_NE(s.world.disk(1).incarnation(), backup.incarnation());
+    EXPECT_TRUE(s.Writes(1, kSecond)) << "seed " << seed;
+    EXPECT_EQ(s.Trouble(), "none");
+  }
+}
+
+TEST(CopiesTest, ARestoredDirectoryWaitsWhileItsSuccessorIsHeard) {
+  Scenario s(3, 1500);
+  const Disk backup = ReplaceTheDisk(&s);
+  s.world.StandIn(1, backup);
+  s.world.Start(1);
+  s.world.RunFor(10 * kSecond);
+  ASSERT_NE(s.world.copy(1), nullptr);
+  s.world.Kill(1);
+  EXPECT_TRUE(s.world.RunUntil([&] { return s.world.copy(1) == nullptr; }, 8 * kSecond))
+      << "it ends in order to begin anew";
+}
+
 }  // namespace
 }  // namespace cairn::sim

@@ -127,5 +127,57 @@ TEST(HardshipTest, OnAQuietNetworkADeadLeaderIsReplacedWithinThreeTenthsOfASecon
   }
 }
 
+TEST(HardshipTest, HealedOutagesDoNotSlowTheNextFailover) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    Scenario s(3, seed);
+    ASSERT_TRUE(s.Form());
+    for (int outage = 1; outage <= 8; ++outage) {
+      s.world.RunFor(2 * kSecond);
+      const NodeId gone = s.world.Leader();
+      ASSERT_NE(gone, 0U);
+      const Micros end = s.world.now() + 5 * kSecond;
+      seed % 2 == 0 ? s.world.Pause(gone, 5 * kSecond) : s.Isolate(gone);
+      ASSERT_TRUE(s.SomeoneWrites(s.Except({gone}), kSecond / 2))
+          << "outage " << outage << ", seed " << seed;
+      s.world.RunFor(end - s.world.now());
+      s.world.Heal();
+    }
+    EXPECT_EQ(s.Trouble(), "none");
+  }
+}
+
+TEST(HardshipTest, ALeaderWhoseDiskStallsIsReplacedWithinTwoSecondsEachTime) {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    Scenario s(seed % 2 == 0 ? 3 : 5, seed);
+    ASSERT_TRUE(s.Form());
+    for (int stall = 1; stall <= 3; ++stall) {
+      const NodeId stalled = s.world.Leader();
+      ASSERT_NE(stalled, 0U);
+      s.world.SlowDisk(stalled, 12 * kSecond, kSecond);
+      ASSERT_TRUE(s.SomeoneWrites(s.Except({stalled}), 2 * kSecond))
+          << "stall " << stall << ", seed " << seed;
+      s.world.RunFor(12 * kSecond);
+      ASSERT_TRUE(s.world.RunUntil([&] { return s.Settled(); }, kSecond)) << s.Trouble();
+    }
+  }
+}
+
+TEST(HardshipTest, WhenAllDisksAreEquallySlowTheLeaderStays) {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    Scenario s(seed % 2 == 0 ? 3 : 5, seed);
+    ASSERT_TRUE(s.Form());
+    s.world.RunFor(kSecond);
+    const std::uint64_t round = s.Round();
+    for (const NodeId node : s.world.ids()) {
+      s.world.SlowDisk(node, (seed + 3) * kSecond / 2, kMinute);
+    }
+    Load load(&s.world, 2, 100);
+    s.world.RunFor(kMinute);
+    EXPECT_EQ(s.Round(), round) << "seed " << seed;
+    EXPECT_GE(load.done(), 5U) << "seed " << seed;
+    EXPECT_EQ(s.Trouble(), "none");
+  }
+}
+
 }  // namespace
 }  // namespace cairn::sim

@@ -40,6 +40,7 @@ class Liar {
     Flip(&m.leading);
     Flip(&m.satisfied);
     Flip(&m.full);
+    Any(&m.forked);
     Number(&m.tip);
     Number(&m.decided);
     ways_.emplace_back([&m] { m.tip = m.decided = kRefused - 1; });

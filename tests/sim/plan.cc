@@ -52,8 +52,7 @@ class Striker {
       case FaultKind::kClockJump:
         return world_->JumpClock(Any(), dice_.Between(0, 7200) * kSecond);
       case FaultKind::kSlowDisk:
-        return world_->SlowDisk(Any(), dice_.Between(50'000, 400'000),
-                                dice_.Between(1, 2) * kSecond);
+        return SlowDisk();
       case FaultKind::kStand:
         return world_->MakeStand(Any());
       case FaultKind::kDuel:
@@ -120,6 +119,14 @@ class Striker {
       world_->At(world_->now() + dice_.Below(200'000),
                  [world = world_, id = Any()] { world->MakeStand(id); });
     }
+  }
+
+  /// Sometimes the leader's disk stalls for longer than the others wait.
+  void SlowDisk() {
+    if (dice_.Chance(0.2)) {
+      return world_->SlowDisk(LeaderOrAny(), dice_.Between(kSecond, 2 * kSecond), 100'000);
+    }
+    world_->SlowDisk(Any(), dice_.Between(50'000, 400'000), dice_.Between(1, 2) * kSecond);
   }
 
   /// Fills one disk, or several at about the same time.

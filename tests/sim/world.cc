@@ -88,6 +88,8 @@ void World::Start(NodeId id) {
   }
   node.holes_known = node.disk.rotten();
   node.clock = node.looked_at = now_;
+  node.stood = 0;
+  node.beats.clear();
   replica::Options options =
       replica::DefaultOptions(IdOf(id), node.disk.incarnation(), ids_, random_.Next());
   options.recent_blocks = options_.recent_blocks;
@@ -118,6 +120,7 @@ void World::ScheduleTick(NodeId id) {
         }
         replica.Tick(Clock(nodes_.at(id)), kWallStart + now_ + nodes_.at(id).clock_offset);
         WantHeads(&replica);
+        TellReplaced(id);
       });
     }
     ScheduleTick(id);
@@ -153,6 +156,7 @@ void World::Turn(NodeId id) {
     sync += node.slow_sync;
     situations_.Note(Situation::kSyncTookLongWhileOthersWentOn);
   }
+  RepeatBeats(id, sync);
   At(now_ + std::exchange(node.worked, 0) + sync, [this, id, life = node.life] {
     if (nodes_.at(id).replica && nodes_.at(id).life == life) {
       FinishTurn(id);

@@ -118,6 +118,8 @@ class World {
   /// originals. The originals do not know of the copies.
   void StartCopies(const std::vector<NodeId>& ids);
   void StopCopies();
+  /// Kills the node, and starts a process at its address on the disk of another world.
+  void StandIn(NodeId id, const Disk& disk);
   [[nodiscard]] const replica::Replica* copy(NodeId id) const {
     return nodes_.at(id + kCopies).replica.get();
   }
@@ -194,6 +196,9 @@ class World {
     Micros paused_until = 0;
     Micros slow_until = 0;
     Micros slow_sync = 0;
+    Micros stood = 0;  // the time for which long syncs have stopped the replica's clock
+    std::map<NodeId, replica::Outbound> beats;  // the last heartbeat to each node
+    bool moved_out = false;                     // its address is that of its copy
     bool was_leading = false;
     std::optional<replica::Effects> syncing;  // a write is under way
     Inbox inbox;                              // waits for the write or the pause
@@ -210,6 +215,10 @@ class World {
               std::size_t bytes = 0);
   void Turn(NodeId id);
   void FinishTurn(NodeId id);
+  /// Like node/heartbeat_during_sync.h.
+  void RepeatBeats(NodeId id, Micros sync);
+  /// Like Node::TellOfStrangers.
+  void TellReplaced(NodeId id);
   void SayAll(NodeId id, const std::vector<replica::Outbound>& messages);
   void Speak(NodeId id, const replica::Effects& effects);
   void WorkOnHistory(NodeId id, const replica::Effects& effects);

@@ -216,8 +216,16 @@ void World::StopCopies() {
   }
 }
 
+void World::StandIn(NodeId id, const Disk& disk) {
+  Kill(id);
+  nodes_.at(id).moved_out = true;
+  nodes_.Put(id + kCopies, Node(disk));
+  Start(id + kCopies);
+}
+
 NodeId World::PlaceOf(NodeId speaker, NodeId to) const {
-  return IsCopy(speaker) && nodes_.contains(to + kCopies) ? to + kCopies : to;
+  const bool to_copy = IsCopy(speaker) || nodes_.at(to).moved_out;
+  return to_copy && nodes_.contains(to + kCopies) ? to + kCopies : to;
 }
 
 void World::KillAtNextCommit(NodeId id, bool before) { nodes_.at(id).kill_at_commit = before; }

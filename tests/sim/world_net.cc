@@ -17,6 +17,7 @@ constexpr Micros kLongestStep = 100'000;
 /// TCP retransmits after at least this long, and doubles the time with each retry.
 constexpr Micros kLeastRetry = 200'000;
 constexpr int kMostRetries = 6;
+constexpr Micros kRepeatEvery = 40'000;
 
 /// Whether the network must not duplicate the message (replica/peer_message.h).
 bool OnlyOnce(const replica::Message& message) { return !replica::IsSaidAgain(message); }
@@ -32,15 +33,52 @@ void World::Endure(const Hardship& hardship) {
   }
   for (const NodeId id : nodes_.ids()) {
     nodes_.at(id).clock = nodes_.at(id).looked_at = now_;
+    nodes_.at(id).stood = 0;
   }
 }
 
 Micros World::Clock(Node& node) {
   if (hardship_.hold_max == 0 && options_.labour.none()) {
-    return now_;
+    return now_ - node.stood;
   }
   node.clock += std::min(now_ - std::exchange(node.looked_at, now_), kLongestStep);
   return node.clock;
+}
+
+void World::RepeatBeats(NodeId id, Micros sync) {
+  Node& node = nodes_.at(id);
+  node.replica->NoteSync(sync);
+  if (sync <= kLongestStep) {
+    return;
+  }
+  const auto at = [&](Micros after, auto action) {
+    At(now_ + after, [this, id, action, life = node.life] {
+      if (nodes_.at(id).replica && nodes_.at(id).life == life) {
+        action(nodes_.at(id));
+      }
+    });
+  };
+  for (Micros after = 2 * kRepeatEvery; after < sync; after += kRepeatEvery) {
+    at(after, [this, id](const Node& waiting) {
+      for (const auto& [to, beat] : std::map(waiting.beats)) {
+        Deliver(id, beat);
+      }
+    });
+  }
+  at(sync, [sync](Node& done) { done.stood += sync - kLongestStep; });
+}
+
+void World::TellReplaced(NodeId id) {
+  for (const replica::Stranger& stranger : nodes_.at(id).replica->TakeStrangers()) {
+    if (stranger.kind != replica::Stranger::Kind::kReplaced) {
+      continue;
+    }
+    At(now_, [this, stranger, to = PlaceOf(id, stranger.node)] {
+      if (Up(to) && disk(to).incarnation() == stranger.incarnation) {
+        Happen(to, [](replica::Replica& replica) { replica.NoteReplaced(); });
+      }
+    });
+  }
 }
 
 /// Messages from one node to another may overtake each other, but not on one connection.
@@ -70,6 +108,10 @@ void World::Deliver(NodeId from, const replica::Outbound& message) {
   const std::size_t kind = message.message.index();
   trace_ = (trace_ ^ (now_ << 16 | from << 12 | message.to << 8 | kind)) * 0x100000001b3U;
   nodes_.at(from).worked += options_.labour.Say(replica::SizeOf(message.message));
+  if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
+      beat != nullptr && !beat->behind_blocks) {
+    nodes_.at(from).beats[message.to] = message;
+  }
   const int copies = random_.Chance(options_.duplication) && !OnlyOnce(message.message) ? 2 : 1;
   for (int copy = 0; copy < copies; ++copy) {
     if (random_.Chance(options_.loss)) {

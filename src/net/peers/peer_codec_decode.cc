@@ -43,7 +43,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .held = from.held(),
           .behind_blocks = from.behind_blocks(),
           .signer_key = {CheckedHashOrNone(from.key(), check).value_or(Hash{}).bytes},
-          .watched = from.watched()};
+          .watched = from.watched(),
+          .forked = from.forked()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

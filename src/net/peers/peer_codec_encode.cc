@@ -45,6 +45,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
     to->set_key(ToBytes(Hash{from.signer_key.bytes}));
   }
   to->set_watched(from.watched);
+  to->set_forked(from.forked);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {

@@ -1,0 +1,54 @@
+"""Directories from before `cairn recover` that are started beside the recovered cluster."""
+
+import shutil
+import subprocess
+
+from case import ProcessTest
+from cluster import wait_until
+
+
+class OldNode(ProcessTest):
+    def readmit(self, cluster, node_id):
+        """Wipes the node, and waits until it votes again."""
+
+        def readmissions():
+            chain = cluster.cairn("chain", "--node", "2", "--from", "1").text
+            return chain.count(f"readmit: node {node_id} is")
+
+        cluster.leader()
+        before = readmissions()
+        cluster.kill(node_id)
+        shutil.rmtree(cluster[node_id].data)
+        cluster.start(node_id)
+        wait_until(f"a block readmits node {node_id}", lambda: readmissions() > before)
+
+    def recover_all_but_node_1(self, cluster):
+        cluster.kill()
+        done = cluster.cairn("recover", "--json", "--cluster-name", cluster.name, cluster[5].data)
+        self.assertEqual(done.code, 0, done)
+        for node in done.json["nodes"][1:]:
+            subprocess.run(" && ".join(node["commands"]), shell=True, check=True)
+        cluster.start(2, 3, 4, 5)
+        cluster.leader()
+
+    def test_one_that_the_recovered_chain_has_never_named_is_refused_and_named(self):
+        cluster = self.make_cluster(5).form()
+        cluster.put("kept", "1")
+        cluster.settle()
+        cluster.kill(5)
+        self.readmit(cluster, 1)
+        for number in range(10):
+            cluster.put(f"late{number}", "lost")
+        cluster.settle()
+        self.recover_all_but_node_1(cluster)
+        cluster.start(1)
+        for node_id in (2, 3, 4, 5):
+            cluster[node_id].says("node 1 at .* has another chain than this node")
+        cluster[1].says("node 2 at .* has another chain than this node")
+        cluster.put("new", "beside the old node")
+        self.assertEqual(cluster.get("kept"), b"1")
+        self.assertIsNone(cluster.get("late0"))
+        self.assertIn("1 forked", cluster.cairn("status").text)
+        self.assertEqual(cluster.running(), [1, 2, 3, 4, 5])
+        self.readmit(cluster, 1)
+        cluster.settle()
