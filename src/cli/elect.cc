@@ -50,10 +50,11 @@ int RunCandidate(const Election& election, client::Client* client, const Streams
 
 int RunObserver(const std::string& name, client::Client* client, const Streams& streams,
                 bool json) {
+  const std::string prefix = name + "/";
   std::optional<Revision> last;
   while (streams.out->good()) {
     // Whatever changes after this moment ends the wait below.
-    const client::OperationResult now = client->ReadRevision(name);
+    const client::OperationResult now = client->ReadRevision(prefix);
     const Result<std::optional<api::Entry>> first =
         now.ok() ? client::FirstIn(name, client) : Status(now.code, now.message);
     if (first.status().code() == Code::kUnavailable) {
@@ -68,7 +69,6 @@ int RunObserver(const std::string& name, client::Client* client, const Streams& 
       last = revision;
       Say(streams, json, holder ? std::optional(holder->value) : std::nullopt, revision);
     }
-    const std::string prefix = name + "/";
     api::RangeCall next{.from = prefix,
                         .to = api::EndOfPrefix(prefix),
                         .keys_only = true,

@@ -115,6 +115,12 @@ OperationResult Client::GetStale(NodeId node, const std::string& key) {
   return result;
 }
 
+NodeId Client::LeaderAt(NodeId node) {
+  const Result<api::ReplyBody> reply = Ask(node, api::Hello{}, true);
+  const auto* welcome = reply.ok() ? std::get_if<api::Welcome>(&reply.value()) : nullptr;
+  return welcome == nullptr ? 0 : welcome->leader;
+}
+
 Status Client::CheckNode(NodeId node) const {
   if (links_.count(node) > 0) {
     return Status::Ok();

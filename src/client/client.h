@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/lease_id.h"
 #include "client/batch.h"
 #include "client/exchange.h"
 #include "client/session.h"
@@ -68,9 +69,11 @@ class Client {
   /// Asks how long a lease still lives, and may keep it alive. The value is as api/lease.h says.
   OperationResult AskLease(const api::LeaseCall& lease);
   /// A random id for a new lease.
-  [[nodiscard]] api::LeaseId NewLeaseId() const { return environment_.random() | 1; }
+  [[nodiscard]] api::LeaseId NewLeaseId() const { return api::LeaseIdFrom(environment_.random()); }
   /// Reads this node's own state, which may be old.
   OperationResult GetStale(NodeId node, const std::string& key);
+  /// The leader that this node follows; 0 if it knows none, or does not answer.
+  NodeId LeaderAt(NodeId node);
 
   /// Asks for a proof file (chain/proof.h); it is in the result's value. `call`: a HeadCall or a
   /// ReceiptCall. It takes a tenth of a second, because a majority must sign.

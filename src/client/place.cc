@@ -1,5 +1,7 @@
 #include "client/place.h"
 
+#include <charconv>
+#include <string_view>
 #include <utility>
 
 #include "api/transaction_format.h"
@@ -8,9 +10,23 @@
 namespace cairn::client {
 namespace {
 
-/// Other keys may lie below the name of a queue.
+/// Whether the digits are the id, read as a signed or as an unsigned number.
+bool Spells(std::string_view digits, int base, api::LeaseId id) {
+  const bool negative = digits.starts_with('-');
+  const char* const end = digits.data() + digits.size();
+  api::LeaseId number = 0;
+  const auto [at, error] = std::from_chars(digits.data() + (negative ? 1 : 0), end, number, base);
+  return error == std::errc() && at == end && (negative ? 0 - number : number) == id;
+}
+
+/// Other keys may lie below the name of a queue. A place is named after its lease, but clients of etcd
+/// write that number without leading zeros, with a sign, or in decimal.
 bool IsPlace(const api::Entry& entry, const std::string& prefix) {
-  return entry.key == prefix + text::ClientText(entry.lease);
+  if (entry.lease == 0 || !entry.key.starts_with(prefix)) {
+    return false;
+  }
+  const std::string_view name = std::string_view(entry.key).substr(prefix.size());
+  return Spells(name, 16, entry.lease) || Spells(name, 10, entry.lease);
 }
 
 }  // namespace

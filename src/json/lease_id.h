@@ -1,5 +1,6 @@
 #pragma once
-// Leases are named by 16 hexadecimal digits, as text::ClientText writes them.
+// Leases are named by 16 hexadecimal digits, as text::ClientText writes them. Clients of etcd may
+// leave out leading zeros, and write ids from 2^63 on as negative numbers.
 
 #include <optional>
 #include <string>

@@ -35,6 +35,37 @@ TEST(PlaceTest, TheFirstPlaceIsTheOneThatWasCreatedFirst) {
   EXPECT_FALSE(FirstIn("q", &client).value());
 }
 
+TEST(PlaceTest, APlaceIsFoundInEachSpellingOfItsLease) {
+  FakeCluster fake(3);
+  api::Entry entry;
+  fake.SetAnswers(
+      [&entry](const api::CallBody&) { return api::RangePart{.entries = {entry}, .count = 1}; });
+  Client client(fake.cluster, {}, fake.MakeEnvironment());
+  const auto is_place = [&](const std::string& name, api::LeaseId lease) {
+    entry = {.key = "q/" + name, .revision = 2, .created = 2, .version = 1, .lease = lease};
+    return FirstIn("q", &client).value().has_value();
+  };
+  for (const char* name : {"00000000000000ab", "ab", "AB", "171"}) {
+    EXPECT_TRUE(is_place(name, 0xAB)) << name;
+  }
+  for (const char* name : {"ffffffffffffff55", "-ab", "-171", "18446744073709551445"}) {
+    EXPECT_TRUE(is_place(name, 0xFFFF'FFFF'FFFF'FF55)) << name;
+  }
+  for (const char* name : {"", "-", "ac", "-ab", "ab/", "inner/ab", "config"}) {
+    EXPECT_FALSE(is_place(name, 0xAB)) << name;
+  }
+  EXPECT_FALSE(is_place("0", 0));
+}
+
+TEST(PlaceTest, ANewLeaseIsPositiveAndHasNoLeadingZero) {
+  for (std::uint64_t digit = 0; digit < 16; ++digit) {
+    for (const std::uint64_t random : {digit << 60U, (digit << 60U) - 1}) {
+      const char first = text::ClientText(api::LeaseIdFrom(random)).front();
+      EXPECT_TRUE(first >= '1' && first <= '7') << random;
+    }
+  }
+}
+
 TEST(PlaceTest, APlaceThatTheClusterNoLongerHasIsLost) {
   FakeCluster fake(3);
   Client client(fake.cluster, {}, fake.MakeEnvironment());

@@ -37,5 +37,14 @@ TEST(EntryJsonTest, ALeaseIsNamedAsItIsTyped) {
   EXPECT_FALSE(json.contains("value"));
 }
 
+TEST(EntryJsonTest, ALeaseCanBeTypedAsEtcdctlPrintsIt) {
+  EXPECT_EQ(ParseLease("ab"), 0xABU);
+  EXPECT_EQ(ParseLease("-000000000000002"), 0xFFFF'FFFF'FFFF'FFFEU);
+  EXPECT_EQ(ParseLease("-8000000000000000"), 0x8000'0000'0000'0000U);
+  for (const char* wrong : {"", "-", "-0", "--2", "-8000000000000001"}) {
+    EXPECT_FALSE(ParseLease(wrong)) << wrong;
+  }
+}
+
 }  // namespace
 }  // namespace cairn::json

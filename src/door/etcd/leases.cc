@@ -1,9 +1,12 @@
 #include "door/etcd/leases.h"
 
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "api/lease.h"
+#include "api/lease_id.h"
+#include "door/asker.h"
 #include "door/etcd/script.h"
 
 namespace cairn::door::etcd {
@@ -31,6 +34,23 @@ Refusal AskLease(Backend* backend, std::int64_t id, bool renew,
                  : AskLeases(backend, {static_cast<api::LeaseId>(id), renew}, header, leases);
 }
 
+/// Of the keys that the client may read: in order, and none within another.
+std::vector<std::string> PrefixesOfAsker() {
+  const auto& caller = Asker::Now();
+  if (caller == nullptr || caller->prefixes.empty()) {
+    return {""};
+  }
+  std::vector<std::string> sorted = caller->prefixes;
+  std::ranges::sort(sorted);
+  std::vector<std::string> outer;
+  for (const std::string& prefix : sorted) {
+    if (outer.empty() || !prefix.starts_with(outer.back())) {
+      outer.push_back(prefix);
+    }
+  }
+  return outer;
+}
+
 }  // namespace
 
 Refusal Serve(Backend* backend, const etcdserverpb::LeaseGrantRequest& request,
@@ -39,7 +59,7 @@ Refusal Serve(Backend* backend, const etcdserverpb::LeaseGrantRequest& request,
     return Refuse(GrpcCode::kOutOfRange, "too large lease TTL");
   }
   const auto id = request.id() != 0 ? static_cast<api::LeaseId>(request.id())
-                                    : (Script::RandomBits() >> 1U) | 1U;
+                                    : api::LeaseIdFrom(Script::RandomBits());
   const auto seconds = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(request.ttl(), api::kMinLeaseSeconds, api::kMaxLeaseSeconds));
   api::Answer answer;
@@ -95,14 +115,22 @@ Refusal Serve(Backend* backend, const etcdserverpb::LeaseTimeToLiveRequest& requ
   if (!request.keys()) {
     return {};
   }
-  return backend->Visit({.keys_only = true}, [&](const api::RangePart& part) {
+  const auto add = [&](const api::RangePart& part) {
     for (const api::Entry& entry : part.entries) {
       if (entry.lease == leases.front().id) {
         response->add_keys(entry.key);
       }
     }
     return true;
-  });
+  };
+  for (const std::string& prefix : PrefixesOfAsker()) {
+    refusal =
+        backend->Visit({.from = prefix, .to = api::EndOfPrefix(prefix), .keys_only = true}, add);
+    if (!refusal.ok()) {
+      break;
+    }
+  }
+  return refusal;
 }
 
 Refusal Serve(Backend* backend, const etcdserverpb::LeaseLeasesRequest& /*request*/,
