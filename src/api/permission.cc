@@ -86,9 +86,9 @@ class Judge {
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
   /// A head tells only how much there is.
   Status operator()(const HeadCall& /*call*/) const { return Status::Ok(); }
+  /// Whether the caller may see the request (MaySee) shows when the node has found it.
   Status operator()(const ReceiptCall& call) const {
-    return call.key.empty() ? NeedAllKeys("a receipt without a key")
-                            : CheckKey("a receipt of", call.key);
+    return call.key.empty() ? Status::Ok() : CheckKey("a receipt of", call.key);
   }
   Status operator()(const LeaseCall& call) const {
     return call.renew ? NeedWriter("keeping a lease alive") : Status::Ok();

@@ -73,8 +73,8 @@ Changes::Changes(const Block& block, std::string_view effects) {
       continue;
     }
     if (place != next) {
-      changes_.push_back(
-          {request.key, request.value, !row->has_value, ++revision_, 0, request.author});
+      changes_.push_back({request.key, request.value, !row->has_value, ++revision_, 0,
+                          request.author, static_cast<std::uint32_t>(place)});
       continue;
     }
     if (const std::uint8_t kind = r.U8(); kind != kNothing) {
@@ -83,6 +83,7 @@ Changes::Changes(const Block& block, std::string_view effects) {
       kind == kEnded ? AddDeleted(r) : AddTransaction(request, kind == kThen, r);
       for (std::size_t i = before; i < changes_.size(); ++i) {
         changes_[i].author = request.author;
+        changes_[i].place = static_cast<std::uint32_t>(place);
       }
     }
     next = r.AtEnd() ? block.requests.size() : r.Varint();

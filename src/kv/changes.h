@@ -62,6 +62,7 @@ struct Change {
   Revision revision = 0;
   std::uint64_t lease = 0;
   Author author = {};
+  std::uint32_t place = 0;  ///< Of the request that made it, in the block.
 };
 
 /// The changes of one block, in order.

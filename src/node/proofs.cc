@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/operation.h"
-#include "api/transaction_format.h"
+#include "api/permission.h"
 #include "common/limits.h"
+#include "kv/changes.h"
 
 namespace cairn::node {
 namespace {
@@ -13,28 +13,28 @@ namespace {
 /// After this time the client asks another node.
 constexpr Micros kHeadPatience = 1 * kSecond;
 
-bool Writes(const Request& request, const std::string& key) {
-  if (!api::IsTransaction(request.op)) {
-    return request.key == key;
-  }
-  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
-  const auto puts = [&key](const api::TxnOperation& operation) {
-    const auto* put = std::get_if<api::TxnPut>(&operation);
-    return put != nullptr && put->key == key;
-  };
-  return transaction.ok() && api::AnyOperation(transaction.value(), puts);
-}
-
-/// The place of the request that the call means.
-Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call) {
+/// The place of the request that the call means. Requires: the block is applied.
+Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
+                              const kv::StateMachine& machine) {
   if (call.sequence == 0 && call.key.empty()) {
     return call.index;
   }
-  for (std::size_t place = block.requests.size(); place-- > 0;) {
-    const Request& request = block.requests[place];
-    if (call.sequence != 0 ? request.client == call.client && request.sequence == call.sequence
-                           : Writes(request, call.key)) {
-      return static_cast<std::uint32_t>(place);
+  if (call.sequence != 0) {
+    const auto request = std::ranges::find_if(block.requests, [&call](const Request& each) {
+      return each.client == call.client && each.sequence == call.sequence;
+    });
+    if (request != block.requests.end()) {
+      return static_cast<std::uint32_t>(request - block.requests.begin());
+    }
+  } else if (block.slot() > 0) {
+    // A request that names the key may have lost its condition, or be a copy of an older one.
+    const kv::Changes changes(block, machine.EffectsOf(block.slot()));
+    const std::vector<kv::Change>& all = changes.all();
+    const auto last = std::find_if(all.rbegin(), all.rend(), [&call](const kv::Change& change) {
+      return change.key == call.key;
+    });
+    if (last != all.rend()) {
+      return last->place;
     }
   }
   return Status::NotFound("the block at slot " + std::to_string(block.slot()) +
@@ -50,7 +50,7 @@ Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
 std::size_t Proofs::BeginReceipt(const door::InboundCall& call, Micros now) {
   return Begin({.from = call.address,
                 .call = std::get<api::ReceiptCall>(call.body),
-                .may_see_all = call.caller == nullptr || call.caller->prefixes.empty(),
+                .caller = call.caller,
                 .since = now});
 }
 
@@ -107,7 +107,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
             "program that can prove things"
           : "no majority of the members has signed a head in time");
   if (waiting.asked && heads.newest().size > slot) {
-    file = std::visit([&](const auto& call) { return Prove(call, waiting.may_see_all); },
+    file = std::visit([&](const auto& call) { return Prove(call, waiting.caller.get()); },
                       waiting.call);
   } else if (now - waiting.since < kHeadPatience) {
     return false;
@@ -137,7 +137,7 @@ Result<chain::Archive> Proofs::ReadArchive() {
   return archive;
 }
 
-Result<std::string> Proofs::Prove(const api::HeadCall& call, bool /*may_see_all*/) {
+Result<std::string> Proofs::Prove(const api::HeadCall& call, const api::Caller* /*caller*/) {
   const replica::GatheredHead& head = replica_->heads().newest();
   const Result<chain::Archive> archive = ReadArchive();
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
@@ -149,20 +149,21 @@ Result<std::string> Proofs::Prove(const api::HeadCall& call, bool /*may_see_all*
   return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
 }
 
-Result<std::string> Proofs::Prove(const api::ReceiptCall& call, bool may_see_all) {
+Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const api::Caller* caller) {
   const Result<chain::Archive> archive = ReadArchive();
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
   }
-  const Result<std::uint32_t> place = PlaceIn(*block.value(), call);
+  const Result<std::uint32_t> place = PlaceIn(*block.value(), call, *durable_->machine);
   if (!place.ok()) {
     return place.status();
   }
-  if (!may_see_all && (place.value() >= block.value()->requests.size() ||
-                       block.value()->requests[place.value()].key != call.key)) {
-    return Status::Denied("this request is not of the key " + call.key +
-                          " alone: its receipt is for who may read all keys");
+  const std::vector<Request>& requests = block.value()->requests;
+  if (caller != nullptr && place.value() < requests.size() &&
+      !api::MaySee(*caller, requests[place.value()])) {
+    return Status::Denied("this request is not within the prefixes of \"" + caller->name +
+                          "\": its receipt is for who may read all of its keys");
   }
   const Result<chain::Proof> proof =
       chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only,

@@ -4,6 +4,7 @@
 // covers every write acknowledged before, whichever node is asked: it starts from a read point (R9).
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -39,7 +40,7 @@ class Proofs {
   struct Waiting {
     door::ReturnAddress from;
     std::variant<api::HeadCall, api::ReceiptCall> call;
-    bool may_see_all = true;  // the caller's rights are not limited to some keys
+    std::shared_ptr<const api::Caller> caller = nullptr;  // null: may see everything
     Micros since = 0;
     std::optional<replica::Token> point = {};  // of the read point that is not known yet
     bool asked = false;                        // for a head
@@ -47,8 +48,8 @@ class Proofs {
   std::size_t Begin(Waiting&& waiting);
   /// True if the call was answered.
   bool Answer(Waiting& waiting, Micros now);
-  [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, bool may_see_all);
-  [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, bool may_see_all);
+  [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const api::Caller* caller);
+  [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, const api::Caller* caller);
   /// What this node keeps for proofs. Unavailable if a block is missing.
   [[nodiscard]] Result<chain::Archive> ReadArchive();
 

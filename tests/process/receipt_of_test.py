@@ -1,0 +1,43 @@
+"""The receipt of a key is that of the request that wrote it."""
+
+import struct
+
+import raw_client as raw
+from case import ProcessTest
+
+
+def counted(data):
+    return struct.pack("<I", len(data)) + data
+
+
+def cas(key, old, new):
+    """A transaction, as src/api/transaction_format.h describes it."""
+    compare = b"\x00" + counted(key) + b"\x01\x01" + counted(old)
+    put = b"\x02" + counted(key) + bytes(9) + counted(new)
+    return b"\x01" + struct.pack("<I", 1) + compare + struct.pack("<I", 1) + put + bytes(4)
+
+
+class ReceiptOf(ProcessTest):
+    def test_of_several_requests_in_one_block_it_proves_the_last_that_changed_the_key(self):
+        cluster = self.make_cluster(1)
+        header = raw.header_of(cluster)
+        client = raw.RawClient(cluster.form().client_port(1), header)
+        self.addCleanup(client.close)
+        writes = [{"key": b"k", "value": b"old"}]
+        writes += [{"op": 3, "key": b"", "value": cas(b"k", b"old", b"%d" % n)} for n in range(4)]
+        writes += [{"key": b"plain", "value": value} for value in (b"1", b"2")]
+        client.say(b"".join(raw.request(call_id=n, client=n, **write)
+                            for n, write in enumerate(writes, 1)))
+        slots = []
+        while len(slots) < len(writes):
+            slots += [dict(raw.fields_of(body))[3] for _, _, body in raw.replies_in(client.hear())]
+        self.assertEqual(len(set(slots)), 1, "the calls of one frame share a block")
+        self.assertEqual(cluster.get("k"), b"0")
+
+        path = cluster.directory / "proof"
+        cluster_key = cluster.cairn("key").text.strip()
+        for key, index in (("k", 1), ("plain", 6)):
+            done = cluster.cairn("receipt", "--of", key, "-o", path)
+            self.assertEqual(done.code, 0, done)
+            proven = cluster.cairn("prove", "verify", path, "--cluster-key", cluster_key, "--json")
+            self.assertEqual((proven.json["slot"], proven.json["index"]), (slots[0], index))
