@@ -100,6 +100,15 @@ std::vector<std::string> Leases::Members(api::LeaseId id) const {
   return members;
 }
 
+std::vector<std::string> Leases::KeysOf(api::LeaseId id, const Store& store) const {
+  std::vector<std::string> keys = Members(id);
+  std::erase_if(keys, [&](const std::string& key) {
+    const std::optional<RecordHead> head = store.GetHead(key);
+    return !head || head->lease != id;
+  });
+  return keys;
+}
+
 std::vector<std::string> Leases::End(api::LeaseId id, Store* store) {
   std::vector<std::string> deleted;
   for (const std::string& key : Members(id)) {

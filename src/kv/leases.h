@@ -45,6 +45,8 @@ class Leases {
   [[nodiscard]] bool Has(api::LeaseId id) const { return leases_.contains(id); }
   /// Whether there is such a lease for who sent the request.
   [[nodiscard]] bool IsFor(const Request& request, api::LeaseId id) const;
+  /// The keys that its end would delete now.
+  [[nodiscard]] std::vector<std::string> KeysOf(api::LeaseId id, const Store& store) const;
   /// Ends the lease and deletes its keys. Returns them.
   std::vector<std::string> End(api::LeaseId id, Store* store);
 

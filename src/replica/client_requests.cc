@@ -219,8 +219,14 @@ std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
     return end && leases.Has(end->id) ? kEndLoad + leases.all().at(end->id).keys * kBesideValue
                                       : api::LoadOf(request);
   };
-  return proposals_.TakeBatch(slot, core_.options.max_block_requests, core_.options.max_block_bytes,
-                              load);
+  std::vector<Request> batch = proposals_.TakeBatch(slot, core_.options.max_block_requests,
+                                                    core_.options.max_block_bytes, load);
+  for (const auto& [request, why] : lease_rights_.Sift(&batch, core_.log(), *core_.machine)) {
+    for (const Origin& origin : proposals_.Finish(request.client, request.sequence)) {
+      Reject(origin, why);
+    }
+  }
+  return batch;
 }
 
 void ClientRequests::OnApplied(const Block& block, const std::vector<kv::Outcome>& outcomes) {

@@ -18,6 +18,7 @@
 #include "replica/core.h"
 #include "replica/disks.h"
 #include "replica/lease_clock.h"
+#include "replica/lease_rights.h"
 #include "replica/requests.h"
 
 namespace cairn::replica {
@@ -46,6 +47,8 @@ class ClientRequests {
 
   /// Whether the leader refuses a write that a peer forwards without an author.
   void RequireAuthors(bool required) { requires_authors_ = required; }
+  /// By whose prefixes the leader judges the ends of leases (lease_rights.h).
+  void SetCallers(const std::vector<api::Caller>& callers) { lease_rights_.SetCallers(callers); }
   void OnForwardWrite(NodeId from, const ForwardWrite& forward);
   void OnForwardRead(NodeId from, const ForwardRead& forward);
   /// This node no longer leads: requests that are in no block go back to where they came from.
@@ -58,7 +61,8 @@ class ClientRequests {
   [[nodiscard]] bool queued() const { return proposals_.queued(); }
   /// Whether the leader waits for more writes before it seals the block.
   [[nodiscard]] bool IsBatching() const { return batch_delay_.Holds(proposals_.queue_size()); }
-  /// Takes the requests of the block at `slot`. Requires: queued().
+  /// Takes the requests of the block at `slot`; none if all that it took were refused. Requires:
+  /// queued().
   std::vector<Request> TakeBatch(Slot slot);
   /// Writes that are not yet answered.
   [[nodiscard]] std::size_t open_writes() const { return proposals_.size(); }
@@ -114,6 +118,7 @@ class ClientRequests {
   Proposals proposals_;
   Reads reads_;
   LeaseClock lease_clock_;
+  LeaseRights lease_rights_;
   Micros next_lease_look_ = 0;
   bool requires_authors_ = false;
   BatchDelay batch_delay_;

@@ -38,7 +38,11 @@ void Replica::SealBlocks() {
   const paxos::Log& log = core_.log();
   std::size_t bytes = 0;  // a turn must hash, send and write each of them
   while (MaySeal() && !requests_.IsBatching() && bytes < core_.options.max_block_bytes) {
-    core_.acceptor.Extend(Seal(requests_.TakeBatch(log.tip() + 1)));
+    std::vector<Request> batch = requests_.TakeBatch(log.tip() + 1);
+    if (batch.empty()) {
+      return;  // refusing them was the work of a block
+    }
+    core_.acceptor.Extend(Seal(std::move(batch)));
     SpreadBlocks();
     bytes += log.tip_block().encoded.size();
   }
