@@ -57,13 +57,16 @@ int Verbs::Put(const std::string& key, const std::string& value) {
 }
 
 int Verbs::Get(const std::string& key, bool raw, NodeId stale_node) {
-  const client::OperationResult result = json_             ? client_->GetEntry(key, stale_node)
-                                         : stale_node == 0 ? client_->Get(key)
-                                                           : client_->GetStale(stale_node, key);
+  client::OperationResult result = json_             ? client_->GetEntry(key, stale_node)
+                                   : stale_node == 0 ? client_->Get(key)
+                                                     : client_->GetStale(stale_node, key);
   Asked asked{"get", key, {}};
   if (json_) {
     if (result.ok()) {
       asked.value = result.value;
+    }
+    if (result.node != 0 && (stale_node != 0 || result.leader == 0)) {
+      result.leader = client_->LeaderAt(result.node);  // the reply with an entry names none
     }
     text::Json json = OperationJson(asked, result, true);
     json["entry"] = result.range.entries.empty()

@@ -265,6 +265,29 @@ def passes(programs, keys):
         cluster.close()
 
 
+def serves_the_oldest_client(programs, oldest):
+    """Clients of 605a1b4 speak version 2 of the protocol, and know no keys."""
+    cluster = MixedCluster({**programs, "oldest": oldest})
+    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
+    try:
+        leader = steady_leader(cluster.form())
+        for node in map(str, cluster.nodes):
+            cluster.ok("put", "k", node, "--node", node, kind="oldest")
+            assert cluster.ok("get", "k", "--node", node, kind="oldest").text == f"{node}\n"
+        cluster.settle()
+        stale = cluster.ok("get", "k", "--stale", "--node", "1", "--json", kind="oldest").json
+        assert (stale["value"], stale["leader"]) == ("3", leader), stale
+        assert cluster.ok("status", "--json", kind="oldest").json["leader"] == leader
+        chain = cluster.cairn("chain", kind="oldest")
+        assert chain.code == 2 and "newer than this client" in chain.err, chain
+        cluster.kill(leader)
+        cluster.ok("del", "k", "--timeout", "30", kind="oldest")
+        assert cluster.cairn("get", "k", kind="oldest").code == 3
+        print("A client of 605a1b4 is served", flush=True)
+    finally:
+        cluster.close()
+
+
 def executable(path):
     if not (os.path.isfile(path) and os.access(path, os.X_OK)):
         raise argparse.ArgumentTypeError(f"{path} is no program")
@@ -277,8 +300,12 @@ def main():
                         help=f"a program of {RELEASE} (else it is built)")
     parser.add_argument("--new", type=executable, metavar="PROGRAM", default=PROGRAM,
                         help="today's program (else $CAIRN_PROGRAM, else build/cairn)")
+    parser.add_argument("--oldest", type=executable, metavar="PROGRAM",
+                        help="a program of 605a1b4, whose client is tried first")
     options = parser.parse_args()
     programs = {"old": options.old or str(program_of(RELEASE)), "new": options.new}
+    if options.oldest:
+        serves_the_oldest_client(programs, options.oldest)
     return 0 if all(passes(programs, keys) for keys in (False, True)) else 1
 
 

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "door/zmq/old_clients.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::door {
@@ -180,6 +181,7 @@ void ClientDoor::OpenFrame() {
     Drop("dropped a message from " + remote_ + " to the client port: " + opened.status().message());
     return;
   }
+  said_.old_client = opened->version == net::kOldClientVersion;
   Status allowed = net::ClientAllowed(opened.value(), membership_);
   if (allowed.ok() && decoder_.left() == 0) {
     allowed = Status::Usage("it holds no call");
@@ -239,6 +241,8 @@ void ClientDoor::Refuse(std::uint64_t call_id, const Status& why) {
 void ClientDoor::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
   if (port_->unsent(to.connection) >= kMostLeft || port_->unsent() >= kMostUnsent + kMostLeft) {
     ++lost_;  // the client will ask again if it still exists
+  } else if (to.old_client && std::holds_alternative<api::ChainPart>(body)) {
+    replies_.Add(to, ForOldClient(std::get<api::ChainPart>(body)));
   } else {
     replies_.Add(to, body);
   }

@@ -6,6 +6,7 @@
 #include "common/coding.h"
 #include "common/limits.h"
 #include "net/wire/client_codec.h"
+#include "net/wire/sender.h"
 #include "net/wire/shared_codec.h"
 #include "proto/client.pb.h"
 
@@ -21,7 +22,8 @@ template <typename Envelope>
 Result<ClientHeader> TakeHeader(const Envelope& envelope) {
   ClientHeader header;
   header.version = envelope.version();
-  if (header.version != kWireVersion) {
+  if (std::is_same_v<Envelope, CallEnvelope> ? !ServesClientsOf(header.version)
+                                             : header.version != kWireVersion) {
     return header;  // Its other fields may have another meaning.
   }
   FieldCheck check;

@@ -84,7 +84,7 @@ Result<NodeId> SenderOf(const PeerHeader& header, const std::string& remote,
 }
 
 Status ClientAllowed(const ClientHeader& header, const Membership& membership) {
-  if (header.version != kWireVersion) {
+  if (!ServesClientsOf(header.version)) {
     return OtherVersion("the client", header.version, membership.self);
   }
   if (header.cluster.genesis != membership.cluster.genesis) {

@@ -26,7 +26,14 @@ struct Membership {
 [[nodiscard]] Result<NodeId> SenderOf(const PeerHeader& header, const std::string& remote,
                                       const Membership& membership, NodeId proved = 0);
 
-/// Ok if a client's frame is for this node's cluster and version; else Usage, naming both sides.
+/// Clients of this version are served, too, and their replies have it. It lacks some fields and calls.
+inline constexpr std::uint32_t kOldClientVersion = 2;
+[[nodiscard]] constexpr bool ServesClientsOf(std::uint32_t version) {
+  return version == kWireVersion || version == kOldClientVersion;
+}
+
+/// Ok if a client's frame is for this node's cluster, in a version that it serves; else Usage, naming
+/// both sides.
 [[nodiscard]] Status ClientAllowed(const ClientHeader& header, const Membership& membership);
 
 }  // namespace cairn::net
