@@ -71,6 +71,11 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
 void Node::AdmitCallers() {
   door_->SetCallers(CallersOf(cluster_), cluster_.plain_links);
   replica_.RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
+  std::vector<api::Caller> callers;
+  for (const auto& [key, caller] : CallersOf(cluster_)) {
+    callers.push_back(*caller);
+  }
+  replica_.SetCallers(callers);
 }
 
 Result<std::string> Node::Reload() {

@@ -80,6 +80,8 @@ class Replica {
 
   /// Whether all clients must have keys. Then a leader refuses writes without an author.
   void RequireAuthors(bool required) { requests_.RequireAuthors(required); }
+  /// The clients of the cluster file, by whose prefixes a leader judges the ends of leases.
+  void SetCallers(const std::vector<api::Caller>& callers) { requests_.SetCallers(callers); }
 
   /// Stands for election now, even if another node leads. Agreement must tolerate any number of
   /// candidates at any time, although R8 rarely lets a node stand. Does nothing without a vote.
