@@ -22,6 +22,13 @@ groups:
           summary: "{{ $labels.instance }} does not answer. The others go on while they are a majority."
           action: Start it again; it catches up by itself.
 
+      - alert: CairnNodeHangs
+        expr: cairn_loop_stalled_seconds > 5
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has done nothing for {{ $value | humanizeDuration }}, and serves nobody."
+          action: Look at its disk and at the kernel's log, for most likely a sync does not return.
+
       - alert: CairnNodeNotReady
         expr: cairn_ready == 0
         for: 10m

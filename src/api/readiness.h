@@ -12,6 +12,10 @@ namespace cairn::api {
 /// Slots. Under load a follower is normally some blocks behind the slots that it hears of.
 inline constexpr Slot kNewsBehind = 64;
 
+/// A node whose loop has not come by for so long, as in a sync that hangs, serves nobody. What it last
+/// said of itself no longer counts.
+inline constexpr Micros kLoopHangs = 3 * kSecond;
+
 struct ReadinessCheck {
   std::string_view name;
   std::string problem;  ///< A sentence; empty: the check is passed.

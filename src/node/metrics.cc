@@ -15,8 +15,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/readiness.h"
 #include "chain/block_format.h"
 #include "net/wire/wire.h"
+#include "system/clock.h"
 
 namespace cairn::node {
 namespace {
@@ -116,6 +118,7 @@ struct PeerMetric {
   const char* type;
   const char* help;
 };
+constexpr std::size_t kPeerUp = 0;
 constexpr std::array<PeerMetric, 4> kPeerMetrics = {{
     {"cairn_peer_up", kGauge, "Whether this node hears the other one."},
     {"cairn_peer_behind_slots", kGauge,
@@ -126,6 +129,11 @@ constexpr std::array<PeerMetric, 4> kPeerMetrics = {{
 }};
 
 constexpr std::array kAskedNames = {"write", "read", "lease"};
+
+/// True only of a node whose loop turns.
+bool NeedsTheLoop(Figure figure) {
+  return figure == Figure::kIsLeader || figure == Figure::kHasQuorum || figure == Figure::kReady;
+}
 
 std::size_t QuarantinedIn(const std::string& directory) {
   std::error_code error;
@@ -162,9 +170,17 @@ void Distribution::Note(std::uint64_t value) {
   sum_.store(sum_.load(std::memory_order_relaxed) + value, std::memory_order_relaxed);
 }
 
+Metrics::Metrics(std::string directory)
+    : directory_(std::move(directory)), turned_at_(system::MonotonicNow()) {}
+
+void Metrics::Turned(Micros took) {
+  turns_.Note(took);
+  turned_at_.store(system::MonotonicNow(), std::memory_order_relaxed);
+}
+
 void Metrics::Set(NodeId peer, const Peer& known) {
   PeerRow& row = peers_.at(peer);
-  row.values[0] = known.up ? 1 : 0;
+  row.values[kPeerUp] = known.up ? 1 : 0;
   row.values[1] = static_cast<double>(known.behind);
   row.values[2] = static_cast<double>(known.round_trip) * 1e-6;
   row.values[3] = static_cast<double>(known.fetched);
@@ -227,12 +243,20 @@ struct Metrics::Renderer {
 };
 
 std::string Metrics::Text() const {
+  const Micros turned_at = turned_at_;
+  const Micros stalled = std::max(system::MonotonicNow(), turned_at) - turned_at;
+  const bool hangs = stalled >= api::kLoopHangs;
   Renderer all;
   all.Add("cairn_build_info", "Versions of the protocol and of the block format.", kGauge, 1,
           {{"protocol", std::to_string(net::kWireVersion)},
            {"block_format", std::to_string(chain::kBlockVersion)}});
+  all.Add("cairn_loop_stalled_seconds",
+          "Time since its loop last ended a turn: it grows while a sync hangs.", kGauge,
+          static_cast<double>(stalled) * 1e-6);
   for (const Row& row : kRows) {
-    const double value = figures_.at(static_cast<std::size_t>(row.figure));
+    const double value = hangs && NeedsTheLoop(row.figure)
+                             ? 0
+                             : figures_.at(static_cast<std::size_t>(row.figure)).load();
     if (row.label.name.empty()) {
       all.Add(row.name, row.help, row.type, value);
     } else {
@@ -243,7 +267,8 @@ std::string Metrics::Text() const {
     for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
       if (peers_.at(peer).exists) {
         all.Add(kPeerMetrics.at(i).name, kPeerMetrics.at(i).help, kPeerMetrics.at(i).type,
-                peers_.at(peer).values.at(i), {{"peer", std::to_string(peer)}});
+                hangs && i == kPeerUp ? 0 : peers_.at(peer).values.at(i).load(),
+                {{"peer", std::to_string(peer)}});
       }
     }
   }

@@ -83,7 +83,7 @@ class Distribution {
 class Metrics {
  public:
   /// `directory`: the node's data directory, whose quarantine is counted.
-  explicit Metrics(std::string directory) : directory_(std::move(directory)) {}
+  explicit Metrics(std::string directory);
 
   // The loop's.
   void Set(Figure figure, double value) {
@@ -108,9 +108,11 @@ class Metrics {
     block_requests_.Note(requests);
     block_bytes_.Note(bytes);
   }
-  void Turned(Micros took) { turns_.Note(took); }
+  /// The loop has ended a turn, which took so much processor time.
+  void Turned(Micros took);
 
-  /// All metrics in Prometheus' text format, version 0.0.4. Any thread may call it.
+  /// All metrics in Prometheus' text format, version 0.0.4. Any thread may call it. While the loop
+  /// hangs (api/readiness.h), the node does not count as leader, ready, or in touch with anybody.
   [[nodiscard]] std::string Text() const;
 
  private:
@@ -121,6 +123,7 @@ class Metrics {
   struct Renderer;
 
   std::string directory_;
+  std::atomic<Micros> turned_at_;
   std::array<std::atomic<double>, static_cast<std::size_t>(Figure::kLast) + 1> figures_{};
   struct PeerRow {
     std::atomic<bool> exists = false;
