@@ -15,6 +15,7 @@
 #include "cli/commands.h"
 #include "cli/dev.h"
 #include "cli/keys.h"
+#include "cli/path_options.h"
 #include "cli/prove.h"
 #include "cli/server.h"
 #include "cli/usage.h"
@@ -45,14 +46,25 @@ void KeepMemoryForTheNextBlock() {
 void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code) {
   CLI::App* server = app->add_subcommand("server", "Run node ID");
   server->add_option("ID", command->id, "Which node of the cluster file")->required();
-  server->add_option("--config", command->config, "The cluster file")->envname("CAIRN_CONFIG");
+  server->add_option("--config", command->config, "The cluster file")
+      ->type_name("FILE")
+      ->envname("CAIRN_CONFIG");
   server
       ->add_option("--data", command->data,
                    "The data directory (default: nodeID beside the cluster file)")
+      ->type_name("DIR")
       ->envname("CAIRN_DATA");
-  server->add_option("--key", command->key,
-                     "The node's key file, if the cluster has keys (default: $CAIRN_KEY, else "
-                     "keys/nodeID.key beside the cluster file)");
+  server
+      ->add_option("--key", command->key,
+                   "The node's key file, if the cluster has keys (default: $CAIRN_KEY, else "
+                   "keys/nodeID.key beside the cluster file)")
+      ->type_name("FILE");
+  server
+      ->add_option("--listen", command->listen,
+                   "The address at which its ports are opened, such as 0.0.0.0 (default: its host "
+                   "in the cluster file)")
+      ->type_name("ADDRESS")
+      ->envname("CAIRN_LISTEN");
   server->add_flag("--trace{all}", command->trace,
                    "Log each message, decision and sync; --trace=KINDS: peers, blocks, disk, "
                    "heartbeats, with commas");
@@ -130,8 +142,10 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
                    "The data directories that are left; the best of them is taken")
       ->required()
       ->expected(1, -1);
-  recover->add_option("--out", command->out,
-                      "Where the new directories go (default: `recovered` beside the first DIR)");
+  recover
+      ->add_option("--out", command->out,
+                   "Where the new directories go (default: `recovered` beside the first DIR)")
+      ->type_name("DIR");
   recover->add_option("--cluster-name", command->cluster_name,
                       "The cluster's name, for scripts (default: it is asked for)");
   recover->add_flag("--json", command->json, "One JSON object on standard output");
@@ -187,6 +201,7 @@ int main(int argc, char** argv) {
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
   AddVerify(&app, &verify, &global, &exit_code);
   AddRecover(&app, &recover, &exit_code);
+  cairn::cli::ExpandHomeInPaths(&app);
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);
   if (const int short_of = CheckNeeds(argc, argv); short_of != 0) {

@@ -22,7 +22,10 @@
 #include "cli/terminal_keeper.h"
 #include "common/check.h"
 #include "config/cluster.h"
+#include "config/host.h"
+#include "config/listen.h"
 #include "config/own_key.h"
+#include "net/wire/endpoint.h"
 #include "node/node.h"
 #include "start/restart.h"
 #include "start/start_up.h"
@@ -205,7 +208,7 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
       command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
   ProgressBar bar;
   return start::StartUp(directory, cluster, command.id,
-                        {[](const std::string& line) { spdlog::info(line); },
+                        {[](const std::string& line) { spdlog::warn(line); },
                          [&](Slot done, Slot all) {
                            bar.Show(done, all);
                            manager->Alive();
@@ -213,7 +216,8 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
                          [&keeper](const std::string& why) {
                            keeper.Restore();
                            start::RestartNow(why);
-                         }});
+                         },
+                         [](const std::string& line) { spdlog::info(line); }});
 }
 
 /// Who can change the cluster file can let anybody in.
@@ -238,6 +242,32 @@ std::string LinksText(const config::Cluster& cluster) {
              ? "; links have no keys: anybody who reaches this node can read and change "
                "everything (insecure in the cluster file; `cairn keys init` ends it)"
              : "";
+}
+
+void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
+  const config::NodeAddress& node = *cluster.Find(id);
+  const std::string host = config::ListenHost(cluster, id);
+  const Result<std::string> resolved = net::ResolveAddress(host);
+  const std::string address = resolved.ok() ? resolved.value() : host;
+  const auto at = [](const std::string& name, std::uint16_t port) {
+    return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
+                                               : fmt::format("[{}]:{}", name, port);
+  };
+  spdlog::info(
+      "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
+      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host,
+      node.http_port == 0
+          ? ""
+          : fmt::format("; the page is at {}://{}/", node.tls.any() ? "https" : "http",
+                        at(node.host, node.http_port)),
+      LinksText(cluster),
+      cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
+  if (config::IsLoopback(address) && !config::IsLoopback(host)) {
+    spdlog::warn(
+        "{} is the loopback address {} on this machine, so no other machine reaches this node: "
+        "correct /etc/hosts, or start it with --listen 0.0.0.0",
+        host, address);
+  }
 }
 
 /// Runs the node until it is told to stop or must restart.
@@ -288,6 +318,12 @@ int RunServer(const ServerCommand& command) {
   if (!cluster.ok()) {
     return Complain(cluster.status());
   }
+  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
+    return Complain(safe);
+  }
+  config::Cluster placed = std::move(cluster).value();
+  placed.listen = command.listen;
+  cluster = std::move(placed);
   const TerminalKeeper keeper;
   Signals signals;  // before any thread starts
   BeginLog(command.id, command.log);
@@ -302,16 +338,7 @@ int RunServer(const ServerCommand& command) {
   if (!node.ok()) {
     return Complain(node.status());
   }
-  const config::NodeAddress& address = *cluster->Find(command.id);
-  spdlog::info(
-      "listens on {}:{} for clients and {}:{} for nodes{}{}", address.host, address.client_port,
-      address.host, address.peer_port,
-      (address.http_port == 0
-           ? ""
-           : fmt::format("; the page is at {}://{}:{}/", address.tls.any() ? "https" : "http",
-                         address.host, address.http_port)) +
-          LinksText(cluster.value()),
-      cluster->allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
+  SayWhereItListens(cluster.value(), command.id);
   WarnOfWriters(cluster.value());
   node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
   Serve(node->get(), command.id, signals, &manager);

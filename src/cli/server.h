@@ -15,6 +15,7 @@ struct ServerCommand {
   std::string key = {};  ///< The node's key file; empty: keys/nodeID.key next to the cluster file.
   std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
   LogStyle log = {};
+  std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
 };
 
 /// The variable by which `cairn dev` tells its nodes the port of its page.

@@ -17,6 +17,7 @@
 #include "common/limits.h"
 #include "config/clients.h"
 #include "config/host.h"
+#include "config/http_settings.h"
 #include "config/table_reader.h"
 #include "config/toml.h"
 #include "system/read_all.h"
@@ -105,7 +106,7 @@ class FileReader : private TableReader {
         !status.ok()) {
       return status;
     }
-    Result<keys::TlsFiles> tls = ReadTlsFiles(table, "[cluster]");
+    Result<keys::TlsFiles> tls = ReadTlsFiles(table, "[cluster]", *this, Folder());
     if (!tls.ok()) {
       return tls.status();
     }
@@ -174,9 +175,9 @@ class FileReader : private TableReader {
   }
 
   Status ReadNode(const toml::table& table) {
-    const std::vector<std::string> known = {"id",        "host",      "client_port",
-                                            "peer_port", "http_port", "etcd_port",
-                                            "key",       "http_cert", "http_key"};
+    const std::vector<std::string> known = {"id",        "host",      "client_port", "peer_port",
+                                            "http_port", "etcd_port", "key",         "http_cert",
+                                            "http_key",  "http_urls"};
     if (Status status = CheckKeys(table, "a [[node]]", known); !status.ok()) {
       return status;
     }
@@ -209,11 +210,16 @@ class FileReader : private TableReader {
       return key.status();
     }
     node.key = key.value();
-    const Result<keys::TlsFiles> tls = ReadTlsFiles(table, "a [[node]]");
+    const Result<keys::TlsFiles> tls = ReadTlsFiles(table, "a [[node]]", *this, Folder());
     if (!tls.ok()) {
       return tls.status();
     }
     node.tls = tls->any() ? tls.value() : tls_;
+    Result<std::vector<std::string>> urls = ReadHttpUrls(table, *this);
+    if (!urls.ok()) {
+      return urls.status();
+    }
+    node.http_urls = std::move(urls).value();
     lines_[node.id] = table.source().begin.line;
     cluster_.nodes.push_back(std::move(node));
     return Status::Ok();
@@ -290,22 +296,7 @@ class FileReader : private TableReader {
     return Status::Ok();
   }
 
-  /// The certificate and its key; none if the table names none.
-  Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name) const {
-    keys::TlsFiles files;
-    if (!table.contains("http_cert") && !table.contains("http_key")) {
-      return files;
-    }
-    for (const auto& [key, file] :
-         {std::pair("http_cert", &files.certificate), std::pair("http_key", &files.key)}) {
-      const Result<std::string> path = Need<std::string>(table, name, key, "\"http.pem\"");
-      if (!path.ok()) {
-        return path.status();
-      }
-      *file = (fs::path(cluster_.path).parent_path() / path.value()).string();
-    }
-    return files;
-  }
+  [[nodiscard]] std::string Folder() const { return fs::path(cluster_.path).parent_path(); }
 
   /// Over a network HTTP needs keys, because else everybody could read and write, and TLS, because else
   /// tokens could be read on the way.

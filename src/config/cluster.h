@@ -16,6 +16,7 @@
 //   client_port = 5001
 //   peer_port = 5101
 //   http_port = 8001        # optional: health, metrics and the page
+//   http_urls = ["https://db1.example.org"]  # optional: where proxies serve the same
 //   etcd_port = 2379        # optional: for clients of etcd
 //   key = "…"               # the public half of its key: all nodes have one, or none
 //
@@ -51,6 +52,7 @@ struct NodeAddress {
   std::uint16_t etcd_port = 0;  ///< 0: it does not serve the API of etcd.
   std::optional<keys::PublicKey> key = std::nullopt;
   keys::TlsFiles tls = {};  ///< Absolute paths.
+  std::vector<std::string> http_urls = {};
 };
 
 struct Cluster {
@@ -65,6 +67,8 @@ struct Cluster {
   std::vector<Client> clients = {};
   /// This process's own key (own_key.h); null if the cluster has no keys.
   std::shared_ptr<const keys::KeyFile> own = nullptr;
+  /// Where this process listens instead of at its node's host (listen.h); empty: there.
+  std::string listen = {};
 
   [[nodiscard]] bool has_keys() const;
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "config/cluster.h"
+#include "system/home.h"
 
 namespace cairn::config {
 namespace {
@@ -14,6 +15,11 @@ std::string Normal(const std::string& path) {
   std::error_code error;
   const fs::path absolute = fs::absolute(path, error);
   return error ? path : absolute.lexically_normal().string();
+}
+
+Result<std::string> NamedFile(const std::string& path) {
+  const Result<std::string> meant = system::ExpandHome(path);
+  return meant.ok() ? Result<std::string>(Normal(meant.value())) : meant;
 }
 
 /// The program's own directory; empty if the system does not tell.
@@ -27,11 +33,11 @@ std::string ProgramDirectory() {
 
 Result<std::string> FindClusterFile(const std::string& flag) {
   if (!flag.empty()) {
-    return Normal(flag);
+    return NamedFile(flag);
   }
   const char* variable = std::getenv("CAIRN_CONFIG");
   if (variable != nullptr && *variable != '\0') {
-    return Normal(variable);
+    return NamedFile(variable);
   }
   std::vector<std::string> places = {Normal("data/cluster.toml")};
   if (const std::string directory = ProgramDirectory(); !directory.empty()) {

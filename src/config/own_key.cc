@@ -5,6 +5,8 @@
 #include <system_error>
 #include <utility>
 
+#include "system/home.h"
+
 namespace cairn::config {
 namespace {
 
@@ -20,7 +22,11 @@ std::string BesideClusterFile(const Cluster& cluster, const std::string& name) {
 }
 
 Result<Cluster> Load(Cluster cluster, const std::string& path) {
-  Result<keys::KeyFile> keys = keys::LoadKeyFile(path);
+  const Result<std::string> meant = system::ExpandHome(path);
+  if (!meant.ok()) {
+    return meant.status();
+  }
+  Result<keys::KeyFile> keys = keys::LoadKeyFile(meant.value());
   if (!keys.ok()) {
     return keys.status();
   }

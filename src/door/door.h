@@ -16,7 +16,9 @@
 
 #include "api/call.h"
 #include "api/permission.h"
+#include "common/status.h"
 #include "keys/key.h"
+#include "keys/tls_files.h"
 #include "net/wire/port.h"
 
 namespace cairn::door {
@@ -53,8 +55,14 @@ class Door : public net::Port {
   virtual void Reply(const ReturnAddress& to, const api::ReplyBody& body) = 0;
   /// From now on knows these clients, and closes the connections of all others, and of those whose
   /// rights have changed. `plain_links`: clients without keys are accepted, too. No effect if the
-  /// cluster has no keys.
+  /// cluster has no keys; if it has, the door answers nobody before the first call.
   virtual void SetCallers(Callers callers, bool plain_links) = 0;
+  /// Reads and tests a new certificate, and changes nothing: the function that it returns puts the
+  /// certificate to use. Usage, with the file and the reason, if it can't be used.
+  [[nodiscard]] virtual Result<std::function<void()>> TryCertificate(
+      const keys::TlsFiles& /*files*/) {
+    return std::function<void()>([] {});
+  }
   /// From now on frames also name the cluster by the hash of its block 1.
   virtual void SetFormed(const Hash& block_1) = 0;
 

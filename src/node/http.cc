@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "config/listen.h"
 #include "door/doors.h"
 #include "door/etcd/etcd_door.h"
 #include "door/http/http_door.h"
@@ -58,7 +59,7 @@ door::NodeFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16
   facts.sites.resize(kMaxNodes + 1);
   facts.sites[0] = {"127.0.0.1", dev_port};
   for (const config::NodeAddress& node : cluster.nodes) {
-    facts.sites.at(node.id) = {node.host, node.http_port, node.tls.any()};
+    facts.sites.at(node.id) = {node.host, node.http_port, node.tls.any(), node.http_urls};
   }
   return facts;
 }
@@ -77,11 +78,12 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     facts.metrics = [metrics] { return metrics->Text(); };
     facts.log = surroundings.log;
     facts.tls = address.tls;
+    facts.listen = config::ListenHost(cluster, self);
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {
-    const door::EtcdDoor::Place place{address.host, address.etcd_port, cluster.has_keys(),
-                                      address.tls};
+    const door::EtcdDoor::Place place{config::ListenHost(cluster, self), address.etcd_port,
+                                      cluster.has_keys(), address.tls};
     doors.push_back(std::make_unique<door::EtcdDoor>(EtcdFactsOf(cluster, self, directory, metrics),
                                                      place, warn));
   }

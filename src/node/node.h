@@ -32,6 +32,8 @@ namespace cairn::node {
                                                   const storage::Identity& identity);
 [[nodiscard]] door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);
+/// Who may connect as a client.
+[[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster);
 
 class Node {
  public:
@@ -48,9 +50,9 @@ class Node {
   /// nothing more; the next start knows what to do (restart.h).
   [[nodiscard]] const std::optional<std::string>& must_restart() const { return must_restart_; }
 
-  /// Reads the keys, the clients and their rights from the cluster file again. A client that is no
+  /// Reads the keys, the clients, their rights and the certificate again. A client that is no
   /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
-  /// Usage, and the old ones stay, if the file is wrong or has changed in more than that.
+  /// Usage, and all the old ones stay, if a file is wrong or has changed in more than that.
   Result<std::string> Reload();
 
   // For the console and for client calls.

@@ -6,7 +6,9 @@
 #include <memory>
 #include <tuple>
 
+#include "config/listen.h"
 #include "node/node.h"
+#include "text/text.h"
 
 namespace cairn::node {
 namespace {
@@ -15,7 +17,24 @@ std::optional<keys::LinkKeys> KeyOf(const config::Cluster& cluster) {
   return cluster.own == nullptr ? std::nullopt : std::optional(cluster.own->link);
 }
 
-/// The nodes are callers, too: who has a node's key can do everything anyway.
+/// The settings of a node's own table that differ, and that a running node can't follow.
+std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
+                                             const config::NodeAddress& file) {
+  std::vector<std::string> names;
+  for (const auto& [name, same] : {std::pair("http_port", runs.http_port == file.http_port),
+                                   std::pair("etcd_port", runs.etcd_port == file.etcd_port),
+                                   std::pair("http_urls", runs.http_urls == file.http_urls),
+                                   std::pair("the use of TLS", runs.tls.any() == file.tls.any())}) {
+    if (!same) {
+      names.emplace_back(name);
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+// The nodes are callers, too: who has a node's key can do everything anyway.
 door::Callers CallersOf(const config::Cluster& cluster) {
   door::Callers callers;
   for (const config::Client& client : cluster.clients) {
@@ -32,8 +51,6 @@ door::Callers CallersOf(const config::Cluster& cluster) {
   return callers;
 }
 
-}  // namespace
-
 net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
                                     const storage::Identity& identity) {
   const config::NodeAddress& address = *cluster.Find(identity.node);
@@ -42,7 +59,7 @@ net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
   options.incarnation = identity.incarnation;
   options.cluster = identity.cluster;
   options.cluster_name = cluster.name;
-  options.host = address.host;
+  options.host = config::ListenHost(cluster, identity.node);
   options.peer_port = address.peer_port;
   for (const config::NodeAddress& node : cluster.nodes) {
     if (node.id != identity.node) {
@@ -62,7 +79,7 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
   return {.self = identity.node,
           .cluster = identity.cluster,
           .cluster_name = cluster.name,
-          .host = address.host,
+          .host = config::ListenHost(cluster, identity.node),
           .client_port = address.client_port,
           .warn = [](const std::string& line) { spdlog::warn(line); },
           .key = KeyOf(cluster)};
@@ -100,14 +117,38 @@ Result<std::string> Node::TakeKeys(const config::Cluster& cluster) {
     return Status::Usage("the name, the nodes or the use of keys has changed in " + cluster.path +
                          ", which only a restart of this node can follow; nothing was taken over");
   }
+  if (Status safe = config::CheckListen(cluster, self_, cluster_.listen); !safe.ok()) {
+    return safe;
+  }
+  const config::NodeAddress& runs = *cluster_.Find(self_);
+  const config::NodeAddress& file = *cluster.Find(self_);
+  std::string more;
+  if (runs.tls.any() && file.tls.any() && (runs.http_port != 0 || runs.etcd_port != 0)) {
+    const Result<std::function<void()>> use = door_->TryCertificate(file.tls);
+    if (!use.ok()) {
+      return Status::Usage(use.status().message() +
+                           "; nothing was taken over: correct it, and reload again");
+    }
+    use.value()();  // nothing below can fail
+    more = "; the certificate is that of " + file.tls.certificate;
+  }
+  std::vector<std::string> left = LeftForTheNextStart(runs, file);
+  if (cluster.allow_faults != cluster_.allow_faults) {
+    left.emplace_back("allow_faults");
+  }
+  if (!left.empty()) {
+    more += "; only a restart of this node follows the change of " + text::JoinWords(left);
+  }
   if (!cluster.has_keys()) {
-    return std::string("there are no keys and clients in " + cluster.path + " to read again");
+    return "there are no keys and clients in " + cluster.path + " to read again" + more;
   }
   const bool new_peers =
       !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, &config::NodeAddress::key,
                           &config::NodeAddress::key) ||
       cluster.plain_links != cluster_.plain_links;
-  cluster_.nodes = cluster.nodes;
+  for (config::NodeAddress& node : cluster_.nodes) {
+    node.key = cluster.Find(node.id)->key;
+  }
   cluster_.clients = cluster.clients;
   cluster_.plain_links = cluster.plain_links;
   AdmitCallers();
@@ -118,7 +159,8 @@ Result<std::string> Node::TakeKeys(const config::Cluster& cluster) {
   return "the keys of " + std::to_string(cluster_.nodes.size()) + " nodes and " +
          std::to_string(cluster_.clients.size()) + " clients are those of " + cluster_.path +
          " now" +
-         (cluster_.plain_links ? "; who has no key may do everything, too (plain_links)" : "");
+         (cluster_.plain_links ? "; who has no key may do everything, too (plain_links)" : "") +
+         more;
 }
 
 }  // namespace cairn::node

@@ -144,6 +144,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   if (!door.ok()) {
     return door.status();
   }
+  door.value()->SetCallers(node::CallersOf(cluster), cluster.plain_links);
   BlockFetcher fetcher(network.value().get(), door.value().get(), ledger, std::move(peers));
   Micros said = 0;
   while (!fetcher.Done(needed)) {

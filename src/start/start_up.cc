@@ -187,9 +187,10 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return directory.status();
   }
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
-  talk.say(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
-                       ShortHash(genesis->hash), memory.directory.path(),
-                       memory.directory.created() ? ", new" : ""));
+  const auto& inform = talk.inform ? talk.inform : talk.say;
+  inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
+                     ShortHash(genesis->hash), memory.directory.path(),
+                     memory.directory.created() ? ", new" : ""));
   storage::Ledger::Options options;
   options.on_damage = [restart = talk.restart](const Status& damage) { restart(damage.message()); };
   auto recovery = storage::OpenOrSalvage(&memory.directory, genesis, options, talk.say);
@@ -227,9 +228,9 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   }
   const std::chrono::duration<double> took = Clock::now() - began;
   const replica::LedgerHead& head = memory.recovered.head;
-  talk.say(fmt::format("{} blocks verified, {} replayed in {:.2f} s; tip {} ({}), decided {}",
-                       head.tip - applied, memory.machine->applied() - applied, took.count(),
-                       head.tip, ShortHash(memory.recovered.blocks.back()->hash), head.decided));
+  inform(fmt::format("{} blocks verified, {} replayed in {:.2f} s; tip {} ({}), decided {}",
+                     head.tip - applied, memory.machine->applied() - applied, took.count(),
+                     head.tip, ShortHash(memory.recovered.blocks.back()->hash), head.decided));
   return memory;
 }
 

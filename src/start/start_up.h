@@ -11,7 +11,7 @@
 
 namespace cairn::start {
 
-/// `say` receives the lines for a person. `progress` (done, all) is called now and then while
+/// `say` receives the lines about damage and its repair, which are warnings. `progress` (done, all) is called now and then while
 /// blocks are verified.
 struct StartUpTalk {
   std::function<void(const std::string& line)> say;
@@ -20,6 +20,8 @@ struct StartUpTalk {
   std::function<void(const std::string& why)> restart = [](const std::string& why) {
     RestartNow(why);
   };
+  /// Receives the lines of an ordinary start. Null: `say` does.
+  std::function<void(const std::string& line)> inform = nullptr;
 };
 
 /// Errors: those of the storage classes, and Integrity if the chain does not verify (the message

@@ -198,6 +198,14 @@ class Page(unittest.TestCase):
         self.browser.wait("it is put", "return /3 versions/.test(document.querySelector('.detail').innerText)")
         self.assertEqual(self.cairn("get", "color").text, "blue\n")
         self.picture("key")
+        self.cairn("put", "lines", "a\r\nb\r\n")
+        self.browser.run("document.querySelector('#wanted').value = ''")
+        self.browser.type("#wanted", "lines\ue007")
+        self.browser.wait("it is open", "return document.querySelector('.detail h3').innerText === 'lines'")
+        self.browser.type("#key-value", "c\nd")
+        self.browser.click(".detail form button")
+        self.browser.wait("it is put", "return /2 versions/.test(document.querySelector('.detail').innerText)")
+        self.assertEqual(self.cairn("get", "--raw", "lines").out, b"a\r\nb\r\nc\r\nd")
 
 
 class PageOfAClusterWithKeys(unittest.TestCase):

@@ -57,6 +57,7 @@ EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
                .tls = place.tls,
                .setting = "etcd_port",
                .service = "etcd API",
+               .waits_for_start = place.has_keys,
                .refusal = RefusalByServer}) {}
 
 EtcdDoor::~EtcdDoor() {
@@ -108,7 +109,7 @@ HttpReply EtcdDoor::LogInByJson(const std::string& body) const {
 
 void EtcdDoor::SetCallers(Callers callers, bool plain_links) {
   ThreadDoor::SetCallers(std::move(callers), plain_links);
-  server_.ReadCertificate();
+  server_.Start();
 }
 
 }  // namespace cairn::door

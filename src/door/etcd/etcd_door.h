@@ -32,6 +32,9 @@ class EtcdDoor final : public ThreadDoor {
   EtcdDoor& operator=(const EtcdDoor&) = delete;
 
   void SetCallers(Callers callers, bool plain_links) override;
+  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override {
+    return server_.TryCertificate(files);
+  }
   [[nodiscard]] net::Traffic traffic() const override { return server_.traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override {
     return server_.refused() + grpc_.refused();

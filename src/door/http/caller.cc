@@ -1,6 +1,7 @@
 #include "door/http/caller.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "door/asker.h"
@@ -11,19 +12,42 @@ namespace {
 
 constexpr int kNoContent = 204;
 constexpr int kWhoAreYou = 401;
+constexpr std::uint16_t kHttpPort = 80;
+constexpr std::uint16_t kHttpsPort = 443;
 
-/// The names of a loopback address that people use for each other.
-std::vector<std::string> NamesOf(const HttpAddress& site) {
-  std::vector<std::string> names;
+std::string Lower(std::string text) {
+  for (char& c : text) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return text;
+}
+
+/// "example.org:8443" of "https://example.org:8443".
+std::string NameIn(const std::string& origin) { return origin.substr(origin.find("//") + 2); }
+
+/// The site's own origin comes first.
+std::vector<std::string> OriginsOfSite(const HttpAddress& site) {
+  std::vector<std::string> origins;
+  const auto add = [&origins](const std::string& origin) {
+    if (std::ranges::find(origins, origin) == origins.end()) {
+      origins.push_back(origin);
+    }
+  };
   const std::string host =
-      site.host.find(':') == std::string::npos ? site.host : "[" + site.host + "]";
+      site.host.find(':') == std::string::npos ? Lower(site.host) : "[" + Lower(site.host) + "]";
+  // People use the names of a loopback address for each other.
   for (const std::string& name :
        {host, std::string("127.0.0.1"), std::string("localhost"), std::string("[::1]")}) {
-    if (std::ranges::find(names, name + ":" + std::to_string(site.port)) == names.end()) {
-      names.push_back(name + ":" + std::to_string(site.port));
+    const std::string origin = (site.tls ? "https://" : "http://") + name;
+    add(origin + ":" + std::to_string(site.port));
+    if (site.port == (site.tls ? kHttpsPort : kHttpPort)) {
+      add(origin);  // browsers leave this port out
     }
   }
-  return names;
+  for (const std::string& url : site.urls) {
+    add(url.substr(0, url.find('/', url.find("//") + 2)));
+  }
+  return origins;
 }
 
 }  // namespace
@@ -31,29 +55,34 @@ std::vector<std::string> NamesOf(const HttpAddress& site) {
 std::vector<std::string> OriginsOf(const std::vector<HttpAddress>& sites) {
   std::vector<std::string> origins;
   for (const HttpAddress& site : sites) {
-    if (site.port == 0) {
-      continue;
-    }
-    for (const std::string& name : NamesOf(site)) {
-      origins.push_back((site.tls ? "https://" : "http://") + name);
+    if (site.port != 0) {
+      std::ranges::move(OriginsOfSite(site), std::back_inserter(origins));
     }
   }
   return origins;
 }
 
+bool IsForMachines(const HttpRequest& request) {
+  return request.path == "/livez" || request.path == "/readyz" || request.path == "/metrics";
+}
+
 Status MayAsk(const HttpRequest& request, const HttpRealm& realm) {
   const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
-    const std::vector<std::string> names = NamesOf(site);
-    return site.port == realm.port && std::ranges::find(names, request.host) != names.end();
+    const std::vector<std::string> origins = OriginsOfSite(site);
+    return site.port == realm.port &&
+           std::ranges::find(origins, Lower(request.host), NameIn) != origins.end();
   });
-  if (!named && !request.host.empty()) {
+  if (!named && !request.host.empty() && !IsForMachines(request)) {
     return Status::Denied("this server is not \"" + request.host +
-                          "\": call it by the address of the cluster file");
+                          "\": call it by the address of the cluster file, or add this one to "
+                          "http_urls in its [[node]] table");
   }
   if (request.origin) {
     const std::vector<std::string> origins = OriginsOf(realm.sites);
-    if (std::ranges::find(origins, *request.origin) == origins.end()) {
-      return Status::Denied("a page of " + *request.origin + " may not ask this cluster");
+    if (std::ranges::find(origins, Lower(*request.origin)) == origins.end()) {
+      return Status::Denied("a page of " + *request.origin +
+                            " may not ask this cluster; if that is a proxy of a node, add it to "
+                            "http_urls in the node's [[node]] table");
     }
   }
   return Status::Ok();
@@ -91,8 +120,10 @@ std::function<HttpReply(const HttpRequest&)> GuardHttp(
     if (const Status may = MayAsk(request, realm); !may.ok()) {
       return ErrorReply(403, CodeName(may.code()), may.message());
     }
-    HttpReply reply =
-        request.method == "OPTIONS" ? HttpReply{.status = kNoContent} : serve(request);
+    // A browser asks by OPTIONS what it may send, and HAProxy how the node is.
+    const bool asks_leave =
+        request.method == "OPTIONS" && (request.origin || !IsForMachines(request));
+    HttpReply reply = asks_leave ? HttpReply{.status = kNoContent} : serve(request);
     if (request.origin) {
       reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization");
       reply.headers.emplace_back("Access-Control-Allow-Origin", *request.origin);

@@ -4,7 +4,8 @@
 // Without keys in the cluster file, HTTP is served on loopback addresses only, and everybody on this
 // machine may ask. But a browser on this machine also runs the pages of strangers. So the name by
 // which the server was called must be its own (a foreign name that was made to lead here, DNS
-// rebinding, is refused), and a page that asks must come from a node of this cluster.
+// rebinding, is refused), and a page that asks must come from a node of this cluster. Health and metrics
+// answer to any name, because load balancers call a node as they like.
 //
 // With keys in the cluster file, a request needs the token of a client, too: its [[client]] table has the
 // hash. Only what machines need that watch (health and metrics) and the files of the page are open.
@@ -26,6 +27,8 @@ struct HttpAddress {
   std::string host;
   std::uint16_t port = 0;
   bool tls = false;
+  /// Where a proxy serves the same, in lower case and without a last slash: "https://example.org/db1".
+  std::vector<std::string> urls = {};
 };
 
 /// What a server knows of its cluster.
@@ -45,6 +48,8 @@ struct TokenRule {
 [[nodiscard]] std::function<HttpReply(const HttpRequest&)> AskForToken(
     TokenRule rule, std::function<HttpReply(const HttpRequest&)> serve);
 
+/// Whether the request is for /livez, /readyz or /metrics.
+[[nodiscard]] bool IsForMachines(const HttpRequest& request);
 /// Denied, with a sentence, if the request must not be served.
 [[nodiscard]] Status MayAsk(const HttpRequest& request, const HttpRealm& realm);
 /// A function that serves a request if MayAsk allows it, and lets the cluster's pages read the

@@ -1,8 +1,5 @@
 #include "door/http/http_door.h"
 
-#include <algorithm>
-#include <array>
-#include <string_view>
 #include <utility>
 
 #include "door/asker.h"
@@ -13,9 +10,7 @@ namespace {
 
 /// What machines need that watch, and the files of the page: nothing in them is secret.
 bool IsOpen(const HttpRequest& request) {
-  constexpr std::array<std::string_view, 3> kForMachines = {"/livez", "/readyz", "/metrics"};
-  return std::ranges::find(kForMachines, request.path) != kForMachines.end() ||
-         FindPageFile(request.path) != nullptr;
+  return IsForMachines(request) || FindPageFile(request.path) != nullptr;
 }
 
 }  // namespace
@@ -31,11 +26,12 @@ HttpDoor::HttpDoor(const NodeFacts& facts, const std::function<void(const std::s
             const Asker asker(ThisProgram());  // only who may read everything may view (routes.cc)
             return Ask(std::move(call), within);
           }),
-      server_({.host = facts.sites.at(facts.self).host,
+      server_({.host = facts.listen.empty() ? facts.sites.at(facts.self).host : facts.listen,
                .port = facts.sites.at(facts.self).port,
                .serve = GuardHttp({facts.sites, facts.sites.at(facts.self).port}, Served(facts)),
                .warn = warn,
-               .tls = facts.tls}) {}
+               .tls = facts.tls,
+               .waits_for_start = facts.has_keys}) {}
 
 HttpDoor::~HttpDoor() { Close(); }
 
@@ -54,7 +50,7 @@ std::function<HttpReply(const HttpRequest&)> HttpDoor::Served(const NodeFacts& f
 void HttpDoor::SetCallers(Callers callers, bool plain_links) {
   ThreadDoor::SetCallers(std::move(callers), plain_links);
   feed_.SendAway();  // who may still view comes again
-  server_.ReadCertificate();
+  server_.Start();
 }
 
 HttpReply HttpDoor::Serve(const HttpRequest& request) {

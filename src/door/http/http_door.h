@@ -20,6 +20,9 @@ class HttpDoor final : public ThreadDoor {
   HttpDoor& operator=(const HttpDoor&) = delete;
 
   void SetCallers(Callers callers, bool plain_links) override;
+  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override {
+    return server_.TryCertificate(files);
+  }
   [[nodiscard]] net::Traffic traffic() const override { return server_.traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override { return server_.refused(); }
   /// False: the port is taken.

@@ -22,6 +22,8 @@ struct HttpRequest {
   std::optional<std::string> origin = {};  ///< The page that asks, if a browser says so.
   std::string token = {};                  ///< Of the header Authorization; empty: none.
   std::string body = {};
+  /// The headers that set a condition (If-…), by their names in lower case.
+  std::multimap<std::string, std::string> conditions = {};
 
   [[nodiscard]] std::optional<std::string> Parameter(const std::string& name) const {
     const auto found = parameters.find(name);

@@ -56,13 +56,25 @@ HttpServer::HttpServer(HttpServerOptions options)
       end_(::eventfd(0, EFD_CLOEXEC)),
       crew_(options_.most_connections + kSpareThreads) {
   CAIRN_CHECK(end_ >= 0, "a start has descriptors to spare");
+  if (options_.tls.any()) {
+    if (const auto use = TryCertificate(options_.tls); use.ok()) {
+      use.value()();
+    } else {
+      options_.warn("no " + options_.service + ": " + use.status().message() +
+                    "; correct it, and run `cairn keys reload`: the servers read it again");
+    }
+  }
   Listen();
-  thread_ = std::thread([this] { Run(); });
+  if (!options_.waits_for_start) {
+    Start();
+  }
 }
 
 HttpServer::~HttpServer() {
   CAIRN_CHECK(::eventfd_write(end_, 1) == 0, "the event is open");
-  thread_.join();
+  if (thread_.joinable()) {
+    thread_.join();
+  }
   {
     const std::lock_guard lock(mutex_);
     for (const auto& connection : open_) {
@@ -77,19 +89,25 @@ HttpServer::~HttpServer() {
   }
 }
 
-void HttpServer::ReadCertificate() {
-  if (!options_.tls.any()) {
-    return;
+void HttpServer::Start() {
+  if (!thread_.joinable()) {
+    thread_ = std::thread([this] { Run(); });
   }
-  Result<TlsIdentity> identity = LoadTlsIdentity(options_.tls, options_.serve_http2 != nullptr);
+}
+
+Result<std::function<void()>> HttpServer::TryCertificate(const keys::TlsFiles& files) {
+  const Result<TlsIdentity> identity = LoadTlsIdentity(files, options_.serve_http2 != nullptr);
+  if (!identity.ok()) {
+    return identity.status();
+  }
   const std::lock_guard lock(mutex_);
-  if (identity.ok()) {
-    tls_ = std::move(identity).value();
-  } else {
-    options_.warn((tls_ ? "the old certificate stays: " : "no " + options_.service + ": ") +
-                  identity.status().message() +
-                  "; correct it, and run `cairn keys reload`: the servers read it again");
+  if (tls_ != nullptr && !HasExpired(tls_) && HasExpired(identity.value())) {
+    return Status::Usage("can't use " + files.certificate + ": it has expired");
   }
+  return std::function<void()>([this, tested = identity.value()] {
+    const std::lock_guard again(mutex_);
+    tls_ = tested;
+  });
 }
 
 void HttpServer::Listen() {

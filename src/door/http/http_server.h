@@ -48,6 +48,7 @@ struct HttpServerOptions {
   keys::TlsFiles tls = {};            ///< None: in the clear.
   std::string setting = "http_port";  ///< What names the port in the cluster file.
   std::string service = "HTTP";       ///< What is served there, for the log.
+  bool waits_for_start = false;  ///< Connections wait in the kernel's queue until Start is called.
   /// The reply to a request that the server itself refuses.
   std::function<HttpReply(int status, const std::string& why)> refusal =
       [](int status, const std::string& why) { return ErrorReply(status, "usage", why); };
@@ -62,9 +63,11 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  /// Reads the certificate and its key. No connection with TLS is served before. If they can't be used,
-  /// the old ones stay.
-  void ReadCertificate();
+  /// Begins to serve, unless it does already.
+  void Start();
+  /// Reads and tests a certificate and its key, and returns what puts them to use. Usage if they can't
+  /// be used, or if an expired certificate would replace a good one.
+  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files);
   [[nodiscard]] bool listening() const { return listener_ >= 0; }
   [[nodiscard]] net::Traffic traffic() const {
     return {traffic_->received, traffic_->sent, traffic_->connections};

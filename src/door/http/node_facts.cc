@@ -22,7 +22,7 @@ text::Json ClusterJson(const NodeFacts& facts) {
     if (id == 0) {
       json["dev"] = url;
     } else {
-      json["nodes"].push_back({{"id", id}, {"url", url}});
+      json["nodes"].push_back({{"id", id}, {"url", url}, {"proxy_urls", site.urls}});
     }
   }
   return json;

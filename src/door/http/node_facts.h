@@ -29,6 +29,7 @@ struct NodeFacts {
   keys::TlsFiles tls = {};  ///< With what this node serves HTTP.
   /// Where the nodes serve HTTP, by node; port 0: it does not. `sites[0]` is that of `cairn dev`.
   std::vector<HttpAddress> sites;
+  std::string listen = {};  ///< The address at which this node listens; empty: its host.
   /// Who wrote something, in words; empty: nobody knows. Any thread may call it, and the others.
   std::function<std::string(const Author&)> name_of = [](const Author&) { return std::string(); };
   /// The metrics in Prometheus' text format.
@@ -42,7 +43,7 @@ struct NodeFacts {
 /// Fields: number time level text.
 [[nodiscard]] text::Json LogJson(const LogLine& line);
 /// Fields: name self allow_faults dev nodes. `dev` is the address of the page of `cairn dev`, or
-/// null. Each node has id and url, which is null if it serves no HTTP.
+/// null. Each node has id, url (null if it serves no HTTP) and proxy_urls.
 [[nodiscard]] text::Json ClusterJson(const NodeFacts& facts);
 
 }  // namespace cairn::door

@@ -164,6 +164,8 @@ class Headers {
     } else if (name == "authorization") {
       constexpr std::string_view kBearer = "Bearer ";  // clients of etcd leave it out
       head_.request.token = value.substr(value.starts_with(kBearer) ? kBearer.size() : 0);
+    } else if (name.starts_with("if-")) {
+      head_.request.conditions.emplace(name, value);
     } else if (name == "connection") {
       const std::string wish = Lower(value);
       head_.last = wish == "close" || (head_.last && wish != "keep-alive");

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -15,6 +14,7 @@
 #include "door/asker.h"
 #include "door/http/http_server.h"
 #include "door/http/page.h"
+#include "door/http/parameters.h"
 #include "json/block_json.h"
 #include "json/entry_json.h"
 #include "json/status_json.h"
@@ -70,6 +70,10 @@ HttpReply JsonReply(const Json& json) { return {.body = text::Dump(json) + "\n"}
 HttpReply TextReply(int status, std::string text) {
   return {.status = status, .type = "text/plain; charset=utf-8", .body = std::move(text)};
 }
+HttpReply Hangs(Micros since) {
+  return TextReply(kUnavailable,
+                   "the node's loop has done nothing for " + text::SecondsText(since) + "\n");
+}
 HttpReply Refusal(const cairn::Status& why) {
   return ErrorReply(StatusOf(why.code()), CodeName(why.code()), why.message());
 }
@@ -81,20 +85,6 @@ HttpReply Refusal(const api::ReplyBody& reply) {
              : Refusal(cairn::Status(answer->code, answer->message.empty()
                                                        ? api::DescribeOutcome(answer->code)
                                                        : answer->message));
-}
-
-/// A number among the parameters. Usage if it is none.
-Result<std::uint64_t> Number(const HttpRequest& request, const char* name, std::uint64_t standard) {
-  const std::optional<std::string> text = request.Parameter(name);
-  std::uint64_t number = standard;
-  if (text) {
-    const char* const end = text->data() + text->size();
-    const auto [at, error] = std::from_chars(text->data(), end, number);
-    if (at != end || error != std::errc()) {
-      return cairn::Status::Usage(std::string(name) + " is a whole number of 0 or more");
-    }
-  }
-  return number;
 }
 
 using Kind = api::FaultCall::Kind;
@@ -121,25 +111,38 @@ Routes::Routes(NodeFacts facts, Ask ask, std::function<Micros()> since_last_turn
 
 const std::vector<Routes::Route>& Routes::All() {
   static const std::vector<Route> routes = {
-      {"GET", "/livez", &Routes::Alive},     {"GET", "/readyz", &Routes::Ready},
-      {"GET", "/metrics", &Routes::Metrics}, {"GET", "/status", &Routes::Status},
-      {"GET", "/cluster", &Routes::Cluster}, {"GET", "/log", &Routes::Log},
-      {"GET", "/events", &Routes::Events},   {"GET", "/chain", &Routes::Chain},
-      {"GET", "/block", &Routes::Block},     {"GET", "/keys", &Routes::Keys},
-      {"GET", "/history", &Routes::History}, {"POST", "/put", &Routes::Put},
-      {"POST", "/del", &Routes::Del},        {"POST", "/fault", &Routes::Fault},
+      {"GET", "/livez", &Routes::Alive},
+      {"GET", "/readyz", &Routes::Ready},
+      {"GET", "/metrics", &Routes::Metrics},
+      {"GET", "/status", &Routes::Status},
+      {"GET", "/cluster", &Routes::Cluster},
+      {"GET", "/log", &Routes::Log, {"after"}},
+      {"GET", "/events", &Routes::Events},
+      {"GET", "/chain", &Routes::Chain, {"from", "to", "summary"}},
+      {"GET", "/block", &Routes::Block, {"slot"}},
+      {"GET", "/keys", &Routes::Keys, {"prefix", "from"}},
+      {"GET", "/history", &Routes::History, {"key", "below"}},
+      {"POST", "/put", &Routes::Put, {"key", "revision"}},
+      {"POST", "/del", &Routes::Del, {"key", "revision"}},
+      {"POST", "/fault", &Routes::Fault, {"do", "a", "b", "ms"}},
   };
   return routes;
 }
 
 HttpReply Routes::Serve(const HttpRequest& request) {
-  const std::string method = request.method == "HEAD" ? "GET" : request.method;
+  const bool looks =
+      request.method == "HEAD" || (request.method == "OPTIONS" && IsForMachines(request));
+  const std::string method = looks ? "GET" : request.method;
   const auto& routes = All();
   const auto route = std::ranges::find(routes, request.path, &Route::path);
   if (route != routes.end()) {
-    return method == route->method ? (this->*route->serve)(request)
-                                   : ErrorReply(kWrongMethod, "usage",
-                                                request.path + " is asked for by " + route->method);
+    if (method != route->method) {
+      return ErrorReply(kWrongMethod, "usage", request.path + " is asked for by " + route->method);
+    }
+    const cairn::Status known = route->parameters.empty()
+                                    ? cairn::Status::Ok()
+                                    : CheckParameters(request, route->parameters);
+    return known.ok() ? (this->*route->serve)(request) : Refusal(known);
   }
   if (const PageFile* file = FindPageFile(request.path); file != nullptr && method == "GET") {
     return PageReply(*file, OriginsOf(facts_.sites));
@@ -150,13 +153,14 @@ HttpReply Routes::Serve(const HttpRequest& request) {
 
 HttpReply Routes::Alive(const HttpRequest& /*request*/) {
   const Micros since = since_last_turn_();
-  return since < kStuck ? TextReply(200, "ok\n")
-                        : TextReply(kUnavailable, "the node's loop has done nothing for " +
-                                                      text::SecondsText(since) + "\n");
+  return since < kStuck ? TextReply(200, "ok\n") : Hangs(since);
 }
 
 HttpReply Routes::Ready(const HttpRequest& request) {
-  const auto reply = ask_(api::StatusCall{}, kAnswerTime);
+  if (const Micros since = since_last_turn_(); since >= api::kLoopHangs) {
+    return Hangs(since);
+  }
+  const auto reply = ask_(api::StatusCall{}, api::kLoopHangs);
   const auto* report = reply ? std::get_if<api::StatusReport>(&*reply) : nullptr;
   if (report == nullptr) {
     return TextReply(kUnavailable, "the node does not answer\n");
@@ -200,7 +204,7 @@ HttpReply Routes::Log(const HttpRequest& request) {
   if (const cairn::Status may = MaySeeAll(); !may.ok()) {
     return Refusal(may);
   }
-  const Result<std::uint64_t> after = Number(request, "after", 0);
+  const Result<std::uint64_t> after = NumberIn(request, "after", 0);
   if (!after.ok()) {
     return Refusal(after.status());
   }
@@ -215,17 +219,19 @@ HttpReply Routes::Events(const HttpRequest& /*request*/) {
   if (const cairn::Status may = MaySeeAll(); !may.ok()) {
     return Refusal(may);
   }
-  return {
-      .type = "text/event-stream", .headers = {{"Cache-Control", "no-store"}}, .stream = events_};
+  // Without the second header, nginx holds events back.
+  return {.type = "text/event-stream",
+          .headers = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}},
+          .stream = events_};
 }
 
 HttpReply Routes::Chain(const HttpRequest& request) {
   const auto hello = ask_(api::Hello{}, kAnswerTime);
   const auto* welcome = hello ? std::get_if<api::Welcome>(&*hello) : nullptr;
   const Slot decided = welcome == nullptr ? 0 : welcome->decided;
-  const auto to = Number(request, "to", decided);
+  const auto to = NumberIn(request, "to", decided);
   const Slot last = to.ok() ? to.value() : 0;
-  const auto from = Number(request, "from", last - std::min(last, kBlocksAtOnce - 1));
+  const auto from = NumberIn(request, "from", last - std::min(last, kBlocksAtOnce - 1));
   for (const cairn::Status& status : {to.status(), from.status()}) {
     if (!status.ok()) {
       return Refusal(status);
@@ -248,7 +254,7 @@ HttpReply Routes::Chain(const HttpRequest& request) {
 }
 
 HttpReply Routes::Block(const HttpRequest& request) {
-  const Result<std::uint64_t> slot = Number(request, "slot", 0);
+  const Result<std::uint64_t> slot = NumberIn(request, "slot", 0);
   if (!slot.ok()) {
     return Refusal(slot.status());
   }
@@ -300,7 +306,7 @@ HttpReply Routes::Keys(const HttpRequest& request) {
 
 HttpReply Routes::History(const HttpRequest& request) {
   const std::string key = request.Parameter("key").value_or("");
-  const Result<std::uint64_t> below = Number(request, "below", 0);
+  const Result<std::uint64_t> below = NumberIn(request, "below", 0);
   for (const cairn::Status& status : {api::CheckKey(key), below.status()}) {
     if (!status.ok()) {
       return Refusal(status);
@@ -321,17 +327,16 @@ HttpReply Routes::Write(const HttpRequest& request, Op op) {
   write.op = op;
   write.key = request.Parameter("key").value_or("");
   write.value = request.body;
-  const Result<std::uint64_t> revision = Number(request, "revision", 0);
+  const Result<std::vector<api::Compare>> compares = ConditionsOf(request, write.key);
   for (const cairn::Status& status :
        {api::CheckKey(write.key), api::CheckOperation(op, write.key, write.value),
-        revision.status()}) {
+        compares.status()}) {
     if (!status.ok()) {
       return Refusal(status);
     }
   }
-  const bool conditional = request.Parameter("revision").has_value();
-  if (conditional) {
-    api::Transaction transaction{.compares = {api::RevisionIs(write.key, revision.value())}};
+  if (!compares->empty()) {
+    api::Transaction transaction{.compares = compares.value()};
     if (api::FindOperation(op)->has_value) {
       transaction.then.emplace_back(api::TxnPut{.key = write.key, .value = write.value});
     } else {
@@ -343,8 +348,10 @@ HttpReply Routes::Write(const HttpRequest& request, Op op) {
   }
   const api::Answer answer = writes_.Send(std::move(write), kAnswerTime);
   if (answer.code == Code::kConditionFailed) {
-    return Refusal(
-        cairn::Status(answer.code, "the key was changed in the meantime; nothing was written"));
+    return Refusal(cairn::Status(
+        answer.code, request.conditions.empty()
+                         ? "the key was changed in the meantime; nothing was written"
+                         : "the condition does not hold for the key; nothing was written"));
   }
   if (answer.code != Code::kOk) {
     return Refusal(api::ReplyBody(answer));
@@ -359,7 +366,7 @@ HttpReply Routes::Fault(const HttpRequest& request) {
   std::array<std::uint64_t, 3> numbers{};
   constexpr std::array kNames = {"a", "b", "ms"};
   for (std::size_t i = 0; i < kNames.size(); ++i) {
-    const Result<std::uint64_t> number = Number(request, kNames.at(i), 0);
+    const Result<std::uint64_t> number = NumberIn(request, kNames.at(i), 0);
     if (!number.ok() || number.value() > (i < 2 ? kMaxNodes : 60'000)) {
       return Refusal(cairn::Status::Usage(std::string(kNames.at(i)) + " is out of range"));
     }

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "door/http/http_message.h"
 #include "door/http/node_facts.h"
@@ -25,6 +26,7 @@ class Routes {
     const char* method;
     const char* path;
     HttpReply (Routes::*serve)(const HttpRequest& request);
+    std::vector<std::string> parameters = {};  ///< None: the path does not look at its query.
   };
   static const std::vector<Route>& All();
   static cairn::Status MaySeeAll();

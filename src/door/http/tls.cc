@@ -42,6 +42,34 @@ int SizeOf(std::size_t bytes) {
   return static_cast<int>(std::min<std::size_t>(bytes, std::numeric_limits<int>::max()));
 }
 
+/// Makes a handshake in memory, with a client that trusts everybody.
+bool ShakesHands(SSL_CTX* identity) {
+  using Session = std::unique_ptr<SSL, decltype(&::SSL_free)>;
+  constexpr int kMostRounds = 32;  // each moves 17 KiB
+  const TlsIdentity anybody(::SSL_CTX_new(::TLS_client_method()), ::SSL_CTX_free);
+  const Session server(::SSL_new(identity), ::SSL_free);
+  const Session client(anybody == nullptr ? nullptr : ::SSL_new(anybody.get()), ::SSL_free);
+  BIO* server_end = nullptr;
+  BIO* client_end = nullptr;
+  if (server == nullptr || client == nullptr ||
+      ::BIO_new_bio_pair(&server_end, 0, &client_end, 0) != 1) {
+    return false;
+  }
+  ::SSL_set_bio(server.get(), server_end, server_end);
+  ::SSL_set_bio(client.get(), client_end, client_end);
+  for (int round = 0; round < kMostRounds; ++round) {
+    const int connected = ::SSL_connect(client.get());
+    if (connected != 1 && ::SSL_get_error(client.get(), connected) == SSL_ERROR_SSL) {
+      return false;
+    }
+    const int accepted = ::SSL_accept(server.get());
+    if (accepted == 1 || ::SSL_get_error(server.get(), accepted) == SSL_ERROR_SSL) {
+      return accepted == 1;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files, bool http2) {
@@ -64,7 +92,22 @@ Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files, bool http2) {
   if (::SSL_CTX_use_PrivateKey_file(identity.get(), files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
     return Unusable(files.key);
   }
+  // OpenSSL keeps a certificate and a key for each algorithm, and compares only those of the same.
+  if (::SSL_CTX_check_private_key(identity.get()) != 1) {
+    ::ERR_clear_error();
+    return Status::Usage("can't use " + files.key + ": it is not the key of the certificate " +
+                         files.certificate);
+  }
+  if (!ShakesHands(identity.get())) {
+    return Status::Usage("can't use " + files.certificate +
+                         ": a handshake with it fails: " + LastReason());
+  }
   return identity;
+}
+
+bool HasExpired(const TlsIdentity& identity) {
+  const X509* const certificate = ::SSL_CTX_get0_certificate(identity.get());
+  return ::X509_cmp_current_time(::X509_get0_notAfter(certificate)) < 0;
 }
 
 TlsSession::TlsSession(const TlsIdentity& identity, int fd) : session_(::SSL_new(identity.get())) {

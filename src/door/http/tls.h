@@ -18,8 +18,10 @@ namespace cairn::door {
 /// A server's certificate and key.
 using TlsIdentity = std::shared_ptr<ssl_ctx_st>;
 /// `http2`: clients may choose it instead of HTTP/1.1. Usage, with the file and the reason, if the files
-/// can't be used.
+/// can't be used. A handshake with them has succeeded.
 [[nodiscard]] Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files, bool http2);
+/// Whether the time of the certificate is over.
+[[nodiscard]] bool HasExpired(const TlsIdentity& identity);
 
 /// What one attempt to read or write has done.
 struct Moved {

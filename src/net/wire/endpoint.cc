@@ -63,7 +63,7 @@ std::string BindFailure(const std::string& endpoint, int error, const std::strin
     case ENODEV:
       return endpoint +
              " is no address of this machine: start the node where it is, or correct `host` in the "
-             "cluster file";
+             "cluster file; behind NAT, name an address of this machine with --listen";
     case EACCES:
       return endpoint +
              " may not be used by this user, for ports below 1024 are reserved: change `" +

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
+#include <condition_variable>
 #include <mutex>
 #include <system_error>
 #include <thread>
@@ -25,6 +26,7 @@ bool IsAddress(const std::string& host) {
 
 struct HostLookup::Shared {
   std::mutex mutex;
+  std::condition_variable done;
   bool busy = false;
   Result<std::string> found = Status::Unavailable("the address is being looked up");
 };
@@ -32,15 +34,16 @@ struct HostLookup::Shared {
 HostLookup::HostLookup(std::string host)
     : host_(std::move(host)), is_address_(IsAddress(host_)), shared_(std::make_shared<Shared>()) {}
 
-Result<std::string> HostLookup::Address() {
+Result<std::string> HostLookup::Address(std::chrono::milliseconds patience) {
   if (is_address_) {
     return host_;
   }
   const auto now = std::chrono::steady_clock::now();
-  const std::lock_guard lock(shared_->mutex);
+  std::unique_lock lock(shared_->mutex);
   if (!shared_->busy && now - began_ > kLookAgainAfter) {
     began_ = now;
     shared_->busy = Start();
+    shared_->done.wait_for(lock, patience, [this] { return !shared_->busy; });
   }
   return shared_->found;
 }
@@ -55,6 +58,7 @@ bool HostLookup::Start() const {
       if (found.ok() || !shared->found.ok()) {
         shared->found = std::move(found);
       }
+      shared->done.notify_all();
     }).detach();
     return true;
   } catch (const std::system_error&) {

@@ -14,8 +14,9 @@ class HostLookup {
  public:
   explicit HostLookup(std::string host);
 
-  /// The address that was found last; while none was, why. Starts another attempt if the last one is old.
-  [[nodiscard]] Result<std::string> Address();
+  /// The address that was found last; while none was, why. Starts another attempt if the last one is old,
+  /// and waits for its end for `patience` at most.
+  [[nodiscard]] Result<std::string> Address(std::chrono::milliseconds patience = {});
 
  private:
   struct Shared;

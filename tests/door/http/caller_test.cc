@@ -27,6 +27,16 @@ TEST(CallerTest, AServerThatIsCalledByAForeignNameRefuses) {
   EXPECT_EQ(Asks("127.0.0.1"), Code::kDenied);
 }
 
+TEST(CallerTest, ANameMayHaveAnyLetterCaseAndLackTheStandardPort) {
+  const HttpRealm realm{{{"DB1.example", 443, true}}, 443};
+  for (const char* host : {"db1.example", "db1.EXAMPLE:443"}) {
+    EXPECT_TRUE(
+        MayAsk({.method = "GET", .path = "/", .host = host, .origin = "https://db1.example"}, realm)
+            .ok())
+        << host;
+  }
+}
+
 TEST(CallerTest, OnlyPagesOfTheClusterMayAsk) {
   EXPECT_EQ(Asks("127.0.0.1:8001", "http://127.0.0.1:8001"), Code::kOk);
   EXPECT_EQ(Asks("127.0.0.1:8001", "http://localhost:8002"), Code::kOk);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
+#include "chain/sha256.h"
 #include "door/http/page_files.h"
 #include "system/clock.h"
 #include "tests/door/http/http_client.h"
@@ -110,6 +112,22 @@ TEST_F(HttpDoorTest, ServesThePageAndWhatItAsksFor) {
   EXPECT_EQ(Get(port_, "/nothing").find("HTTP/1.1 404"), 0U);
   EXPECT_EQ(Get(port_, "/put").find("HTTP/1.1 405"), 0U);
   EXPECT_EQ(Get(port_, "/status", "Origin: http://evil.example\r\n").find("HTTP/1.1 403"), 0U);
+}
+
+TEST_F(HttpDoorTest, WhoComesBeforeTheClientsAreKnownWaitsAndIsNotRefused) {
+  const std::uint16_t port = net::testing::FreePort();
+  HttpDoor door({.self = 1,
+                 .cluster_name = "test",
+                 .has_keys = true,
+                 .sites = {{"", 0}, {"127.0.0.1", port}}},
+                [](const std::string& line) { ADD_FAILURE() << line; });
+  HttpClient early(port);
+  early.Send("GET /cluster HTTP/1.0\r\nAuthorization: Bearer ann's\r\n\r\n");
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));  // time for a wrong answer
+  api::Caller ann{.name = "ann"};
+  ann.token = chain::Sha256("ann's");
+  door.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(ann)}}, false);
+  EXPECT_EQ(early.ReadAll().find("HTTP/1.1 200"), 0U);
 }
 
 TEST_F(HttpDoorTest, ThePageIsSmall) {

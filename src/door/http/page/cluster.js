@@ -21,7 +21,7 @@ export class Cluster extends EventTarget {
     this.name = facts.name;
     this.dev = facts.dev;
     this.allowFaults = facts.allow_faults;
-    for (const { id, url } of facts.nodes) {
+    for (const [id, url] of urlsOf(facts.nodes, location.origin)) {
       this.nodes.set(id, { id, url, now: null, heard: 0, up: false, log: [] });
       if (url) {
         this.watch(this.nodes.get(id));
@@ -131,6 +131,14 @@ export class Cluster extends EventTarget {
   }
 
   async askDev(path) { return answer(await request(`${this.dev}${path}`, { method: 'POST' })); }
+}
+
+/** Where to ask each node. A page that has come through a proxy asks through proxies, its own first. */
+export function urlsOf(nodes, origin) {
+  const proxies = (node) => node.proxy_urls ?? [];
+  const near = (node) => proxies(node).find((url) => new URL(url).origin === origin);
+  const outside = nodes.some(near);
+  return nodes.map((node) => [node.id, (outside && node.url && (near(node) ?? proxies(node)[0])) || node.url]);
 }
 
 async function answer(reply) {

@@ -1,9 +1,11 @@
 // Keys and values: a list by prefix; one key with its history, to be changed or deleted.
 
 import { $, bytes, clock, count, encoded, h, plural, put, shown } from './dom.js';
+import { lineEndsOf, stored } from './lines.js';
 
 const SHOWN_TEXT = 120;
 const SHOWN_VALUE = 4000;
+const MIXED = 'has line ends that this page would change, for they are not all LF or all CR LF: write it with cairn put.';
 
 export class Keys {
   prefix = '';
@@ -84,9 +86,12 @@ export class Keys {
     const now = entries[0];
     const said = h('p', { class: 'quiet', role: 'status' });
     const name = h('input', { id: 'key-name', required: true, autocomplete: 'off', spellcheck: 'false' });
-    const isText = !now || now.deleted || typeof now.value === 'string';
-    const value = h('textarea', { id: 'key-value', rows: 3, spellcheck: 'false' });
-    value.value = now && !now.deleted && isText ? now.value : '';
+    const old = now && !now.deleted ? now.value : '';
+    const ends = typeof old === 'string' ? lineEndsOf(old) : 'none';
+    const editable = ends === 'lf' || ends === 'crlf';
+    const crlf = h('input', { type: 'checkbox', id: 'key-crlf', checked: ends === 'crlf' });
+    const value = h('textarea', { id: 'key-value', rows: 3, spellcheck: 'false', onpaste: (event) => paste(event, crlf, said) });
+    value.value = editable ? old : '';
     const path = (verb) => `/${verb}?key=${encoded(key ?? name.value)}${key === undefined ? '' : `&revision=${now && !now.deleted ? now.revision : 0}`}`;
     const send = async (verb, body) => {
       try {
@@ -100,15 +105,15 @@ export class Keys {
     };
     const save = (event) => {
       event.preventDefault();
-      send('put', value.value);
+      send('put', stored(value.value, crlf.checked));
     };
     put(this.detail, 
       h('h3', {}, key === undefined ? 'New key' : cut(shown(key))),
       h('form', { onsubmit: save },
         key === undefined && [h('label', { for: 'key-name' }, 'Key'), name],
-        isText ? [h('label', { for: 'key-value' }, 'Value'), value]
-          : h('p', { class: 'quiet' }, `Its value is no text: ${bytes(atob(now.value.base64).length)}.`),
-        h('div', { class: 'row' }, isText && h('button', {}, 'Put'),
+        editable ? [h('label', { for: 'key-value' }, 'Value'), value, h('label', {}, crlf, ' Lines end with CR LF')]
+          : h('p', { class: 'quiet' }, ends === 'mixed' ? `Its value ${MIXED}` : `Its value is no text: ${bytes(atob(old.base64).length)}.`),
+        h('div', { class: 'row' }, editable && h('button', {}, 'Put'),
           now && !now.deleted && h('button', { type: 'button', class: 'quiet', onclick: () => send('del') }, 'Delete'),
           key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => this.edit() }, 'Close')), said),
       entries.length > 0 && [h('h3', {}, plural(entries.length, 'version')),
@@ -116,6 +121,19 @@ export class Keys {
           h('time', {}, clock(entry.time / 1000)),
           h('span', {}, entry.deleted ? h('i', {}, 'deleted') : h('span', { class: 'value' }, cut(shown(entry.value), SHOWN_VALUE)),
             h('small', {}, `block ${count(entry.slot)}`)))))]);
+  }
+}
+
+/** Pasted lines keep their ends, unless they join lines that are there. */
+function paste(event, crlf, said) {
+  const text = event.clipboardData.getData('text/plain');
+  const ends = lineEndsOf(text);
+  const { value, selectionStart, selectionEnd } = event.target;
+  if (ends === 'mixed') {
+    event.preventDefault();
+    said.textContent = `The pasted text ${MIXED}`;
+  } else if (text.includes('\n') && !(value.slice(0, selectionStart) + value.slice(selectionEnd)).includes('\n')) {
+    crlf.checked = ends === 'crlf';
   }
 }
 

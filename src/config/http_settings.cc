@@ -1,0 +1,95 @@
+#include "config/http_settings.h"
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "config/host.h"
+#include "system/home.h"
+
+namespace cairn::config {
+namespace {
+
+/// Nothing unless it is scheme://host[:port][/path].
+std::optional<std::string> PlainUrl(const std::string& url) {
+  const std::size_t begin = std::min(url.find("://"), url.size()) + 3;
+  const std::size_t end = std::min(url.find('/', begin), url.size());
+  std::string origin = url.substr(0, end);
+  std::ranges::transform(origin, origin.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const bool tls = origin.starts_with("https://");
+  if (!tls && !origin.starts_with("http://")) {
+    return std::nullopt;
+  }
+  std::uint16_t port = tls ? 443 : 80;
+  const std::uint16_t standard = port;
+  if (const std::size_t colon = origin.rfind(':'); colon >= begin && origin.back() != ']') {
+    const char* const last = origin.data() + origin.size();
+    const auto [at, error] = std::from_chars(origin.data() + colon + 1, last, port);
+    if (at != last || error != std::errc() || port == 0) {
+      return std::nullopt;
+    }
+    origin.resize(colon);
+  }
+  const std::string host = origin.substr(begin);
+  const bool ipv6 = host.starts_with('[') && host.ends_with(']');
+  const std::string path = url.substr(end, url.find_last_not_of('/') + 1 - end);
+  const bool plain = std::ranges::all_of(
+      path, [](unsigned char c) { return std::isgraph(c) != 0 && c != '?' && c != '#'; });
+  if (!plain || !IsHostName(ipv6 ? PlainHost(host) : host) ||
+      ipv6 != (host.find(':') != std::string::npos)) {
+    return std::nullopt;
+  }
+  return origin + (port == standard ? "" : ":" + std::to_string(port)) + path;
+}
+
+}  // namespace
+
+Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
+                                    const TableReader& reader, const std::string& folder) {
+  keys::TlsFiles files;
+  if (!table.contains("http_cert") && !table.contains("http_key")) {
+    return files;
+  }
+  for (const auto& [key, file] :
+       {std::pair("http_cert", &files.certificate), std::pair("http_key", &files.key)}) {
+    const Result<std::string> path = reader.Need<std::string>(table, name, key, "\"http.pem\"");
+    if (!path.ok()) {
+      return path.status();
+    }
+    // A home that is unknown here may be on another machine. The node that needs the file will miss it.
+    const Result<std::string> meant = system::ExpandHome(path.value(), folder);
+    *file = (std::filesystem::path(folder) / (meant.ok() ? meant : path).value()).string();
+  }
+  return files;
+}
+
+Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const TableReader& reader) {
+  std::vector<std::string> urls;
+  const toml::node* const list = table.get("http_urls");
+  if (list == nullptr) {
+    return urls;
+  }
+  const std::string advice = "; write http_urls = [\"https://db1.example.org\"]";
+  if (!list->is_array()) {
+    return reader.Wrong(*list, "the value of \"http_urls\" is " + KindOf(*list) + advice);
+  }
+  if (!table.contains("http_port")) {
+    return reader.Wrong(*list, "the node has http_urls and serves no HTTP; write http_port = 8001");
+  }
+  for (const toml::node& each : *list->as_array()) {
+    const std::optional<std::string> text = each.value_exact<std::string>();
+    std::optional<std::string> url = PlainUrl(text.value_or(""));
+    if (!url) {
+      return reader.Wrong(
+          each, (text ? Quoted(*text) : KindOf(each)) + " is no address of a page" + advice);
+    }
+    urls.push_back(*std::move(url));
+  }
+  return urls;
+}
+
+}  // namespace cairn::config

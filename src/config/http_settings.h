@@ -1,0 +1,23 @@
+#pragma once
+// Reads the settings of a cluster file that concern HTTP.
+
+#include <string>
+#include <vector>
+
+#include "common/status.h"
+#include "config/table_reader.h"
+#include "keys/tls_files.h"
+
+namespace cairn::config {
+
+/// The certificate and its key; none if the table names none. `folder` is that of the cluster file.
+[[nodiscard]] Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
+                                                  const TableReader& reader,
+                                                  const std::string& folder);
+
+/// The `http_urls` of a node, as a browser spells them: scheme and host in lower case, without a standard
+/// port and a last slash.
+[[nodiscard]] Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table,
+                                                            const TableReader& reader);
+
+}  // namespace cairn::config

@@ -1,0 +1,42 @@
+#include "config/listen.h"
+
+#include "config/host.h"
+#include "text/text.h"
+
+namespace cairn::config {
+
+Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
+  if (listen.empty() || IsLoopback(listen)) {
+    return Status::Ok();
+  }
+  const std::string flag = "--listen " + text::Quote(listen);
+  if (listen != "0.0.0.0" && listen != "::" &&
+      (!IsHostName(listen) || !PlainHost(listen).empty())) {
+    return Status::Usage(flag +
+                         " is no address; write one of this machine, without brackets and port, or "
+                         "0.0.0.0 or :: for all of them");
+  }
+  if ((!cluster.has_keys() || cluster.plain_links) && !cluster.insecure) {
+    return Status::Usage(flag +
+                         " is not a loopback address, and links without keys are accepted; run "
+                         "`cairn keys init --config " +
+                         cluster.path +
+                         "`, or write insecure = true in [cluster] if the network is trusted");
+  }
+  const NodeAddress& node = *cluster.Find(self);
+  if ((node.http_port != 0 || node.etcd_port != 0) && !(node.key && node.tls.any())) {
+    return Status::Usage(
+        flag +
+        " is not a loopback address, and HTTP is served there only with keys and a "
+        "certificate; run `cairn keys init` and write http_cert and http_key, or "
+        "take http_port and etcd_port out of node " +
+        std::to_string(self));
+  }
+  return Status::Ok();
+}
+
+std::string ListenHost(const Cluster& cluster, NodeId self) {
+  return cluster.listen.empty() ? cluster.Find(self)->host : cluster.listen;
+}
+
+}  // namespace cairn::config

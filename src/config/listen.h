@@ -1,0 +1,18 @@
+#pragma once
+// Where a node listens. The cluster file says by which host others reach it; behind NAT, or where that
+// name means another address on its own machine, `--listen` names the address of its ports.
+
+#include <string>
+
+#include "config/cluster.h"
+
+namespace cairn::config {
+
+/// Usage if `listen` is no address, or if the cluster file does not allow a node there: the rules for a
+/// host beyond loopback hold for it, too. Empty is always allowed.
+[[nodiscard]] Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen);
+
+/// The name or address at which node `self` opens its ports.
+[[nodiscard]] std::string ListenHost(const Cluster& cluster, NodeId self);
+
+}  // namespace cairn::config

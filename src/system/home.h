@@ -1,0 +1,16 @@
+#pragma once
+// Paths that begin with a tilde. A shell leaves it alone in `--data=~/x`, and nobody expands it in a
+// file of settings.
+
+#include <string>
+
+#include "common/status.h"
+
+namespace cairn::system {
+
+/// Replaces a leading `~` or `~user` by that home folder. If only the path as it is written exists, below
+/// `base`, that is meant: it may hold a node's data. Usage if both exist, or if the home is unknown.
+[[nodiscard]] Result<std::string> ExpandHome(const std::string& path,
+                                             const std::string& base = ".");
+
+}  // namespace cairn::system

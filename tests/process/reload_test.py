@@ -1,0 +1,78 @@
+"""`cairn keys reload` takes new settings as a whole or not at all, and says which."""
+
+import ssl
+import subprocess
+import urllib.request
+
+from case import ProcessTest
+
+EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
+
+
+class Reload(ProcessTest):
+    def setUp(self):
+        self.cluster = self.make_cluster(1, http=True, etcd=True)
+        self.folder = self.cluster.directory
+        self.cluster.config.write_text(
+            self.cluster.file_text() + 'http_cert = "old.pem"\nhttp_key = "old.key"\n')
+        self.make("old", "rsa:2048")
+        self.make("new", *EC)
+
+    def openssl(self, *words):
+        subprocess.run(["openssl", *words], cwd=self.folder, check=True, capture_output=True)
+
+    def make(self, name, *kind):
+        self.openssl("req", "-x509", "-newkey", *kind, "-nodes", "-days", "2", "-subj", "/CN=cairn",
+                     "-addext", "subjectAltName=IP:127.0.0.1",
+                     "-keyout", f"{name}.key", "-out", f"{name}.pem")
+
+    def change(self, old, new):
+        self.cluster.config.write_text(self.cluster.config.read_text().replace(old, new))
+
+    def reload(self, code):
+        done = self.cluster.cairn("keys", "reload")
+        self.assertEqual(done.code, code, done)
+        return done.err
+
+    def assert_serves(self, trust):
+        for port in (self.cluster.http_port(1), self.cluster.etcd_port(1)):
+            urllib.request.urlopen(f"https://127.0.0.1:{port}/metrics", context=trust).close()
+
+    def trust(self, name):
+        return ssl.create_default_context(cafile=self.folder / f"{name}.pem")
+
+    def test_a_certificate_that_would_not_work_changes_nothing(self):
+        self.assertEqual(self.cluster.cairn("keys", "init").code, 0)
+        self.cluster.form()
+        old = self.trust("old")
+        table = self.cluster.cairn("keys", "new", "ann", "--out", self.folder / "ann.key").text
+        self.cluster.config.write_text(self.cluster.config.read_text() + "\n" + table)
+        (self.folder / "old.pem").write_bytes((self.folder / "new.pem").read_bytes())
+        self.assertIn("old.key: it is not the key of", self.reload(2))
+        self.make("old", "ec", "-pkeyopt", "ec_paramgen_curve:secp256k1")  # not in TLS 1.3
+        self.assertIn("a handshake with it fails", self.reload(2))
+        self.make("old", *EC)
+        self.openssl("x509", "-in", "old.pem", "-signkey", "old.key", "-days", "-1",
+                     "-out", "past.pem")
+        (self.folder / "past.pem").replace(self.folder / "old.pem")
+        self.assertIn("it has expired", self.reload(2))
+        self.assert_serves(old)
+        self.assertEqual(self.cluster.cairn("get", "a", "--key", self.folder / "ann.key").code, 7)
+        self.change('"old.', '"new.')
+        self.reload(0)
+        self.assert_serves(self.trust("new"))
+        self.assertEqual(self.cluster.cairn("get", "a", "--key", self.folder / "ann.key").code, 3)
+
+    def test_a_cluster_without_keys_takes_a_new_certificate_too(self):
+        self.cluster.form(lambda _: ["env", f"HOME={self.folder}"])
+        self.change('"old.', '"~/new.')
+        self.assertIn(f"{self.folder}/new.pem", self.reload(0))
+        self.assert_serves(self.trust("new"))
+
+    def test_what_only_a_restart_follows_is_named_each_time(self):
+        self.assertEqual(self.cluster.cairn("keys", "init").code, 0)
+        self.cluster.form()
+        self.change("etcd_port", "# etcd_port")
+        for _ in range(2):
+            self.assertIn("only a restart of this node follows the change of etcd_port",
+                          self.reload(0))
