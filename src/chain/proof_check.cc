@@ -7,6 +7,7 @@
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
 #include "chain/record.h"
+#include "chain/recovery.h"
 #include "chain/sha256.h"
 #include "common/coding.h"
 
@@ -62,21 +63,29 @@ class Walk {
   explicit Walk(const Trusted& trusted) : trusted_(trusted) {}
 
   Status Take(const ProofLeg& leg, std::string_view note) {
-    // The user knows the hash of such a first step, so it needs no signatures.
-    const bool known = !leg.steps.empty() && IsKnown(leg.steps.front());
-    if (signers_.last == 0 && !known) {
-      return Status::Integrity("the proof does not begin with the block of the cluster key " +
-                               trusted_.cluster_key + ": it is of another cluster");
+    std::size_t given = 0;  // steps whose hashes the user knows, so that they need no signatures
+    Status status;
+    if (signers_.last == 0) {
+      if (leg.steps.empty() || OriginOf(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
+        return Status::Integrity("the proof does not begin with the block of the cluster key " +
+                                 trusted_.cluster_key + ": it is of another cluster");
+      }
+      status = Change(leg.steps[given++], SignersAfter);
     }
-    Status status = known ? Change(leg.steps.front()) : Status::Ok();
+    const ProofStep* next = given < leg.steps.size() ? &leg.steps[given] : nullptr;
+    if (status.ok() && next != nullptr && IsAccepted(*next)) {
+      status = Change(leg.steps[given++], SignersAfterRecovery);
+      next = nullptr;
+    }
     if (status.ok()) {
-      status = Continue(leg, note, known);
+      status = Continue(leg, note, next);
     }
     for (std::size_t i = 0; i < leg.steps.size() && status.ok(); ++i) {
       const ProofStep& step = leg.steps[i];
-      status = i == 0 && known ? Status::Ok() : Change(step);
+      status = i < given ? Status::Ok() : Change(step, SignersAfter);
       if (status.ok()) {
-        status = CheckBlock(Sha256(step.header), signers_.last, step.path, head_.head);
+        status =
+            CheckBlock(Sha256(step.header), DecodeHeader(step.header)->slot, step.path, head_.head);
       }
     }
     return status;
@@ -89,14 +98,12 @@ class Walk {
   [[nodiscard]] const Signers& signers() const { return signers_.signers; }
 
  private:
-  [[nodiscard]] bool IsKnown(const ProofStep& step) const {
-    const Hash hash = Sha256(step.header);
+  [[nodiscard]] bool IsAccepted(const ProofStep& step) const {
     const Result<BlockHeader> block = DecodeHeader(step.header);
-    return signers_.last == 0 ? OriginOf(hash) == trusted_.cluster_key
-                              : block.ok() && trusted_.recoveries.contains({block->slot, hash});
+    return block.ok() && trusted_.recoveries.contains({block->slot, Sha256(step.header)});
   }
 
-  Status Change(const ProofStep& step) {
+  Status Change(const ProofStep& step, decltype(&SignersAfter) signers_after) {
     const Result<BlockHeader> block = DecodeHeader(step.header);
     if (!block.ok()) {
       return block.status();
@@ -109,7 +116,7 @@ class Walk {
       return Status::Integrity("the request " + AtSlot(block->slot) +
                                " does not say who signs heads");
     }
-    Result<SignerList> after = SignersAfter(signers_, block->slot, request->request.value);
+    Result<SignerList> after = signers_after(signers_, block->slot, request->request.value);
     if (!after.ok()) {
       return after.status();
     }
@@ -126,10 +133,11 @@ class Walk {
     return CheckQuorum(head_, signers_.signers);
   }
 
-  Status Continue(const ProofLeg& leg, std::string_view note, bool known) {
+  /// `next`: the step that would be a recovery, unless there is none or the user has named it.
+  Status Continue(const ProofLeg& leg, std::string_view note, const ProofStep* next) {
     const Head before = head_.head;
     if (Status status = Open(note); !status.ok()) {
-      return known ? status : WithAdvice(status, leg);
+      return next == nullptr ? status : WithAdvice(status, *next);
     }
     const bool continues =
         before.size == 0
@@ -141,17 +149,17 @@ class Walk {
                                          " blocks does not continue the one before it");
   }
 
-  /// Nobody vouches for the list of signers that follows `cairn recover`.
-  [[nodiscard]] Status WithAdvice(const Status& status, const ProofLeg& leg) const {
-    if (leg.steps.empty() || NamedBy(leg.steps.front()) != signers_.signers.size()) {
+  /// Nobody vouches for the list of signers of a recovery.
+  [[nodiscard]] Status WithAdvice(const Status& status, const ProofStep& step) const {
+    if (!IsRecovery(NamedBy(step), signers_.signers.size())) {
       return status;
     }
-    const std::string& header = leg.steps.front().header;
+    const std::string& header = step.header;
     const Slot slot = DecodeHeader(header)->slot;
     return Status::Integrity(
         status.message() + "; the block " + AtSlot(slot) +
-        " replaces the keys of all members, as after `cairn recover`: ask your operator, and if "
-        "that is so, add --accept-recovery " +
+        " replaces the keys of the members, as after `cairn recover` or `cairn key recover`: ask "
+        "your operator, and if that is so, add --accept-recovery " +
         std::to_string(slot) + ":" + Sha256(header).Hex());
   }
 
@@ -179,9 +187,10 @@ Trusted ClaimedBy(const Proof& proof) {
   const ProofStep& first = proof.legs.front().steps.front();
   Trusted claimed{OriginOf(Sha256(first.header)), {}};
   for (const ProofLeg& leg : proof.legs) {
-    if (&leg != &proof.legs.front() && !leg.steps.empty() && NamedBy(first) > 0 &&
-        NamedBy(leg.steps.front()) == NamedBy(first)) {
-      const std::string& header = leg.steps.front().header;
+    const std::size_t place = &leg == &proof.legs.front() ? 1 : 0;
+    if (place < leg.steps.size() && NamedBy(first) > 0 &&
+        IsRecovery(NamedBy(leg.steps[place]), NamedBy(first))) {
+      const std::string& header = leg.steps[place].header;
       claimed.recoveries.insert({DecodeHeader(header)->slot, Sha256(header)});
     }
   }

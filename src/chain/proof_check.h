@@ -4,7 +4,8 @@
 // The key names the block with the first list of signers, and the proof leads from there to its
 // head: in each leg a majority of the signers known so far signed a head, and blocks in that head
 // change who signs. So each list is vouched for by a majority of the one before. After the loss of
-// a majority of disks (`cairn recover`) nobody can do that, and the user must name the block.
+// a majority of the keys nobody can do that, and the user must name the block (chain/recovery.h). It is
+// the first step of its leg, or follows the block of the cluster key in the first leg.
 
 #include <cstdint>
 #include <optional>

@@ -6,6 +6,7 @@
 #include "chain/block_format.h"
 #include "chain/checkpoint.h"
 #include "chain/record.h"
+#include "chain/recovery.h"
 #include "common/check.h"
 #include "common/coding.h"
 #include "common/signers.h"
@@ -64,19 +65,23 @@ class LegMaker {
   Result<std::vector<ProofLeg>> Make() {
     std::vector<ProofLeg> legs;
     while (size_ < heads_.back().head.size) {
-      const KnownHead* next = Farthest();
-      if (next == nullptr && known_ == shown_ && known_ < archive_.changes.size()) {
-        // The first list, or one after `cairn recover`: the user knows its block.
+      std::vector<const Block*> given;  // changes whose blocks the user knows
+      if (known_ == 0 && !archive_.changes.empty()) {
+        given.push_back(archive_.changes.front().get());
         if (Status status = Apply(); !status.ok()) {
           return status;
         }
-        next = Farthest();
+      }
+      const KnownHead* next = Farthest(list_);
+      if (next == nullptr && Recover()) {
+        given.push_back(archive_.changes[known_ - 1].get());
+        next = Farthest(list_);
       }
       if (next == nullptr) {
         return Status::Unavailable(
             "the node has no head yet that a majority of the members signed; try again");
       }
-      Result<ProofLeg> leg = LegTo(*next);
+      Result<ProofLeg> leg = LegTo(*next, std::move(given));
       if (!leg.ok()) {
         return leg.status();
       }
@@ -88,15 +93,31 @@ class LegMaker {
   }
 
  private:
-  /// The largest head behind the present place that a majority of the known signers signed.
-  [[nodiscard]] const KnownHead* Farthest() const {
-    const std::uint64_t behind = std::max(size_, list_.last);
+  /// The largest head behind the present place that a majority of these signers signed.
+  [[nodiscard]] const KnownHead* Farthest(const SignerList& list) const {
+    const std::uint64_t behind = std::max(size_, list.last);
     for (auto head = heads_.rbegin(); head != heads_.rend() && head->head.size > behind; ++head) {
-      if (HasQuorum(*head, list_.signers)) {
+      if (HasQuorum(*head, list.signers)) {
         return &*head;
       }
     }
     return nullptr;
+  }
+
+  /// Goes on to the first recovery whose keys have signed a head. False if there is none.
+  bool Recover() {
+    for (std::size_t i = known_; i < archive_.changes.size(); ++i) {
+      const Block& block = *archive_.changes[i];
+      const std::string& value = block.requests[IndexIn(block)].value;
+      Result<SignerList> after = SignersAfterRecovery(list_, block.slot(), value);
+      if (after.ok() && IsRecovery(DecodeSigners(value)->signers.size(), list_.signers.size()) &&
+          Farthest(after.value()) != nullptr) {
+        list_ = std::move(after).value();
+        known_ = i + 1;
+        return true;
+      }
+    }
+    return false;
   }
 
   Status Apply() {
@@ -117,7 +138,7 @@ class LegMaker {
     return static_cast<std::uint32_t>(request - block.requests.begin());
   }
 
-  Result<ProofLeg> LegTo(const KnownHead& next) {
+  Result<ProofLeg> LegTo(const KnownHead& next, std::vector<const Block*> steps) {
     const std::uint64_t size = next.head.size;
     ProofLeg leg{&next == &heads_.back() ? "" : FormatNote(next.note), {}, {}};
     if (size_ > 0) {
@@ -127,17 +148,19 @@ class LegMaker {
       }
       leg.path = std::move(*path);
     }
-    for (; shown_ < archive_.changes.size() && archive_.changes[shown_]->slot() < size; ++shown_) {
-      const Block& block = *archive_.changes[shown_];
-      std::optional<MerklePath> path = InclusionPath(block.slot(), size, archive_.history);
+    while (known_ < archive_.changes.size() && archive_.changes[known_]->slot() < size) {
+      steps.push_back(archive_.changes[known_].get());
+      if (Status status = Apply(); !status.ok()) {
+        return status;
+      }
+    }
+    for (const Block* block : steps) {
+      std::optional<MerklePath> path = InclusionPath(block->slot(), size, archive_.history);
       if (!path) {
         return Unreadable();
       }
-      if (Status status = known_ == shown_ ? Apply() : Status::Ok(); !status.ok()) {
-        return status;
-      }
       leg.steps.push_back(
-          {HeaderOf(block), PlaceOf(block, IndexIn(block), true), std::move(*path)});
+          {HeaderOf(*block), PlaceOf(*block, IndexIn(*block), true), std::move(*path)});
     }
     size_ = size;
     return leg;
@@ -146,20 +169,33 @@ class LegMaker {
   const Archive& archive_;
   const std::vector<KnownHead> heads_;
   std::uint64_t size_ = 0;  // of the last leg's head
-  std::size_t shown_ = 0;   // changes in the legs so far
-  std::size_t known_ = 0;   // changes in list_: one more while the next leg begins with it
+  std::size_t known_ = 0;   // changes that list_ has behind it
   SignerList list_;
 };
 
-Status SetLegs(const Archive& archive, const KnownHead& head, Proof* proof) {
+/// A head of the size of a kept one takes that one's place in the proof, and so needs its signatures.
+void AddSignatures(const KnownHead& kept, KnownHead* head) {
+  std::vector<NoteSignature>& lines = head->note.signatures;
+  for (const NoteSignature& line : kept.note.signatures) {
+    // At one size a node has one key, and one line of the log is enough.
+    if (std::ranges::find(lines, line.name, &NoteSignature::name) == lines.end()) {
+      lines.push_back(line);
+    }
+  }
+}
+
+Status SetHeadAndLegs(const Archive& archive, KnownHead head, Proof* proof) {
   std::vector<KnownHead> heads;
   for (const std::string& text : archive.heads) {
     Result<KnownHead> kept = Read(text);
-    if (kept.ok() && kept->head.size < head.head.size) {
+    if (kept.ok() && kept->head == head.head) {
+      AddSignatures(kept.value(), &head);
+    } else if (kept.ok() && kept->head.size < head.head.size) {
       heads.push_back(std::move(kept).value());
     }
   }
-  heads.push_back(head);
+  proof->head = FormatNote(head.note);
+  heads.push_back(std::move(head));
   Result<std::vector<ProofLeg>> legs = LegMaker(archive, std::move(heads)).Make();
   if (!legs.ok()) {
     return legs.status();
@@ -184,8 +220,7 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
     return Unreadable();
   }
   proof.path = std::move(*path);
-  proof.head = head;
-  const Status status = SetLegs(archive, known.value(), &proof);
+  const Status status = SetHeadAndLegs(archive, known.value(), &proof);
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
 }
 

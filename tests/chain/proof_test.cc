@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "chain/recovery.h"
 #include "tests/chain/proof_stage.h"
 
 namespace cairn::chain {
@@ -73,6 +74,34 @@ TEST(ProofTest, AnOperatorsRecoveryIsTakenOnlyIfItIsNamed) {
   const std::string why = Judge(file).status().message();
   EXPECT_NE(why.find("add --accept-recovery 90:" + Stage().At(90).hash.Hex()), std::string::npos)
       << why;
+}
+
+TEST(ProofTest, AHeadOfTheSizeOfAKeptOneTakesItsSignatures) {
+  // Of the keys before slot 40, only those of nodes 1 and 2 sign this one.
+  const Result<Proven> proven = Judge(FormatProof(Receipt(20, 3, Stage().HeadOf(41, {1, 2, 3}))));
+  EXPECT_TRUE(proven.ok()) << proven.status().message();
+}
+
+TEST(ProofTest, ARecoveryPassesOverListsThatNobodyVouchedFor) {
+  for (const std::size_t kept : {0U, 1U}) {
+    Archive archive = Stage().archive();
+    archive.heads.resize(kept);
+    const Result<Proof> proof =
+        ProveRequest(archive, Stage().At(20), 3, true, Stage().HeadOf(100, {1, 2, 3}));
+    ASSERT_TRUE(proof.ok()) << proof.status().message();
+    EXPECT_EQ(proof->legs.size(), kept + 1);
+    EXPECT_EQ(ClaimedBy(proof.value()).recoveries, Stage().WithRecovery().recoveries);
+    EXPECT_TRUE(CheckProof(proof.value(), Stage().WithRecovery()).ok());
+    const std::string why = CheckProof(proof.value(), Stage().trusted()).status().message();
+    EXPECT_NE(why.find("add --accept-recovery 90:"), std::string::npos) << why;
+  }
+}
+
+TEST(ProofTest, OnlyAListOfAllMembersPassesOverOthers) {
+  const SignerList first = SignersAfter({}, 2, Stage().At(2).requests.front().value).value();
+  EXPECT_TRUE(SignersAfterRecovery(first, 90, Stage().At(90).requests.front().value).ok());
+  EXPECT_FALSE(SignersAfterRecovery(first, 61, Stage().At(61).requests.front().value).ok());
+  EXPECT_FALSE(SignersAfter(first, 90, Stage().At(90).requests.front().value).ok());
 }
 
 TEST(ProofTest, AFileHoldsAgainstWhatItClaimsItself) {

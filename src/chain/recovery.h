@@ -1,0 +1,20 @@
+#pragma once
+// A recovery is a list of signers (common/signers.h) for which the keys before it can't vouch, because
+// a majority of them is gone. A verifier takes it only if the user names its block.
+
+#include <cstddef>
+#include <string_view>
+
+#include "common/signers.h"
+
+namespace cairn::chain {
+
+/// Whether a list that names so many of the members leaves no majority of them as it was.
+[[nodiscard]] bool IsRecovery(std::size_t named, std::size_t members);
+
+/// Like SignersAfter, for a list that the user has named. If it names all members, it may follow lists
+/// that `before` does not have: nobody could vouch for them, and nothing of them is left.
+[[nodiscard]] Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,
+                                                      std::string_view value);
+
+}  // namespace cairn::chain
