@@ -1,11 +1,14 @@
 #include "storage/directory/signing_seed.h"
 
 #include <algorithm>
+#include <array>
+#include <filesystem>
 #include <optional>
-#include <string>
+#include <system_error>
 
 #include "common/coding.h"
 #include "storage/files/files.h"
+#include "storage/files/quarantine.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {
@@ -13,6 +16,7 @@ namespace {
 
 constexpr std::uint8_t kKeyFileVersion = 1;
 constexpr std::size_t kMaxKeyFileBytes = 4096;
+constexpr std::array<const char*, 2> kKeyFiles = {"key", "key.copy"};
 
 std::string Encode(const chain::SignerSeed& seed, Incarnation incarnation) {
   Writer w;
@@ -21,28 +25,32 @@ std::string Encode(const chain::SignerSeed& seed, Incarnation incarnation) {
   return w.Take();
 }
 
-std::optional<chain::SignerSeed> Decode(std::string_view bytes, Incarnation incarnation) {
-  Reader r(bytes);
+struct KeyFile {
+  bool damaged = false;
+  std::optional<chain::SignerSeed> seed = {};  // nothing: also if it is missing, or of another life
+};
+
+Result<KeyFile> ReadKeyFile(const DataDirectory& directory, const char* name) {
+  const std::string path = directory.Sub(name);
+  std::error_code unknown;
+  if (std::filesystem::file_size(path, unknown) > kMaxKeyFileBytes && !unknown) {
+    return KeyFile{.damaged = true};
+  }
+  const Result<std::string> bytes = ReadSmallFile(path, kMaxKeyFileBytes);
+  if (!bytes.ok()) {
+    return bytes.status().code() == Code::kNotFound ? Result<KeyFile>(KeyFile{}) : bytes.status();
+  }
+  Reader r(bytes.value());
   r.U8();
-  r.U64();
+  const Incarnation incarnation = r.U64();
   const chain::SignerSeed seed = r.Digest().bytes;
-  return bytes == Encode(seed, incarnation) ? std::optional(seed) : std::nullopt;
+  if (bytes.value() != Encode(seed, incarnation)) {
+    return KeyFile{.damaged = true};
+  }
+  return incarnation == directory.identity().incarnation ? KeyFile{.seed = seed} : KeyFile{};
 }
 
-}  // namespace
-
-Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory) {
-  const std::string path = directory.Sub("key");
-  const Incarnation incarnation = directory.identity().incarnation;
-  const Result<std::string> file = ReadSmallFile(path, kMaxKeyFileBytes);
-  if (!file.ok() && file.status().code() != Code::kNotFound) {
-    return file.status();
-  }
-  if (file.ok()) {
-    if (const auto seed = Decode(file.value(), incarnation)) {
-      return *seed;
-    }
-  }
+Result<chain::SignerSeed> DrawSeed() {
   chain::SignerSeed seed{};
   for (std::size_t at = 0; at < seed.size(); at += sizeof(std::uint64_t)) {
     const Result<std::uint64_t> random = DrawIncarnation();
@@ -53,8 +61,61 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory) {
     w.U64(random.value());
     std::ranges::copy(w.bytes(), seed.begin() + static_cast<std::ptrdiff_t>(at));
   }
-  const Status written = ReplaceFile(path, Encode(seed, incarnation));
-  return written.ok() ? Result<chain::SignerSeed>(seed) : written;
+  return seed;
+}
+
+}  // namespace
+
+Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
+                                        const std::function<void(const std::string&)>& say) {
+  std::array<KeyFile, kKeyFiles.size()> files;
+  std::optional<chain::SignerSeed> found;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const Result<KeyFile> file = ReadKeyFile(directory, kKeyFiles[i]);
+    if (!file.ok()) {
+      return file.status();
+    }
+    files[i] = file.value();
+    found = found ? found : files[i].seed;
+  }
+  Result<chain::SignerSeed> seed = found ? Result<chain::SignerSeed>(*found) : DrawSeed();
+  for (std::size_t i = 0; i < files.size() && seed.ok(); ++i) {
+    const std::string path = directory.Sub(kKeyFiles[i]);
+    if (files[i].damaged) {
+      const Result<std::string> moved = MoveToQuarantine(directory.path(), kKeyFiles[i]);
+      if (!moved.ok()) {
+        return moved.status();
+      }
+      if (say) {
+        say("the signing key in " + path + " is damaged. It was moved to " + moved.value() +
+            (found ? " and is restored from its copy"
+                   : ", and the node has a new key, for which the other nodes must vouch"));
+      }
+    }
+    if (files[i].seed != seed.value()) {
+      const Status written =
+          ReplaceFile(path, Encode(seed.value(), directory.identity().incarnation));
+      if (!written.ok()) {
+        return written;
+      }
+    }
+  }
+  return seed;
+}
+
+Status CheckSigningSeed(const DataDirectory& directory) {
+  for (const char* name : kKeyFiles) {
+    const Result<KeyFile> file = ReadKeyFile(directory, name);
+    if (!file.ok()) {
+      return file.status();
+    }
+    if (file->damaged) {
+      return Status::Integrity("the signing key in " + directory.Sub(name) +
+                               " is damaged. Start the node, which restores it from its copy, or "
+                               "else makes a new one.");
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace cairn::storage

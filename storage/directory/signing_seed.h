@@ -4,9 +4,13 @@
 //
 //   u8 version=1 | u64 incarnation | 32 seed (Ed25519, RFC 8032) | 8 checksum (as in ledger/schema.h)
 //
-// It names its incarnation, so the key of an earlier life is never used again. A key that is lost,
-// damaged or of another incarnation is replaced by a new one: whoever signs with a new key can't
-// contradict what the old one has signed.
+// No other node has it, so it is stored twice: `key.copy` has the same bytes, and either file repairs
+// the other. It names its incarnation, so the key of an earlier life is never used again. If neither
+// file has the key, a new one is made: whoever signs with a new key can't contradict what the old one
+// has signed.
+
+#include <functional>
+#include <string>
 
 #include "chain/ed25519.h"
 #include "common/status.h"
@@ -14,8 +18,12 @@
 
 namespace cairn::storage {
 
-/// The seed of the directory's present incarnation. Makes it, durably, if there is none. Other if
-/// the file can't be read or written.
-Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory);
+/// The seed of the directory's present incarnation. Makes it, durably, if there is none. A damaged file
+/// is moved to quarantine/, and `say` gets a sentence about it. Other if a file can't be read or written.
+Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
+                                        const std::function<void(const std::string&)>& say = {});
+
+/// Integrity if one of the two files is damaged. Changes nothing.
+[[nodiscard]] Status CheckSigningSeed(const DataDirectory& directory);
 
 }  // namespace cairn::storage

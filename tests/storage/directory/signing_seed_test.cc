@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <filesystem>
+
 #include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
 
@@ -24,9 +26,11 @@ TEST_F(SigningSeedTest, StaysTheSameAndOnlyItsOwnerReadsIt) {
   const chain::SignerSeed seed = Seed();
   EXPECT_NE(seed, chain::SignerSeed{});
   EXPECT_EQ(Seed(), seed);
-  struct stat info{};
-  ASSERT_EQ(::stat(directory_.Sub("key").c_str(), &info), 0);
-  EXPECT_EQ(info.st_mode & 0777, 0600U);
+  for (const char* name : {"key", "key.copy"}) {
+    struct stat info{};
+    ASSERT_EQ(::stat(directory_.Sub(name).c_str(), &info), 0);
+    EXPECT_EQ(info.st_mode & 0777, 0600U);
+  }
 }
 
 TEST_F(SigningSeedTest, ANewIncarnationHasANewKey) {
@@ -39,12 +43,30 @@ TEST_F(SigningSeedTest, ANewIncarnationHasANewKey) {
   EXPECT_NE(Seed(), seed) << "the key of an earlier life is not used again";
 }
 
-TEST_F(SigningSeedTest, ADamagedKeyIsReplaced) {
+TEST_F(SigningSeedTest, EitherFileRepairsTheOther) {
+  const chain::SignerSeed seed = Seed();
+  for (const char* name : {"key", "key.copy", "key"}) {
+    FlipBit(directory_.Sub(name), 20);
+    EXPECT_EQ(CheckSigningSeed(directory_).code(), Code::kIntegrity);
+    EXPECT_EQ(Seed(), seed);
+    EXPECT_TRUE(CheckSigningSeed(directory_).ok());
+    WriteFile(directory_.Sub(name), std::string(10'000, 'x'));
+    EXPECT_EQ(Seed(), seed);
+    std::filesystem::remove(directory_.Sub(name));
+    EXPECT_EQ(Seed(), seed);
+  }
+  EXPECT_TRUE(std::filesystem::exists(directory_.Sub("quarantine/key-1")));
+}
+
+TEST_F(SigningSeedTest, AKeyThatIsDamagedTwiceIsReplaced) {
   const chain::SignerSeed seed = Seed();
   FlipBit(directory_.Sub("key"), 20);
-  EXPECT_NE(Seed(), seed);
-  WriteFile(directory_.Sub("key"), "");
-  EXPECT_NE(Seed(), chain::SignerSeed{});
+  WriteFile(directory_.Sub("key.copy"), "");
+  std::string said;
+  const auto next = SigningSeedOf(directory_, [&said](const std::string& line) { said = line; });
+  EXPECT_NE(next.value(), seed);
+  EXPECT_NE(next.value(), chain::SignerSeed{});
+  EXPECT_NE(said.find("has a new key"), std::string::npos) << said;
 }
 
 }  // namespace
