@@ -67,6 +67,14 @@ groups:
           summary: "{{ $labels.instance }} has moved damaged data to its quarantine."
           action: The data were repaired from the other nodes. Check the disk.
 
+      - alert: CairnCannotProve
+        expr: max(cairn_proofs_lost) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Too few nodes have their signing keys, so the cluster gives no receipts.
+          action: "`cairn status` says which nodes to start. If their keys are gone, run `cairn key recover`."
+
       - alert: CairnSlowDisk
         expr: histogram_quantile(0.99, rate(cairn_sync_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -75,6 +75,8 @@ struct ReloadCall {};
 struct HeadCall {
   Slot slot = 0;   ///< The head must cover this one, too.
   Slot older = 0;  ///< The size of an older head, to compare with; 0: none.
+  /// If the cluster has lost its proofs, the leader names the present keys as a recovery.
+  bool recover = false;
 };
 
 /// Asks for the receipt of one request (chain/proof.h). The reply is a ProofFile.

@@ -85,7 +85,9 @@ class Judge {
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
   /// A head tells only how much there is.
-  Status operator()(const HeadCall& /*call*/) const { return Status::Ok(); }
+  Status operator()(const HeadCall& call) const {
+    return call.recover ? NeedAdmin("a recovery of the keys") : Status::Ok();
+  }
   /// Whether the caller may see the request (MaySee) shows when the node has found it.
   Status operator()(const ReceiptCall& call) const {
     return call.key.empty() ? Status::Ok() : CheckKey("a receipt of", call.key);

@@ -103,4 +103,18 @@ std::string Describe(const Situation& situation) {
   return other + " leads" + AndFull(situation);
 }
 
+std::string Describe(const LostProofs& lost) {
+  const std::size_t all = lost.same.size() + lost.other.size() + lost.silent.size();
+  std::string words = std::string(kNoProofs) + "a receipt needs " + std::to_string(QuorumOf(all)) +
+                      " of the " + std::to_string(all) + " keys that verifiers know, and " +
+                      Names(lost.other) +
+                      (lost.other.size() == 1 ? " has another key" : " have other keys") + " now. ";
+  if (lost.same.size() + lost.silent.size() >= QuorumOf(all)) {
+    words += "Start " + Names(lost.silent) + ", if the disk is still there. If not, ";
+  } else {
+    words += "The data are not harmed, and old receipts hold. ";
+  }
+  return words + "`cairn key recover` gives proofs again, marked as after a recovery";
+}
+
 }  // namespace cairn::api

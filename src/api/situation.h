@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/types.h"
@@ -47,6 +48,20 @@ struct Situation {
   FullDisks full;                 ///< Empty if writes can go on nevertheless.
 };
 
+/// A cluster that serves and can't prove (replica/heads.h): its members, by what
+/// became of the keys that verifiers know of them.
+struct LostProofs {
+  std::vector<NodeId> same;    ///< They have that key: no majority.
+  std::vector<NodeId> other;   ///< They have another one.
+  std::vector<NodeId> silent;  ///< Nobody knows.
+
+  friend bool operator==(const LostProofs&, const LostProofs&) = default;
+};
+
+/// The sentence begins so, which is how programs find it among the notes of a status.
+inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
+
+[[nodiscard]] std::string Describe(const LostProofs& lost);
 [[nodiscard]] std::string Describe(const FullDisks& full);
 [[nodiscard]] std::string Describe(const Situation& situation);
 

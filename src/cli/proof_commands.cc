@@ -67,6 +67,10 @@ void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
          "--policy", [form] { *form = Verbs::KeyForm::kPolicy; },
          "a policy that makes other programs demand a majority (C2SP, tlog-policy)")
       ->excludes(signers);
+  AddVerb(key, context, "recover",
+          "Give proofs again after a majority of the signing keys is lost, marked as a recovery",
+          std::make_shared<Words>(),
+          [](Verbs& verbs, const Words&) { return verbs.RecoverKeys(); });
 }
 
 }  // namespace

@@ -123,6 +123,39 @@ int Verbs::Head(Slot slot, const std::optional<std::uint64_t>& older, const std:
   return WriteProof("head", older ? proofs.HeadSince(slot, *older) : proofs.Head(slot), file);
 }
 
+int Verbs::RecoverKeys() {
+  const client::OperationResult result = client_->Prove(api::HeadCall{.recover = true});
+  const Result<chain::Proof> proof =
+      result.ok() ? chain::ParseProof(result.value) : cairn::Status(result.code, result.message);
+  if (!proof.ok()) {
+    return Reject("key", proof.status());
+  }
+  // Nothing is remembered: to accept a recovery is left to each user.
+  const chain::Trusted claimed = chain::ClaimedBy(proof.value());
+  if (const Result<chain::Proven> proven = chain::CheckProof(proof.value(), claimed);
+      !proven.ok()) {
+    return Reject("key", proven.status());
+  }
+  std::vector<std::string> words;
+  words.reserve(claimed.recoveries.size());
+  for (const auto& [slot, hash] : claimed.recoveries) {
+    words.push_back(std::to_string(slot) + ":" + hash.Hex());
+  }
+  if (json_) {
+    const text::Json json{
+        {"op", "key"}, {"ok", true}, {"cluster_key", claimed.cluster_key}, {"recoveries", words}};
+    *streams_.out << text::Dump(json) << "\n";
+    return Written(streams_, Code::kOk);
+  }
+  *streams_.err << (words.empty()
+                        ? "the cluster gives proofs, and needs no recovery\n"
+                        : "the cluster gives proofs; tell all who check new ones to add:\n");
+  for (const std::string& word : words) {
+    *streams_.out << "--accept-recovery " << word << "\n";
+  }
+  return Written(streams_, Code::kOk);
+}
+
 int Verbs::ClusterKey(KeyForm form) {
   std::set<std::string> keys;
   Signers signers;

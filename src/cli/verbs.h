@@ -72,6 +72,8 @@ class Verbs {
   /// `what`: SLOT or SLOT:INDEX; empty: the last write of `key`. `file`: empty: standard output.
   int Receipt(const std::string& what, const std::string& key, const std::string& file,
               bool hash_only, const chain::Trusted& trusted);
+  /// Has a cluster that has lost its proofs give them again, and prints what verifiers must accept.
+  int RecoverKeys();
   /// Replaces the file by a proof of the same under a newer head.
   int RefreshReceipt(const std::string& file, const chain::Trusted& trusted);
   /// Prints, or writes into the file, a signed head that covers at least the slot. `older`: it shows

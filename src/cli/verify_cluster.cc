@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "api/situation.h"
 #include "chain/block_format.h"
 #include "text/text.h"
 
@@ -27,6 +28,9 @@ class Comparison {
                          : Status(report.refused == Code::kOk ? Code::kUnavailable : report.refused,
                                   report.reason);
       verdict_.nodes.push_back(std::move(node));
+      if (report.report) {
+        NoteLostProofs(report.report->notes);
+      }
     }
     if (ChooseReference()) {
       for (NodeVerdict& node : verdict_.nodes) {
@@ -47,6 +51,14 @@ class Comparison {
   static void Note(NodeVerdict* node, const Status& status) {
     node->reachable = node->reachable && status.code() != Code::kUnavailable;
     node->problem = status;
+  }
+
+  void NoteLostProofs(const std::vector<std::string>& notes) {
+    for (const std::string& note : notes) {
+      if (note.starts_with(api::kNoProofs)) {
+        proofs_ = Status::Integrity(note);
+      }
+    }
   }
 
   [[nodiscard]] std::size_t Answering() const {
@@ -194,13 +206,14 @@ class Comparison {
                                  std::to_string(QuorumOf(total)) + " are needed");
     }
     return reference_ != nullptr && reference_->reachable
-               ? Status::Ok()
+               ? proofs_
                : Status::Unavailable(Name(verdict_.reference) +
                                      " has gone while its chain was being verified; try again");
   }
 
   client::Client* client_;
   ClusterVerdict verdict_;
+  Status proofs_;  // whether the cluster can give them
   NodeVerdict* reference_ = nullptr;
   std::map<std::pair<NodeId, Slot>, Hash> hashes_;
 };

@@ -6,7 +6,7 @@
 //   entry   u32 length=44 | u32 node | u64 incarnation | 32 key
 //
 // `previous` is the slot of the kIdentify request before it; 0: this is the first. The first one
-// names all members, a later one those whose key has changed, which is so after each readmission.
+// names all members, a later one a member whose key or incarnation has changed, or all in a recovery.
 // A reader skips what a longer entry has behind its key.
 
 #include <array>
@@ -33,7 +33,7 @@ struct SignerKey {
 };
 
 struct Signer {
-  Incarnation incarnation = 0;  ///< The life of the data directory that has the key.
+  Incarnation incarnation = 0;  ///< The one that has the vote; the key may be its successor's.
   SignerKey key;
 
   friend bool operator==(const Signer&, const Signer&) = default;

@@ -101,6 +101,8 @@ constexpr auto kRows = std::to_array<Row>({
     {Figure::kDiskFree, kGauge, "cairn_disk_free_bytes", "Room on the disk of its data."},
     {Figure::kDiskFull, kGauge, "cairn_disk_full",
      "Whether the disk is full: the node takes no new blocks."},
+    {Figure::kProofsLost, kGauge, "cairn_proofs_lost",
+     "Whether the cluster serves, and too few nodes have keys that verifiers know."},
     {Figure::kScrubPasses, kCounter, "cairn_scrub_passes_total",
      "Times that all blocks and the state were read and verified."},
     {Figure::kScrubVerified, kGauge, "cairn_scrub_verified_blocks",

@@ -46,6 +46,7 @@ enum class Figure : std::uint8_t {
   kUnsentToClients,
   kDiskFree,
   kDiskFull,
+  kProofsLost,
   kScrubPasses,
   kScrubVerified,
   kScrubBlocks,

@@ -146,8 +146,9 @@ class Node {
   Driver driver_;
   Micros longest_turn_ = 0;  // in processor time
   std::string last_words_;
-  std::string cluster_key_;  // as logged
-  std::size_t forks_ = 0;    // as logged
+  std::string cluster_key_;                     // as logged
+  std::size_t forks_ = 0;                       // as logged
+  std::optional<api::LostProofs> lost_proofs_;  // as logged
 };
 
 }  // namespace cairn::node

@@ -37,7 +37,20 @@ std::vector<replica::Outbound> Node::WorkOnHistory(const replica::Effects& effec
 }
 
 void Node::SayWhoIsTheCluster() {
-  const replica::Heads& heads = replica_.heads();
+  replica::Heads& heads = replica_.heads();
+  storage::Ledger& ledger = *memory_->ledger;
+  if (heads.missing() != 0 && storage::HoleAt(ledger.holes(), heads.missing()) == nullptr) {
+    heads.KnowSigners(replica::ReadSigners(machine().signers().last, [&](Slot slot) {
+      const Result<BlockPtr> block = ledger.Read(slot);
+      return block.ok() ? block.value() : nullptr;
+    }));
+  }
+  if (heads.lost() != lost_proofs_) {
+    lost_proofs_ = heads.lost();
+    if (lost_proofs_) {
+      spdlog::error(api::Describe(*lost_proofs_));
+    }
+  }
   if (cluster_key_ != heads.origin()) {
     cluster_key_ = heads.origin();
     spdlog::info("the cluster key is {}: who has it can check proofs", cluster_key_);

@@ -164,6 +164,9 @@ std::vector<std::string> Node::Notes() const {
   for (const auto& [node, words] : replica_.heads().forks()) {
     notes.push_back("THE HISTORY FORKS: " + words);
   }
+  if (const auto& lost = replica_.heads().lost()) {
+    notes.push_back(api::Describe(*lost));
+  }
   if (slow_disk_) {
     notes.push_back(*slow_disk_);
   }

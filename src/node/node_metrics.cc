@@ -60,6 +60,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kUnsentToClients, door_->unsent());
   set(Figure::kDiskFree, disk_.free_bytes());
   set(Figure::kDiskFull, status.full);
+  set(Figure::kProofsLost, replica_.heads().lost().has_value());
   if (const std::uint64_t passes = scrub_.passes(); passes != scrub_passes_) {
     scrub_passes_ = passes;
     set(Figure::kScrubPasses, passes);

@@ -92,7 +92,15 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (waiting.point) {
     return false;  // the replica always answers
   }
-  const replica::Heads& heads = replica_->heads();
+  replica::Heads& heads = replica_->heads();
+  if (const auto* head = std::get_if<api::HeadCall>(&waiting.call); head && head->recover) {
+    heads.WantRecovery();
+  }
+  if (heads.lost() && !heads.recovery_wanted()) {
+    door_->Reply(waiting.from,
+                 api::Answer{Code::kUnavailable, api::Describe(*heads.lost()), 0, {}, 0});
+    return true;
+  }
   const Slot slot = SlotOf(waiting.call);
   const Slot applied = durable_->machine->applied();
   if (!waiting.asked && applied >= slot) {
@@ -102,6 +110,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   Result<std::string> file = Status::Unavailable(
       applied < slot ? "this node has not reached slot " + std::to_string(slot) +
                            "; its newest is " + std::to_string(applied)
+      : heads.missing() != 0 ? "this node lacks a block that names the keys of the members"
       : heads.origin().empty()
           ? "the chain does not name the keys of the members yet: all nodes must be up once with a "
             "program that can prove things"

@@ -292,7 +292,7 @@ void Replica::ProposeReadmission() {
     // decided slot: a block that its old incarnation voted for is in that log or was never decided.
     const auto known = decided.find(node);
     if (core_.election.Linked(node, core_.now) && known != decided.end() && known->second != now &&
-        core_.leader->AcceptedBy(node, now) >= log.decided()) {
+        core_.leader->AcceptedBy(node, now) >= log.decided() && heads_.MayReadmit(node, now)) {
       ExtendForCluster(MakeReadmitRequest(node, now));
       return;
     }

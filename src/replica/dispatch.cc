@@ -41,7 +41,7 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },
           [&](const AskHead& message) { heads_.OnAskHead(from, message); },
           [&](const Cosigned& message) { heads_.OnCosigned(from, message); },
-          [&](const KeptHead& message) { heads_.OnKeptHead(message); }},
+          [&](const KeptHead& message) { heads_.OnKeptHead(from, incarnation, message); }},
       inbound.message);
 }
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "common/check.h"
-
 namespace cairn::replica {
 namespace {
 
@@ -11,42 +9,25 @@ namespace {
 constexpr Micros kHeadInterval = 100'000;
 /// The longest pause between two questions for the same head.
 constexpr Micros kLongestHeadPause = 2 * kSecond;
+/// Known keys are too few for this time before proofs count as lost: kept heads may be on their way.
+constexpr Micros kLostAfter = 2 * kSecond;
 
 }  // namespace
 
-KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read) {
-  std::vector<std::pair<Slot, std::string>> steps;
-  KnownHeads known;
-  for (Slot slot = last; slot != 0;) {
-    const BlockPtr block = read(slot);
-    if (block == nullptr) {
-      return {};
-    }
-    const auto request = std::ranges::find_if(block->requests, NamesSigners);
-    CAIRN_CHECK(request != block->requests.end(), "the state knows which blocks name signers");
-    steps.emplace_back(slot, request->value);
-    known.origin = chain::OriginOf(block->hash);
-    slot = DecodeSigners(request->value).value().last;
+Heads::Heads(Core& core, KnownHeads known)
+    : core_(core), newcomers_(core), unread_(std::move(known.kept)) {
+  if (known.lists.empty() && known.missing == 0) {
+    known.missing = core_.machine->signers().last;
   }
-  SignerList list;
-  std::ranges::reverse(steps);
-  for (const auto& [slot, value] : steps) {
-    list = SignersAfter(list, slot, value).value();
-    known.lists.push_back(list);
-  }
-  return known;
+  KnowSigners(std::move(known));
 }
 
-Heads::Heads(Core& core, KnownHeads known)
-    : core_(core), origin_(std::move(known.origin)), lists_(std::move(known.lists)) {
-  if (!lists_.empty()) {
-    trusted_ = lists_.front();
+void Heads::KnowSigners(KnownHeads known) {
+  missing_ = known.missing;
+  if (missing_ == 0) {
+    known.kept = std::exchange(unread_, {});
+    succession_ = Succession(std::move(known), core_.machine->applied());
   }
-  unknown_ = lists_.empty() && core_.machine->signers().last != 0;
-  for (const std::string& note : known.kept) {
-    Keep(note);
-  }
-  core_.effects.keep.clear();  // they are stored already
 }
 
 void Heads::Want() {
@@ -57,31 +38,26 @@ void Heads::Want() {
   wanted_until_ = core_.now + core_.options.timing.expire;
 }
 
-const SignerList& Heads::ListAt(Slot size) const {
-  const auto after = std::ranges::lower_bound(lists_, size, {}, &SignerList::last);
-  CAIRN_CHECK(after != lists_.begin(), "a head comes after the first list of signers");
-  return *std::prev(after);
-}
-
 void Heads::OnApplied(const Block& block) {
   const SignerList& signers = core_.machine->signers();
-  if (signers.last != block.slot() || unknown_) {
+  if (signers.last != block.slot() || missing_ != 0) {
     return;
   }
-  lists_.push_back(signers);
-  if (lists_.size() == 1) {
-    origin_ = chain::OriginOf(block.hash);
-    trusted_ = signers;
-  }
+  succession_.Add(block, signers);
+  collection_.reset();  // the keys that it waits for may be gone
+  recover_ = false;
+  watch_at_ = 0;
 }
 
 void Heads::Run() {
   Serve();
-  if (lists_.empty()) {
+  newcomers_.Run();
+  if (lists().empty()) {
     return;
   }
+  Watch();
   const bool wanted = newest_.size < wanted_ && core_.now < wanted_until_;
-  if (!wanted && !MustKeep()) {
+  if (!wanted && !succession_.MustKeep()) {
     collection_.reset();
   } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
     Begin();
@@ -90,15 +66,57 @@ void Heads::Run() {
   }
 }
 
+api::LostProofs Heads::HoldersOf(const SignerList& list) const {
+  api::LostProofs holders;
+  for (const auto& [node, signer] : list.signers) {
+    const SignerKey key = node == core_.options.self
+                              ? core_.options.key
+                              : KeyOf(core_, node, core_.election.IncarnationOf(node));
+    (key == signer.key    ? holders.same
+     : key == SignerKey{} ? holders.silent
+                          : holders.other)
+        .push_back(node);
+  }
+  return holders;
+}
+
+void Heads::Watch() {
+  if (core_.now < watch_at_) {
+    return;
+  }
+  watch_at_ = core_.now + kHeadInterval;
+  const Slot applied = core_.machine->applied();
+  const std::size_t quorum = QuorumOf(core_.options.nodes.size());
+  api::LostProofs holders;
+  const bool enough = std::ranges::any_of(succession_.Vouchers(applied + 1), [&](const auto* list) {
+    holders = HoldersOf(*list);
+    return holders.same.size() >= quorum;
+  });
+  // A node that is cut off or far behind can't tell.
+  if (enough || holders.other.empty() || core_.LeaderHint() == 0 || core_.LinkedVoters() < quorum ||
+      applied + core_.options.recent_blocks < core_.GoalSlot()) {
+    short_since_ = 0;
+    lost_.reset();
+    recover_ = false;
+  } else if (short_since_ == 0) {
+    short_since_ = core_.now;
+  } else if (lost_ || core_.now >= short_since_ + kLostAfter) {
+    lost_ = std::move(holders);
+  }
+}
+
 void Heads::Serve() {
+  if (!core_.effects.keep.empty()) {
+    return;  // a kept head is sent only when it is on the disk: Newcomers count on that
+  }
   std::erase_if(asked_, [this](const auto& entry) {
     const auto& [node, ask] = entry;
-    if (origin_.empty() || ask.size > core_.machine->applied() + 1) {
+    if (origin().empty() || ask.size > core_.machine->applied() + 1) {
       return false;  // it has not decided as much
     }
-    core_.effects.sign.push_back({node, ask.size, origin_});
-    const auto next = std::ranges::upper_bound(kept_, ask.kept, {}, &HeadToKeep::size);
-    if (node != core_.options.self && next != kept_.end()) {
+    core_.effects.sign.push_back({node, ask.size, origin()});
+    const auto next = std::ranges::upper_bound(kept(), ask.kept, {}, &HeadToKeep::size);
+    if (node != core_.options.self && next != kept().end()) {
       core_.Send(node, KeptHead{next->note});
     }
     return true;
@@ -115,9 +133,11 @@ void Heads::Begin() {
 void Heads::Ask() {
   collection_->asked_at = core_.now;
   collection_->pause = std::min(2 * collection_->pause, kLongestHeadPause);
-  const AskHead ask{collection_->size, kept_.empty() ? 0 : kept_.back().size};
+  const AskHead ask{collection_->size, succession_.KeptSize()};
   for (const NodeId node : core_.election.peers()) {
-    if (core_.election.Heard(node, core_.now) && !collection_->signed_by.contains(node)) {
+    // Who has signed already may have a kept head that this node lacks.
+    if (core_.election.Heard(node, core_.now) &&
+        (succession_.MustKeep() || !collection_->signed_by.contains(node))) {
       core_.Send(node, ask);
     }
   }
@@ -139,10 +159,10 @@ void Heads::OnCosigned(NodeId from, const Cosigned& cosigned) {
   if (!collection_ || cosigned.size != collection_->size) {
     return;
   }
-  const Signers& signers = ListAt(cosigned.size).signers;
+  const Signers& signers = succession_.ListAt(cosigned.size).signers;
   const auto signer = signers.find(from);
   if (signer != signers.end() &&
-      chain::IsCosignedBy(signer->second.key, {origin_, cosigned.size, cosigned.root},
+      chain::IsCosignedBy(signer->second.key, {origin(), cosigned.size, cosigned.root},
                           cosigned.cosignature)) {
     collection_->signed_by[from] = {signer->second.key, cosigned};
   }  // else the chain does not name its key, for example because its disk was lost
@@ -163,8 +183,9 @@ void Heads::Weigh() {
                    " has: run `cairn verify` on the directories of both";
     return true;
   });
-  if (IsSignedByMajority(ListAt(collection_->size)) &&
-      (IsSignedByMajority(trusted_) || IsSignedByMajority(PastRecoveries(trusted_)))) {
+  const auto has_signed = [this](const SignerList* list) { return IsSignedByMajority(*list); };
+  if (has_signed(&succession_.ListAt(collection_->size)) &&
+      std::ranges::any_of(succession_.Vouchers(collection_->size), has_signed)) {
     Finish();
   }
 }
@@ -179,56 +200,30 @@ bool Heads::IsSignedByMajority(const SignerList& list) const {
 
 void Heads::Finish() {
   const Collection done = *std::exchange(collection_, std::nullopt);
-  chain::Note note{chain::FormatHead({origin_, done.size, *done.root}), {done.log}};
+  chain::Note note{chain::FormatHead({origin(), done.size, *done.root}), {done.log}};
   for (const auto& [node, each] : done.signed_by) {
     note.signatures.push_back(
-        chain::LineOf(chain::VerifierOf(origin_, node, each.key), each.by.cosignature));
+        chain::LineOf(chain::VerifierOf(origin(), node, each.key), each.by.cosignature));
   }
   newest_ = {done.size, chain::FormatNote(note)};
   newest_began_ = began_;
-  if (MustKeep()) {
+  if (succession_.MustKeep()) {
     Keep(newest_.note);
   }
 }
 
-const SignerList& Heads::PastRecoveries(const SignerList& list) const {
-  const SignerList* known = &list;
-  for (const SignerList& next : lists_) {
-    if (next.last <= known->last) {
-      continue;
-    }
-    const auto same = std::ranges::count_if(known->signers, [&next](const auto& signer) {
-      return next.signers.at(signer.first).key == signer.second.key;
-    });
-    if (static_cast<std::size_t>(same) >= QuorumOf(known->signers.size())) {
-      break;  // a readmission never changes more keys than that
-    }
-    known = &next;
-  }
-  return *known;
-}
-
 bool Heads::Keep(const std::string& note) {
-  for (const SignerList& known : {trusted_, PastRecoveries(trusted_)}) {
-    const Result<chain::SignedHead> head = chain::OpenHead(note, origin_, known.signers);
-    if (!head.ok() || !chain::CheckQuorum(head.value(), known.signers).ok()) {
-      continue;
-    }
-    const Slot size = head->head.size;
-    if (size <= known.last || size > core_.machine->applied() + 1 ||
-        (!kept_.empty() && size <= kept_.back().size)) {
-      return false;
-    }
-    trusted_ = ListAt(size);
-    kept_.push_back({size, note});
-    core_.effects.keep.push_back(kept_.back());
-    return true;
+  if (!succession_.Keep(note, core_.machine->applied())) {
+    return false;
   }
-  return false;
+  core_.effects.keep.push_back(kept().back());
+  short_since_ = watch_at_ = 0;
+  return true;
 }
 
-void Heads::OnKeptHead(const KeptHead& kept) {
-  if (!lists_.empty() && MustKeep() && Keep(kept.note)) {
+void Heads::OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept) {
+  newcomers_.OnKeptHead(from, incarnation, kept);
+  if (!lists().empty() && succession_.MustKeep() && Keep(kept.note)) {
     collection_.reset();
     began_ = 0;  // asks at once for the next one
   }

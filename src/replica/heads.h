@@ -11,25 +11,24 @@
 // A head is whole when a majority of the present signers has signed it, and also a majority of those
 // whom a verifier knows from the heads before. The first head after each change of the signers is
 // kept for ever: it leads a verifier from the old signers to the new ones. A node that lacks kept
-// heads, because it has lost its disk, gets them from the others. After `cairn recover` the old keys
-// are gone, so nobody can lead there: a verifier must be told that the new ones are right.
+// heads, because it has lost its disk, gets them from the others (succession.h). A node is readmitted
+// only after that head is kept (newcomers.h). If a majority of the keys is gone all the same, nobody can
+// lead there: the node says so, and an operator asks for a recovery (chain/recovery.h).
 //
 // The replica signs nothing itself: it tells the driver what to sign (SignHead).
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "api/situation.h"
 #include "replica/core.h"
+#include "replica/newcomers.h"
+#include "replica/succession.h"
 
 namespace cairn::replica {
-
-/// All lists of signers that the chain names up to the one at `last` (0: none). Nothing is known if
-/// `read` returns null for one of their blocks.
-[[nodiscard]] KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read);
 
 /// A head that was gathered here.
 struct GatheredHead {
@@ -46,20 +45,37 @@ class Heads {
   void Want();
   [[nodiscard]] const GatheredHead& newest() const { return newest_; }
   /// The cluster key; empty: the chain names no signers yet.
-  [[nodiscard]] const std::string& origin() const { return origin_; }
+  [[nodiscard]] const std::string& origin() const { return succession_.origin(); }
   /// After each kIdentify request.
-  [[nodiscard]] const std::vector<SignerList>& lists() const { return lists_; }
+  [[nodiscard]] const std::vector<SignerList>& lists() const { return succession_.lists(); }
   /// The notes of the kept heads, the smallest first, and the size of each.
-  [[nodiscard]] const std::vector<HeadToKeep>& kept() const { return kept_; }
+  [[nodiscard]] const std::vector<HeadToKeep>& kept() const { return succession_.kept(); }
   /// For each node that signed another history than this node's, a sentence.
   [[nodiscard]] const std::map<NodeId, std::string>& forks() const { return forks_; }
+  /// Set while the cluster serves, and too few of its nodes have keys that verifiers know.
+  [[nodiscard]] const std::optional<api::LostProofs>& lost() const { return lost_; }
+  /// An operator wants proofs again. It has an effect only at a leader, and only if they are lost.
+  void WantRecovery() { recover_ = lost_.has_value() && core_.leader.has_value(); }
+  [[nodiscard]] bool recovery_wanted() const { return recover_; }
+
+  /// A block that names signers and could not be read; 0: none. Until it is repaired and the driver has
+  /// called KnowSigners, this node signs and proves nothing.
+  [[nodiscard]] Slot missing() const { return missing_; }
+  /// `known`: by ReadSigners, for all that is applied now.
+  void KnowSigners(KnownHeads known);
+
+  /// See Newcomers::MayReadmit.
+  [[nodiscard]] bool MayReadmit(NodeId node, Incarnation incarnation) {
+    return newcomers_.MayReadmit(node, incarnation, succession_.KeptSize());
+  }
+  [[nodiscard]] const Newcomers& newcomers() const { return newcomers_; }
 
   void OnApplied(const Block& block);
   void OnAskHead(NodeId from, const AskHead& ask) { asked_[from] = ask; }
   /// This node's own signature, and its line as the log (chain/checkpoint.h): a head has one such line.
   void TakeSignature(const Cosigned& own, chain::NoteSignature log);
   void OnCosigned(NodeId from, const Cosigned& cosigned);
-  void OnKeptHead(const KeptHead& kept);
+  void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);
   /// Does what is due. Call it after blocks were applied, and in each tick.
   void Run();
 
@@ -86,21 +102,15 @@ class Heads {
   /// Keeps the head if those whom a verifier knows so far have signed it.
   bool Keep(const std::string& note);
   [[nodiscard]] bool IsSignedByMajority(const SignerList& list) const;
-  /// Whether there is no kept head since the signers have changed.
-  [[nodiscard]] bool MustKeep() const {
-    return kept_.empty() || kept_.back().size <= lists_.back().last;
-  }
-  /// Whom a verifier knows after `list` if he was told of all recoveries that follow it at once.
-  [[nodiscard]] const SignerList& PastRecoveries(const SignerList& list) const;
-  /// The signers as of the first `size` blocks.
-  [[nodiscard]] const SignerList& ListAt(Slot size) const;
+  /// Finds out whether proofs are lost.
+  void Watch();
+  [[nodiscard]] api::LostProofs HoldersOf(const SignerList& list) const;
 
   Core& core_;
-  std::string origin_;
-  std::vector<SignerList> lists_;
-  bool unknown_ = false;  // a block that names signers is lost: the next life knows them again
-  std::vector<HeadToKeep> kept_;
-  SignerList trusted_;  // whom a verifier knows who has the first list and the kept heads
+  Succession succession_;
+  Newcomers newcomers_;
+  Slot missing_ = 0;
+  std::vector<std::string> unread_;  // the notes of the kept heads, while a block is missing
   std::map<NodeId, AskHead> asked_;
   std::optional<Collection> collection_;
   GatheredHead newest_;
@@ -109,6 +119,10 @@ class Heads {
   Micros wanted_until_ = 0;
   Micros began_ = 0;  // the last gathering
   std::map<NodeId, std::string> forks_;
+  Micros watch_at_ = 0;
+  Micros short_since_ = 0;  // of known keys; 0: there are enough
+  std::optional<api::LostProofs> lost_;
+  bool recover_ = false;
 };
 
 }  // namespace cairn::replica

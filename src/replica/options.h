@@ -1,6 +1,7 @@
 #pragma once
 // What a replica gets at construction: its identity, its limits, and what its ledger remembers.
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ struct KnownHeads {
   std::string origin = {};             ///< The cluster key; empty: the chain names no signers yet.
   std::vector<SignerList> lists = {};  ///< After each kIdentify request that is applied.
   std::vector<std::string> kept = {};  ///< The notes of the kept heads, the smallest first.
+  std::set<Slot> complete = {};        ///< The slots of the lists that name all members.
+  Slot missing = 0;  ///< A block that names signers and can't be read; then no list is known.
 };
 
 /// What the ledger remembers.

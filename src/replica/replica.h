@@ -108,6 +108,7 @@ class Replica {
     heads_.TakeSignature(own, std::move(log));
   }
   [[nodiscard]] const Heads& heads() const { return heads_; }
+  [[nodiscard]] Heads& heads() { return heads_; }
 
   /// Sets how many bytes of answers the network can take for the node now. Without room, the leader
   /// answers no more reads of that node until there is room again; other nodes do not wait for
@@ -230,8 +231,6 @@ class Replica {
   void CountVotes();
 
   // Who signs heads (signers.cc).
-  /// Zeros if this node does not know the key of that incarnation.
-  [[nodiscard]] SignerKey KeyOf(NodeId node, Incarnation incarnation) const;
   void ProposeSigners();
   /// Whether an acceptor takes what the blocks say of signers.
   [[nodiscard]] bool MayIdentify(std::span<const BlockPtr> blocks) const;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "chain/recovery.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -11,43 +12,70 @@ namespace {
 
 bool Identifies(const Block& block) { return std::ranges::any_of(block.requests, NamesSigners); }
 
-}  // namespace
-
-SignerKey Replica::KeyOf(NodeId node, Incarnation incarnation) const {
-  if (node == core_.options.self) {
-    return incarnation == core_.options.incarnation ? core_.options.key : SignerKey{};
+/// The keys that the leader hears of, each under the incarnation that has the vote.
+Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& newcomers) {
+  Signers heard;
+  for (const auto& [node, incarnation] : who) {
+    const SignerKey key = KeyOf(core, node, newcomers.Of(node).value_or(incarnation));
+    if (key != SignerKey{}) {
+      heard[node] = {incarnation, key};
+    }
   }
-  return core_.election.Linked(node, core_.now) && core_.election.IncarnationOf(node) == incarnation
-             ? core_.election.Last(node)->signer_key
-             : SignerKey{};
+  return heard;
 }
 
+/// Whether `cairn recover` has given all nodes new directories since the last list.
+bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& heard) {
+  return std::ranges::none_of(known, [&](const auto& each) {
+    const auto& [node, signer] = each;
+    return who.at(node) == signer.incarnation ||
+           (heard.contains(node) && heard.at(node).key == signer.key);
+  });
+}
+
+/// A recovery names all members. Who is silent keeps its last key, until it is heard.
+std::optional<Request> NameAll(const Core& core, const Incarnations& who, Signers heard) {
+  if (heard.size() < QuorumOf(who.size())) {
+    return std::nullopt;
+  }
+  for (const auto& [node, signer] : core.machine->signers().signers) {
+    heard.try_emplace(node, Signer{who.at(node), signer.key});
+  }
+  return RequestToName(core, heard);
+}
+
+/// One node at a time, so that no list is a recovery unless an operator wants one.
+std::optional<Request> NameOne(const Core& core, const Signers& heard) {
+  const Signers& known = core.machine->signers().signers;
+  for (const auto& [node, signer] : heard) {
+    if (known.at(node) != signer && !chain::IsRecovery(1, known.size())) {
+      if (std::optional<Request> request = RequestToName(core, {{node, signer}})) {
+        return request;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 void Replica::ProposeSigners() {
-  const paxos::Log& log = core_.log();
   if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
-  const SignerList& known = core_.machine->signers();
-  const Incarnations who = log.IncarnationsAt(log.tip());
-  Signers named;
-  for (const auto& [node, incarnation] : who) {
-    const Signer signer{incarnation, KeyOf(node, incarnation)};
-    const auto before = known.signers.find(node);
-    if (signer.key != SignerKey{} && (before == known.signers.end() || before->second != signer)) {
-      named.emplace(node, signer);
-    }
+  const Signers& known = core_.machine->signers().signers;
+  const Incarnations who = core_.log().IncarnationsAt(core_.log().tip());
+  const Signers heard = KeysHeard(core_, who, heads_.newcomers());
+  std::optional<Request> request;
+  if (known.empty()) {
+    request = RequestToName(core_, heard);  // it takes the keys of all
+  } else if (heads_.recovery_wanted() || AllAreNew(known, who, heard)) {
+    request = NameAll(core_, who, heard);
+  } else {
+    request = NameOne(core_, heard);
   }
-  if (named.empty() || (known.last == 0 && named.size() < who.size())) {
-    return;
-  }
-  for (Slot slot = core_.machine->applied() + 1; slot <= log.tip(); ++slot) {
-    if (Identifies(*log.At(slot))) {
-      return;  // one at a time
-    }
-  }
-  Request request = MakeIdentifyRequest(known.last, named);
-  if (CheckIdentify(known, log.tip() + 1, request.value, who).ok()) {
-    ExtendForCluster(std::move(request));
+  if (request && !IsNamingSigners(core_)) {  // one list at a time
+    ExtendForCluster(*std::move(request));
   }
 }
 

@@ -198,7 +198,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return recovery.status();
   }
   memory.ledger = std::move(recovery).value().ledger;
-  const Result<chain::SignerSeed> seed = storage::SigningSeedOf(memory.directory);
+  const Result<chain::SignerSeed> seed = storage::SigningSeedOf(memory.directory, talk.say);
   if (!seed.ok()) {
     return seed.status();
   }

@@ -110,6 +110,12 @@ TEST(PermissionTest, OnlyAnAdminCommandsFaults) {
 }
 
 // Attack 22.
+TEST(PermissionTest, OnlyAnAdminRecoversKeys) {
+  EXPECT_TRUE(CheckPermission(kReader, HeadCall{}).ok());
+  EXPECT_EQ(CheckPermission(kWriter, HeadCall{.recover = true}).code(), Code::kDenied);
+  EXPECT_TRUE(CheckPermission(kAdmin, HeadCall{.recover = true}).ok());
+}
+
 TEST(PermissionTest, ARefusalHasNoControlCharacters) {
   const std::string words =
       CheckPermission(kWriter, Read{"x\n\x1b[2J" + std::string(500, 'y')}).message();

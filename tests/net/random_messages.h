@@ -145,7 +145,7 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
-            api::HeadCall{AnySlot(), AnySlot()},
+            api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true}};
   }
 
@@ -371,7 +371,7 @@ inline auto Fields(const api::StatusReport& m) {
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
 }
-inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older); }
+inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older, m.recover); }
 inline auto Fields(const api::ReceiptCall& m) {
   return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only);
 }

@@ -14,16 +14,31 @@ class Proofs(ProcessTest):
         self.assertEqual(done.code, 0, done)
 
     def change_disk(self, cluster, node_id):
-        """The node comes back with an empty disk. Waits until the chain names its new key."""
+        """The node comes back with an empty disk. Waits until it is readmitted, and the chain names
+        its key under its new incarnation."""
 
-        def named():
-            return cluster.cairn("chain").text.count("keys that sign heads")
+        def own_blocks():
+            ops = [block["requests"][0]["op"] for block in cluster.chain(cluster.leader())]
+            return [op for op in ops if op in ("identify", "readmit")]
 
-        before = named()
+        before = len(own_blocks())
         cluster.kill(node_id)
         shutil.rmtree(cluster[node_id].data)
         cluster.start(node_id)
-        wait_until(f"the new key of node {node_id} is in the chain", lambda: named() > before)
+        wait_until(
+            f"node {node_id} is readmitted",
+            lambda: own_blocks()[before:][-2:] == ["readmit", "identify"],
+        )
+
+    def test_every_receipt_holds_between_a_readmission_and_the_next_write(self):
+        cluster = self.make_cluster(3).form()
+        cluster.put("k", "v")
+        # After the second one, a majority of the first keys is gone.
+        for lost in (1, 2):
+            self.change_disk(cluster, lost)
+            for node_id in [*cluster.nodes] * 2:
+                done = cluster.cairn("receipt", "--of", "k", "--node", str(node_id))
+                self.assertEqual(done.code, 0, done)
 
     def test_receipts_outlive_the_disks_of_the_nodes_that_signed(self):
         cluster = self.make_cluster(5).form()

@@ -206,11 +206,12 @@ class Signers:
     def __init__(self):
         self.last, self.keys = 0, {}
 
-    def change(self, block, request):
+    def change(self, block, request, recovery=False):
         need((request.client, request.op) == (0, IDENTIFY) and request.shown, "a step names no keys")
         r = Reader(request.value)
-        need((r.num("B"), r.num("Q")) == (2, self.last), "an unknown list, or one is left out")
-        need(block.slot > self.last, "lists of signers in another order")
+        need(r.num("B") == 2, "an unknown list")
+        previous = r.num("Q")
+        need(block.slot > previous >= self.last, "lists of signers in another order")
         named, before = {}, 0
         for _ in range(r.num("I")):
             entry = Reader(r.text())
@@ -219,6 +220,8 @@ class Signers:
             named[node] = key
             before = node
         r.end()
+        anew = recovery and set(named) == set(self.keys)
+        need(previous == self.last or anew, "a list is left out")
         need(named and (not self.last or set(named) <= set(self.keys)), "a list with a new member")
         self.last, self.keys = block.slot, {**self.keys, **named}
         need(len(set(self.keys.values())) == len(self.keys), "two nodes have one key")
@@ -269,21 +272,22 @@ def walk(r, origin, last_note, recoveries):
             block = Block(r.raw(100))
             steps.append((block, Request(block, r), r.hashes()))
         need((note == "") == (leg == legs - 1), "the last head, and it alone, stands at the end")
-        known = bool(steps) and (
-            (steps[0][0].slot, steps[0][0].hash) in recoveries
-            if leg
-            else origin == "cairn/" + steps[0][0].hash.hex()
-        )
-        need(known or leg, "the first block is not that of the cluster key")
-        if known:
+        given = 0  # steps whose blocks the user knows
+        if not leg:
+            first = bool(steps) and origin == "cairn/" + steps[0][0].hash.hex()
+            need(first, "the first block is not that of the cluster key")
             signers.change(*steps[0][:2])
+            given = 1
+        if given < len(steps) and (steps[given][0].slot, steps[given][0].hash) in recoveries:
+            signers.change(*steps[given][:2], recovery=True)
+            given += 1
         before, (size, root, _) = (size, root), open_head(note or last_note, origin, signers.keys)
         need(
             size > before[0] and continues(*before, size, root, path) if leg else not path,
             "a head does not continue the one before it",
         )
         for place, (block, request, way) in enumerate(steps):
-            if place or not known:
+            if place >= given:
                 signers.change(block, request)
             need(fold(block.slot, size, sha(b"\0", block.hash), way) == root, "a step is not there")
     return *open_head(last_note, origin, signers.keys), signers

@@ -144,17 +144,67 @@ TEST_F(HeadsTest, AKeptHeadIsTakenAndNothingIsAskedWithoutAPause) {
   EXPECT_LE(node_.Said<AskHead>(2).size(), 5U);
 }
 
-TEST_F(HeadsTest, ARecoveryNeedsNoOldSigners) {
-  for (const NodeId id : {2U, 3U}) {
-    node_.Peer(id).signer_key = chain::PublicHalf(SeedOf(10 * id));
-  }
+TEST_F(HeadsTest, WhoHasSignedIsAskedAgainWhileAKeptHeadIsMissing) {
+  node_.Peer(2).signer_key = chain::PublicHalf(SeedOf(20));
   node_.Pass(20'000);
   AcceptAll(node_, ballot_);
-  ASSERT_EQ(node_.machine().signers().last, 3U);
   node_.Pass(200'000);
   SignOwn(Root(5));
   node_.Hear(
       2, Cosigned{4, Root(5), chain::Cosign({node_->heads().origin(), 4, Root(5)}, SeedOf(20), 1)});
+  node_.Forget();
+  node_.Pass(1'000'000);
+  EXPECT_FALSE(node_.Said<AskHead>(2).empty()) << "its kept head may have been lost on the way";
+}
+
+TEST_F(HeadsTest, ANodeIsReadmittedOnceAMajorityKeepsAHeadThatNamesItsKey) {
+  node_.lives[2] = 999;
+  node_.Peer(2).signer_key = chain::PublicHalf(SeedOf(20));
+  const auto accept = [this] {
+    for (int i = 0; i < 20; ++i) {
+      node_.Hear(2, paxos::Accepted{ballot_, node_.Tip()});
+      node_.Hear(3, paxos::Accepted{ballot_, node_.Tip()});
+      node_.Pass(10'000);
+    }
+  };
+  accept();
+  EXPECT_EQ(node_.machine().signers().signers.at(2),
+            (Signer{LifeOf(2), chain::PublicHalf(SeedOf(20))}));
+  ASSERT_EQ(node_.Tip(), 3U) << "nobody has vouched for the key";
+  SignOwn(Root(5));
+  node_.Hear(3, SignedBy(3, 4, Root(5)));
+  accept();
+  ASSERT_EQ(node_->heads().kept().size(), 2U);
+  ASSERT_EQ(node_.Tip(), 3U) << "the head would die with the leader's disk";
+  node_.Hear(3, KeptHead{node_->heads().kept().back().note});
+  accept();
+  EXPECT_EQ(node_.machine().incarnations().at(2), 999U);
+  EXPECT_EQ(node_.machine().signers().signers.at(2).incarnation, 999U);
+}
+
+TEST_F(HeadsTest, ARecoveryNeedsAnOperatorAndNoOldSigners) {
+  for (const NodeId id : {2U, 3U}) {
+    node_.Peer(id).signer_key = chain::PublicHalf(SeedOf(10 * id));
+  }
+  const auto sign_the_next_list = [this] {
+    node_.Pass(20'000);
+    node_.Forget();
+    AcceptAll(node_, ballot_);
+    node_.Pass(200'000);
+    SignOwn(Root(5));
+    const chain::Head head{node_->heads().origin(), node_.Tip() + 1, Root(5)};
+    node_.Hear(2, Cosigned{head.size, head.root, chain::Cosign(head, SeedOf(20), 1)});
+  };
+  sign_the_next_list();
+  sign_the_next_list();
+  ASSERT_EQ(node_.machine().signers().last, 4U);
+  node_.Pass(3'000'000);
+  EXPECT_EQ(node_->heads().kept().size(), 1U);
+  EXPECT_EQ(node_->heads().lost(), (api::LostProofs{{1}, {2, 3}, {}}));
+  node_->heads().WantRecovery();
+  sign_the_next_list();
+  EXPECT_EQ(node_.Tip(), 5U);
+  EXPECT_EQ(node_->heads().lost(), std::nullopt);
   EXPECT_EQ(node_->heads().kept().size(), 2U);
 }
 

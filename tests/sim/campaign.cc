@@ -12,6 +12,7 @@
 #include "sim/history.h"
 #include "sim/load.h"
 #include "sim/lost_ledgers.h"
+#include "sim/proofs.h"
 #include "sim/questions.h"
 #include "sim/real_client.h"
 #include "sim/world.h"
@@ -171,15 +172,19 @@ std::vector<std::vector<NodeId>> MajoritiesToTry(World& world, bool each) {
 }
 
 /// What all nodes know once they have settled, a bare majority still knows after all have crashed:
-/// it elects a leader and serves, and the other nodes rejoin it.
+/// it elects a leader, serves and proves, and the other nodes rejoin it.
 std::optional<std::string> CrashAllAndStartAMajority(World& world, const Clients& clients,
-                                                     bool each) {
+                                                     Prover& prover, bool each) {
   for (const std::vector<NodeId>& majority : MajoritiesToTry(world, each)) {
     std::ranges::for_each(world.ids(), [&](NodeId id) { world.Kill(id); });
     std::ranges::for_each(majority, [&](NodeId id) { world.Start(id); });
     std::ranges::for_each(clients, [](const auto& client) { client->Resume(); });
     if (!Serves(world, clients)) {
       return Late(world, "R8: a bare majority does not serve within 20 s after a crash of all");
+    }
+    std::ranges::for_each(clients, [](const auto& client) { client->Stop(); });
+    if (auto breach = prover.AllProve()) {
+      return breach;
     }
     std::ranges::for_each(world.ids(), [&](NodeId id) { world.Start(id); });
     if (!Settles(world, clients)) {
@@ -285,12 +290,19 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (!report.failure) {
     report.failure = HealAndSettle(world, doors, clients);
   }
+  Prover prover(&world);
+  if (!report.failure) {
+    report.failure = prover.AllProve();
+  }
+  if (!report.failure && world.random().Chance(0.2)) {
+    report.failure = prover.AllProveAfterLosses(world.random().Chance(0.5));
+  }
   if (!report.failure && plan.hardship) {
     report.failure = Endure(world, *plan.hardship);
   }
   if (!report.failure) {
     // After a hardship the chain is long, and each start replays it.
-    report.failure = CrashAllAndStartAMajority(world, clients, !plan.hardship);
+    report.failure = CrashAllAndStartAMajority(world, clients, prover, !plan.hardship);
   }
   if (!report.failure) {
     report.failure = Judge(world, history, answers, clients);

@@ -63,8 +63,11 @@ class Disk {
   /// Each incarnation has a key of its own.
   [[nodiscard]] chain::SignerSeed seed() const {
     Writer w;
-    return chain::Sha256(w.U64(incarnation_).bytes()).bytes;
+    return chain::Sha256(w.U64(incarnation_).U64(keys_lost_).bytes()).bytes;
   }
+  /// Both files with the key are gone, and the node makes another one.
+  void LoseKey() { ++keys_lost_; }
+  void LoseHeads() { heads_.clear(); }
   [[nodiscard]] std::uint64_t commits() const { return commits_; }
   /// Stores a head that must be kept.
   void KeepHead(const std::string& note) { heads_.push_back(note); }
@@ -74,9 +77,13 @@ class Disk {
     return slot < blocks_.size() ? blocks_[slot] : kNone;
   }
   /// `signers`: the slot of the last kIdentify request that is applied.
+  [[nodiscard]] replica::KnownHeads ReadSigners(Slot signers) const {
+    return replica::ReadSigners(
+        signers, [this](Slot slot) { return IsRotten(slot) ? nullptr : Read(slot); });
+  }
   [[nodiscard]] replica::Recovered Recover(Slot signers) const {
     replica::Recovered recovered{head_, {}, {}, commits_};
-    recovered.heads = replica::ReadSigners(signers, [this](Slot slot) { return Read(slot); });
+    recovered.heads = ReadSigners(signers);
     recovered.heads.kept = heads_;
     if (rotten()) {
       recovered.holes.push_back({rotten_, rotten_, blocks_.at(rotten_)->hash});
@@ -93,6 +100,7 @@ class Disk {
   std::uint64_t commits_ = 0;
   std::vector<BlockPtr> blocks_;  // by slot
   std::vector<std::string> heads_;
+  std::uint64_t keys_lost_ = 0;
   Slot rotten_ = 0;  // 0: none
   bool member_ = false;
 };

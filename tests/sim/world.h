@@ -130,6 +130,8 @@ class World {
   /// An empty key asks for a read point.
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
+  /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
+  void WantHead(NodeId node, bool recover = false);
   /// Sends `times` requests for all blocks at once.
   void AskForChain(NodeId node, std::size_t times);
   /// The number of these requests that are not yet answered.

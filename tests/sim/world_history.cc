@@ -16,11 +16,27 @@ void World::WantHeads(replica::Replica* replica) {
   }
 }
 
+void World::WantHead(NodeId id, bool recover) {
+  if (!Up(id)) {
+    return;
+  }
+  Happen(id, [recover](replica::Replica& replica) {
+    if (recover) {
+      replica.heads().WantRecovery();
+    }
+    replica.WantHead();
+  });
+}
+
 void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
   if (!nodes_.at(id).replica) {
     return;  // it died of what it has read
   }
   Node& node = nodes_.at(id);
+  if (replica::Heads& heads = node.replica->heads();
+      heads.missing() != 0 && !node.disk.IsRotten(heads.missing())) {
+    heads.KnowSigners(node.disk.ReadSigners(node.machine->signers().last));
+  }
   for (const replica::HeadToKeep& head : effects.keep) {
     node.disk.KeepHead(head.note);
     situations_.Note(Situation::kHeadKept);

@@ -131,7 +131,8 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
       return api::CallBody(Take(call.trace(), check));
     case wire::Call::kHead:
       return api::CallBody(api::HeadCall{CheckedSlot(call.head().slot(), check),
-                                         CheckedSlot(call.head().older(), check)});
+                                         CheckedSlot(call.head().older(), check),
+                                         call.head().recover()});
     case wire::Call::kReceipt:
       return api::CallBody(Take(call.mutable_receipt(), check));
     case wire::Call::BODY_NOT_SET:

@@ -84,6 +84,7 @@ void Put(const api::TraceCall& from, wire::Call& call) {
 void Put(const api::HeadCall& from, wire::Call& call) {
   call.mutable_head()->set_slot(from.slot);
   call.mutable_head()->set_older(from.older);
+  call.mutable_head()->set_recover(from.recover);
 }
 
 void Put(const api::ReceiptCall& from, wire::Call& call) {

@@ -1,0 +1,46 @@
+#pragma once
+// A cluster that serves can prove: the checks of proofs at the end of a run.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "chain/history_tree.h"
+#include "chain/proof_check.h"
+#include "sim/world.h"
+
+namespace cairn::sim {
+
+/// Asks nodes for receipts as a client does, and checks them as a stranger does.
+class Prover {
+ public:
+  /// `world` is not owned.
+  explicit Prover(World* world) : world_(world) {}
+
+  /// Each node that is up gives a receipt that verifies. Returns nothing, or a sentence about the
+  /// first one that does not.
+  [[nodiscard]] std::optional<std::string> AllProve();
+  /// The same after a node has lost its disk, without any write since. With `twice`, as many other
+  /// disks as the cluster can bear die as soon as that node is readmitted. Requires: no fault is
+  /// under way, and no client writes.
+  [[nodiscard]] std::optional<std::string> AllProveAfterLosses(bool twice);
+
+  /// The recoveries that the stranger accepts; none at first.
+  chain::Trusted trusted;
+
+ private:
+  [[nodiscard]] Status Prove(NodeId node);
+  [[nodiscard]] Status Check(NodeId node);
+  /// Adds the blocks that the node has applied to the history.
+  void Follow(NodeId node);
+
+  World* world_;
+  chain::HistoryTree tree_;
+  std::vector<std::vector<Hash>> levels_;
+  std::map<std::pair<Slot, Slot>, std::optional<Hash>> subtrees_;  // each is computed once
+  std::vector<BlockPtr> changes_;
+};
+
+}  // namespace cairn::sim
