@@ -124,6 +124,7 @@ class Rot(ProcessTest):
         self.lose_the_older_table()
         shutil.rmtree(self.node.data / "state")
         self.cluster.kill()
+        self.assertEqual(self.cluster.cairn("keys", "init").code, 0)  # it knows its clients, too
         self.node.start()
         self.node.says("until then this node neither votes nor serves")
         other = next(n for n in self.cluster.nodes if n != self.node.id)
