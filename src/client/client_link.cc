@@ -9,6 +9,7 @@
 
 #include "net/wire/client_codec.h"
 #include "net/wire/endpoint.h"
+#include "net/wire/host_lookup.h"
 #include "net/wire/socket_readiness.h"
 #include "net/wire/zmq_io.h"
 
@@ -25,6 +26,8 @@ using Clock = std::chrono::steady_clock;
 // If a client without a key waits for its connection for so long, the link looks for the reason. With a
 // key it does so from the start.
 constexpr auto kDoubtAfter = std::chrono::milliseconds(600);
+// For a name server, before the first connection. A later answer is followed when it comes.
+constexpr auto kLookupTime = std::chrono::milliseconds(50);
 // Two for each link. ZeroMQ takes memory for all of them at once.
 constexpr int kMostSockets = 4 * 1024;
 
@@ -79,6 +82,8 @@ struct ClientLink::Impl {
 
   std::shared_ptr<ClientContext> context;  // Before the socket, which it must outlive.
   std::string host;
+  std::optional<net::HostLookup> lookup;  // Of the host.
+  std::string dialed;
   std::uint16_t port = 0;
   std::optional<net::DialKeys> keys;
   zmq::socket_t socket;
@@ -104,9 +109,17 @@ struct ClientLink::Impl {
 
   [[nodiscard]] std::size_t unsent() const { return closed_calls + open.size(); }
 
+  /// What to dial. ZeroMQ looks a name up for one family only, so it is told the address of a host that
+  /// has none of IPv4. Where there are both, a node listens at that of IPv4.
+  std::string Target(std::chrono::milliseconds patience) {
+    const Result<std::string> address = lookup->Address(patience);
+    return address.ok() && address->find(':') != std::string::npos ? address.value() : host;
+  }
+
   Status Dial(bool watched) {
+    dialed = Target(kLookupTime);
     refusals.reset();
-    Result<zmq::socket_t> dealer = net::MakeDealer(context->impl_->context, kBounds, host, port,
+    Result<zmq::socket_t> dealer = net::MakeDealer(context->impl_->context, kBounds, dialed, port,
                                                    keys, watched ? &refusals : nullptr);
     if (!dealer.ok()) {
       return dealer.status();
@@ -125,6 +138,9 @@ struct ClientLink::Impl {
     }
     const Clock::time_point now = Clock::now();
     waits_since = waits_since.value_or(now);
+    if (Target({}) != dialed) {
+      (void)Dial(refusals.has_value());
+    }
     if (!refusals) {
       if (now - *waits_since > kDoubtAfter) {
         (void)Dial(true);
@@ -243,6 +259,7 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
       net::ClientHeader{.cluster = {.genesis = cluster, .name = cluster_name}});
   impl->context = std::move(context);
   impl->host = host;
+  impl->lookup.emplace(host);
   impl->port = port;
   impl->keys = keys;
   if (Status status = impl->Dial(keys.has_value()); !status.ok()) {
