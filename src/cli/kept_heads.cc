@@ -218,8 +218,8 @@ void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
   };
   CLI::App* check =
       add("check", "Say whether one kept head continues another; exit code 6 if not", CheckHeads);
-  check->add_option("OLD", words->file, "a proof file")->required();
-  check->add_option("NEW", words->other, "another one")->required();
+  check->add_option("OLD", words->file, "a proof file")->required()->type_name("FILE");
+  check->add_option("NEW", words->other, "another one")->required()->type_name("FILE");
   check->add_option("-o,--out", words->out, "where to write the evidence of a fork")
       ->type_name("FILE");
   AddTrust(check, &words->trust);
@@ -235,7 +235,9 @@ void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
   CLI::App* join =
       add("join", "Add the signatures that a witness returned to a proof file", JoinSignatures);
   join->add_option("FILE", words->file, "the proof file")->required();
-  join->add_option("LINES", words->other, "the file with the signatures")->required();
+  join->add_option("LINES", words->other, "the file with the signatures")
+      ->required()
+      ->type_name("FILE");
 }
 
 }  // namespace cairn::cli
