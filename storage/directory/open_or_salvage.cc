@@ -44,8 +44,13 @@ Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
   return !tails->empty();
 }
 
-std::string CountedBlocks(std::uint64_t blocks) {
-  return blocks == 1 ? "1 decided block is" : std::to_string(blocks) + " decided blocks are";
+std::string KindOfBlocks(const replica::Hole& hole, const Salvaged& salvaged) {
+  return hole.last <= salvaged.decided ? "decided " : "";
+}
+
+std::string CountedBlocks(const Salvaged& salvaged) {
+  return std::to_string(salvaged.missing) + " " + KindOfBlocks(salvaged.holes.back(), salvaged) +
+         (salvaged.missing == 1 ? "block is" : "blocks are");
 }
 
 void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, const Say& say) {
@@ -53,12 +58,13 @@ void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, con
     say("not all of it can be read: " + Sentence(file));
   }
   for (const replica::Hole& hole : salvaged.holes) {
-    say("of the decided blocks of " + Range(hole.first, hole.last) + " in " + ledger +
+    say("of the " + KindOfBlocks(hole, salvaged) + "blocks of " + Range(hole.first, hole.last) +
+        " in " + ledger +
         " some are lost, and the other ones can't be verified without these; they are fetched from "
         "the other nodes, and neither replayed nor passed on before.");
   }
   say("the ledger was built anew from all that could be read and verified (" +
-      (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged.missing) + " lost") +
+      (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged) + " lost") +
       "); the damaged one was moved to " + salvaged.quarantined +
       ". This node still knows all that it has promised and accepted, and goes on.");
 }
@@ -93,6 +99,17 @@ class Opening {
     Result<OpenedLedger> opened = Open();
     if (opened.ok() || opened.status().code() != Code::kIntegrity) {
       return opened;
+    }
+    // If the ledger is not sound without the end of its log, that may be a write that has rotted.
+    Ledger::Options look = options_;
+    look.read_only = true;
+    const Status without = Ledger::Open(directory_->path(), genesis_, look).status();
+    if (without.code() == Code::kOther) {
+      return without;
+    }
+    if (without.code() == Code::kIntegrity) {
+      say_(Sentence(without.message()));
+      return SalvageOrForget();
     }
     const Result<bool> cut = CutTornWrites(directory_->path(), say_);
     if (!cut.ok()) {
@@ -234,7 +251,8 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
       ", learns the chain from the other nodes, and votes again once a block readmits it" +
       (moved.empty() ? "."
                      : "; what it had was moved to " + moved +
-                           ". If you know that it was whole: as long as no block has readmitted "
+                           ", where `cairn recover` still finds it. If you know that it was whole: "
+                           "as long as no block has readmitted "
                            "this node, stop it and put that back with `" +
                            put_back + "`."));
   return Status::Ok();

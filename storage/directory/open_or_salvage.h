@@ -6,8 +6,7 @@
 //   sound       the ledger as it was last committed
 //   cut         a power loss tore the write that was in progress: its beginning is cut off the log,
 //               and nothing else is changed, because no other node was told of that write
-//   salvaged    the same head, the same undecided blocks, and holes among the decided ones, which
-//               the other nodes have (salvage.h)
+//   salvaged    the same head, and holes among the blocks, which other nodes have (salvage.h)
 //   forgotten   this node can't tell any more what it has promised and accepted: ledger and guard
 //               go to quarantine/, and a new ledger begins under a new incarnation, which has no
 //               vote until a block readmits it (R7)

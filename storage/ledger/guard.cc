@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cerrno>
+#include <utility>
 
 #include "common/coding.h"
 #include "storage/ledger/schema.h"
@@ -23,9 +24,10 @@ struct Slots {
   std::uint32_t newest_version = 0;
 
   [[nodiscard]] int Newest() const {
-    const std::uint64_t first = records[0] ? records[0]->commits : 0;
-    const std::uint64_t second = records[1] ? records[1]->commits : 0;
-    return records[1].has_value() && (!records[0].has_value() || second > first) ? 1 : 0;
+    const auto age = [](const GuardRecord& record) {
+      return std::pair(record.commits, record.at_start);
+    };
+    return records[1] && (!records[0] || age(*records[1]) > age(*records[0])) ? 1 : 0;
   }
 };
 
@@ -34,6 +36,11 @@ std::string EncodeSlot(const GuardRecord& record) {
   writer.Raw(kMagic).U32(kVersion).U64(record.commits);
   WriteRegisters(writer, record.head);
   writer.Raw(Checksum(writer.bytes()));
+  if (const auto& copy = record.copy) {
+    writer.Digest(copy->genesis).U32(copy->node).U64(copy->incarnation).Digest(copy->tip_hash);
+    writer.U8(record.at_start ? 1 : 0);
+    writer.Raw(Checksum(writer.bytes()));
+  }
   std::string slot = writer.Take();
   slot.resize(kSlotBytes, '\0');
   return slot;
@@ -43,6 +50,23 @@ bool IsOfNewerVersion(std::string_view slot, std::uint32_t version) {
   const std::size_t checked = kSlotBytes - kChecksumBytes;
   return version > kVersion && slot.size() == kSlotBytes &&
          slot.substr(checked) == Checksum(slot.substr(0, checked));
+}
+
+/// Adds the rest of the head, at which `reader` stands in the slot, if it is there and whole.
+void DecodeRest(std::string_view slot, Reader& reader, GuardRecord* record) {
+  HeadRecord copy;
+  copy.commits = record->commits;
+  copy.head = record->head;
+  copy.genesis = reader.Digest();
+  copy.node = reader.U32();
+  copy.incarnation = reader.U64();
+  copy.tip_hash = reader.Digest();
+  const bool at_start = reader.U8() == 1;
+  const std::size_t checked = slot.size() - reader.left();
+  if (reader.Raw(kChecksumBytes) == Checksum(slot.substr(0, checked))) {
+    record->copy = copy;
+    record->at_start = at_start;
+  }
 }
 
 /// Empty if the slot was never written, is torn, or has another version, which `version` reports.
@@ -64,6 +88,7 @@ std::optional<GuardRecord> DecodeSlot(std::string_view slot, std::uint32_t* vers
   if (!reader.ok() || found != kVersion || checksum != Checksum(slot.substr(0, checked))) {
     return std::nullopt;
   }
+  DecodeRest(slot, reader, &record);
   return record;
 }
 
@@ -167,6 +192,22 @@ Status Guard::Write(const GuardRecord& record, bool sync) {
   }
   last_ = record;
   return Status::Ok();
+}
+
+Status Guard::BeforeStart(const HeadRecord& head) {
+  if (!last_->at_start || last_->commits == head.commits) {
+    return Status::Ok();
+  }
+  // A power loss took the later records. Not `head` is written: it may not be durable yet.
+  GuardRecord outdated = *last_;
+  outdated.at_start = false;
+  const Status one = Write(outdated, true);
+  return one.ok() ? Write(outdated, true) : one;
+}
+
+Status Guard::AfterStart(const HeadRecord& head) {
+  const GuardRecord record{head.commits, head.head, head, true};
+  return last_ == record ? Status::Ok() : Write(record, true);
 }
 
 }  // namespace cairn::storage

@@ -5,7 +5,13 @@
 //
 //   two slots of 512 bytes at 0 and 4096:
 //   "cairngrd" | u32 version | u64 commit counter | promised | accepted | u64 tip | u64 decided |
-//   first 8 bytes of SHA-256 over what stands before | zeros
+//   first 8 bytes of SHA-256 over what stands before | the rest of the head | zeros
+//
+//   the rest of the head   32 genesis hash | u32 node | u64 incarnation | 32 hash of the tip |
+//                          u8 1: at a start | such a checksum over all that stands before
+//
+// With the rest, the guard has a second copy of the ledger's head (salvage.h says when that counts).
+// Older programs write zeros there, and don't read it.
 //
 // A newer version must keep the magic and the version in place and end its 512 bytes with such a
 // checksum, so that a flipped bit is not taken for a newer version.
@@ -21,12 +27,16 @@
 #include "common/status.h"
 #include "replica/effects.h"
 #include "storage/files/files.h"
+#include "storage/ledger/schema.h"
 
 namespace cairn::storage {
 
 struct GuardRecord {
   std::uint64_t commits = 0;
   replica::LedgerHead head;
+  std::optional<HeadRecord> copy = {};  ///< The whole head, with these commits and registers.
+  /// Written by a start, which has moved the ledger's log to a table: that table has this head.
+  bool at_start = false;
 
   friend bool operator==(const GuardRecord&, const GuardRecord&) = default;
 };
@@ -46,6 +56,12 @@ class Guard {
   /// Writes the record; if `sync`, it is durable on return. The first record of a new file is
   /// always durable. After an error this process must not write the file again.
   Status Write(const GuardRecord& record, bool sync);
+
+  /// These two surround the start of a ledger with this head. A record `at_start` never names a
+  /// head that is older than the one in the newest table of a start, whenever the power fails.
+  /// Require: there is a record.
+  Status BeforeStart(const HeadRecord& head);
+  Status AfterStart(const HeadRecord& head);
 
  private:
   Guard(FileDescriptor file, std::string path, std::optional<GuardRecord> last, int free_slot);

@@ -133,7 +133,7 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
   if (next.commits == record.commits) {
     return;  // The guard knows this head.
   }
-  if (Status status = guard->Write({next.commits, next.head}, sync_guard); !status.ok()) {
+  if (Status status = guard->Write({next.commits, next.head, next}, sync_guard); !status.ok()) {
     Stop(status.message(), false);
   }
   record = next;

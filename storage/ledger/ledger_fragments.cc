@@ -153,6 +153,31 @@ Result<std::optional<TableFacts>> ReadTableFacts(const std::string& path, rocksd
   return refusals->first() ? Result<std::optional<TableFacts>>(NotRead(path, *refusals->first()))
                            : Result<std::optional<TableFacts>>(facts);
 }
+
+Status VerifyTables(const std::string& ledger) {
+  const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
+  if (!tables.ok()) {
+    return tables.status();
+  }
+  const auto refusals = std::make_shared<Refusals>();
+  const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(nullptr, refusals);
+  for (const std::string& name : tables.value()) {
+    const std::string path = ledger + "/" + name;
+    rocksdb::SstFileReader reader(TableOptions(watched.get()));
+    const rocksdb::Status status =
+        reader.Open(path).ok() ? reader.VerifyChecksum(ReadOnce()) : rocksdb::Status::OK();
+    if (const auto refused = refusals->first()) {
+      return NotRead(path, *refused);
+    }
+    if (!status.ok()) {
+      return Status::Integrity("the table " + path + " is damaged: RocksDB says \"" +
+                               status.ToString() +
+                               "\". Its node salvages the ledger when it meets that place.");
+    }
+  }
+  return Status::Ok();
+}
+
 LedgerFragments::LedgerFragments(LedgerFragments&&) noexcept = default;
 LedgerFragments::~LedgerFragments() = default;
 
@@ -171,11 +196,13 @@ void LedgerFragments::AddTable(const std::string& path) {
   table->env = env_.get();
   if (!table->Open()) {
     damaged_.emplace(path, table->problem);
+    head_hidden_ = true;
     return;
   }
   if (const auto head = table->Get(HeadKey())) {
     AddHead(*head);
   }
+  head_hidden_ = head_hidden_ || !table->problem_of_read.empty();
   table->FindRange();
   table->Close();
   if (!table->problem_of_read.empty()) {
@@ -200,6 +227,8 @@ Status LedgerFragments::AddLog(const std::string& path) {
   }
   if (scan.damaged || !scan.records.empty()) {
     lost_the_last_ = scan.lost_the_last;  // A later log holds data that was synced later.
+    one_more_record_ = scan.one_more;
+    logs_unused_ = false;
   }
   bool certain = false;
   Puts puts([&](std::string_view key, std::string_view value) {
@@ -236,6 +265,7 @@ Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger, rocksdb
   for (const std::string& name : tables.value()) {
     fragments.AddTable(ledger + "/" + name);
   }
+  fragments.logs_unused_ = !logs->empty();
   for (const std::string& name : logs.value()) {
     if (Status added = fragments.AddLog(ledger + "/" + name); !added.ok()) {
       return added;
@@ -273,11 +303,11 @@ BlockPtr LedgerFragments::Find(Slot slot, const std::optional<Hash>& hash) {
   }
   BlockPtr found;
   for (auto table = tables_.rbegin(); table != tables_.rend(); ++table) {
-    if (slot < (*table)->first) {
+    if (slot < (*table)->first || slot > (*table)->last) {
       (*table)->Close();
       continue;
     }
-    if (found != nullptr || slot > (*table)->last || !(*table)->Open()) {
+    if (found != nullptr || !(*table)->Open()) {
       continue;
     }
     if (const auto bytes = (*table)->Descend(slot)) {

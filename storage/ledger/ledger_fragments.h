@@ -28,6 +28,10 @@ struct TableFacts {
 /// damage.
 Result<std::optional<TableFacts>> ReadTableFacts(const std::string& path, rocksdb::Env* env);
 
+/// Compares all checksums of the tables in the database directory, also those of what was
+/// overwritten since. A table that can't be opened is left out: a crash may have left it unfinished.
+[[nodiscard]] Status VerifyTables(const std::string& ledger);
+
 class LedgerFragments {
  public:
   /// Reads every table and log of the database directory; changes nothing. Other if something can't
@@ -43,11 +47,15 @@ class LedgerFragments {
   [[nodiscard]] const Status& foreign_version() const { return foreign_version_; }
   /// The end of the logs can't be read, though it was synced: the newest head may be lost.
   [[nodiscard]] bool lost_the_last() const { return lost_the_last_; }
+  /// Exactly one record, which can't be read, stands behind the last readable one of the logs.
+  [[nodiscard]] bool one_more_record() const { return one_more_record_; }
+  /// There is a log, nothing was ever written to any, and damage hides the head of a table.
+  [[nodiscard]] bool head_hidden_in_table() const { return head_hidden_ && logs_unused_; }
   /// The files found damaged so far, each with a sentence that gives the reason.
   [[nodiscard]] const std::map<std::string, std::string>& damaged() const { return damaged_; }
 
   /// The block of the slot with that hash, or, without a hash, any block of the slot that verifies
-  /// by itself; null if there is none. Call it from the top of the chain down.
+  /// by itself; null if there is none. It is fastest from the top of the chain down.
   [[nodiscard]] BlockPtr Find(Slot slot, const std::optional<Hash>& hash);
   /// Other if the system has refused a read so far: a block that was not found may still exist.
   [[nodiscard]] Status Refused() const;
@@ -67,6 +75,9 @@ class LedgerFragments {
   std::vector<HeadRecord> heads_;
   Status foreign_version_;
   bool lost_the_last_ = false;
+  bool one_more_record_ = false;
+  bool head_hidden_ = false;
+  bool logs_unused_ = false;
   std::map<std::string, std::string> damaged_;
   std::vector<std::unique_ptr<Table>> tables_;
   std::map<Slot, std::vector<std::string>> logged_;  // Block records, in the order of the logs.

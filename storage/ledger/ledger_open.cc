@@ -163,9 +163,9 @@ Status Ledger::Impl::LoadHoles() {
             "the ledger " + path + " is not usable: " + decoded.status().message() + "."};
   }
   holes = std::move(decoded).value();
-  return holes.empty() || holes.back().last <= record.head.decided
+  return holes.empty() || holes.back().last <= record.head.tip
              ? Status::Ok()
-             : Status::Integrity("the ledger " + path + " names a hole above what is decided.");
+             : Status::Integrity("the ledger " + path + " names a hole above its tip.");
 }
 
 Status Ledger::Impl::FinishCreation(const BlockPtr& genesis, const Options& options) {
@@ -366,35 +366,19 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   }
   if (status.ok() && !options.read_only) {
     impl->db.reset();
-    status = impl->OpenDatabase(options, create);
+    status = impl->guarded ? impl->guard->BeforeStart(impl->record) : status;
+    status = status.ok() ? impl->OpenDatabase(options, create) : status;
     bool found = false;
     status = status.ok() ? impl->LoadHead(&found) : status;
-    if (status.ok() && !impl->guarded.has_value()) {
-      status = impl->FinishCreation(genesis, options);
+    if (status.ok()) {
+      status = impl->guarded ? impl->guard->AfterStart(impl->record)
+                             : impl->FinishCreation(genesis, options);
     }
   }
   if (!status.ok()) {
     return status;
   }
   return std::unique_ptr<Ledger>(new Ledger(std::move(impl)));
-}
-
-Result<bool> HoldsLedger(const std::string& directory) {
-  for (const char* const name : {"/guard", "/ledger.salvaged"}) {
-    Result<bool> exists = Exists(directory + name);
-    if (!exists.ok() || exists.value()) {
-      return exists;
-    }
-  }
-  // RocksDB's first files, up to CURRENT, hold no data. Without a log or a table besides them, the
-  // ledger never held data, or it was deleted.
-  const Result<std::vector<std::string>> names = ListNames(directory + "/ledger");
-  if (!names.ok()) {
-    return names.status().code() == Code::kNotFound ? Result<bool>(false) : names.status();
-  }
-  return std::ranges::any_of(names.value(), [](const std::string& name) {
-    return name.ends_with(".log") || name.ends_with(".sst");
-  });
 }
 
 }  // namespace cairn::storage

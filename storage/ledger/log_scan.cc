@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::size_t kBlockBytes = 32768;
 constexpr std::size_t kHeaderBytes = 7;
+/// A record of the ledger ends with the checksum of its head, of so many bytes: not all are zero.
+constexpr std::size_t kMostFinalZeros = 8;
 
 enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
@@ -87,6 +89,7 @@ class Scanner {
     }
     scan_.lost_the_last = BeginsIn(std::max(end_of_last_, scan_.sound));
     scan_.goes_on = scan_.damaged && (beyond_damage_ || scan_.lost_the_last);
+    scan_.one_more = scan_.damaged && IsOneRecord(SkipTrailer(end_of_last_));
     return std::move(scan_);
   }
 
@@ -156,6 +159,25 @@ class Scanner {
       if ((type == kFull || type == kFirst) && FragmentAt(log_, at)) {
         return true;
       }
+    }
+    return false;
+  }
+
+  /// The log from `from` on is one record, if checksums are left aside.
+  [[nodiscard]] bool IsOneRecord(std::size_t from) const {
+    for (std::size_t at = from; at + kHeaderBytes <= log_.size();) {
+      const std::uint8_t type = Byte(log_, at + 6);
+      const std::size_t end =
+          at + kHeaderBytes + (Byte(log_, at + 4) | std::size_t{Byte(log_, at + 5)} << 8);
+      if (type == (at == from ? kFull : kLast)) {
+        // Zeros in the place of its end may cover later records, too.
+        return end <= log_.size() && zeros_ <= end && end - zeros_ < kMostFinalZeros &&
+               !BeginsIn(from);
+      }
+      if (type != (at == from ? kFirst : kMiddle) || end % kBlockBytes != 0) {
+        return false;
+      }
+      at = end;
     }
     return false;
   }

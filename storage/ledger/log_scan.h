@@ -39,6 +39,9 @@ struct LogScan {
   /// A record begins behind the last certain one, so the last certain one is not the last that was
   /// synced.
   bool lost_the_last = false;
+  /// Behind the last certain record stands exactly one more, which is damaged: the lengths of its
+  /// fragments lead to its end, that end is still there, and nothing follows it.
+  bool one_more = false;
 };
 
 [[nodiscard]] LogScan ScanLog(std::string_view log);

@@ -5,8 +5,7 @@
 namespace cairn::storage {
 
 ChainWalk::ChainWalk(const HeadRecord& record, BlockPtr genesis, Find find)
-    : record_(record),
-      genesis_(std::move(genesis)),
+    : genesis_(std::move(genesis)),
       find_(std::move(find)),
       slot_(record.head.tip),
       expected_(record.tip_hash) {}
@@ -22,10 +21,6 @@ BlockPtr ChainWalk::Next() {
     slot_ -= 1;
     if (BlockPtr block = Take(slot)) {
       return block;
-    }
-    if (slot > record_.head.decided) {
-      undecided_missing_ = slot;
-      done_ = true;
     }
   }
   return nullptr;

@@ -30,15 +30,12 @@ class ChainWalk {
   // These are valid when the walk is done.
   [[nodiscard]] const std::vector<replica::Hole>& holes() const { return holes_; }
   [[nodiscard]] std::uint64_t missing() const { return missing_; }
-  /// Set if an undecided block is missing: the walk ended there.
-  [[nodiscard]] const std::optional<Slot>& undecided_missing() const { return undecided_missing_; }
 
  private:
   BlockPtr Take(Slot slot);
   void Miss(Slot slot);
   void CloseHole(Slot first);
 
-  HeadRecord record_;
   BlockPtr genesis_;
   Find find_;
   Slot slot_;  // The next slot, if the walk is not done.
@@ -48,7 +45,6 @@ class ChainWalk {
   Slot linked_ = 0;                    // The number of linked blocks so far below the open hole.
   std::vector<replica::Hole> holes_;
   std::uint64_t missing_ = 0;
-  std::optional<Slot> undecided_missing_;
 };
 
 }  // namespace cairn::storage

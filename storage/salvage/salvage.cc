@@ -136,14 +136,22 @@ Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
   return std::optional<HeadRecord>();
 }
 
+/// Whether the guard's copy of the head is the newest one that the ledger had (salvage.h).
+bool HasTheNewest(const GuardRecord& guard, const LedgerFragments& fragments) {
+  if (!guard.copy) {
+    return false;
+  }
+  const std::uint64_t readable = fragments.heads().empty() ? 0 : fragments.heads().front().commits;
+  return (fragments.one_more_record() && guard.commits == readable + 1) ||
+         (fragments.head_hidden_in_table() && guard.at_start && guard.commits > readable);
+}
+
 /// Why this head may not be the newest; empty if it is.
-Result<std::string> Doubt(const std::string& directory, const HeadRecord& head,
-                          const LedgerFragments& fragments) {
+std::string Doubt(const std::string& directory, const HeadRecord& head,
+                  const Result<std::optional<GuardRecord>>& guard, bool lost_the_last) {
   const std::string ledger = directory + "/ledger";
-  const Result<std::optional<GuardRecord>> guard = Guard::Read(directory + "/guard");
   if (!guard.ok()) {
-    return guard.status().code() == Code::kIntegrity ? Result<std::string>(guard.status().message())
-                                                     : Result<std::string>(guard.status());
+    return guard.status().message();
   }
   if (!guard.value()) {
     return "the guard file " + directory +
@@ -155,11 +163,38 @@ Result<std::string> Doubt(const std::string& directory, const HeadRecord& head,
            Describe(head.commits, head.head) + ", but its guard " + directory +
            "/guard remembers " + Describe(guard->value().commits, guard->value().head);
   }
-  if (fragments.lost_the_last()) {
+  if (lost_the_last) {
     return "the end of the log of the ledger " + ledger +
            " can't be read, though it had been synced";
   }
-  return std::string();
+  return {};
+}
+
+/// The newest head that the ledger had. If that is not certain, `forgotten` gets the reason.
+Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::string& directory,
+                              const BlockPtr& genesis, const Ledger::Options& options,
+                              std::string* forgotten) {
+  const Result<std::optional<GuardRecord>> guard = Guard::Read(directory + "/guard");
+  if (!guard.ok() && guard.status().code() != Code::kIntegrity) {
+    return guard.status();
+  }
+  const auto readable = ChooseHead(fragments, directory + "/ledger", genesis, options, forgotten);
+  if (!readable.ok()) {
+    return readable.status();
+  }
+  if ((readable.value() || fragments.heads().empty()) && guard.ok() && guard.value() &&
+      HasTheNewest(*guard.value(), fragments)) {
+    const HeadRecord& copy = *guard.value()->copy;
+    if (copy.genesis == genesis->hash && copy.node == options.node &&
+        copy.incarnation == options.incarnation) {
+      forgotten->clear();
+      return copy;
+    }
+  }
+  if (readable.value()) {
+    *forgotten = Doubt(directory, *readable.value(), guard, fragments.lost_the_last());
+  }
+  return readable->value_or(HeadRecord());
 }
 
 Status Swap(const std::string& directory, const AtStep& at_step, std::string* quarantined) {
@@ -196,19 +231,11 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   }
   LedgerFragments fragments = std::move(opened).value();
   Salvaged salvaged;
-  const auto head = ChooseHead(fragments, ledger, genesis, options, &salvaged.forgotten);
-  if (!head.ok() || !head.value()) {
+  const auto head = NewestHead(fragments, directory, genesis, options, &salvaged.forgotten);
+  if (!head.ok() || !salvaged.forgotten.empty()) {
     return head.ok() ? Result<Salvaged>(salvaged) : Result<Salvaged>(head.status());
   }
-  const HeadRecord record = *head.value();
-  Result<std::string> doubt = Doubt(directory, record, fragments);
-  if (!doubt.ok()) {
-    return doubt.status();
-  }
-  salvaged.forgotten = std::move(doubt).value();
-  if (!salvaged.forgotten.empty()) {
-    return salvaged;
-  }
+  const HeadRecord& record = head.value();
   at_step("build the salvaged ledger");
   for (const Status& status : {DeleteTree(building), MakeDirectories(building)}) {
     if (!status.ok()) {
@@ -227,14 +254,16 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   if (Status refused = fragments.Refused(); !refused.ok()) {
     return refused;  // A block that was not found may still exist.
   }
-  if (walk.undecided_missing()) {
-    salvaged.forgotten = "the block of slot " + std::to_string(*walk.undecided_missing()) + " in " +
-                         ledger + ", which is not decided, can't be read";
+  if (walk.missing() > 0 && record.head.tip == 1 && record.head.decided == 0) {
+    // No other node may have it, and no cluster forms while this one waits.
+    salvaged.forgotten =
+        "the block of slot 1 in " + ledger + ", which is not decided, can't be read";
     const Status deleted = DeleteTree(building);
     return deleted.ok() ? Result<Salvaged>(salvaged) : Result<Salvaged>(deleted);
   }
   salvaged.holes = walk.holes();
   salvaged.missing = walk.missing();
+  salvaged.decided = record.head.decided;
   for (const auto& [file, why] : fragments.damaged()) {
     salvaged.damaged.push_back(file + " (" + why + ")");
   }

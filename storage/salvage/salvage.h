@@ -4,10 +4,20 @@
 //
 // From the head down, each block must have the hash that the block above it names. So it does not
 // matter which files are damaged, nor how a damaged manifest presents the others: a block is right
-// or it is missing. A missing decided block becomes a hole, and the other nodes have it. If
-// anything else is missing (the head, an undecided block, or what the guard remembers), this node
-// can't tell what it has promised and accepted. It has forgotten: the salvage changes nothing, and
-// open_or_salvage.h gives the node a new incarnation (R7).
+// or it is missing. A missing block becomes a hole, which other nodes fill. That holds for an
+// undecided block, too: the head names it by its hash, and the node does not vote until it has that
+// very block again (start/fetch_before_replay.h), so it then knows all that it had accepted.
+//
+// Without its newest head this node can't tell what it has promised and accepted. It has forgotten:
+// the salvage changes nothing, and open_or_salvage.h gives the node a new incarnation (R7).
+//
+// The newest head lies next to the newest block, and is often lost with it. The guard has a copy.
+// But few of its writes are synced, so by itself it says only what the ledger had at least. Its copy
+// counts where the ledger's files show that there was no more:
+//   - the log ends with exactly one unreadable record, and the guard is one commit ahead of the
+//     record before it; or
+//   - the log is unused, damage hides the head of a table, and the guard was synced by the start
+//     that made the newest table.
 //
 // Below a hole, no hash tells which block is right. A block there may have been accepted but never
 // decided, and then replaced by a block that is lost. But a leader has at most kMaxSlotsInFlight
@@ -46,6 +56,7 @@ struct Salvaged {
   /// If not empty, this node has forgotten, and this sentence says why. Nothing was changed.
   std::string forgotten;
   std::vector<replica::Hole> holes;
+  Slot decided = 0;           ///< By the head.
   std::uint64_t missing = 0;  ///< Unreadable blocks. The other blocks in `holes` are in doubt.
   std::vector<std::string> damaged;  ///< Absolute file names, each with the reason.
   std::string quarantined;           ///< Where the old ledger is now.

@@ -147,10 +147,10 @@ TEST_F(OpenOrSalvageTest, AnOlderVersionOfABlockThatFitsIsFoundInItsTable) {
   ExpectNextStartIsSound();
 }
 
-TEST_F(OpenOrSalvageTest, ALostBlockThatIsNotDecidedMeansForgotten) {
+TEST_F(OpenOrSalvageTest, ALostBlockThatIsNotDecidedIsAHoleToo) {
   LoseBlock(47);
-  ExpectForgot(OpenOrFail(node_));
-  ExpectSaid("the block of slot 47 in " + node_ + "/ledger, which is not decided, can't be read");
+  ExpectItself(OpenOrFail(node_));
+  ExpectSaid("of the blocks of slots 31 to 47 in " + node_ + "/ledger some are lost");
   ExpectNextStartIsSound();
 }
 

@@ -58,7 +58,6 @@ struct Walked {
   std::map<Slot, BlockPtr> blocks;
   std::vector<replica::Hole> holes;
   std::uint64_t missing = 0;
-  std::optional<Slot> undecided_missing;
 };
 
 Walked WalkAll(const std::vector<BlockPtr>& chain, Slot decided, const Store& store) {
@@ -70,7 +69,6 @@ Walked WalkAll(const std::vector<BlockPtr>& chain, Slot decided, const Store& st
   }
   walked.holes = walk.holes();
   walked.missing = walk.missing();
-  walked.undecided_missing = walk.undecided_missing();
   return walked;
 }
 
@@ -135,12 +133,11 @@ TEST(ChainWalkTest, ALostTipThatIsDecidedIsAHole) {
   EXPECT_EQ(WalkAll(chain, 5, store).holes, (std::vector<replica::Hole>{{1, 5, chain[5]->hash}}));
 }
 
-TEST(ChainWalkTest, ALostBlockThatIsNotDecidedIsSaid) {
+TEST(ChainWalkTest, ALostBlockThatIsNotDecidedIsAHole) {
   const auto chain = Chain(5);
   Store store(chain);
   store.Lose(4);
-  EXPECT_EQ(WalkAll(chain, 3, store).undecided_missing, 4U);
-  EXPECT_FALSE(WalkAll(chain, 4, store).undecided_missing.has_value());
+  EXPECT_EQ(WalkAll(chain, 3, store).holes, (std::vector<replica::Hole>{{1, 4, chain[4]->hash}}));
 }
 
 TEST(ChainWalkTest, AStaleBlockIsNeverTakenForTheRightOne) {

@@ -1,4 +1,4 @@
-// Holes among the decided blocks: what can be read around them, and how they are filled.
+// Holes among the blocks: what can be read around them, and how they are filled.
 
 #include <gtest/gtest.h>
 
@@ -158,9 +158,9 @@ TEST_F(HolesTest, TheLogGoesOnAboveALostTip) {
   EXPECT_EQ(ledger_->Check(0, 12, ledger_->tip_hash()).blocks, 13U);
 }
 
-TEST_F(HolesTest, AHoleAboveWhatIsDecidedIsDamage) {
+TEST_F(HolesTest, AHoleAboveTheTipIsDamage) {
   ledger_.reset();
-  LedgerEditor(dir_.path()).Put(HolesKey(), EncodeHoles({Hole(11, 11)}));
+  LedgerEditor(dir_.path()).Put(HolesKey(), EncodeHoles({{13, 13, Hash{}}}));
   EXPECT_EQ(Ledger::Open(dir_.path(), Genesis(), Ours()).status().code(), Code::kIntegrity);
 }
 

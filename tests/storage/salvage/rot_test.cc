@@ -1,5 +1,5 @@
 // Damages every file of a stopped node in each way: flip, cut, zero, delete. Afterwards the node is
-// unharmed, or knows which decided blocks it lost, or has forgotten and gets a new incarnation.
+// unharmed, or knows which blocks it lost, or has forgotten and gets a new incarnation.
 // With CAIRN_EXHAUSTIVE set, the test tries many more places of each file.
 
 #include <gtest/gtest.h>
@@ -155,7 +155,7 @@ class RotTest : public ::testing::Test {
     return opened;
   }
 
-  /// Expects each block to be right, or to lie in a hole among the decided blocks.
+  /// Expects each block to be right, or to lie in a hole that names the right hash.
   void ExpectOnlyHoles(const Ledger& ledger) const {
     for (Slot slot = 0; slot <= node_.head.tip; ++slot) {
       const auto block = ledger.Read(slot);
@@ -170,7 +170,7 @@ class RotTest : public ::testing::Test {
       }
     }
     for (const replica::Hole& hole : ledger.holes()) {
-      EXPECT_LE(hole.last, node_.head.decided);
+      ASSERT_LE(hole.last, node_.head.tip);
       EXPECT_EQ(hole.hash, node_.chain[hole.last]->hash);
     }
   }

@@ -80,10 +80,11 @@ TEST_F(SalvageTest, ALostDecidedBlockIsAHoleWithWhatIsInDoubtBelowIt) {
   EXPECT_EQ(Open()->holes(), expected);
 }
 
-TEST_F(SalvageTest, ALostBlockThatIsNotDecidedMeansForgottenAndNothingIsChanged) {
+TEST_F(SalvageTest, ALostBlockThatIsNotDecidedIsAHoleThatNamesItsHash) {
   Lose(47);
-  EXPECT_TRUE(Contains(RunOrFail().forgotten, "the block of slot 47 in"));
-  ExpectUntouched();
+  EXPECT_EQ(RunOrFail().forgotten, "");
+  EXPECT_EQ(Open()->holes(), (std::vector<replica::Hole>{{31, 47, chain_[47]->hash}}));
+  EXPECT_EQ(Open()->head(), head_);
 }
 
 TEST_F(SalvageTest, WithoutItsGuardALedgerMayHaveForgottenAndNothingIsChanged) {
