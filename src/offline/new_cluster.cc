@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -11,6 +12,7 @@
 #include "common/roster.h"
 #include "storage/files/files.h"
 #include "storage/history/history_store.h"
+#include "storage/ledger/ledger.h"
 
 namespace cairn::offline {
 namespace {
@@ -51,18 +53,6 @@ Status ClearPartial(const std::string& partial) {
                : storage::DeleteTree(partial);
 }
 
-std::uintmax_t SizeOf(const std::string& directory) {
-  std::uintmax_t bytes = 0;
-  std::error_code error;
-  fs::directory_iterator entry(directory, error);
-  for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
-    std::error_code gone;
-    const std::uintmax_t size = entry->file_size(gone);
-    bytes += gone ? 0 : size;
-  }
-  return bytes;
-}
-
 Status CheckRoom(const Survivor& survivor, std::size_t nodes, const std::string& partial) {
   std::error_code error;
   const fs::space_info space = fs::space(partial, error);
@@ -70,7 +60,7 @@ Status CheckRoom(const Survivor& survivor, std::size_t nodes, const std::string&
     return storage::SystemError("ask for the room of", partial, error.value());
   }
   const std::uintmax_t needed =
-      nodes * (SizeOf(survivor.directory.Sub("ledger")) * kRoomFactor + kRoomForRest);
+      nodes * (storage::BytesOfFiles(survivor.ledger->path()) * kRoomFactor + kRoomForRest);
   return space.available >= needed
              ? Status::Ok()
              : Status::Other(fmt::format(
@@ -83,49 +73,71 @@ Status CheckRoom(const Survivor& survivor, std::size_t nodes, const std::string&
 class Chain {
  public:
   Chain(const Survivors& survivors, std::size_t chosen)
-      : survivors_(survivors), chosen_(survivors.sound[chosen]), last_(survivors.genesis) {}
+      : survivors_(survivors), chosen_(survivors.all[chosen]), last_(survivors.genesis) {}
 
   [[nodiscard]] const BlockPtr& last() const { return last_; }
   [[nodiscard]] Slot tip() const { return chosen_.head().tip; }
   /// Requires: last() is below the tip.
   Result<std::vector<BlockPtr>> Next() {
-    const Slot from = last_->slot() + 1;
-    auto blocks = chosen_.ledger->ReadRange(from, tip(), kPieceBlocks, kPieceBytes);
-    for (const Survivor& other : survivors_.sound) {
-      const Slot both = std::min(chosen_.decided, other.decided);
-      if (!blocks.ok() && blocks.status().code() == Code::kIntegrity && from <= both) {
-        if (auto lent = other.ledger->ReadRange(from, both, 1, kPieceBytes); lent.ok()) {
-          blocks = std::move(lent);
-        }
+    std::vector<BlockPtr> blocks;
+    for (std::size_t bytes = 0;
+         last_->slot() < tip() && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+      Result<BlockPtr> block = Above();
+      if (!block.ok()) {
+        return block.status();
       }
-    }
-    if (!blocks.ok()) {
-      return Status(blocks.status().code(),
-                    blocks.status().message() +
-                        " Name the directory of another node beside it, from which lost blocks "
-                        "can be taken.");
-    }
-    if (const Status link = chain::VerifyLink(*last_, *blocks->front()); !link.ok()) {
-      return Broken(from, link.message());
-    }
-    last_ = blocks->back();
-    if (last_->slot() == tip() && last_->hash != chosen_.ledger->tip_hash()) {
-      return Broken(tip(), "its hash is " + last_->hash.Hex() + ", and the head names " +
-                               chosen_.ledger->tip_hash().Hex());
+      last_ = blocks.emplace_back(std::move(block).value());
+      bytes += last_->encoded.size();
     }
     return blocks;
   }
 
  private:
-  [[nodiscard]] Status Broken(Slot slot, const std::string& why) const {
-    return Status::Integrity("the chain in " + chosen_.directory.Sub("ledger") +
-                             " is broken at slot " + std::to_string(slot) + ": " + why);
+  /// The block that stands on last(). Where the chosen one is in doubt, those that are certain of
+  /// the slot come first.
+  [[nodiscard]] Result<BlockPtr> Above() const {
+    const Slot slot = last_->slot() + 1;
+    std::vector<const Survivor*> sources = {&chosen_};
+    if (chosen_.ledger->InDoubt(slot)) {
+      for (const Survivor& other : survivors_.all) {
+        const bool certain = slot <= other.decided && !other.ledger->InDoubt(slot);
+        sources.insert(certain ? sources.begin() : sources.end(), &other);
+      }
+    }
+    for (const Survivor* source : sources) {
+      Result<BlockPtr> block = source->ledger->Read(slot);
+      if (!block.ok() ||
+          (block.value() != nullptr && chain::VerifyLink(*last_, *block.value()).ok())) {
+        return block;
+      }
+    }
+    return Status::Integrity(fmt::format(
+        "the block of slot {} in {} is lost or damaged. Name the directory of another node beside "
+        "it, from which lost blocks can be taken.{}",
+        slot, chosen_.ledger->path(),
+        slot == 1 ? std::string()
+                  : fmt::format(" If there is none, --up-to {} gives up all writes from that "
+                                "block to slot {}.",
+                                slot - 1, tip())));
   }
 
   const Survivors& survivors_;
   const Survivor& chosen_;
   BlockPtr last_;
 };
+
+/// Deletes the signed heads that cover blocks above `tip`: those are no part of the new chain.
+Status DropHeadsAbove(const storage::DataDirectory& directory, Slot tip) {
+  const std::string heads = directory.Sub("history/heads");
+  const Result<std::vector<std::string>> names = storage::ListFiles(heads, "");
+  Status status = names.status();
+  for (std::size_t i = 0; status.ok() && i < names->size(); ++i) {
+    if (std::strtoull(names->at(i).c_str(), nullptr, 10) > tip + 1) {
+      status = storage::DeleteDurably(heads + "/" + names->at(i));
+    }
+  }
+  return status;
+}
 
 /// The new directories, open.
 class Directories {
@@ -156,17 +168,17 @@ class Directories {
     }
   }
   /// Closes the ledgers, opens each again to check it, and makes all file names durable.
-  Status Finish() {
+  Status Finish(Slot tip) {
     if (Status read = OpenLedgers(true); !read.ok()) {
       return read;
     }
     ledgers_.clear();
     for (const storage::DataDirectory& directory : directories_) {
       Status synced = storage::SyncFiles(directory.Sub("ledger"));
-      for (const Survivor& survivor : survivors_.sound) {
-        synced =
-            synced.ok() ? storage::CopyHeads(survivor.directory.path(), directory.path()) : synced;
+      for (const Survivor& survivor : survivors_.all) {
+        synced = synced.ok() ? storage::CopyHeads(survivor.path(), directory.path()) : synced;
       }
+      synced = synced.ok() ? DropHeadsAbove(directory, tip) : synced;
       synced = synced.ok() ? storage::SyncDirectory(directory.path()) : synced;
       if (!synced.ok()) {
         return synced;
@@ -219,7 +231,7 @@ Result<BlockPtr> Fill(const Survivors& survivors, std::size_t chosen, Micros wal
     return made;
   }
   const Incarnations incarnations = directories->incarnations();
-  const Ballot ballot = BallotFor(survivors.sound[chosen].node(), incarnations);
+  const Ballot ballot = BallotFor(survivors.all[chosen].node(), incarnations);
   Chain chain(survivors, chosen);
   while (chain.last()->slot() < chain.tip()) {
     auto blocks = chain.Next();
@@ -233,7 +245,7 @@ Result<BlockPtr> Fill(const Survivors& survivors, std::size_t chosen, Micros wal
       chain::Seal(chain.tip() + 1, chain.last()->hash, std::max(wall, chain.last()->header.time),
                   {MakeRecoverRequest(incarnations)});
   directories->Commit(ballot, {decision}, true);
-  if (Status finished = directories->Finish(); !finished.ok()) {
+  if (Status finished = directories->Finish(chain.tip()); !finished.ok()) {
     return finished;
   }
   return decision;
@@ -242,7 +254,7 @@ Result<BlockPtr> Fill(const Survivors& survivors, std::size_t chosen, Micros wal
 }  // namespace
 
 Status MayRebuild(const Survivors& survivors, std::size_t chosen, const std::string& out) {
-  const Survivor& survivor = survivors.sound[chosen];
+  const Survivor& survivor = survivors.all[chosen];
   const std::string place = storage::AbsolutePath(out);
   const Result<bool> taken = storage::Exists(place);
   if (!taken.ok()) {
@@ -253,17 +265,24 @@ Status MayRebuild(const Survivors& survivors, std::size_t chosen, const std::str
                          " is there already. Move it away, or name another place with "
                          "--out.");
   }
-  return survivor.head().tip > 0
-             ? Status::Ok()
-             : Status::Usage("the chain in " + survivor.directory.Sub("ledger") +
-                             " has no block but the first one, which the cluster file makes: the "
-                             "cluster has not formed yet, and has acknowledged nothing. Give "
-                             "every node a new directory, and start them all.");
+  if (survivor.head().tip > 0) {
+    return Status::Ok();
+  }
+  const bool member = std::ranges::any_of(survivors.all, [](const Survivor& each) {
+    return each.directory->identity().formed || each.remembered > 1;
+  });
+  return Status::Usage(
+      "the chain in " + survivor.ledger->path() +
+      " has no block but the first one, which the cluster file makes" +
+      (member ? ", though its cluster has formed. Keep all directories as they are, and name one "
+                "that has blocks, or a backup."
+              : ". If the cluster has ever served, name a directory that it had then, or a backup. "
+                "If it has not formed yet, there is nothing to recover: start all of its nodes."));
 }
 
 Result<NewCluster> Rebuild(const Survivors& survivors, std::size_t chosen, const std::string& out,
                            Micros wall, const std::function<void(Slot done, Slot all)>& progress) {
-  const Survivor& survivor = survivors.sound[chosen];
+  const Survivor& survivor = survivors.all[chosen];
   const std::string place = storage::AbsolutePath(out);
   const std::string partial = place + ".partial";
   Status status = MayRebuild(survivors, chosen, place);

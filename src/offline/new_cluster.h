@@ -36,11 +36,10 @@ struct NewCluster {
 
 /// Makes `out`/node1 … for all nodes of the cluster, or nothing: it writes them to `out`.partial,
 /// syncs them, and renames that. It verifies every block on the way. A block that the chosen
-/// survivor has lost is taken from another one if both know it as decided. `wall` is the time of
+/// survivor has lost is taken from another one. `wall` is the time of
 /// day; `progress` (slot, tip) is called now and then.
 ///
-/// Usage if `out` exists, or if the cluster has never formed, because then it has acknowledged
-/// nothing; Integrity, naming the slot, if a block is missing or damaged; Other if there is no room
+/// Usage if `out` exists, or if no survivor has a block; Integrity, naming the slot, if a block is missing or damaged; Other if there is no room
 /// or the files can't be made. A disk that fails while blocks are written ends the process
 /// (storage::Ledger::Commit); the next attempt removes what this one left in `out`.partial.
 [[nodiscard]] Result<NewCluster> Rebuild(const Survivors& survivors, std::size_t chosen,

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <istream>
 #include <ostream>
@@ -34,16 +35,17 @@ constexpr char kWarning[] =
     "a second cluster under the same name.\n";
 
 std::string SurvivorText(const Survivor& survivor) {
-  const replica::LedgerHead& head = survivor.head();
+  const storage::HeadRecord& record = survivor.ledger->record();
+  const replica::LedgerHead& head = record.head;
   std::string text = fmt::format(
       "{}\n"
       "  node           {}, incarnation {}\n"
       "  last block     slot {}, of {}\n"
       "                 {}\n"
       "  accepted in    ballot {} (promised: {})\n",
-      survivor.path(), survivor.node(),
-      FormatIncarnation(survivor.directory.identity().incarnation), head.tip,
-      text::TimeText(survivor.time), survivor.ledger->tip_hash().Hex(), head.accepted.ToString(),
+      survivor.name(), survivor.node(),
+      record.node == 0 ? "unknown" : FormatIncarnation(record.incarnation), head.tip,
+      text::TimeText(survivor.time), record.tip_hash.Hex(), head.accepted.ToString(),
       head.promised.ToString());
   const Slot undecided = head.tip - survivor.decided;
   text += fmt::format("  decided        up to slot {}", survivor.decided);
@@ -53,13 +55,26 @@ std::string SurvivorText(const Survivor& survivor) {
                         undecided == 1 ? "is" : "are");
   }
   text += "\n";
-  for (const std::string& torn : survivor.ledger->torn()) {
+  for (const std::string& torn : survivor.torn) {
     text += "  torn           " + torn + "\n";
   }
-  for (const replica::Hole& hole : survivor.ledger->holes()) {
-    text += fmt::format("  lost           slots {}..{}\n", hole.first, hole.last);
+  if (!survivor.flaw.empty()) {
+    text += "  not whole      " + survivor.flaw + "\n";
+  }
+  for (const storage::ReadableChain::Gap& gap : survivor.ledger->gaps()) {
+    text += fmt::format("  lost           slots {}..{}\n", gap.first, gap.last);
   }
   return text;
+}
+
+/// The highest slot of which it is known that a survivor had it, and has lost it or gives it up.
+Slot HighestLost(const Survivors& survivors) {
+  Slot highest = 0;
+  for (const Survivor& survivor : survivors.all) {
+    highest =
+        std::max(highest, survivor.remembered > survivor.head().tip ? survivor.remembered : 0);
+  }
+  return highest;
 }
 
 /// Everything that the operator must know before deciding.
@@ -67,22 +82,33 @@ std::string Situation(const Survivors& survivors, std::size_t chosen) {
   const chain::GenesisParameters& cluster = survivors.parameters;
   std::string text = fmt::format("cluster {} of {} (genesis {})\n\n", text::Quote(cluster.name),
                                  text::NodesText(cluster.nodes), survivors.genesis->hash.Hex());
-  for (const Survivor& survivor : survivors.sound) {
+  for (const Survivor& survivor : survivors.all) {
     text += SurvivorText(survivor);
   }
-  const Survivor& best = survivors.sound[chosen];
-  if (survivors.sound.size() > 1) {
+  const Survivor& best = survivors.all[chosen];
+  if (survivors.all.size() > 1) {
     text += fmt::format(
         "\nchosen: {}: it holds all that the others know as decided, and of those that do it "
-        "has the greatest (accepted ballot, last block)\n",
-        best.path());
+        "has the greatest (accepted ballot, last block), or continues that one\n",
+        best.name());
   }
-  if (survivors.sound.size() >= QuorumOf(cluster.nodes.size())) {
+  if (const Slot lost = HighestLost(survivors); lost > best.head().tip) {
+    text += fmt::format(
+        "\nMISSING: slots {}..{}. A head, a guard or a state here remembers them, but the new "
+        "chain "
+        "will not have them. Writes in them may have been acknowledged.\n",
+        best.head().tip + 1, lost);
+  }
+  const auto whole =
+      static_cast<std::size_t>(std::ranges::count_if(survivors.all, [](const Survivor& each) {
+        return each.flaw.empty() && each.head().tip > 0;
+      }));
+  if (whole >= QuorumOf(cluster.nodes.size())) {
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
         "replaced, "
         "start these nodes instead: a majority goes on by itself, and loses nothing.\n",
-        survivors.sound.size(), cluster.nodes.size(), QuorumOf(cluster.nodes.size()));
+        whole, cluster.nodes.size(), QuorumOf(cluster.nodes.size()));
   }
   return text + "\n" +
          fmt::format(kWarning, fmt::format("node {}", best.node()), text::TimeText(best.time));
@@ -174,9 +200,14 @@ text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Su
   json["ok"] = true;
   json["cluster"] = survivors.parameters.name;
   json["survivor"] = survivor.path();
+  json["ledger"] = survivor.ledger->path();
   json["node"] = survivor.node();
   json["decided"] = survivor.decided;
   json["tip"] = survivor.head().tip;
+  json["missing"] = nullptr;
+  if (const Slot lost = HighestLost(survivors); lost > survivor.head().tip) {
+    json["missing"] = {{"first", survivor.head().tip + 1}, {"last", lost}};
+  }
   json["slot"] = made.decision->slot();
   json["hash"] = made.decision->hash.Hex();
   json["nodes"] = text::Json::array();
@@ -209,16 +240,16 @@ int Refuse(const RecoverCommand& command, const Status& status, std::ostream& ou
 
 int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& out,
                std::ostream& err) {
-  const Result<Survivors> survivors = OpenSurvivors(command.directories);
+  const Result<Survivors> survivors = OpenSurvivors(command.directories, command.up_to);
   if (!survivors.ok()) {
     return Refuse(command, survivors.status(), out, err);
   }
-  const Result<std::size_t> chosen = ChooseSurvivor(survivors->sound);
+  const Result<std::size_t> chosen = ChooseSurvivor(survivors->all);
   if (!chosen.ok()) {
     return Refuse(command, chosen.status(), out, err);
   }
-  const Survivor& survivor = survivors->sound[chosen.value()];
-  const std::filesystem::path first(survivors->sound.front().path());
+  const Survivor& survivor = survivors->all[chosen.value()];
+  const std::filesystem::path first(survivors->all.front().path());
   const std::string place =
       command.out.empty() ? (first.parent_path() / "recovered").string() : command.out;
   if (const Status may = MayRebuild(survivors.value(), chosen.value(), place); !may.ok()) {

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "common/types.h"
+
 namespace cairn::offline {
 
 struct RecoverCommand {
@@ -16,6 +18,7 @@ struct RecoverCommand {
   std::string out;                          ///< Default: `recovered` beside the first directory.
   std::optional<std::string> cluster_name;  ///< If not given, the command asks for it.
   bool json = false;
+  std::optional<Slot> up_to = {};  ///< The blocks above it are given up.
 };
 
 /// Prints the result to `out` and everything else to `err`. Returns the exit code: 2 if the name

@@ -162,6 +162,16 @@ Result<std::vector<std::string>> ListNames(const std::string& path) {
   return names;
 }
 
+std::uintmax_t BytesOfFiles(const std::string& directory) {
+  std::uintmax_t bytes = 0;
+  const Result<std::vector<std::string>> names = ListNames(directory);
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    const Result<std::uint64_t> size = FileBytes(directory + "/" + name);
+    bytes += size.ok() ? size.value() : 0;
+  }
+  return bytes;
+}
+
 Result<std::vector<std::string>> ListFiles(const std::string& path, std::string_view ending) {
   Result<std::vector<std::string>> names = ListNames(path);
   if (!names.ok()) {

@@ -58,6 +58,8 @@ Result<bool> Exists(const std::string& path);
 Status MakeDirectories(const std::string& path);
 /// NotFound if there is no such file.
 Result<std::uint64_t> FileBytes(const std::string& path);
+/// The sizes of the files in the directory, as far as they can be told, together.
+[[nodiscard]] std::uintmax_t BytesOfFiles(const std::string& directory);
 /// The names of the directory's entries, ascending. NotFound if there is no such directory.
 Result<std::vector<std::string>> ListNames(const std::string& path);
 /// The names of the files that end with `ending`. Empty if there is no such directory.

@@ -20,17 +20,15 @@ class RebuildTest : public SurvivorTest {
   Result<NewCluster> RebuildFrom(const std::vector<std::string>& paths, Micros wall = kNow) {
     const auto survivors = OpenSurvivors(paths);
     EXPECT_TRUE(survivors.ok()) << survivors.status().message();
-    const auto chosen = ChooseSurvivor(survivors->sound);
+    const auto chosen = ChooseSurvivor(survivors->all);
     EXPECT_TRUE(chosen.ok()) << chosen.status().message();
     return Rebuild(survivors.value(), chosen.value(), out_, wall,
                    [this](Slot done, Slot) { progress_ = done; });
   }
   void LoseBlocks(NodeId node, Slot first, Slot last) {
-    storage::LedgerEditor editor(Path(node));
-    for (Slot slot = first; slot <= last; ++slot) {
-      editor.Delete(storage::BlockKey(slot));
-    }
-    editor.Put(storage::HolesKey(), storage::EncodeHoles({{first, last, chain_[last]->hash}}));
+    Lose(node, first, last);
+    storage::LedgerEditor(Path(node))
+        .Put(storage::HolesKey(), storage::EncodeHoles({{first, last, chain_[last]->hash}}));
   }
   [[nodiscard]] bool NothingIsLeft() const {
     return !std::filesystem::exists(out_) && !std::filesystem::exists(out_ + ".partial");
@@ -122,6 +120,7 @@ TEST_F(RebuildTest, WhatAnEarlierTryLeftIsMadeAnew) {
 TEST_F(RebuildTest, ADamagedBlockIsNamedAndNothingIsLeft) {
   Write(1, {.round = 7, .tip = 6, .decided = 6});
   storage::LedgerEditor(Path(1)).FlipBlock(3, 120);
+  storage::LedgerEditor(Path(1)).Compact();
   const auto made = RebuildFrom({Path(1)});
   EXPECT_EQ(made.status().code(), Code::kIntegrity);
   EXPECT_NE(made.status().message().find("slot 3 in " + Path(1) + "/ledger"), std::string::npos)
@@ -133,9 +132,10 @@ TEST_F(RebuildTest, AForgedBlockIsNamedAndNothingIsLeft) {
   Write(1, {.round = 7, .tip = 6, .decided = 6});
   storage::LedgerEditor(Path(1)).PutBlock(
       3, *chain::Seal(3, chain_[2]->hash, 1003, {Put("key3", "forged")}));
+  storage::LedgerEditor(Path(1)).Compact();
   const auto made = RebuildFrom({Path(1)});
   EXPECT_EQ(made.status().code(), Code::kIntegrity);
-  EXPECT_NE(made.status().message().find("slot 4"), std::string::npos) << made.status().message();
+  EXPECT_NE(made.status().message().find("slot 3"), std::string::npos) << made.status().message();
   EXPECT_TRUE(NothingIsLeft());
 }
 
@@ -151,6 +151,27 @@ TEST_F(RebuildTest, LostBlocksAreTakenFromAnotherSurvivorOrRefused) {
   ASSERT_TRUE(made.ok()) << made.status().message();
   EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
   EXPECT_TRUE(Verify(made->directories[2].path).ok);
+}
+
+TEST_F(RebuildTest, ABlockThatIsHiddenByAWrongOneIsFoundByItsHash) {
+  Write(1, {.round = 7, .tip = 6, .decided = 6});
+  storage::LedgerEditor(Path(1)).PutBlock(
+      3, *chain::Seal(3, chain_[2]->hash, 1003, {Put("key3", "forged")}));
+  const auto made = RebuildFrom({Path(1)});
+  ASSERT_TRUE(made.ok()) << made.status().message();
+  EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
+}
+
+TEST_F(RebuildTest, HeadsOverBlocksThatAreLostDoNotGoIntoTheNewCluster) {
+  Write(1, {.round = 7, .tip = 6, .decided = 6});
+  Lose(1, 6, 6);
+  const std::string heads = "/history/heads/0000000000000000000";
+  std::filesystem::create_directories(Path(1) + "/history/heads");
+  storage::WriteFile(Path(1) + heads + "6", "a note");
+  storage::WriteFile(Path(1) + heads + "7", "a note");
+  ASSERT_TRUE(RebuildFrom({Path(1)}).ok());
+  EXPECT_TRUE(std::filesystem::exists(out_ + "/node2" + heads + "6"));
+  EXPECT_FALSE(std::filesystem::exists(out_ + "/node2" + heads + "7"));
 }
 
 TEST_F(RebuildTest, AClusterThatNeverFormedHasNothingToRecover) {

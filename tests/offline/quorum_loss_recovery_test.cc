@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "common/status.h"
+#include "storage/directory/open_or_salvage.h"
 #include "tests/offline/survivor_fixture.h"
 
 namespace cairn::offline {
@@ -94,6 +95,34 @@ TEST_F(RecoverTest, TheJsonNamesEveryDirectoryWithItsCommands) {
   EXPECT_EQ(json["nodes"][1]["commands"].size(), 2U);
   EXPECT_EQ(Run({{Path(2)}, "", "test", true}), 2);
   EXPECT_EQ(nlohmann::json::parse(out_)["error"], "usage");
+}
+
+TEST_F(RecoverTest, ALedgerBehindItsGuardIsTakenAlsoAfterAStartHasPutItAside) {
+  Write(2, {.round = 7, .tip = 5, .decided = 4});
+  std::filesystem::copy(Path(2) + "/ledger", dir_.Sub("copy"));
+  Write(2, {.round = 7, .tip = 6, .decided = 5});
+  std::filesystem::remove_all(Path(2) + "/ledger");
+  std::filesystem::rename(dir_.Sub("copy"), Path(2) + "/ledger");
+  for (const std::string ledger : {"ledger", "quarantine/ledger-1"}) {
+    ASSERT_EQ(Run({{Path(2)}, dir_.Sub("out/" + ledger), "test", true}), 0) << out_;
+    const auto json = nlohmann::json::parse(out_);
+    EXPECT_EQ(json["ledger"], Path(2) + "/" + ledger);
+    EXPECT_EQ(json["tip"], 5);
+    EXPECT_EQ(json["missing"]["last"], 6);
+    ExpectSays(err_, "MISSING: slots 6..6");
+    auto directory = storage::DataDirectory::Open(Path(2), chain_[0]->hash, "test", 2).value();
+    ASSERT_TRUE(storage::OpenOrSalvage(&directory, chain_[0], {}, [](const std::string&) {}).ok());
+  }
+}
+
+TEST_F(RecoverTest, BlocksAboveALostOneAreGivenUpOnlyOnRequest) {
+  Write(2, {.round = 7, .tip = 6, .decided = 6});
+  Lose(2, 4, 4);
+  EXPECT_EQ(Run({{Path(2)}, "", "test", false}), 6);
+  ExpectSays(err_, "--up-to 3 gives up");
+  EXPECT_EQ(Run({{Path(2)}, "", "test", false, 3}), 0) << err_;
+  ExpectSays(err_, "MISSING: slots 4..6");
+  ExpectSays(out_, "up to slot 3 and");
 }
 
 TEST_F(RecoverTest, NamesThatAShellWouldReadOtherwiseAreQuoted) {

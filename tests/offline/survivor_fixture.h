@@ -74,6 +74,15 @@ class SurvivorTest : public ::testing::Test {
     ledger.value()->Commit(write);
   }
 
+  /// Leaves no version of these blocks in any file.
+  void Lose(NodeId node, Slot first, Slot last) const {
+    storage::LedgerEditor editor(Path(node));
+    for (Slot slot = first; slot <= last; ++slot) {
+      editor.Delete(storage::BlockKey(slot));
+    }
+    editor.Compact();
+  }
+
   /// What a power loss leaves behind the last record: the beginning of one that was being written.
   /// Returns the log.
   static std::string TearLog(const std::string& directory) {

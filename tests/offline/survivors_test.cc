@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/files/quarantine.h"
 #include "tests/offline/survivor_fixture.h"
 
 namespace cairn::offline {
@@ -15,9 +16,9 @@ class SurvivorsTest : public SurvivorTest {
   NodeId Chosen(const std::vector<std::string>& paths) {
     const auto survivors = OpenSurvivors(paths);
     EXPECT_TRUE(survivors.ok()) << survivors.status().message();
-    const auto chosen = ChooseSurvivor(survivors->sound);
+    const auto chosen = ChooseSurvivor(survivors->all);
     EXPECT_TRUE(chosen.ok()) << chosen.status().message();
-    return survivors->sound.at(chosen.value()).node();
+    return survivors->all.at(chosen.value()).node();
   }
   static Status StatusOf(const std::vector<std::string>& paths) {
     return OpenSurvivors(paths).status();
@@ -28,14 +29,14 @@ TEST_F(SurvivorsTest, OneThatIsAloneIsChosenAndLeftAsItWas) {
   Write(1, {.round = 3, .tip = 6, .decided = 4});
   const auto survivors = OpenSurvivors({Path(1)});
   ASSERT_TRUE(survivors.ok()) << survivors.status().message();
-  const Survivor& survivor = survivors->sound.front();
+  const Survivor& survivor = survivors->all.front();
   EXPECT_EQ(survivor.node(), 1U);
   EXPECT_EQ(survivor.head().tip, 6U);
   EXPECT_EQ(survivor.decided, 4U);
   EXPECT_EQ(survivor.time, chain_[6]->header.time);
   EXPECT_EQ(survivors->genesis->hash, chain_[0]->hash);
   EXPECT_EQ(survivors->parameters, Parameters());
-  EXPECT_EQ(ChooseSurvivor(survivors->sound).value(), 0U);
+  EXPECT_EQ(ChooseSurvivor(survivors->all).value(), 0U);
 }
 
 TEST_F(SurvivorsTest, AGreaterBallotIsWorthMoreThanALongerLog) {
@@ -69,31 +70,52 @@ TEST_F(SurvivorsTest, TwoDifferentDecidedBlocksAreNotPassedOver) {
   Write(2, {.round = 3, .tip = 5, .decided = 5});
   const auto survivors = OpenSurvivors({Path(1), Path(2)});
   ASSERT_TRUE(survivors.ok());
-  const auto chosen = ChooseSurvivor(survivors->sound);
+  const auto chosen = ChooseSurvivor(survivors->all);
   EXPECT_EQ(chosen.status().code(), Code::kIntegrity);
   for (const std::string& part : {Path(1), Path(2), std::string("slot 5")}) {
     EXPECT_NE(chosen.status().message().find(part), std::string::npos) << chosen.status().message();
   }
 }
 
-TEST_F(SurvivorsTest, NoneIsChosenInSilenceBesideADamagedOne) {
+TEST_F(SurvivorsTest, OneWithoutItsGuardCountsAndItsFlawIsNamed) {
   Write(1, {.round = 5, .tip = 6, .decided = 6});
   Write(2, {.round = 3, .tip = 5, .decided = 5});
   std::filesystem::remove(Path(1) + "/guard");
-  for (const std::vector<std::string>& named :
-       {std::vector{Path(1)}, {Path(1), Path(2)}, {Path(2), Path(1)}}) {
-    EXPECT_EQ(StatusOf(named).code(), Code::kIntegrity);
-    EXPECT_NE(StatusOf(named).message().find(Path(1) + "/guard"), std::string::npos);
-    EXPECT_NE(StatusOf(named).message().find("leave this directory out"), std::string::npos);
-  }
-  EXPECT_EQ(Chosen({Path(2)}), 2U);
+  EXPECT_EQ(Chosen({Path(2), Path(1)}), 1U);
+  EXPECT_NE(OpenSurvivors({Path(1)})->all[0].flaw.find(Path(1) + "/guard"), std::string::npos);
 }
 
-TEST_F(SurvivorsTest, NorBesideOneThatIsBehindItsGuard) {
+TEST_F(SurvivorsTest, SoDoesOneThatIsBehindItsGuard) {
   Write(1, {.round = 5, .tip = 6, .decided = 6});
   Write(2, {.round = 3, .tip = 5, .decided = 5});
   storage::LedgerEditor(Path(1)).EditHead([](storage::HeadRecord* head) { head->commits -= 1; });
-  EXPECT_NE(StatusOf({Path(2), Path(1)}).message().find("has forgotten"), std::string::npos);
+  EXPECT_EQ(Chosen({Path(2), Path(1)}), 1U);
+}
+
+TEST_F(SurvivorsTest, NoneIsChosenInSilenceBesideOneThatCantBeRead) {
+  Write(1, {.round = 5, .tip = 6, .decided = 6});
+  Write(2, {.round = 3, .tip = 5, .decided = 5});
+  std::filesystem::remove_all(Path(1) + "/ledger");
+  const Status status = StatusOf({Path(2), Path(1)});
+  EXPECT_EQ(status.code(), Code::kIntegrity);
+  EXPECT_NE(status.message().find("leave this directory out"), std::string::npos);
+}
+
+TEST_F(SurvivorsTest, OneThatHasLostItsEndGivesWayToOneThatContinuesIt) {
+  Write(1, {.round = 5, .tip = 6, .decided = 3});
+  Write(2, {.round = 3, .tip = 5, .decided = 3});
+  Lose(1, 5, 6);
+  EXPECT_EQ(Chosen({Path(1), Path(2)}), 2U);
+}
+
+TEST_F(SurvivorsTest, ALedgerInQuarantineThatThePresentOneContradictsIsLeftOut) {
+  Write(1, {.round = 9, .tip = 6, .decided = 6, .forged_from = 4});
+  ASSERT_TRUE(storage::MoveToQuarantine(Path(1), "ledger").ok());
+  ASSERT_TRUE(storage::MoveToQuarantine(Path(1), "guard").ok());
+  Write(1, {.round = 1, .tip = 5, .decided = 5});
+  const auto survivors = OpenSurvivors({Path(1)});
+  ASSERT_EQ(survivors->all.size(), 1U);
+  EXPECT_EQ(survivors->all[0].name(), Path(1));
 }
 
 TEST_F(SurvivorsTest, WhatAPowerLossToreIsReadAsItsNodeReadsIt) {
@@ -104,8 +126,8 @@ TEST_F(SurvivorsTest, WhatAPowerLossToreIsReadAsItsNodeReadsIt) {
   EXPECT_EQ(Chosen({Path(1), Path(2)}), 1U);
   const auto survivors = OpenSurvivors({Path(1)});
   ASSERT_TRUE(survivors.ok()) << survivors.status().message();
-  EXPECT_EQ(survivors->sound.front().head().tip, 6U);
-  EXPECT_EQ(survivors->sound.front().ledger->torn().size(), 1U);
+  EXPECT_EQ(survivors->all.front().head().tip, 6U);
+  EXPECT_EQ(survivors->all.front().torn.size(), 1U);
   EXPECT_EQ(storage::ReadFile(log), before);
 }
 

@@ -188,10 +188,10 @@ class Recover(ProcessTest):
 
     def test_a_survivor_that_cant_be_read_is_refused_with_words(self):
         self.lose(1, 2, 3)
-        (self.cluster[4].data / "guard").unlink()
+        shutil.rmtree(self.cluster[4].data / "ledger")
         done = self.recover(4, words=("--cluster-name", "cairn-test"))
         self.assertEqual(done.code, 6, done)
-        self.assertIn(str(self.cluster[4].data / "guard"), done.err)
+        self.assertIn(str(self.cluster[4].data / "ledger"), done.err)
         done = self.recover(4, 5, words=("--cluster-name", "cairn-test", "--json"))
         self.assertEqual(done.code, 6, done)
         self.assertIn(str(self.cluster[4].data), done.json["message"])
@@ -200,3 +200,36 @@ class Recover(ProcessTest):
         done = self.recover(5, words=("--cluster-name", "cairn-test", "--json"))
         self.assertEqual(done.code, 0, done)
         self.assertEqual(done.json["node"], 5)
+
+    def test_a_copy_of_a_running_node_is_enough_also_after_it_was_started(self):
+        """A copy takes the files one after the other: here the guard is the later one."""
+        cluster = self.cluster
+        data = cluster[4].data
+        cluster.start()
+        cluster.put("early", "in the copy")
+        cluster.settle()
+        shutil.copytree(data / "ledger", cluster.directory / "copy")
+        cluster.put("late", "not in the copy")
+        cluster.settle()
+        cluster.kill()
+        self.lose(1, 2, 3, 5)
+        shutil.rmtree(data / "ledger")
+        (cluster.directory / "copy").rename(data / "ledger")
+        name = ("--cluster-name", "cairn-test")
+        done = self.recover(4, words=(*name, "--out", cluster.directory / "first"))
+        self.assertEqual(done.code, 0, done)
+        self.assertIn("MISSING: slots", done.err)
+
+        cluster.start(4)
+        cluster[4].says("where `cairn recover` still finds it")
+        cluster[4].says("listens on")
+        cluster.kill(4)
+        done = self.recover(4, words=name)
+        self.assertEqual(done.code, 0, done)
+        self.assertIn(f"chosen: {data}/quarantine/ledger-1", done.err)
+        self.assertIn("MISSING: slots", done.err)
+        self.put_into_place(done.text)
+        cluster.start()
+        self.assert_serves_what_was_acknowledged()
+        self.assertEqual(cluster.get("early"), b"in the copy")
+        self.assertIsNone(cluster.get("late"))
