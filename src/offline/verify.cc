@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "chain/block_format.h"
+#include "offline/scratch_state.h"
+#include "offline/verify_files.h"
 #include "offline/verify_history.h"
 #include "offline/verify_state.h"
 #include "storage/directory/data_directory.h"
@@ -159,25 +161,49 @@ Status HolesText(const storage::DataDirectory& directory, const std::vector<repl
 /// The state, and its replay if there is one for the comparison.
 struct StateInDoubt {
   std::unique_ptr<storage::State> state;
+  std::unique_ptr<ScratchState> scratch;
+  std::unique_ptr<kv::MemoryTable> memory;  // If there can be no scratch.
   std::optional<StateReplay> replay;
   Status problem;
+  std::vector<std::string> notes;
 };
+
+/// An empty table for the replay of the state in `path`.
+kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger,
+                          StateInDoubt* doubt) {
+  // A merge of its tables needs their room once more.
+  auto scratch = ScratchState::Make(&ledger, 2 * storage::BytesOfFiles(path));
+  if (scratch.ok()) {
+    doubt->scratch = std::move(scratch).value();
+    doubt->scratch->state()->SetRebuilding(true);
+    return doubt->scratch->state();
+  }
+  // Said at once: the memory may not suffice.
+  std::cerr << "note: the chain is replayed in memory, not on a disk: "
+            << scratch.status().message() << ". Name another folder with TMPDIR.\n";
+  doubt->memory = std::make_unique<kv::MemoryTable>();
+  return doubt->memory.get();
+}
 
 StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger) {
   StateInDoubt doubt;
-  storage::State::Options read_only;
-  read_only.read_only = true;
-  read_only.ledger = &ledger;
-  auto state = storage::State::Open(directory.path(), read_only);
-  doubt.problem = state.ok() ? state.value()->VerifyFiles() : state.status();
-  doubt.problem = doubt.problem.ok() ? kv::CheckFormat(*state.value()) : doubt.problem;
+  auto state = OpenDerived(directory, "state", &ledger);
+  if (state.ok() && IsOfOlderFormat(*state.value())) {
+    doubt.notes.push_back(directory.Sub("state") +
+                          " has the format of an older program, and is not compared; the next "
+                          "start rebuilds it from the chain");
+    return doubt;
+  }
+  doubt.problem = state.ok() ? kv::CheckFormat(*state.value()) : state.status();
   const auto genesis = ledger.Read(0);
-  if (!doubt.problem.ok() || !genesis.ok()) {
+  // A chain with holes can't be replayed.
+  if (!doubt.problem.ok() || !genesis.ok() || !ledger.holes().empty()) {
     return doubt;
   }
   doubt.state = std::move(state).value();
   if (const auto parameters = chain::ReadGenesis(*genesis.value()); parameters.ok()) {
-    doubt.replay.emplace(doubt.state.get(), parameters->max_sessions);
+    doubt.replay.emplace(doubt.state.get(), TableForReplay(directory.Sub("state"), ledger, &doubt),
+                         parameters->max_sessions);
   }
   return doubt;
 }
@@ -251,17 +277,16 @@ VerifyReport Verify(const std::string& path) {
     return Failed({}, ledger.status());
   }
   StateInDoubt doubt = OpenState(directory.value(), *ledger.value());
-  if (!ledger.value()->holes().empty()) {
-    doubt.replay.reset();  // A chain with holes can't be replayed.
-  }
   HistoryCheck history(directory->Sub("history"));
   VerifyReport report = ChainWalk(ledger->get(), directory.operator->(),
                                   doubt.replay ? &*doubt.replay : nullptr, &history)
                             .Run();
   report.torn = ledger.value()->torn();
   report = JudgeRest(std::move(report), directory.value(), doubt);
-  return report.ok && !history.problem().ok() ? Failed(std::move(report), history.problem())
-                                              : report;
+  report.notes = doubt.notes;
+  Status rest = report.ok ? history.Finish() : Status::Ok();
+  rest = report.ok && rest.ok() ? VerifyOtherFiles(directory.value()) : rest;
+  return rest.ok() ? report : Failed(std::move(report), std::move(rest));
 }
 
 int RunVerify(const VerifyCommand& command) {
@@ -271,8 +296,10 @@ int RunVerify(const VerifyCommand& command) {
                                          nlohmann::ordered_json::error_handler_t::replace)
               << "\n";
   }
-  for (const std::string& sentence : report.torn) {
-    std::cerr << "note: " << sentence << "\n";
+  for (const auto& sentences : {report.torn, report.notes}) {
+    for (const std::string& sentence : sentences) {
+      std::cerr << "note: " << sentence << "\n";
+    }
   }
   if (!report.ok) {
     std::cerr << "cairn: " << report.problem.message() << "\n";

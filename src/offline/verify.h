@@ -34,12 +34,15 @@ struct VerifyReport {
   std::vector<std::string> besides;
   /// What a power loss left of an unfinished write, one sentence each. This is not a fault.
   std::vector<std::string> torn;
+  /// What else a person should know, one sentence each. These are no faults either.
+  std::vector<std::string> notes;
 };
 
 /// Reads every block (hash, nonce, requests root and thereby all values, link, and the tip's hash
 /// as the head names it). Then it checks whether ledger, guard and identity fit each other, whether
 /// blocks are known to be lost, and whether state/ is the replay of the chain up to the slot that
-/// it has applied. Changes nothing.
+/// it has applied (scratch_state.h says where that is made). Last come history/ with its heads, and
+/// the checksums of the ledger's tables and of versions/. Changes nothing in the directory.
 [[nodiscard]] VerifyReport Verify(const std::string& directory);
 
 /// Prints the report. Returns the exit code (6 if anything does not verify).

@@ -5,22 +5,38 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <utility>
+
+#include "chain/checkpoint.h"
 
 namespace cairn::offline {
 namespace {
 
 constexpr std::uint64_t kTileEntries = std::uint64_t{1} << chain::kLevelBits;
+constexpr std::size_t kDigitsOfAHead = 20;  // in its name; a longer one is of an interrupted write
+constexpr std::size_t kMostBytesOfAHead = std::size_t{64} << 10;
 
 }  // namespace
 
 HistoryCheck::HistoryCheck(std::string path) : path_(std::move(path)) {
   for (std::size_t i = 0; i < levels_.size(); ++i) {
     const std::string name = path_ + "/" + std::to_string(i);
-    levels_[i].file = storage::FileDescriptor(::open(name.c_str(), O_RDONLY | O_CLOEXEC));
+    const int file = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0 && errno != ENOENT) {
+      problem_ = storage::SystemError("open", name, errno);
+    }
+    levels_[i].file = storage::FileDescriptor(file);
     const off_t bytes =
         levels_[i].file.valid() ? ::lseek(levels_[i].file.get(), 0, SEEK_END) : off_t{0};
     levels_[i].count = static_cast<std::uint64_t>(std::max<off_t>(bytes, 0)) / sizeof(Hash);
+  }
+  const auto names = storage::ListFiles(path_ + "/heads", "");
+  problem_ = names.ok() ? problem_ : names.status();
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    if (name.size() == kDigitsOfAHead) {
+      kept_[std::strtoull(name.c_str(), nullptr, 10)].path = path_ + "/heads/" + name;
+    }
   }
 }
 
@@ -46,6 +62,10 @@ void HistoryCheck::Add(const Block& block) {
     return;
   }
   const std::vector<Hash> entries = tree_.Append(block.hash);
+  NoteSigners(block);
+  if (const auto kept = kept_.find(tree_.size()); kept != kept_.end()) {
+    kept->second.root = tree_.Root();
+  }
   for (std::size_t level = 0; level < entries.size() && problem_.ok(); ++level) {
     const Hash* const entry = EntryAt(level, chain::EntriesOf(level, tree_.size()) - 1);
     if (entry != nullptr && *entry != entries[level]) {
@@ -56,6 +76,70 @@ void HistoryCheck::Add(const Block& block) {
                             "which makes them again from the chain.");
     }
   }
+}
+
+void HistoryCheck::NoteSigners(const Block& block) {
+  for (const Request& request : block.requests) {
+    if (!NamesSigners(request)) {
+      continue;
+    }
+    const auto list =
+        SignersAfter(lists_.empty() ? SignerList() : lists_.back(), block.slot(), request.value);
+    if (list.ok()) {
+      origin_ = lists_.empty() ? chain::OriginOf(block.hash) : origin_;
+      lists_.push_back(list.value());
+    }
+  }
+}
+
+Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) const {
+  const Result<chain::Note> note = chain::ParseNote(bytes);
+  const std::optional<Hash>& root = kept_.at(size).root;
+  if (!note.ok() || !root) {
+    return note.status();  // A node that has forgotten keeps its heads while it learns the chain.
+  }
+  if (note->text != chain::FormatHead({origin_, size, *root})) {
+    return Status::Integrity("it is not the head of the first " + std::to_string(size) + " blocks");
+  }
+  for (const chain::NoteSignature& line : note->signatures) {
+    const std::string alone = chain::FormatNote({note->text, {line}});
+    const auto made_it = [&](const auto& member) {
+      const SignerKey& key = member.second.key;
+      return chain::HasSignature(alone, chain::VerifierOf(origin_, member.first, key)) ||
+             chain::HasSignature(alone, {origin_, chain::SignatureType::kPlain, key});
+    };
+    if (std::ranges::none_of(lists_, [&](const SignerList& list) {
+          return std::ranges::any_of(list.signers, made_it);
+        })) {
+      return Status::Integrity("one of its signatures is of no key that the chain names");
+    }
+  }
+  return std::ranges::any_of(lists_,
+                             [&](const SignerList& list) {
+                               const auto head = chain::OpenHead(bytes, origin_, list.signers);
+                               return head.ok() &&
+                                      chain::CheckQuorum(head.value(), list.signers).ok();
+                             })
+             ? Status::Ok()
+             : Status::Integrity("no majority has signed it");
+}
+
+Status HistoryCheck::Finish() const {
+  if (!problem_.ok()) {
+    return problem_;
+  }
+  for (const auto& [size, kept] : kept_) {
+    const Result<std::string> bytes = storage::ReadSmallFile(kept.path, kMostBytesOfAHead);
+    if (!bytes.ok()) {
+      return bytes.status();
+    }
+    if (const Status checked = CheckHead(size, bytes.value()); !checked.ok()) {
+      return Status::Integrity("the signed head " + kept.path +
+                               " is damaged: " + checked.message() +
+                               ". Move it away and start the node, which asks the others for it.");
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace cairn::offline

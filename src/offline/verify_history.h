@@ -1,13 +1,17 @@
 #pragma once
-// Compares the history tree in history/ (storage/history/history_files.h) with the chain.
+// Compares the history tree in history/ (storage/history/history_files.h), and the signed
+// heads that are kept beside it, with the chain.
 
 #include <array>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chain/history_tree.h"
 #include "common/block.h"
+#include "common/signers.h"
 #include "common/status.h"
 #include "storage/files/files.h"
 
@@ -20,8 +24,9 @@ class HistoryCheck {
 
   /// Call it for each block, from block 0 on. After a gap nothing is compared any more.
   void Add(const Block& block);
-  /// The first entry that does not fit the chain: Integrity. Other if a file can't be read.
-  [[nodiscard]] const Status& problem() const { return problem_; }
+  /// Call it after the last block. The first entry or head that does not fit the chain: Integrity.
+  /// Other if a file can't be read.
+  [[nodiscard]] Status Finish() const;
 
  private:
   struct Level {
@@ -31,7 +36,16 @@ class HistoryCheck {
   };
   /// Nothing if the file has no such entry.
   const Hash* EntryAt(std::size_t level, std::uint64_t index);
+  void NoteSigners(const Block& block);
+  [[nodiscard]] Status CheckHead(std::uint64_t size, const std::string& bytes) const;
 
+  struct Kept {
+    std::string path;
+    std::optional<Hash> root;  // of the chain at its size, if that goes so far
+  };
+  std::map<std::uint64_t, Kept> kept_;  // by size
+  std::string origin_;
+  std::vector<SignerList> lists_;  // all that the chain has had
   std::string path_;
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;

@@ -2,9 +2,8 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
+#include <functional>
 #include <utility>
-#include <vector>
 
 #include "common/coding.h"
 #include "common/roster.h"
@@ -17,22 +16,33 @@ namespace {
 constexpr char kNext[] =
     "Move the directory away and start the node, which rebuilds it from the chain.";
 
-/// Keys at which two tables differ, in ascending order.
-std::vector<std::string> Differences(const kv::Table& one, const kv::Table& two) {
-  std::vector<std::string> keys;
-  const auto compare = [&keys](const kv::Table& from, const kv::Table& to, bool only_missing) {
-    from.Scan("", "", [&](std::string_view key, std::string_view value) {
-      const std::optional<std::string> other = to.Get(key);
-      if (only_missing ? !other.has_value() : other != value) {
-        keys.emplace_back(key);
-      }
-      return true;
-    });
+/// Visits the keys at which two tables differ.
+void VisitDifferences(const kv::Table& one, const kv::Table& two,
+                      const std::function<void(const std::string& key)>& visit) {
+  std::uint64_t common = 0;
+  one.Scan("", "", [&](std::string_view key, std::string_view value) {
+    const std::optional<std::string> other = two.Get(key);
+    common += other ? 1 : 0;
+    if (other != value) {
+      visit(std::string(key));
+    }
+    return true;
+  });
+  std::uint64_t all = 0;
+  const auto count = [&all](std::string_view /*key*/, std::string_view /*head*/) {
+    ++all;
+    return true;
   };
-  compare(one, two, false);
-  compare(two, one, true);
-  std::sort(keys.begin(), keys.end());
-  return keys;
+  const auto look = [&](std::string_view key, std::string_view /*head*/) {
+    if (!one.GetHead(key)) {
+      visit(std::string(key));
+    }
+    return true;
+  };
+  two.ScanHeads("", "", count, nullptr);
+  if (all != common) {
+    two.ScanHeads("", "", look, nullptr);
+  }
 }
 
 /// The slot in the record of a key's entry.
@@ -51,8 +61,17 @@ std::optional<Slot> NumberAt(const std::optional<std::string>& record, std::size
 
 }  // namespace
 
-StateReplay::StateReplay(const kv::Table* stored, std::uint64_t max_sessions)
-    : stored_(stored), stands_(kv::PositionOf(*stored).value()), replayed_(&table_, max_sessions) {}
+bool IsOfOlderFormat(const kv::Table& stored) {
+  constexpr char kOldestThatIsRead = 4;
+  const std::string position = stored.Get("a").value_or("");
+  return !position.empty() && position.front() >= 1 && position.front() < kOldestThatIsRead;
+}
+
+StateReplay::StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions)
+    : stored_(stored),
+      stands_(kv::PositionOf(*stored).value()),
+      table_(table),
+      replayed_(table, max_sessions) {}
 
 void StateReplay::Apply(const Block& block) {
   if (block.slot() > stands_.applied) {
@@ -66,7 +85,7 @@ void StateReplay::Apply(const Block& block) {
 
 StateReplay::Entry StateReplay::Describe(const std::string& key) const {
   constexpr std::size_t kSlotOfSession = 1 + sizeof(Author) + 8;
-  const std::optional<std::string> record = table_.Get(key);
+  const std::optional<std::string> record = table_->Get(key);
   switch (key.empty() ? '\0' : key.front()) {
     case 'a':
       return {"where it stands", stands_.applied};
@@ -105,31 +124,34 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
         stands_.applied, replayed_.applied(), kNext);
     return Difference{stands_.applied, Status::Integrity(std::move(text))};
   }
-  std::vector<std::string> keys = Differences(table_, *stored_);
-  if (stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision()) {
-    std::erase(keys, "a");  // It may name an older format.
-  }
-  if (keys.empty()) {
-    return std::nullopt;
-  }
+  const bool stands_right =
+      stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision();
   // Finds the entry that was written at the lowest slot. Entries that the chain never wrote come
   // last.
+  std::uint64_t count = 0;
   std::string first;
   Entry entry;
-  for (const std::string& key : keys) {
+  VisitDifferences(*table_, *stored_, [&](const std::string& key) {
+    if (key == "a" && stands_right) {
+      return;  // It may name an older format.
+    }
     Entry found = Describe(key);
-    if (first.empty() || (found.slot && (!entry.slot || *found.slot < *entry.slot))) {
+    constexpr Slot kNever = ~Slot{0};
+    if (count++ == 0 || std::pair(found.slot.value_or(kNever), key) <
+                            std::pair(entry.slot.value_or(kNever), first)) {
       first = key;
       entry = std::move(found);
     }
+  });
+  if (count == 0) {
+    return std::nullopt;
   }
-  const std::string how = !stored_->Get(first) ? "is missing"
-                          : !table_.Get(first) ? "was never written by the chain"
-                                               : "is another one";
+  const std::string how = !stored_->Get(first)  ? "is missing"
+                          : !table_->Get(first) ? "was never written by the chain"
+                                                : "is another one";
   std::string text = fmt::format(
       "the state in {} differs from the replay of the chain up to slot {} in {}: {}{} {}. {}", path,
-      stands_.applied,
-      keys.size() == 1 ? "one entry" : fmt::format("{} entries, the first one", keys.size()),
+      stands_.applied, count == 1 ? "one entry" : fmt::format("{} entries, the first one", count),
       entry.what,
       entry.slot ? fmt::format(", last written at slot {},", *entry.slot) : std::string(), how,
       kNext);

@@ -1,6 +1,6 @@
 #pragma once
-// Checks whether a state is the replay of its chain: replays the chain into memory up to the slot
-// that the state has applied, and compares every entry of the two.
+// Checks whether a state is the replay of its chain: replays the chain into another table up to the
+// slot that the state has applied, and compares every entry of the two.
 
 #include <cstdint>
 #include <optional>
@@ -13,10 +13,13 @@
 
 namespace cairn::offline {
 
+/// Whether an older program wrote the state, in a format that a node does not read but rebuilds.
+[[nodiscard]] bool IsOfOlderFormat(const kv::Table& stored);
+
 class StateReplay {
  public:
-  /// Does not own `stored`. Requires: kv::CheckFormat(*stored) is ok.
-  StateReplay(const kv::Table* stored, std::uint64_t max_sessions);
+  /// Owns neither table. Requires: kv::CheckFormat(*stored) is ok; `table` is empty.
+  StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions);
 
   /// The position of the stored state in the chain.
   [[nodiscard]] const kv::Position& stands() const { return stands_; }
@@ -40,7 +43,7 @@ class StateReplay {
 
   const kv::Table* stored_;
   kv::Position stands_;
-  kv::MemoryTable table_;
+  kv::Table* table_;
   kv::StateMachine replayed_;
   Slot roster_slot_ = 0;  // slot of the last block that named the nodes' incarnations
 };

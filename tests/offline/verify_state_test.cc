@@ -29,7 +29,8 @@ class VerifyStateTest : public ::testing::Test {
     machine_.Apply(*chain_.back());
   }
   std::optional<StateReplay::Difference> Compare() {
-    StateReplay replay(&stored_, 100);
+    kv::MemoryTable table;
+    StateReplay replay(&stored_, &table, 100);
     for (const BlockPtr& block : chain_) {
       replay.Apply(*block);
     }

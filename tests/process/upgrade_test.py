@@ -46,6 +46,9 @@ class Upgrade(ProcessTest):
                 cluster = self.make_cluster(1, name="upgrade")
                 with tarfile.open(archive) as files:
                     files.extractall(cluster.directory / "node1")
+                verified = cluster.cairn("verify", str(cluster.directory / "node1"))
+                self.assertEqual(verified.code, 0, verified)
+                self.assertIn("has the format of an older program", verified.err)
                 cluster.start()
                 cluster.leader()
                 self.assertEqual(cluster.get("key1"), b"new value")

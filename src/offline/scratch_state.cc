@@ -1,0 +1,80 @@
+#include "offline/scratch_state.h"
+
+#include <fcntl.h>
+#include <fmt/core.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+namespace cairn::offline {
+namespace {
+
+constexpr std::string_view kScratchName = "cairn-verify-";
+constexpr std::string_view kRandomPart = "XXXXXX";
+
+/// Not valid unless the path is a folder of this user that no process has locked.
+storage::FileDescriptor LockFolder(const std::string& path) {
+  storage::FileDescriptor folder(
+      ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat info{};
+  const bool locked = folder.valid() && ::fstat(folder.get(), &info) == 0 &&
+                      info.st_uid == ::geteuid() && ::flock(folder.get(), LOCK_EX | LOCK_NB) == 0;
+  return locked ? std::move(folder) : storage::FileDescriptor();
+}
+
+void RemoveLeftovers(const std::string& parent) {
+  const auto names = storage::ListNames(parent);
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    if (!name.starts_with(kScratchName) ||
+        name.size() != kScratchName.size() + kRandomPart.size()) {
+      continue;
+    }
+    // A folder is locked before it gets its table.
+    const std::string path = parent + "/" + name;
+    if (const auto used = storage::Exists(path + "/replay");
+        used.ok() && used.value() && LockFolder(path).valid()) {
+      (void)storage::DeleteTree(path);
+    }
+  }
+}
+
+}  // namespace
+
+ScratchState::ScratchState(std::string path) : path_(std::move(path)), lock_(LockFolder(path_)) {}
+
+ScratchState::~ScratchState() {
+  state_.reset();
+  (void)storage::DeleteTree(path_);
+}
+
+Result<std::unique_ptr<ScratchState>> ScratchState::Make(const storage::Ledger* ledger,
+                                                         std::uintmax_t bytes) {
+  const char* const chosen = std::getenv("TMPDIR");
+  const std::string parent = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+  RemoveLeftovers(parent);
+  std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
+  if (::mkdtemp(path.data()) == nullptr) {
+    return Status::Other("no folder can be made in " + parent + ": " + storage::ErrnoText(errno));
+  }
+  std::unique_ptr<ScratchState> scratch(new ScratchState(path));
+  std::error_code unknown;
+  if (const auto free = std::filesystem::space(path, unknown).available; free < bytes) {
+    return Status::Other(
+        fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20, parent, free >> 20));
+  }
+  auto state =
+      storage::State::Open(path, {.name = "replay", .ledger = ledger, .places_values = true});
+  if (!state.ok()) {
+    return state.status();
+  }
+  scratch->state_ = std::move(state).value();
+  return scratch;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,36 @@
+#pragma once
+// A table for the replay of `cairn verify`. It is a state like a node's, so it needs no more memory
+// than a node, in a folder of its own in $TMPDIR, or else in /var/tmp, which is on a disk.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "common/status.h"
+#include "storage/files/files.h"
+#include "storage/state/state.h"
+
+namespace cairn::offline {
+
+class ScratchState {
+ public:
+  /// Large values stay in `ledger`, which must outlive it. Removes the folders that killed runs of
+  /// this user have left. Other if no folder can be made, or if fewer than `bytes` are free there.
+  static Result<std::unique_ptr<ScratchState>> Make(const storage::Ledger* ledger,
+                                                    std::uintmax_t bytes);
+  /// Removes the folder.
+  ~ScratchState();
+  ScratchState(const ScratchState&) = delete;
+  ScratchState& operator=(const ScratchState&) = delete;
+
+  [[nodiscard]] storage::State* state() const { return state_.get(); }
+
+ private:
+  explicit ScratchState(std::string path);
+
+  std::string path_;
+  storage::FileDescriptor lock_;  // Of the folder, while it is in use.
+  std::unique_ptr<storage::State> state_;
+};
+
+}  // namespace cairn::offline
