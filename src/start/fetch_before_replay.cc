@@ -24,6 +24,8 @@ constexpr int kWaitMs = 50;
 constexpr int kFetcherMessagesATurn = 64;
 constexpr Micros kPatience = 300'000;
 constexpr Micros kSayEvery = 5'000'000;
+/// For so long a leader with a majority is heard, and no block comes, before one is given up.
+constexpr Micros kLeaderWithoutBlock = 3'000'000;
 
 class BlockFetcher {
  public:
@@ -40,6 +42,11 @@ class BlockFetcher {
     return repair_.whole() || repair_.holes().back().last < needed;
   }
   [[nodiscard]] Slot missing() const { return repair_.missing(); }
+  /// The highest lost block is not known as decided, and a majority works without it.
+  [[nodiscard]] bool InVain() const {
+    return repair_.holes().back().last > ledger_->head().decided &&
+           led_last_ - led_since_ >= kLeaderWithoutBlock;
+  }
 
   void Turn() {
     const std::array<net::Port*, 2> ports = {network_, door_};
@@ -53,6 +60,8 @@ class BlockFetcher {
         Serve(message->from, *fetch);
       } else if (const auto* blocks = std::get_if<paxos::Blocks>(&message->message)) {
         Take(*blocks);
+      } else if (const auto* beat = std::get_if<paxos::Heartbeat>(&message->message)) {
+        Hear(*beat);
       }
     }
     while (const auto call = door_->Next()) {
@@ -76,6 +85,13 @@ class BlockFetcher {
     Send(peer, paxos::Fetch{range.first, range.last, true});
     ask_at_ = system::MonotonicNow() + kPatience;
   }
+  void Hear(const paxos::Heartbeat& beat) {
+    if (beat.leading && beat.satisfied) {
+      const Micros now = system::MonotonicNow();
+      led_since_ = led_last_ == 0 || now - led_last_ > kSecond ? now : led_since_;
+      led_last_ = now;
+    }
+  }
   void Take(const paxos::Blocks& blocks) {
     storage::Ledger& ledger = *ledger_;
     replica::LedgerWrite write;
@@ -85,7 +101,7 @@ class BlockFetcher {
       write.head = ledger.head();
       ledger.Commit(write);
       repair_ = replica::Repair(ledger.holes());  // Blocks that were in doubt may verify now.
-      ask_at_ = 0;
+      ask_at_ = led_since_ = led_last_ = 0;
     }
   }
   void Serve(NodeId to, const paxos::Fetch& fetch) {
@@ -113,6 +129,8 @@ class BlockFetcher {
   replica::Repair repair_;
   replica::Stamp stamp_;
   Micros ask_at_ = 0;
+  Micros led_since_ = 0;  // A leader with a majority was heard, without a pause, from then
+  Micros led_last_ = 0;   // until then.
 };
 
 }  // namespace
@@ -133,7 +151,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   if (peers.empty()) {
     return Status::Integrity(fmt::format(
         "slots {} to {} of {} are lost, and there is no other node that could have them: "
-        "put back a copy of {} if there is one",
+        "put back a copy of {} if there is one, or see what `cairn recover` makes of this one",
         holes.front().first, holes.back().last, directory.Sub("ledger"), directory.path()));
   }
   auto network = net::PeerNetwork::Open(std::move(options));
@@ -148,6 +166,13 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   BlockFetcher fetcher(network.value().get(), door.value().get(), ledger, std::move(peers));
   Micros said = 0;
   while (!fetcher.Done(needed)) {
+    if (fetcher.InVain()) {
+      return Status::NotFound(
+          fmt::format("the block of slot {} in {}, which is not decided, can't be read, and no "
+                      "other node sends "
+                      "it, though a majority works",
+                      ledger->holes().back().last, directory.Sub("ledger")));
+    }
     if (system::MonotonicNow() - said >= kSayEvery) {
       said = system::MonotonicNow();
       say(fmt::format(

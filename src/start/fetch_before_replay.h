@@ -4,6 +4,10 @@
 // and the last decided ones, which it needs in memory. If such blocks are lost, the node first asks
 // the others for them. Until it has them, it does nothing else and does not vote. It does serve its
 // own blocks, because the others may be in the same state.
+//
+// A lost block that was not known as decided may be nowhere else: perhaps no other node had accepted
+// it. The node must not vote without it (R2), so it gives up its incarnation then (R7). It does so
+// only beside a leader with a majority, which needs neither that block nor this node, and readmits it.
 
 #include <functional>
 #include <string>
@@ -15,8 +19,8 @@
 namespace cairn::start {
 
 /// Returns when the ledger has no hole that reaches up to `needed` or beyond. Errors: those of
-/// PeerNetwork::Open and ClientDoor::Open; Integrity if there is no other node to ask. `say` is
-/// called with a sentence now and then.
+/// PeerNetwork::Open and ClientDoor::Open; Integrity if there is no other node to ask; NotFound if
+/// the node must forget. `say` is called with a sentence now and then.
 Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDirectory& directory,
                          Slot needed, storage::Ledger* ledger,
                          const std::function<void(const std::string&)>& say);

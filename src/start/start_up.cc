@@ -93,13 +93,34 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   return block.value()->hash == machine.applied_hash();
 }
 
+/// Gives the node a new incarnation and an empty ledger, and starts it anew on these.
+Status ForgetAndRestart(node::DurableState* memory, const config::Cluster& cluster,
+                        const Status& why, const StartUpTalk& talk) {
+  memory->machine.reset();
+  memory->state.reset();
+  memory->ledger.reset();
+  Status status = storage::Forget(&memory->directory, why.message(), talk.say);
+  if (status.ok()) {
+    const BlockPtr genesis = chain::MakeGenesis(config::ParametersOf(cluster));
+    status = storage::OpenOrSalvage(&memory->directory, genesis, {}, talk.say).status();
+  }
+  if (!status.ok()) {
+    return status;
+  }
+  talk.restart("it has a new ledger");
+  return why;
+}
+
 /// Fetches lost blocks that the replay will need, that have the values of keys, or that the replica
 /// wants in memory.
 Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
                 const StartUpTalk& talk) {
   const Slot needed = std::min(memory->state->FirstLostValue().value_or(memory->machine->applied()),
                                memory->ledger->head().decided);
-  return FetchBeforeReplay(cluster, memory->directory, needed, memory->ledger.get(), talk.say);
+  const Status fetched =
+      FetchBeforeReplay(cluster, memory->directory, needed, memory->ledger.get(), talk.say);
+  return fetched.code() == Code::kNotFound ? ForgetAndRestart(memory, cluster, fetched, talk)
+                                           : fetched;
 }
 
 /// Opens the state machine on the state if that belongs to the chain, otherwise on an empty one.

@@ -218,14 +218,14 @@ TEST_F(StartUpTest, ADamagedBlockIsNamedBySlotAndTheStateIsLeftAlone) {
 }
 
 // R7: what was synced is gone, and with it perhaps a promise.
-TEST_F(StartUpTest, AFlippedBitInTheLedgersLogMakesTheNodeSomebodyNew) {
+TEST_F(StartUpTest, ALogThatHasLostItsEndMakesTheNodeSomebodyNew) {
   WriteChain(node_, 5, 5);
   // Not by a start, which would make a table of the log.
   const Incarnation before =
       storage::DataDirectory::OpenExisting(node_).value().identity().incarnation;
   for (const auto& entry : std::filesystem::directory_iterator(node_ + "/ledger")) {
     if (entry.path().extension() == ".log" && entry.file_size() > 200) {
-      storage::FlipBit(entry.path().string(), entry.file_size() - 60);
+      std::filesystem::resize_file(entry.path(), entry.file_size() - 60);
     }
   }
   Said said;

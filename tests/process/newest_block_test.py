@@ -1,0 +1,69 @@
+"""The newest block of an idle cluster rots: no node knows yet that it is decided."""
+
+import secrets
+import shutil
+
+from case import ProcessTest
+from cluster import wait_until
+
+
+def rot(node, needle):
+    """Flips a bit where the node's ledger has these bytes; returns the file's suffix."""
+    for path in (node.data / "ledger").iterdir():
+        content = bytearray(path.read_bytes())
+        if (at := content.find(needle.encode())) >= 0:
+            content[at] ^= 0x10
+            path.write_bytes(content)
+            return path.suffix
+    raise AssertionError(f"no file of node {node.id} has {needle}")
+
+
+class NewestBlock(ProcessTest):
+    def test_two_nodes_of_three_fetch_it_from_the_third_and_stay_who_they_are(self):
+        cluster = self.make_cluster(3).form()
+        for suffix, size in ((".log", 8), (".blocks", 20_000), (".sst", 8)):
+            value = secrets.token_hex(size)
+            cluster.put("key", value)
+            cluster.settle()
+            cluster.kill()
+            for node in (cluster[1], cluster[2]):
+                if suffix == ".sst":  # A start moves the log to a table.
+                    node.start()
+                    node.says("listens on")
+                    node.kill()
+                self.assertEqual(rot(node, value[4:12]), suffix)
+            cluster.start()
+            for node in (cluster[1], cluster[2]):
+                node.says("the blocks that were lost are back")
+            cluster.leader()
+            self.assertEqual(cluster.get("key"), value.encode())
+        self.assertNotIn("readmit", cluster.cairn("chain").text)
+        cluster.settle()
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_a_node_gives_up_a_block_that_nobody_else_had_once_the_others_work(self):
+        cluster = self.make_cluster(3).form()
+        cluster.put("key", "decided")
+        cluster.settle()
+        cluster.stop()
+        node, others = cluster[1], (2, 3)
+        for node_id in others:
+            shutil.copytree(cluster[node_id].data, cluster.directory / f"before{node_id}")
+        cluster.start()
+        value = secrets.token_hex(8)
+        cluster.put("key", value)
+        cluster.settle()
+        cluster.kill()
+        for node_id in others:  # As if the block had never reached them.
+            shutil.rmtree(cluster[node_id].data)
+            (cluster.directory / f"before{node_id}").rename(cluster[node_id].data)
+        rot(node, value)
+        cluster.start(node.id, others[0])
+        node.says("until then this node neither votes nor serves")
+        self.assertEqual(cluster.cairn("put", "--timeout", "1", "key", "other").code, 4)
+        self.assertNotIn("new incarnation", node.log())
+        cluster.start(others[1])
+        new = node.says(r"no other node sends it.*It has the new incarnation (\w+)")[1]
+        wait_until("it is readmitted", lambda: new in cluster.cairn("chain").text)
+        self.assertEqual(cluster.get("key"), b"decided")
