@@ -148,6 +148,10 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
       ->type_name("DIR");
   recover->add_option("--cluster-name", command->cluster_name,
                       "The cluster's name, for scripts (default: it is asked for)");
+  recover
+      ->add_option("--up-to", command->up_to,
+                   "Give up all blocks above this slot, if one of them is lost everywhere")
+      ->check(CLI::PositiveNumber);
   recover->add_flag("--json", command->json, "One JSON object on standard output");
   recover->callback([=] {
     *exit_code = Said(cairn::offline::RunRecover(*command, std::cin, std::cout, std::cerr));
