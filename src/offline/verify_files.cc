@@ -1,5 +1,6 @@
 #include "offline/verify_files.h"
 
+#include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/ledger/salvage_mark.h"
@@ -24,6 +25,9 @@ Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory
 }
 
 Status VerifyOtherFiles(const storage::DataDirectory& directory) {
+  if (Status key = storage::CheckSigningSeed(directory); !key.ok()) {
+    return key;
+  }
   if (Status tables = storage::VerifyTables(directory.Sub("ledger")); !tables.ok()) {
     return tables;
   }

@@ -16,7 +16,7 @@ namespace cairn::offline {
     const storage::DataDirectory& directory, const std::string& name,
     const storage::Ledger* ledger);
 
-/// Integrity if versions/ or a table of the ledger is damaged, or if a salvage is due.
+/// Integrity if the signing key, versions/ or a table of the ledger is damaged, or if a salvage is due.
 [[nodiscard]] Status VerifyOtherFiles(const storage::DataDirectory& directory);
 
 }  // namespace cairn::offline

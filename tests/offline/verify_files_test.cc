@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "offline/verify.h"
+#include "storage/directory/signing_seed.h"
 #include "storage/ledger/salvage_mark.h"
 #include "tests/common/contains.h"
 #include "tests/offline/survivor_fixture.h"
@@ -50,6 +51,12 @@ TEST_F(VerifyFilesTest, DamageInATableOfTheLedgerIsNamedThoughNoBlockStandsThere
   EXPECT_TRUE(Verify(Path(1)).ok);
   storage::FlipBit(table, 5);
   ExpectNamed(table);
+}
+
+TEST_F(VerifyFilesTest, ADamagedSigningKeyIsNamed) {
+  ASSERT_TRUE(storage::SigningSeedOf(storage::DataDirectory::OpenExisting(Path(1)).value()).ok());
+  storage::FlipBit(Path(1) + "/key.copy", 20);
+  ExpectNamed(Path(1) + "/key.copy");
 }
 
 TEST_F(VerifyFilesTest, ASalvageThatIsDueIsNamed) {
