@@ -59,6 +59,10 @@
 // because votes are counted by the log before the block. The incarnation within the ballot
 // distinguishes what the old incarnation began from what the new one begins.
 //
+// A node that has lost a block, but not the head that names it by its hash, has not forgotten. If the
+// block is undecided, the node takes no part until it has that very block again, so each of its
+// promises names the whole log that it had accepted (storage/salvage/salvage.h).
+//
 // Who may say that a node has forgotten. A directory can be valid but old (a restored backup), and
 // nothing in it says so. A node that relied on one of its later votes must be able to stop it from
 // voting against that vote, or two quorums without a common node could decide. Nothing else may

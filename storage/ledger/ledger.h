@@ -12,8 +12,8 @@
 // So a guard that is ahead of its ledger has one meaning: the ledger lost synced data. Open then
 // refuses, because a node that has forgotten must not vote (R7).
 //
-// Decided blocks may be missing: they are the same at every node, and the other nodes send them
-// again. Such holes are part of the ledger, which records their slots and the hash of their last
+// Blocks may be missing: the other nodes send them again, and their hashes show that they are the
+// same. Such holes are part of the ledger, which records their slots and the hash of their last
 // block.
 //
 // Creation is a commit like any other (genesis and a first head, commit 1, guard synced). If it is
@@ -78,7 +78,7 @@ class Ledger {
   /// The number of commits over all incarnations of the directory, including its creation. Those that
   /// only fill holes do not count.
   [[nodiscard]] std::uint64_t commits() const;
-  /// The decided blocks that this ledger has lost: ascending, not adjacent, durable. A salvage
+  /// The blocks that this ledger has lost: ascending, not adjacent, durable. A salvage
   /// finds them (salvage.h), and Commit fills them. May be called from any thread.
   [[nodiscard]] std::vector<replica::Hole> holes() const;
   /// For read_only: one sentence for each torn end that was ignored.
