@@ -1,28 +1,17 @@
 #include "kv/history.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <utility>
 
 #include "common/check.h"
-#include "common/limits.h"
 
 namespace cairn::kv {
 namespace {
 
-/// What one part may read from the ledger: blocks, and their bytes. More would hold up a turn.
-constexpr std::size_t kMostBlocks = 64;
-constexpr std::size_t kMostBlockBytes = 512 * 1024;
-/// Bytes of blocks that are kept between calls: the newest ones, for those who watch.
-constexpr std::size_t kMostKeptBytes = std::size_t{4} << 20;
-/// Keys that one part looks through for deleted ones, at most.
-constexpr std::size_t kMostDeleted = 8192;
 /// Bytes that reading any block counts for, however small it is.
 constexpr std::size_t kBesideBlock = 1024;
-/// Changes of one part that the index does not have, at most: each may take a read of the state.
-constexpr std::size_t kMostCountedBack = 512;
-/// Bytes that those reads may load from files. The next call goes on from the ages that they found.
+/// Bytes that counting back may load from files. The next call goes on from the ages that it found.
 constexpr std::uint64_t kMostLoadedBytes = std::uint64_t{4} << 20;
 
 Status IndexLags() { return Status::Unavailable("the index of versions has not caught up"); }
@@ -41,13 +30,21 @@ Entry Shown(const api::RangeCall& call, Entry entry) {
   return entry;
 }
 
+/// Ends the part before this one of its entries.
+void CutBefore(std::size_t place, api::RangePart* part) {
+  part->next = std::move(part->entries[place].key);
+  part->entries.resize(place);
+  part->count = place;
+}
+
 }  // namespace
 
 bool IsIn(const api::RangeCall& range, std::string_view key) {
   return key >= range.from && (range.to.empty() || key < range.to);
 }
 
-Result<api::RangePart> History::Read(const api::RangeCall& call) {
+Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimits& limits) {
+  limits_ = limits;
   Forget();
   read_blocks_ = read_bytes_ = 0;
   const bool is_change = call.view == api::View::kChanges;
@@ -81,7 +78,7 @@ Result<const Changes*> History::ChangesIn(Slot slot) {
 }
 
 void History::Forget() {
-  while (told_bytes_ > kMostKeptBytes && told_.size() > 1) {
+  while (told_bytes_ > limits_.kept_bytes && told_.size() > 1) {
     told_bytes_ -= told_.begin()->second.bytes;
     told_.erase(told_.begin());
   }
@@ -109,7 +106,7 @@ Result<History::Told*> History::Tell(Slot slot) {
 }
 
 bool History::HasToldEnough() const {
-  return read_blocks_ >= kMostBlocks || read_bytes_ >= kMostBlockBytes;
+  return read_blocks_ >= limits_.blocks || read_bytes_ >= limits_.block_bytes;
 }
 
 Result<Entry> History::EntryOf(std::string_view key, const Version& version) {
@@ -137,62 +134,79 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
   if (!call.to.empty() && call.to <= call.from) {
     return part;
   }
-  // What is there now and was there then. Nothing: the key has changed since, and is looked up.
-  std::map<std::string, std::optional<Entry>> found;
+  // The index alone says which keys there were. The state would have to step over all that were deleted.
+  const bool with_values = !call.keys_only && !call.count_only;
+  std::vector<std::size_t> unchanged;  // places of entries whose values the state has
   std::size_t bytes = 0;
-  machine_->store().Scan(call.from, call.to, [&](const Entry& entry) {
-    if (found.size() == kMaxRangeEntries || bytes >= kMaxRangeBytes) {
-      part.next = entry.key;
+  Status status;
+  const auto is_complete = [&] { return call.limit != 0 && part.count == call.limit; };
+  const auto add = [&](std::string_view key, const Version& version, bool is_newest) {
+    if (is_complete() || part.entries.size() >= limits_.entries || bytes >= limits_.bytes ||
+        HasToldEnough()) {
       return false;
     }
-    const bool same = entry.revision <= call.revision;
-    bytes += SizeOf(entry);  // It was read, whether or not it is shown.
-    found.emplace(entry.key, same ? std::optional(entry) : std::nullopt);
-    return true;
-  });
-  const std::string stopped = index_->VisitDeleted(
-      call.from, part.next.empty() ? call.to : part.next, call.revision, kMostDeleted,
-      [&found](std::string_view key) { found.emplace(key, std::nullopt); });
-  part.next = stopped.empty() ? part.next : stopped;
-  bytes = 0;
-  for (auto& [key, entry] : found) {
-    if (!part.next.empty() && key >= part.next) {
-      break;
-    }
-    if (bytes >= kMaxRangeBytes || HasToldEnough()) {
-      part.next = key;
-      break;
-    }
-    const std::optional<Version> version = entry ? std::nullopt : index_->Find(key, call.revision);
-    if (version && !version->deleted()) {
-      Result<Entry> then = call.keys_only || call.count_only
-                               ? Result<Entry>(WithoutValue(key, *version))
-                               : EntryOf(key, *version);
+    ++part.count;
+    bytes += key.size();
+    if (with_values && !is_newest) {
+      Result<Entry> then = EntryOf(key, version);
       if (!then.ok()) {
-        return then.status();
+        status = then.status();
+        return false;
       }
-      entry = std::move(then).value();
-    }
-    if (entry) {
-      ++part.count;
-      bytes += SizeOf(*entry);
-      if (!call.count_only) {
-        part.entries.push_back(Shown(call, *std::move(entry)));
+      bytes += then->value.size();
+      part.entries.push_back(std::move(then).value());
+    } else if (!call.count_only) {
+      if (with_values) {
+        unchanged.push_back(part.entries.size());
       }
+      part.entries.push_back(WithoutValue(key, version));
     }
-    if (call.limit != 0 && part.count == call.limit) {
-      part.next.clear();
-      break;
-    }
+    return true;
+  };
+  part.next = index_->VisitAt(call.from, call.to, call.revision, limits_.versions, add);
+  if (!status.ok()) {
+    return status;
+  }
+  TakePresentValues(unchanged, &part);
+  if (is_complete()) {
+    part.next.clear();
   }
   return part;
+}
+
+void History::TakePresentValues(const std::vector<std::size_t>& places,
+                                api::RangePart* part) const {
+  if (places.empty()) {
+    return;
+  }
+  std::vector<Entry>& entries = part->entries;
+  const Store& store = machine_->store();
+  auto place = places.begin();
+  std::size_t bytes = 0;
+  store.ScanHeads({entries[*place].key, api::KeyAfter(entries[places.back()].key)},
+                  [&](const EntryView& present) {
+                    bytes += present.bytes();  // It may have been read, wanted or not.
+                    if (present.key == entries[*place].key) {
+                      entries[*place++].value = store.Load(present).value;
+                    }
+                    return place != places.end() && bytes < limits_.bytes;
+                  });
+  CAIRN_CHECK(place != places.begin(), "the state has the newest version of a key");
+  const std::size_t known = place == places.end() ? entries.size() : *place;
+  std::size_t fitting = 0;
+  for (bytes = 0; fitting < known && bytes < limits_.bytes; ++fitting) {
+    bytes += SizeOf(entries[fitting]);
+  }
+  if (fitting < entries.size()) {
+    CutBefore(fitting, part);
+  }
 }
 
 Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
   api::RangePart part{.slot = machine_->applied(), .compacted = machine_->compacted()};
   std::vector<Version> versions;
-  const std::size_t most =
-      std::min<std::size_t>(call.limit == 0 ? kMostBlocks : call.limit, kMostBlocks);
+  const std::size_t most = std::min<std::size_t>(
+      {call.limit == 0 ? limits_.blocks : call.limit, limits_.blocks, limits_.entries});
   index_->Visit(call.from, call.revision == 0 ? machine_->revision() : call.revision,
                 [&](const Version& version) {
                   if (versions.size() == most) {
@@ -207,7 +221,7 @@ Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
                 });
   std::size_t bytes = 0;
   for (const Version& version : versions) {
-    if (bytes >= kMaxRangeBytes || HasToldEnough()) {
+    if (bytes >= limits_.bytes || HasToldEnough()) {
       part.revision = version.revision;
       break;
     }
@@ -274,14 +288,16 @@ Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& c
                                                          api::RangePart* part) {
   std::vector<Place> found;
   std::size_t bytes = 0;
+  // Half of the blocks' bytes are left for counting back.
   for (Slot slot = SlotAfter(call.revision);
-       slot <= machine_->applied() && read_bytes_ < kMaxCatchUpBytes; ++slot) {
+       slot <= machine_->applied() && 2 * read_bytes_ < limits_.block_bytes; ++slot) {
     const Result<Told*> told = Tell(slot);
     if (!told.ok()) {
       return told.status();
     }
     const Changes& changes = told.value()->changes;
-    const std::size_t most = slot <= index_->slot() ? kMaxRangeEntries : kMostCountedBack;
+    const std::size_t most =
+        slot <= index_->slot() ? limits_.entries : std::min(limits_.entries, limits_.counted_back);
     Revision last = 0;
     std::uint32_t place = 0;  // among the changes of the revision
     for (std::size_t i = 0; i < changes.all().size(); ++i) {
@@ -293,7 +309,7 @@ Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& c
       if (sent || !IsIn(call, change.key)) {
         continue;
       }
-      if (found.size() >= most || bytes >= kMaxRangeBytes) {
+      if (found.size() >= most || bytes >= limits_.bytes) {
         part->revision = change.revision - 1;
         part->place = place;
         return found;
@@ -332,7 +348,7 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
   const std::uint64_t load_until = table.loaded_bytes() + kMostLoadedBytes;
   for (Slot slot = machine_->applied(); slot >= first; --slot) {
     const Result<Told*> told =
-        read_bytes_ < kMostBlockBytes || told_.contains(slot) ? Tell(slot) : IndexLags();
+        read_bytes_ < limits_.block_bytes || told_.contains(slot) ? Tell(slot) : IndexLags();
     if (!told.ok()) {
       return told.status();
     }

@@ -15,6 +15,7 @@
 
 #include "api/range.h"
 #include "common/status.h"
+#include "kv/part_limits.h"
 #include "kv/state_machine.h"
 #include "kv/version_index.h"
 
@@ -30,13 +31,14 @@ class History {
   /// What an applied block changed; valid until the next call of this object. The newest blocks stay in
   /// memory, so that reads of their changes need no ledger. An error of `read` is passed on.
   [[nodiscard]] Result<const Changes*> ChangesIn(Slot slot);
-  /// The first part of what the call asks for, within the limits of a part (common/limits.h).
+  /// The first part of what the call asks for, within the limits.
   /// FutureRevision if the store has not reached the revision of a kAt, and Compacted if the call begins
   /// below the revision that was compacted. Versions end with the one that the key had there. An error of
   /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied;
   /// a call for recent changes may also succeed when it is repeated.
   /// Requires: the view is not kPresent.
-  [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call);
+  [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call,
+                                            const PartLimits& limits = {});
 
  private:
   /// A block that was read, and what it changed.
@@ -50,6 +52,8 @@ class History {
   using Place = std::pair<Slot, std::size_t>;
 
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
+  /// Gives the entries at these places the values that the state has. Ends the part where it is too large.
+  void TakePresentValues(const std::vector<std::size_t>& places, api::RangePart* part) const;
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
   /// Finds the changes of the first part, and sets where the part ends.
@@ -74,7 +78,8 @@ class History {
   ReadBlock read_;
   std::map<Slot, Told> told_;
   std::size_t told_bytes_ = 0;
-  std::size_t read_blocks_ = 0;  // for this part
+  PartLimits limits_;  // of this part
+  std::size_t read_blocks_ = 0;
   std::size_t read_bytes_ = 0;
 };
 

@@ -2,6 +2,7 @@
 // Ranges of keys, read part by part.
 
 #include "api/call.h"
+#include "kv/part_limits.h"
 #include "kv/state_machine.h"
 
 namespace cairn::kv {
@@ -13,10 +14,11 @@ struct ReadPoint {
   Revision compacted = 0;
 };
 
-/// Reads the first part of the range, within the limits of a part (common/limits.h).
+/// Reads the first part of the range, within the limits.
 [[nodiscard]] api::RangePart ReadRange(const TableView& table, const ReadPoint& at,
-                                       const api::RangeCall& range);
+                                       const api::RangeCall& range, const PartLimits& limits = {});
 /// As above, from the present state.
-[[nodiscard]] api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range);
+[[nodiscard]] api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
+                                       const PartLimits& limits = {});
 
 }  // namespace cairn::kv

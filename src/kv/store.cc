@@ -5,6 +5,10 @@ namespace {
 
 std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
 
+std::string EndOf(std::string_view to) {
+  return to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
+}
+
 Entry EntryOf(const EntryView& entry, bool with_value) {
   std::string_view value;
   const RecordHead head = DecodeRecord(entry.record, &value);
@@ -26,12 +30,22 @@ Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView&)>& visit, bool heads_only,
                  const TableView::Take& take) {
-  const std::string end = to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
+  const std::string end = EndOf(to);
   const auto see = [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record});
   };
   heads_only ? table.ScanHeads(Prefixed(from), end, see, take)
              : table.Scan(Prefixed(from), end, see);
+}
+
+std::string ScanSomeEntries(const TableView& table, std::string_view from, std::string_view to,
+                            const std::function<bool(const EntryView&)>& visit,
+                            const TableView::Some& how) {
+  const auto see = [&](std::string_view key, std::string_view record) {
+    return visit({key.substr(1), record});
+  };
+  const std::string rest = table.ScanSome(Prefixed(from), EndOf(to), see, how);
+  return rest.empty() ? rest : rest.substr(1);
 }
 
 std::string_view Store::TableKey(std::string_view key) {

@@ -37,6 +37,11 @@ struct EntryView {
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView& entry)>& visit, bool heads_only = false,
                  const TableView::Take& take = nullptr);
+/// As ScanEntries, but it may give up, and returns the key at which it did (TableView::ScanSome).
+[[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
+                                          std::string_view to,
+                                          const std::function<bool(const EntryView& entry)>& visit,
+                                          const TableView::Some& how);
 
 class Store {
  public:

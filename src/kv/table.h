@@ -40,6 +40,20 @@ class TableView {
                          const Take& /*take*/) const {
     Scan(from, to, visit);
   }
+
+  struct Some {
+    bool heads_only = false;  ///< As ScanHeads, with `take`.
+    Take take = nullptr;
+    std::size_t most_erased = 0;  ///< 0: no limit.
+  };
+  /// Like Scan or ScanHeads, but it may give up when it has stepped over so many erased entries. Then it
+  /// returns where the rest begins, which is after `from` and may be no entry's key; otherwise nothing.
+  /// Nodes differ in what they step over: it may limit a read, never a change (R11).
+  [[nodiscard]] virtual std::string ScanSome(std::string_view from, std::string_view to,
+                                             const Visit& visit, const Some& how) const {
+    how.heads_only ? ScanHeads(from, to, visit, how.take) : Scan(from, to, visit);
+    return {};
+  }
 };
 
 class Table : public TableView {

@@ -1,6 +1,6 @@
 #include "kv/version_index.h"
 
-#include <limits>
+#include <utility>
 
 #include "common/check.h"
 #include "common/coding.h"
@@ -10,6 +10,9 @@ namespace {
 
 constexpr std::uint8_t kFormat = 2;
 constexpr std::string_view kPositionKey = "a";
+constexpr std::size_t kRevisionBytes = 8;
+/// A scan steps over so many versions of one key; then a new scan is cheaper. That counts as many again.
+constexpr std::size_t kFewVersions = 32;
 
 std::string NewestKey(std::string_view key) { return "n" + std::string(key); }
 std::string BlockKey(Slot slot) { return "b" + OrderedU64(slot); }
@@ -24,6 +27,21 @@ std::string VersionsOf(std::string_view key) {
     }
   }
   return prefix.append("\0\1", 2);
+}
+
+/// The inverse of VersionsOf.
+std::string KeyOf(std::string_view versions) {
+  std::string key;
+  for (std::size_t i = 1; i + 2 < versions.size(); ++i) {
+    key += versions[i];
+    i += versions[i] == '\0' ? 1 : 0;
+  }
+  return key;
+}
+
+/// What follows all versions of a key.
+std::string After(const std::string& versions) {
+  return versions + std::string(kRevisionBytes + 1, '\xff');
 }
 
 std::string Encode(const Version& version) {
@@ -131,30 +149,57 @@ std::optional<Version> VersionIndex::Find(std::string_view key, Revision at) con
 void VersionIndex::Visit(std::string_view key, Revision at,
                          const std::function<bool(const Version&)>& visit) const {
   const std::string prefix = VersionsOf(key);
-  table_->Scan(prefix + OrderedU64(~at), prefix + std::string(9, '\xff'),
+  table_->Scan(prefix + OrderedU64(~at), After(prefix),
                [&](std::string_view found, std::string_view encoded) {
                  const Revision revision = ~ParseOrderedU64(found.substr(prefix.size()));
                  return visit(Decode(encoded, revision));
                });
 }
 
-std::string VersionIndex::VisitDeleted(std::string_view from, std::string_view to, Revision at,
-                                       std::size_t most,
-                                       const std::function<void(std::string_view)>& visit) const {
+std::string VersionIndex::VisitAt(std::string_view from, std::string_view to, Revision at,
+                                  std::size_t most, const VisitKey& visit) const {
+  std::optional<std::string> begin = VersionsOf(from);  // of the next scan
   std::string stopped;
-  table_->Scan(NewestKey(from), to.empty() ? "o" : NewestKey(to),
-               [&](std::string_view key, std::string_view newest) {
-                 if (most-- == 0) {
-                   stopped = key.substr(1);
-                   return false;
-                 }
-                 Reader r(newest);
-                 const Revision since = r.U64();
-                 if (r.U64() == 0 && since > at) {
-                   visit(key.substr(1));
-                 }
-                 return true;
-               });
+  std::size_t looked = 0;
+  std::string prefix;  // of the key whose versions these are
+  std::size_t passed = 0;
+  bool is_newest = true;
+  bool is_found = false;
+  const auto look = [&](std::string_view row, std::string_view encoded) {
+    const std::string_view versions = row.substr(0, row.size() - kRevisionBytes);
+    if (versions != prefix) {
+      if (looked >= most) {
+        stopped = KeyOf(versions);
+        return false;
+      }
+      prefix = versions;
+      passed = 0;
+      is_newest = true;
+      is_found = false;
+    }
+    ++looked;
+    const Revision revision = ~ParseOrderedU64(row.substr(versions.size()));
+    if (!is_found && revision <= at) {
+      is_found = true;
+      const Version version = Decode(encoded, revision);
+      if (!version.deleted() && !visit(KeyOf(prefix), version, is_newest)) {
+        stopped = KeyOf(prefix);
+        return false;
+      }
+    }
+    is_newest = false;
+    if (++passed < kFewVersions) {
+      return true;
+    }
+    begin = is_found ? After(prefix) : prefix + OrderedU64(~at);
+    passed = 0;
+    looked += kFewVersions;
+    return false;
+  };
+  const std::string end = to.empty() ? "w" : VersionsOf(to);
+  while (const std::optional<std::string> first = std::exchange(begin, std::nullopt)) {
+    table_->Scan(*first, end, look);
+  }
   return stopped;
 }
 

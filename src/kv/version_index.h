@@ -64,12 +64,14 @@ class VersionIndex {
   /// The versions of the key up to this revision, newest first, until visit returns false.
   void Visit(std::string_view key, Revision at,
              const std::function<bool(const Version& version)>& visit) const;
-  /// Visits the keys with from <= key < to (an empty `to`: to the end) that are deleted now, and were not
-  /// yet deleted at this revision, in order. Looks at `most` keys at most, deleted or not; returns the one
-  /// at which it stopped, or nothing at the end.
-  [[nodiscard]] std::string VisitDeleted(
-      std::string_view from, std::string_view to, Revision at, std::size_t most,
-      const std::function<void(std::string_view key)>& visit) const;
+  /// `is_newest`: the key has not changed since.
+  using VisitKey =
+      std::function<bool(std::string_view key, const Version& version, bool is_newest)>;
+  /// Visits the keys with from <= key < to (an empty `to`: to the end) that existed at this revision, in
+  /// order, until visit returns false. It begins no further key when it has looked at `most` versions, of
+  /// any revision. Returns the key at which it stopped, or nothing at the end.
+  [[nodiscard]] std::string VisitAt(std::string_view from, std::string_view to, Revision at,
+                                    std::size_t most, const VisitKey& visit) const;
 
  private:
   Table* table_;

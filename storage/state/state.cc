@@ -26,46 +26,6 @@ std::size_t LimitOf(std::size_t limit, const std::string& path) {
 
 }  // namespace
 
-/// What a snapshot holds on to. The overlays are freed by the writer's thread.
-class State::Kept final : public kv::TableView {
- public:
-  explicit Kept(Impl* impl)
-      : impl_(impl),
-        active_(impl->active),
-        frozen_(impl->frozen),
-        mark_(impl->active->SetMark()),
-        written_(impl->db->GetSnapshot()),
-        tallies_(impl->PresentTallies()) {}
-  ~Kept() override {
-    impl_->db->ReleaseSnapshot(written_);
-    impl_->writer->Discard(std::move(active_));
-    impl_->writer->Discard(std::move(frozen_));
-  }
-  Kept(const Kept&) = delete;
-  Kept& operator=(const Kept&) = delete;
-
-  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
-    impl_->Scan(Layers(), from, to, visit);
-  }
-  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                 const Take& take) const override {
-    impl_->ScanHeads(Layers(), from, to, visit, take);
-  }
-
- private:
-  [[nodiscard]] StateLayers Layers() const {
-    impl_->active->Settle();
-    return {active_.get(), frozen_.get(), mark_, written_, &tallies_};
-  }
-
-  Impl* impl_;
-  std::shared_ptr<const Overlay> active_;
-  std::shared_ptr<const Overlay> frozen_;
-  Overlay::Mark mark_;
-  const rocksdb::Snapshot* written_;
-  Tallies tallies_;
-};
-
 State::Impl::~Impl() {
   writer.reset();
   std::uint64_t errors = 0;
@@ -122,7 +82,7 @@ void State::Impl::Freeze() {
   CAIRN_CHECK(writer != nullptr, "a state that was opened read-only is not written");
   frozen = std::move(active);
   placed_bytes = 0;
-  active = std::make_shared<Overlay>(frozen->was_walked());
+  active = std::make_shared<Overlay>(options.is_scanned || frozen->was_walked());
   writer->Start(frozen);
 }
 
@@ -217,43 +177,11 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key) {
   return remembered->Find(key);
 }
 
-StateLayers State::Impl::Present() const {
-  active->Settle();
-  return {.active = active.get(), .frozen = frozen.get()};
-}
-
-const Tallies& State::Impl::PresentTallies() {
-  std::uint64_t version = 0;
-  if (!db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version) ||
-      version != tallied_version) {
-    if (const rocksdb::Status status = ReadTallies(db.get(), &tallies); !status.ok()) {
-      Fail("read", status);
-    }
-    tallied_version = version;
-  }
-  return tallies;
-}
-
-void State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
-                       const Visit& visit) const {
-  ScanHeads(layers, from, to, [&](std::string_view key, std::string_view record) {
-    return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
-                                        : visit(key, record);
-  });
-}
-
-void State::Impl::ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
-                            const Visit& visit, const Take& take) const {
-  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, take);
-  if (!status.ok()) {
-    Fail("read", status);
-  }
-}
-
 Result<std::unique_ptr<State>> State::Open(const std::string& directory, const Options& options) {
   auto impl = std::make_unique<Impl>();
   impl->path = AbsolutePath(directory) + "/" + options.name;
   impl->options = options;
+  impl->active = std::make_shared<Overlay>(options.is_scanned);
   impl->placed = PlacedValues(options.ledger, options.read_bytes);
   impl->options.overlay_bytes = LimitOf(options.overlay_bytes, impl->path);
   impl->options.replay_bytes = LimitOf(options.replay_bytes, impl->path);
@@ -332,22 +260,6 @@ void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_
 void State::Put(std::string_view key, std::string_view value) { impl_->active->Put(key, value); }
 
 void State::Erase(std::string_view key) { impl_->active->Erase(key); }
-
-void State::Scan(std::string_view from, std::string_view to, const Visit& visit) const {
-  impl_->Scan(impl_->Present(), from, to, visit);
-}
-
-void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                      const Take& take) const {
-  StateLayers layers = impl_->Present();
-  layers.tallies = take ? &impl_->PresentTallies() : nullptr;
-  impl_->ScanHeads(layers, from, to, visit, take);
-}
-
-std::unique_ptr<const kv::TableView> State::Snapshot() {
-  impl_->active->Settle();
-  return std::make_unique<Kept>(impl_.get());
-}
 
 void State::BeginBlock(const Block& block) {
   if (impl_->options.places_values) {

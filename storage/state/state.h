@@ -43,6 +43,8 @@ class State final : public kv::Table {
     /// Bytes of memory for the cache of reads from RocksDB, and for that of placed values. A full one
     /// is emptied.
     std::size_t read_bytes = std::size_t{24} << 20;
+    /// Most reads are scans: the overlays sort their entries as they come.
+    bool is_scanned = false;
     bool read_only = false;       ///< For verify: changes nothing.
     std::string name = "state";   ///< Of its folder in the data directory.
     rocksdb::Env* env = nullptr;  ///< Null: the real one. Tests pass one that loses data or fails.
@@ -77,6 +79,8 @@ class State final : public kv::Table {
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
   void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
                  const Take& take) const override;
+  [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                                     const Some& how) const override;
   void BeginBlock(const Block& block) override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;

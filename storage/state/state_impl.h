@@ -23,7 +23,7 @@ struct State::Impl {
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;
   std::unique_ptr<StateWriter> writer;  // None if read-only.
-  std::shared_ptr<Overlay> active = std::make_shared<Overlay>();
+  std::shared_ptr<Overlay> active;
   std::shared_ptr<const Overlay> frozen;  // Null, or the overlay that the writer is writing.
   /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
   /// it.
@@ -53,10 +53,8 @@ struct State::Impl {
   /// Stops if the value of that record could not be loaded.
   [[nodiscard]] std::string Loaded(std::string_view record, Result<std::string> whole) const;
   void Forget();
-  void Scan(const StateLayers& layers, std::string_view from, std::string_view to,
-            const Visit& visit) const;
-  void ScanHeads(const StateLayers& layers, std::string_view from, std::string_view to,
-                 const Visit& visit, const Take& take = nullptr) const;
+  [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
+                                 std::string_view to, const Visit& visit, const Some& how) const;
   [[nodiscard]] StateLayers Present() const;
   /// Those of the files that RocksDB has now.
   const Tallies& PresentTallies();

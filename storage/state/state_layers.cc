@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "kv/record.h"
+#include "rocksdb/perf_context.h"
 #include "storage/files/rocks.h"
 
 namespace cairn::storage {
@@ -30,18 +31,27 @@ std::optional<std::string_view> Least(const Overlay::Cursor& a, const Overlay::C
 class WrittenCursor {
  public:
   WrittenCursor(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::string_view from,
-                std::string_view to)
+                std::string_view to, std::size_t most_erased)
       : db_(db), bound_(ToSlice(to)) {
+    options_.max_skippable_internal_keys = most_erased;  // in one step
     options_.fill_cache = false;
     options_.snapshot = snapshot;
     options_.iterate_upper_bound = to.empty() ? nullptr : &bound_;
     Seek(from);
   }
 
-  /// Empty at the end, and after an error.
+  /// Empty at the end, after an error, and when it has given up.
   [[nodiscard]] const std::optional<std::string_view>& key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return at_->value().ToStringView(); }
-  [[nodiscard]] rocksdb::Status status() const { return at_->status(); }
+  [[nodiscard]] rocksdb::Status status() const {
+    return gave_up_at_ ? rocksdb::Status::OK() : at_->status();
+  }
+  /// Set if one step met too many erased entries: it has passed all keys before this one.
+  [[nodiscard]] const std::optional<std::string>& gave_up_at() const { return gave_up_at_; }
+  /// The erased entries that it has stepped over.
+  [[nodiscard]] std::size_t erased() const {
+    return counters_->internal_delete_skipped_count - erased_before_;
+  }
 
   void Next() {
     if (++passed_ == kManyEntries) {
@@ -75,7 +85,14 @@ class WrittenCursor {
     at_->Seek(ToSlice(key));
     Look();
   }
-  void Look() { key_ = at_->Valid() ? std::optional(at_->key().ToStringView()) : std::nullopt; }
+  void Look() {
+    key_ = at_->Valid() ? std::optional(at_->key().ToStringView()) : std::nullopt;
+    std::string key;
+    if (!key_ && at_->status().IsIncomplete() &&
+        at_->GetProperty("rocksdb.iterator.internal-key", &key).ok()) {
+      gave_up_at_ = std::move(key);
+    }
+  }
 
   rocksdb::DB* db_;
   const rocksdb::Slice bound_;
@@ -84,6 +101,9 @@ class WrittenCursor {
   std::optional<std::string_view> key_;
   std::optional<TallyCursor> stretches_;
   std::size_t passed_ = 0;
+  std::optional<std::string> gave_up_at_;
+  const rocksdb::PerfContext* counters_ = rocksdb::get_perf_context();
+  std::uint64_t erased_before_ = counters_->internal_delete_skipped_count;
 };
 
 }  // namespace
@@ -101,23 +121,34 @@ std::optional<std::string> On(std::optional<std::string> below, const Overlay::E
 
 rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::string_view from,
                            std::string_view to, const kv::TableView::Visit& visit,
-                           const kv::TableView::Take& take) {
-  WrittenCursor written(db, layers.written, from, to);
+                           const kv::TableView::Some& how, std::string* rest) {
+  WrittenCursor written(db, layers.written, from, to, how.most_erased);
   Overlay::Cursor active(layers.active, from, to, layers.mark);
   Overlay::Cursor frozen(layers.frozen, from, to);
+  std::size_t erased = 0;  // in the overlays
+  const auto gives_up_at = [&](std::string_view key) {
+    if (how.most_erased != 0 && erased + written.erased() >= how.most_erased && key > from) {
+      *rest = key;
+    }
+    return !rest->empty();
+  };
   while (true) {
     const std::optional<std::string_view> key = Least(active, frozen);
     // Most entries are in no overlay: nothing is copied.
     while (written.key() && (!key || *written.key() < *key)) {
-      if (take && written.Skip(*layers.tallies, key.value_or(to), take)) {
+      if (how.take && written.Skip(*layers.tallies, key.value_or(to), how.take)) {
         continue;
       }
-      if (!visit(*written.key(), written.value())) {
+      if (gives_up_at(*written.key()) || !visit(*written.key(), written.value())) {
         return rocksdb::Status::OK();
       }
       written.Next();
     }
-    if (!key || (!written.key() && !written.status().ok())) {
+    if (written.gave_up_at() && (!key || *key >= *written.gave_up_at())) {
+      *rest = *written.gave_up_at();
+      return rocksdb::Status::OK();
+    }
+    if (!key || (!written.key() && !written.status().ok()) || gives_up_at(*key)) {
       return written.status();
     }
     const bool in_written = written.key() == key;
@@ -128,6 +159,7 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
     if (value && !visit(*key, *value)) {
       return rocksdb::Status::OK();
     }
+    erased += value ? 0 : 1;
     if (top != nullptr) {
       active.Next();
     }

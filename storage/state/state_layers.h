@@ -24,10 +24,11 @@ struct StateLayers {
 /// What the key has when `entry` (null: none) lies on top of `below`.
 [[nodiscard]] std::optional<std::string> On(std::optional<std::string> below,
                                             const Overlay::Entry* entry);
-/// As kv::TableView::ScanHeads; `take` requires tallies. Returns an error of RocksDB.
+/// As kv::TableView::ScanSome, of heads; `take` requires tallies. Sets `rest` if it gives up. Returns an
+/// error of RocksDB.
 [[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
                                          std::string_view from, std::string_view to,
                                          const kv::TableView::Visit& visit,
-                                         const kv::TableView::Take& take);
+                                         const kv::TableView::Some& how, std::string* rest);
 
 }  // namespace cairn::storage

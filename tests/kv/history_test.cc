@@ -58,8 +58,9 @@ class HistoryTest : public ::testing::Test {
   Entries ReadAll(api::RangeCall call) {
     Entries all;
     for (;;) {
-      const Result<api::RangePart> part = history_.Read(call);
+      const Result<api::RangePart> part = history_.Read(call, limits_);
       EXPECT_TRUE(part.ok());
+      EXPECT_LE(part->entries.size(), limits_.entries);
       for (Entry entry : part->entries) {
         entry.time = 0;
         all.push_back(std::move(entry));
@@ -88,6 +89,7 @@ class HistoryTest : public ::testing::Test {
   std::vector<BlockPtr> chain_;
   History history_{&machine_, &index_, [this](Slot slot) { return chain_.at(slot - 1); }};
   Slot indexed_ = ~Slot{0};  // the index lacks later blocks
+  PartLimits limits_;
   StoreModel model_;
   std::map<Revision, std::map<std::string, Entry>> past_;
 };
@@ -105,6 +107,36 @@ TEST_F(HistoryTest, TheStoreIsAtEachRevisionAsItWas) {
   EXPECT_EQ(
       history_.Read({.view = api::View::kAt, .revision = machine_.revision() + 1}).status().code(),
       Code::kFutureRevision);
+}
+
+TEST_F(HistoryTest, ThePastIsTheSameWhicheverLimitEndsItsParts) {
+  Build(9, 300);
+  for (const auto limit : {&PartLimits::entries, &PartLimits::bytes, &PartLimits::blocks,
+                           &PartLimits::block_bytes, &PartLimits::versions}) {
+    for (Revision revision = 1; revision <= machine_.revision(); revision += 37) {
+      for (const api::RangeCall& call :
+           {api::RangeCall{.view = api::View::kAt, .revision = revision},
+            {.from = "u", .view = api::View::kVersions, .revision = revision},
+            {.to = "v", .view = api::View::kChanges, .revision = revision}}) {
+        limits_ = {};
+        const Entries whole = ReadAll(call);
+        limits_.kept_bytes = 0;
+        limits_.*limit = 1 + revision % 3;
+        ASSERT_EQ(ReadAll(call), whole) << revision;
+      }
+    }
+  }
+}
+
+TEST_F(HistoryTest, DeletedKeysDoNotMakeAPartLongerThanClientsAccept) {
+  std::vector<Request> puts;
+  for (Sequence i = 1; i <= kMaxRangeEntries + 1; ++i) {
+    puts.push_back({1, i, i, 0, Op::kPut, "k" + std::to_string(10'000 + i), "v"});
+  }
+  Add(puts);
+  const Revision before = machine_.revision();
+  Add({{2, 1, 1, 0, Op::kDel, "k10001", {}}});
+  EXPECT_EQ(ReadAll({.view = api::View::kAt, .revision = before}).size(), puts.size());
 }
 
 TEST_F(HistoryTest, APastThatWasCompactedIsReadByThoseOnlyWhoHadBegun) {

@@ -213,9 +213,7 @@ void Doors::ServeRange(NodeId node, const api::RangeCall& call, Slot point, cons
     return;
   }
   if (world_->machine(node).applied() >= point) {
-    Past& past =
-        pasts_.try_emplace({node, world_->life(node)}, &world_->machine(node), &world_->disk(node))
-            .first->second;
+    Past& past = pasts_.try_emplace({node, world_->life(node)}, world_, node).first->second;
     const Result<api::RangePart> part = past.Read(call, random_);
     on_reply(part.ok() ? part.value() : Refusal(part.status().code(), "it can't be read"));
   } else if (tries > 0) {

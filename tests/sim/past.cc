@@ -1,36 +1,80 @@
 #include "sim/past.h"
 
-#include <algorithm>
+#include <array>
 
+#include "common/check.h"
 #include "kv/range.h"
 
 namespace cairn::sim {
 namespace {
 
-/// Ends the part before one of its entries, as the limits of a part would. Requires: a call for changes
-/// has a range with all keys of transactions.
-void CutBefore(std::size_t at, const api::RangeCall& call, api::RangePart* part) {
-  const api::Entry next = part->entries.at(at);
-  part->entries.resize(at);
-  part->count = at;
-  if (call.view == api::View::kChanges) {
-    const auto sent = std::ranges::count(part->entries, next.revision, &api::Entry::revision);
-    part->revision = next.revision - 1;
-    part->place =
-        static_cast<std::uint32_t>(sent) + (part->revision == call.revision ? call.place : 0);
-  } else if (call.view == api::View::kVersions) {
-    part->revision = next.revision;
-  } else {
-    part->next = next.key;
+struct SmallLimit {
+  std::size_t kv::PartLimits::* limit;
+  std::size_t most;
+  Situation crossed;
+};
+constexpr std::array<SmallLimit, 8> kSmallLimits = {{
+    {&kv::PartLimits::entries, 2, Situation::kPartEndedByEntries},
+    {&kv::PartLimits::entries, 6, Situation::kPartEndedByEntries},
+    {&kv::PartLimits::bytes, 40, Situation::kPartEndedByBytes},
+    {&kv::PartLimits::erased, 4, Situation::kPartEndedByErased},
+    {&kv::PartLimits::blocks, 4, Situation::kPartEndedByBlocks},
+    {&kv::PartLimits::block_bytes, 16'000, Situation::kPartEndedByBlockBytes},
+    {&kv::PartLimits::versions, 40, Situation::kPartEndedByVersions},
+    {&kv::PartLimits::counted_back, 4, Situation::kPartEndedByCountingBack},
+}};
+
+/// A table with an erased entry behind each of its entries.
+class WithErased final : public kv::TableView {
+ public:
+  explicit WithErased(const kv::TableView* table) : table_(table) {}
+
+  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
+    table_->Scan(from, to, visit);
   }
+  [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                                     const Some& how) const override {
+    std::string rest;
+    std::size_t erased = 0;
+    table_->Scan(from, to, [&](std::string_view key, std::string_view value) {
+      const bool goes_on = visit(key, value);
+      if (goes_on && ++erased == how.most_erased) {
+        rest = api::KeyAfter(std::string(key));
+      }
+      return goes_on && rest.empty();
+    });
+    return rest;
+  }
+
+ private:
+  const kv::TableView* table_;
+};
+
+bool HasRest(const api::RangeCall& call, const api::RangePart& part, Revision present) {
+  return call.view == api::View::kChanges    ? part.revision < present
+         : call.view == api::View::kVersions ? part.revision != 0
+                                             : !part.next.empty();
+}
+
+/// A client drops a part that is too large, and asks for the rest of a part for ever.
+void CheckPart(const api::RangeCall& call, const api::RangePart& part,
+               const kv::PartLimits& limits) {
+  CAIRN_CHECK(part.entries.size() <= limits.entries, "a part has no more entries than its limit");
+  std::size_t bytes = 0;
+  for (const api::Entry& entry : part.entries) {
+    CAIRN_CHECK(bytes < limits.bytes, "only the last entry of a part exceeds its bytes");
+    bytes += entry.key.size() + entry.value.size();
+  }
+  CAIRN_CHECK(part.next.empty() || part.next > call.from, "a part makes progress");
 }
 
 }  // namespace
 
-Past::Past(const kv::StateMachine* machine, const Disk* disk)
-    : machine_(machine),
-      disk_(disk),
-      history_(machine, &index_, [disk](Slot slot) { return disk->Read(slot); }) {}
+Past::Past(World* world, NodeId node)
+    : world_(world),
+      machine_(&world->machine(node)),
+      disk_(&world->disk(node)),
+      history_(machine_, &index_, [this](Slot slot) { return disk_->Read(slot); }) {}
 
 void Past::IndexUpTo(Slot slot) {
   while (index_.slot() < slot) {
@@ -39,31 +83,39 @@ void Past::IndexUpTo(Slot slot) {
   }
 }
 
-Result<api::RangePart> Past::Read(const api::RangeCall& call, Random& random) {
-  if (call.count_only && random.Chance(0.5)) {  // A count is cut where its entries would be.
-    api::RangeCall with_entries = call;
-    with_entries.count_only = false;
-    const Result<api::RangePart> read = Read(with_entries, random);
-    if (!read.ok()) {
-      return read.status();
-    }
-    api::RangePart part = read.value();
-    part.entries.clear();
-    return part;
+Result<api::RangePart> Past::ReadWithin(const api::RangeCall& call, const kv::PartLimits& limits) {
+  if (call.view == api::View::kPresent) {
+    return kv::ReadRange(WithErased(&machine_->store().table()),
+                         {machine_->applied(), machine_->revision(), machine_->compacted()}, call,
+                         limits);
   }
+  Result<api::RangePart> part = history_.Read(call, limits);
+  if (part.status().code() == Code::kUnavailable) {
+    IndexUpTo(machine_->applied());
+    part = history_.Read(call, limits);
+  }
+  return part;
+}
+
+Result<api::RangePart> Past::Read(const api::RangeCall& call, Random& random) {
   if (random.Chance(0.1)) {
     IndexUpTo(random.Below(machine_->applied() + 1));
   }
-  Result<api::RangePart> part =
-      call.view == api::View::kPresent ? kv::ReadRange(*machine_, call) : history_.Read(call);
-  if (part.status().code() == Code::kUnavailable) {
-    IndexUpTo(machine_->applied());
-    part = history_.Read(call);
+  kv::PartLimits limits;
+  if (random.Chance(0.3)) {
+    limits.kept_bytes = 0;
   }
-  if (part.ok() && part->entries.size() > 1 && random.Chance(0.5)) {
-    api::RangePart cut = part.value();
-    CutBefore(1 + random.Below(part->entries.size() - 1), call, &cut);
-    return cut;
+  const SmallLimit& small = kSmallLimits.at(random.Below(kSmallLimits.size()));
+  limits.*small.limit = 1 + random.Below(small.most);
+  Result<api::RangePart> part = ReadWithin(call, limits);
+  if (part.ok()) {
+    CheckPart(call, part.value(), limits);
+  }
+  if (part.ok() && HasRest(call, part.value(), machine_->revision())) {
+    const Result<api::RangePart> whole = ReadWithin(call, {});
+    if (whole.ok() && !HasRest(call, whole.value(), machine_->revision())) {
+      world_->Note(small.crossed);
+    }
   }
   return part;
 }

@@ -1,25 +1,29 @@
 #pragma once
 // Ranges and the past at a node of a world, as src/node serves them: the real code of src/kv reads the
-// node's state and disk. The index of versions lags by chance, and parts end early by chance, so that a
-// few keys are enough for pages and for revisions that come in fragments.
+// node's state and disk. The index of versions lags by chance. One limit of a part (kv/part_limits.h) is
+// small by chance, so that a few keys are enough to cross each of them.
 
 #include "kv/history.h"
 #include "sim/disk.h"
 #include "sim/random.h"
+#include "sim/world.h"
 
 namespace cairn::sim {
 
 class Past {
  public:
   /// Owns nothing. It serves one life of the node.
-  Past(const kv::StateMachine* machine, const Disk* disk);
+  Past(World* world, NodeId node);
 
   /// The first part of any range call, from what the node has applied. Errors: those of kv::History.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call, Random& random);
 
  private:
   void IndexUpTo(Slot slot);
+  [[nodiscard]] Result<api::RangePart> ReadWithin(const api::RangeCall& call,
+                                                  const kv::PartLimits& limits);
 
+  World* world_;
   const kv::StateMachine* machine_;
   const Disk* disk_;
   kv::MemoryTable table_;

@@ -126,6 +126,46 @@ TEST_F(TalliesTest, PartsAreThoseOfAScanWhileFilesAreWrittenAndMergedBesideASnap
   EXPECT_GT(skipped, kKeys);
 }
 
+TEST_F(TalliesTest, PartsThatEndAtDeletedKeysMissNothing) {
+  constexpr std::size_t kKeys = 1'500;
+  const auto keys_of = [](const kv::TableView& table, api::RangeCall range, std::size_t erased) {
+    std::pair<std::vector<api::Entry>, std::uint64_t> all;
+    do {
+      const api::RangePart part = kv::ReadRange(table, {}, range, {.erased = erased});
+      all.first.insert(all.first.end(), part.entries.begin(), part.entries.end());
+      all.second += part.count;
+      EXPECT_TRUE(part.next.empty() || part.next > range.from);
+      range.from = part.next > range.from ? part.next : "";
+    } while (!range.from.empty());
+    return all;
+  };
+  std::mt19937_64 random(2);
+  std::unique_ptr<const kv::TableView> snapshot;
+  kv::MemoryTable then;
+  for (int round = 0; round < 40; ++round) {
+    if (round % 10 == 1) {
+      snapshot = state_->Snapshot();
+      then = model_;
+    }
+    Change(random() % kKeys, 1 + random() % 600, round % 2 == 1 ? std::nullopt : std::optional(1));
+    ASSERT_TRUE(random() % 2 == 0 || state_->Flush().ok());
+    const api::RangeCall range{.count_only = round % 3 == 0};
+    const std::size_t erased = 30 + random() % 50;
+    ASSERT_EQ(keys_of(*state_, range, erased), keys_of(model_, range, 0)) << round;
+    ASSERT_TRUE(!snapshot || keys_of(*snapshot, range, erased) == keys_of(then, range, 0)) << round;
+  }
+}
+
+TEST_F(TalliesTest, DeletedKeysAreNotTakenForMoreByWhoAsksForOneMore) {
+  Write(0, 500, 1);
+  Write(2, 498, std::nullopt);
+  const kv::PartLimits few{.erased = 50};
+  const api::RangePart part = kv::ReadRange(*state_, {}, {.limit = 3}, few);
+  EXPECT_EQ(part.count, 1U);
+  EXPECT_EQ(part.next, Key(1));
+  EXPECT_EQ(kv::ReadRange(*state_, {}, {.from = Key(1), .limit = 2}, few).next, "");
+}
+
 TEST_F(TalliesTest, ARottenTallyIsDamage) {
   Write(0, 2'000, 1);
   state_.reset();

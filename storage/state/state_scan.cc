@@ -1,0 +1,107 @@
+// Scans of the state (state.h), and of its snapshots.
+
+#include <utility>
+
+#include "storage/state/state.h"
+#include "storage/state/state_impl.h"
+
+namespace cairn::storage {
+
+/// What a snapshot holds on to. The overlays are freed by the writer's thread.
+class State::Kept final : public kv::TableView {
+ public:
+  explicit Kept(Impl* impl)
+      : impl_(impl),
+        active_(impl->active),
+        frozen_(impl->frozen),
+        mark_(impl->active->SetMark()),
+        written_(impl->db->GetSnapshot()),
+        tallies_(impl->PresentTallies()) {}
+  ~Kept() override {
+    impl_->db->ReleaseSnapshot(written_);
+    impl_->writer->Discard(std::move(active_));
+    impl_->writer->Discard(std::move(frozen_));
+  }
+  Kept(const Kept&) = delete;
+  Kept& operator=(const Kept&) = delete;
+
+  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
+    (void)ScanSome(from, to, visit, {});
+  }
+  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                 const Take& take) const override {
+    (void)ScanSome(from, to, visit, {.heads_only = true, .take = take});
+  }
+  [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                                     const Some& how) const override {
+    return impl_->Scan(Layers(), from, to, visit, how);
+  }
+
+ private:
+  [[nodiscard]] StateLayers Layers() const {
+    impl_->active->Settle();
+    return {active_.get(), frozen_.get(), mark_, written_, &tallies_};
+  }
+
+  Impl* impl_;
+  std::shared_ptr<const Overlay> active_;
+  std::shared_ptr<const Overlay> frozen_;
+  Overlay::Mark mark_;
+  const rocksdb::Snapshot* written_;
+  Tallies tallies_;
+};
+
+StateLayers State::Impl::Present() const {
+  active->Settle();
+  return {.active = active.get(), .frozen = frozen.get()};
+}
+
+const Tallies& State::Impl::PresentTallies() {
+  std::uint64_t version = 0;
+  if (!db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version) ||
+      version != tallied_version) {
+    if (const rocksdb::Status status = ReadTallies(db.get(), &tallies); !status.ok()) {
+      Fail("read", status);
+    }
+    tallied_version = version;
+  }
+  return tallies;
+}
+
+std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
+                              const Visit& visit, const Some& how) const {
+  const Visit load = [&](std::string_view key, std::string_view record) {
+    return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
+                                        : visit(key, record);
+  };
+  std::string rest;
+  const rocksdb::Status status =
+      ScanLayers(db.get(), layers, from, to, how.heads_only ? visit : load, how, &rest);
+  if (!status.ok()) {
+    Fail("read", status);
+  }
+  return rest;
+}
+
+void State::Scan(std::string_view from, std::string_view to, const Visit& visit) const {
+  (void)ScanSome(from, to, visit, {});
+}
+
+void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
+                      const Take& take) const {
+  (void)ScanSome(from, to, visit, {.heads_only = true, .take = take});
+}
+
+std::string State::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                            const Some& how) const {
+  StateLayers layers = impl_->Present();
+  layers.tallies = how.take ? &impl_->PresentTallies() : nullptr;
+  return impl_->Scan(layers, from, to, visit, how);
+}
+
+std::unique_ptr<const kv::TableView> State::Snapshot() {
+  impl_->active->Settle();
+  return std::make_unique<Kept>(impl_.get());
+}
+
+}  // namespace cairn::storage
