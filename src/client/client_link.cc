@@ -58,6 +58,18 @@ api::Answer RefusalAnswer(net::RefusalWatch::Refusal refusal, const std::string&
   return answer;
 }
 
+/// Stands for a reply whose call is not known.
+api::ClientReply StandInFor(const Status& failure) {
+  api::ClientReply reply;
+  reply.body = api::Answer{failure.code(), failure.message(), 0, {}, 0};
+  return reply;
+}
+
+Status Unreadable(const std::string& why) {
+  return Status::Other("the node sent a reply that this client can't accept: " + why +
+                       "; run the newest version of cairn on both sides");
+}
+
 }  // namespace
 
 struct ClientContext::Impl {
@@ -194,16 +206,14 @@ struct ClientLink::Impl {
   std::optional<api::ClientReply> Take() {
     while (decoder.left() > 0 || Receive()) {
       if (!opened.ok()) {
-        api::ClientReply reply;
-        reply.body = api::Answer{opened.code(), opened.message(), 0, {}, 0};
-        return reply;
+        return StandInFor(opened);
       }
       if (decoder.left() == 0) {
         continue;
       }
-      if (Result<api::ClientReply> reply = decoder.Next(); reply.ok()) {
-        return std::move(reply).value();
-      }
+      Result<api::ClientReply> reply = decoder.Next();
+      return reply.ok() ? std::move(reply).value()
+                        : StandInFor(Unreadable(reply.status().message()));
     }
     return Refused();
   }
@@ -239,6 +249,7 @@ struct ClientLink::Impl {
     }
     while (frame.more() && net::TryReceive(socket, frame)) {
     }
+    opened = Unreadable("it has several frames");
     return true;
   }
 };

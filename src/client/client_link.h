@@ -60,7 +60,7 @@ class ClientLink {
   /// The number of queued calls. If the link is closed now, they were surely not sent.
   [[nodiscard]] std::size_t unsent() const;
   /// Returns the next reply and waits at most `timeout_ms` for it; nothing if none came. For a
-  /// frame that can't be accepted, such as one of another version, returns an Answer with id 0 that
+  /// frame or reply that can't be accepted, such as one of another version, returns an Answer with id 0 that
   /// says so. If the node and this client do not accept each other's keys, all queued calls are dropped,
   /// and the first of them gets an Answer with the reason.
   std::optional<api::ClientReply> Receive(int timeout_ms);

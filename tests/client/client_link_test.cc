@@ -59,6 +59,25 @@ TEST(ClientLinkTest, ACallIsAnsweredByItsId) {
   EXPECT_TRUE(link->Connected());
 }
 
+TEST(ClientLinkTest, AReplyThatCannotBeAcceptedIsNamedAndNotDropped) {
+  Nodes nodes(1);
+  const auto link = Connect(nodes[1].options);
+  ASSERT_TRUE(link->Send({.id = 7, .body = api::RangeCall{}}).ok());
+  ASSERT_TRUE(link->Send({.id = 8, .body = api::Read{"key"}}).ok());
+  ASSERT_TRUE(nodes.RunUntil([&] {
+    link->Flush();
+    return nodes[1].calls.size() == 2;
+  }));
+  const api::RangePart too_long{.entries = std::vector<api::Entry>(kMaxRangeEntries + 1)};
+  nodes[1].door->Reply(nodes[1].calls.front().address, too_long);
+  nodes[1].calls.erase(nodes[1].calls.begin());
+  const api::ClientReply first = Await(nodes, *link).value();
+  ASSERT_EQ(first.id, 0U);
+  const std::string& words = std::get<api::Answer>(first.body).message;
+  EXPECT_NE(words.find("can't accept: its entries do not add up"), std::string::npos) << words;
+  EXPECT_EQ(Await(nodes, *link).value().id, 8U);
+}
+
 TEST(ClientLinkTest, CallsLeaveTogetherOnceThereIsNothingToBeRead) {
   Nodes nodes(1);
   const auto link = Connect(nodes[1].options);
