@@ -2,6 +2,7 @@
 // For whom a thread works. A request over HTTP is served by one thread from its beginning to its end, so
 // that all calls which the thread makes for it are calls of the same client.
 
+#include <functional>
 #include <memory>
 
 #include "api/permission.h"
@@ -21,6 +22,21 @@ class Asker {
 
  private:
   std::shared_ptr<const api::Caller> before_;
+};
+
+/// While this object lives, long work on its thread can find out that nobody waits for it any more.
+class Audience {
+ public:
+  explicit Audience(std::function<bool()> has_gone);
+  ~Audience();
+  Audience(const Audience&) = delete;
+  Audience& operator=(const Audience&) = delete;
+
+  /// False if the thread has no audience.
+  [[nodiscard]] static bool HasGone();
+
+ private:
+  std::function<bool()> before_;
 };
 
 /// For calls that this program makes for itself. It may read everything.

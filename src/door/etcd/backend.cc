@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kMostBytes = std::size_t{32} << 20;
 // How old the term in a header may be, and what is known of the leader.
 constexpr Micros kTermAge = kSecond;
+// A read is long if it goes on after so many bytes. A part may also end early and empty, at deleted keys.
+constexpr std::size_t kLongReadBytes = std::size_t{128} << 10;
 // Reads that wait until a longer one ends.
 constexpr int kMostLongReads = 16;
 
@@ -100,7 +102,8 @@ void Backend::Head(Revision revision, etcdserverpb::ResponseHeader* header) {
 
 Refusal Backend::Now(api::RangePart* now, bool stale) {
   const Asker asker(ThisProgram());  // the client may have no right to read all keys
-  return Get(api::RangeCall{.limit = 1, .count_only = true, .stale = stale}, now);
+  // An empty range costs nothing, however many keys were deleted.
+  return Get(api::RangeCall{.from = "a", .to = "a", .count_only = true, .stale = stale}, now);
 }
 
 Refusal Backend::HeadNow(etcdserverpb::ResponseHeader* header) {
@@ -115,19 +118,29 @@ Refusal Backend::HeadNow(etcdserverpb::ResponseHeader* header) {
 Refusal Backend::Visit(api::RangeCall call, const std::function<bool(api::RangePart&)>& take) {
   Waiting waiting(&long_reads_);
   std::unique_lock turn(long_read_, std::defer_lock);
+  std::size_t bytes = 0;
   for (;;) {
     api::RangePart part;
     if (Refusal refusal = Get(call, &part); !refusal.ok()) {
       return refusal;
     }
+    for (const api::Entry& entry : part.entries) {
+      bytes += sizeof entry + entry.key.size() + entry.value.size();
+    }
     if (!take(part) || part.next.empty() || (call.limit != 0 && part.count >= call.limit)) {
       return {};
     }
-    if (!turn.owns_lock()) {
-      if (!Script::MayWait() || !waiting.Join()) {
+    if (!Script::MayWait()) {
+      return TooBusy();
+    }
+    if (!turn.owns_lock() && bytes >= kLongReadBytes) {
+      if (!waiting.Join()) {
         return TooBusy();
       }
       turn.lock();
+    }
+    if (Audience::HasGone()) {
+      return Doubtful();
     }
     // The node has reached the revision, so its own state will do.
     call.from = part.next;

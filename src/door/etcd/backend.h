@@ -75,7 +75,7 @@ class Backend {
                              : Refuse(GrpcCode::kUnknown, "the node gave an unexpected answer");
   }
   /// Reads a range to its end, or to call.limit, as it was at one revision: passes on one part after the
-  /// other until `take` returns false.
+  /// other until `take` returns false, or the client has gone (asker.h).
   Refusal Visit(api::RangeCall call, const std::function<bool(api::RangePart&)>& take);
   /// The same as a whole, if it is not too large for one response.
   Refusal Read(api::RangeCall call, Picture* picture);

@@ -1,10 +1,12 @@
 #include "door/etcd/remote_api.h"
 
+#include <atomic>
 #include <deque>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "door/asker.h"
 #include "door/etcd/message_wire.h"
 #include "door/etcd/methods.h"
 #include "door/etcd/watch_stream.h"
@@ -62,6 +64,7 @@ class MethodCall final : public GrpcReceiver, public std::enable_shared_from_thi
     dialogues_->Begin(
         caller_,
         [self = shared_from_this(), room = message.room, request, response] {
+          const Audience audience([&self] { return self->is_over_.load(); });
           response->Clear();
           return self->method_->serve(self->backend_, *request, response.get());
         },
@@ -93,7 +96,7 @@ class MethodCall final : public GrpcReceiver, public std::enable_shared_from_thi
   std::deque<GrpcMessage> waiting_;
   bool is_busy_ = false;
   bool has_ended_ = false;
-  bool is_over_ = false;
+  std::atomic<bool> is_over_ = false;  // long work reads it on another thread
 };
 
 /// Auth.Authenticate: the one call that needs no token. The token is the password.

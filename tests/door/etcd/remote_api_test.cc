@@ -19,6 +19,9 @@ using etcdserverpb::WatchResponse;
 using testing::MemoryNode;
 using Client = door::testing::GrpcClient;
 
+/// A range that begins here has one part after the other, for ever.
+constexpr char kEndless[] = "endless";
+
 /// A door, a loop that answers its calls, and a client.
 class RemoteApiTest : public ::testing::Test {
  protected:
@@ -58,10 +61,17 @@ class RemoteApiTest : public ::testing::Test {
                    ADD_FAILURE() << line;
                  }};
   std::atomic<bool> over_ = false;
+  std::atomic<int> parts_ = 0;  // of the endless range
   std::thread loop_{[this] {
     while (!over_) {
       if (auto call = door_.Next()) {
-        door_.Reply(call->address, *node_.Answer(call->body));
+        const auto* range = std::get_if<api::RangeCall>(&call->body);
+        if (range != nullptr && range->from == kEndless) {
+          door_.Reply(call->address, api::RangePart{.next = kEndless});
+          ++parts_;
+        } else {
+          door_.Reply(call->address, *node_.Answer(call->body));
+        }
       }
     }
   }};
@@ -79,6 +89,24 @@ TEST_F(RemoteApiTest, RefusalsHaveTheCodesAndTextsThatClientsCompare) {
   EXPECT_EQ(client_.Call("/etcdserverpb.Maintenance/Snapshot", "").code, "12");
   EXPECT_EQ(client_.Call("/v3lockpb.Lock/Lock", "").code, "12");
   EXPECT_EQ(client_.Call("/etcdserverpb.Auth/Authenticate", "").code, "9");
+}
+
+TEST_F(RemoteApiTest, ALongReadEndsWhenItsClientHasGone) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(kEndless);
+  const std::int32_t stream = client_.Begin("/etcdserverpb.KV/Range");
+  client_.Send(stream, GrpcFrame(request.SerializeAsString()));
+  client_.EndRequest(stream);
+  while (parts_ < 10) {
+    client_.Ping();
+  }
+  client_.Reset(stream);
+  client_.Ping();
+  const int parts = parts_;
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_EQ(Put("key", "value"), "0");
+  }
+  EXPECT_LE(parts_, parts + 2);
 }
 
 TEST_F(RemoteApiTest, KeepAlivesAreAnsweredInOrderAndEndWithTheClient) {
