@@ -38,6 +38,29 @@ Result<Reply> Expect(Result<api::ReplyBody> reply) {
                                  "another version?");
 }
 
+/// Whether the node says that it can't read something: it mends its disk, or makes its index.
+bool IsNotReady(const Result<api::ReplyBody>& reply) {
+  const auto* answer = reply.ok() ? std::get_if<api::Answer>(&reply.value()) : nullptr;
+  return answer != nullptr &&
+         (answer->code == Code::kUnavailable || answer->code == Code::kIntegrity);
+}
+
+/// Once a node has said that it is not ready, asks again until the time is over.
+Result<api::ReplyBody> AskUntilReady(const Environment& environment, Micros timeout,
+                                     const std::function<Result<api::ReplyBody>()>& ask) {
+  const Micros deadline = environment.now() + timeout;
+  Result<api::ReplyBody> reply = ask();
+  for (Micros pause = NextPause(0); IsNotReady(reply) && environment.now() + pause < deadline;
+       pause = NextPause(pause)) {
+    environment.sleep(pause);
+    // A node restarts to mend its disk, and is silent meanwhile.
+    if (Result<api::ReplyBody> again = ask(); again.status().code() != Code::kUnavailable) {
+      reply = std::move(again);
+    }
+  }
+  return reply;
+}
+
 void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report) {
   if (!sender.ok()) {
     report->reason = sender.message();
@@ -170,7 +193,8 @@ Result<NodeId> Client::FirstThatAnswers() {
 
 Status Client::Chain(NodeId node, Slot from, std::optional<Slot> to,
                      const std::function<void(const Block&, Slot)>& visit) {
-  if (node == 0) {
+  const bool any_node = node == 0;
+  if (any_node) {
     const Result<NodeId> first = FirstThatAnswers();
     if (!first.ok()) {
       return first.status();
@@ -184,9 +208,22 @@ Status Client::Chain(NodeId node, Slot from, std::optional<Slot> to,
   Slot next = from;
   Slot last = from;  // The first part says how far the chain reaches.
   BlockPtr previous;
+  const auto ask = [&] {
+    Result<api::ReplyBody> reply = Ask(node, api::ChainCall{next, last}, true);
+    for (auto other = links_.begin(); any_node && IsNotReady(reply) && other != links_.end();
+         ++other) {
+      Result<api::ReplyBody> its = Ask(other->first, api::ChainCall{next, last}, true);
+      const auto* part = its.ok() ? std::get_if<api::ChainPart>(&its.value()) : nullptr;
+      if (part != nullptr && part->tip >= last) {
+        node = other->first;
+        reply = std::move(its);
+      }
+    }
+    return reply;
+  };
   while (next <= last) {
     const Result<api::ChainPart> part =
-        Expect<api::ChainPart>(Ask(node, api::ChainCall{next, last}, true));
+        Expect<api::ChainPart>(AskUntilReady(environment_, options_.timeout, ask));
     if (!part.ok()) {
       return part.status();
     }
@@ -226,7 +263,10 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
     Exchange exchange("get", false, options, &environment_, &links_, &view_);
     return exchange.Run([&range]() -> api::CallBody { return range; });
   }
-  Result<api::RangePart> part = Expect<api::RangePart>(Ask(node, range, true));
+  const auto ask = [&] { return Ask(node, range, true); };
+  Result<api::RangePart> part = Expect<api::RangePart>(
+      range.view == api::View::kPresent ? ask()
+                                        : AskUntilReady(environment_, options_.timeout, ask));
   OperationResult result = ResultOf(part.status());
   if (part.ok()) {
     result.node = node;

@@ -1,6 +1,7 @@
 #pragma once
 // Everything that a node remembers, open. The start-up hands it to the event loop.
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -23,6 +24,8 @@ struct DurableState {
   replica::Recovered recovered;
   chain::SignerSeed seed = {};  ///< Of the key with which it signs heads.
   std::unique_ptr<storage::HistoryStore> history = nullptr;
+  /// Begins this program again, for damage that can't wait for the end of a turn (start/restart.h).
+  std::function<void(const std::string& why)> restart = nullptr;
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

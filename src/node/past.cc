@@ -25,16 +25,20 @@ constexpr std::size_t kSmallReply = 256;
 constexpr std::size_t kMostWaiting = 20'000;
 
 /// The index is derived, and need not survive damage.
-storage::State::Options TableOptions(const std::string& directory) {
+storage::State::Options TableOptions(const DurableState* durable) {
   return {// What is read is written again at once, and then found in the overlay.
           .read_bytes = std::size_t{256} << 10,
+          .is_scanned = true,
           .name = kName,
-          .on_damage = [directory](const Status& damage) {
-            const auto moved = storage::MoveToQuarantine(directory, kName);
-            StopNow(Status::Integrity(
-                damage.message() + " Start the node again: it makes the index of versions anew. " +
-                (moved.ok() ? "The damaged one is kept in " + moved.value()
-                            : moved.status().message())));
+          .on_damage = [durable](const Status& damage) {
+            const auto moved = storage::MoveToQuarantine(durable->directory.path(), kName);
+            const std::string why =
+                damage.message() + " " +
+                (moved.ok() ? "It was moved to " + moved.value() : moved.status().message());
+            if (durable->restart) {
+              durable->restart(why);
+            }
+            StopNow(Status::Integrity(why));
           }};
 }
 
@@ -66,7 +70,7 @@ Result<BlockPtr> Past::Read(Slot slot) const {
 Status Past::Open() {
   const std::string& directory = durable_->directory.path();
   for (bool again = false;; again = true) {
-    auto table = storage::State::Open(directory, TableOptions(directory));
+    auto table = storage::State::Open(directory, TableOptions(durable_));
     const bool damaged = table.status().code() == Code::kIntegrity;
     if (!table.ok() && (!damaged || again)) {
       return table.status();
@@ -77,6 +81,9 @@ Status Past::Open() {
       const auto block = slot > 0 && slot <= durable_->machine->applied()
                              ? Read(slot)
                              : Result<BlockPtr>(Status::NotFound("there is none"));
+      if (block.status().code() == Code::kOther) {
+        return block.status();  // That says nothing about the index.
+      }
       if (slot == 0 || (block.ok() && block.value()->hash == index->hash())) {
         table_ = std::move(table).value();
         index_ = std::move(index);
@@ -99,7 +106,7 @@ bool Past::CatchUp(const TimeIsUp& time_is_up) {
     const Slot slot = index_->slot() + 1;
     const Result<BlockPtr> block = Read(slot);
     if (!block.ok()) {
-      is_blocked_ = true;  // the block is lost, and being fetched from other nodes
+      blocked_by_ = block.status();
       return false;
     }
     index_->Add(*block.value(), kv::Changes(*block.value(), machine.EffectsOf(slot)));
@@ -114,7 +121,7 @@ void Past::Follow(const TimeIsUp& time_is_up) {
   while (followed_ < durable_->machine->applied()) {
     const Result<const kv::Changes*> changes = history_->ChangesIn(followed_ + 1);
     if (!changes.ok()) {
-      is_blocked_ = true;
+      blocked_by_ = changes.status();
       return;
     }
     WakeWatchersOf(*changes.value());
@@ -132,7 +139,11 @@ bool Past::Lags(const Status& read) const {
 
 void Past::Refuse(const door::ReturnAddress& to, const Status& why) {
   const Revision first = why.code() == Code::kCompacted ? durable_->machine->compacted() : 0;
-  door_->Reply(to, api::Answer{why.code(), why.message(), 0, {}, 0, first});
+  // What this node's disk does not give, another node has, and this one after its repair.
+  const bool is_of_the_disk = why.code() == Code::kIntegrity || why.code() == Code::kOther;
+  const bool has_peers = durable_->machine->incarnations().size() > 1;
+  const Code code = is_of_the_disk && has_peers ? Code::kUnavailable : why.code();
+  door_->Reply(to, api::Answer{code, why.message(), 0, {}, 0, first});
 }
 
 std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up) {
@@ -182,7 +193,7 @@ Slot Past::behind() const {
 }
 
 void Past::Work(Micros now, const TimeIsUp& time_is_up) {
-  is_blocked_ = false;
+  blocked_by_ = Status::Ok();
   if (Follows(now)) {
     Follow(time_is_up);
   } else {
@@ -231,8 +242,14 @@ void Past::WorkAhead(const TimeIsUp& time_is_up) {
 
 void Past::EndOverdue(Micros now) {
   std::erase_if(waiting_, [&](const Watch& one) {
-    if (now < one.until) {
+    // A watch may come to do without the index.
+    const bool is_watch = std::get<api::RangeCall>(one.call.body).view == api::View::kChanges;
+    if (now < one.until && (blocked_by_.ok() || is_watch)) {
       return false;
+    }
+    if (!blocked_by_.ok()) {
+      Refuse(one.call.address, blocked_by_);
+      return true;
     }
     Refuse(one.call.address,
            Status::Unavailable("node " + std::to_string(durable_->directory.identity().node) +

@@ -39,7 +39,9 @@ class Past {
   /// Adds to the index without a need, for a moment.
   void WorkAhead(const TimeIsUp& time_is_up);
   /// Whether a call waits for Work, and Work can go on.
-  [[nodiscard]] bool HasWork() const { return (!waiting_.empty() || behind() > 0) && !is_blocked_; }
+  [[nodiscard]] bool HasWork() const {
+    return (!waiting_.empty() || behind() > 0) && blocked_by_.ok();
+  }
   [[nodiscard]] std::size_t watches() const { return watches_.size(); }
   /// Blocks that were applied, and whose changes the watches have not yet been told.
   [[nodiscard]] Slot behind() const;
@@ -77,7 +79,7 @@ class Past {
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
   std::vector<Watch> waiting_;  // for the index, until then
-  bool is_blocked_ = false;     // the work waits for a lost block
+  Status blocked_by_;           // not ok: the work waits for a block that can't be read
   std::map<Id, Watch> watches_;
   std::multimap<std::string, Id, std::less<>> watches_of_key_;  // those of a single key
   std::map<Id, api::RangeCall> watched_ranges_;                 // all others

@@ -46,6 +46,9 @@ void Scrub::SetTop(const paxos::Log& log) {
 
 std::optional<Scrub::Damage> Scrub::TakeDamage() {
   const std::lock_guard lock(mutex_);
+  if (const std::optional<Status> met = ledger_->damage(); met && !damage_) {
+    return Damage{false, *met};
+  }
   return std::exchange(damage_, std::nullopt);
 }
 

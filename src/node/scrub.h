@@ -42,7 +42,8 @@ class Scrub {
   [[nodiscard]] Slot verified() const { return verified_; }
   [[nodiscard]] Slot all() const { return all_; }
   [[nodiscard]] std::uint64_t passes() const { return passes_; }
-  /// Returns the damage that was found, once. The thread has ended by then.
+  /// Returns the damage that the scrub has found, once; its thread has ended by then. Otherwise returns
+  /// what any other reader of the ledger has met.
   std::optional<Damage> TakeDamage();
   /// What could not be read since the last pass that read everything, without proof of damage: a
   /// file that can't be opened, a disk that fails. The next pass tries again.

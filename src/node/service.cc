@@ -255,7 +255,7 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
   if (call.first <= std::min(call.last, tip)) {
     auto blocks = ledger().ReadRange(call.first, call.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
-      return ErrorAnswer(blocks.status());  // the scrub will find the damage if it is unknown
+      return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)
     }
     part.blocks = std::move(blocks).value();
   }

@@ -96,6 +96,43 @@ std::vector<Hash> HistoryFiles::Read(std::size_t level, std::uint64_t first,
   return {begin, begin + static_cast<std::ptrdiff_t>(count)};
 }
 
+std::vector<Hash> HistoryFiles::ReadChecked(std::size_t level, std::uint64_t first,
+                                            std::size_t count) const {
+  const Level& from = levels_.at(level);
+  if (first >= from.written) {
+    return Read(level, first, count);
+  }
+  CAIRN_CHECK(first % kTile + count <= kTile, "hashes are read within one tile");
+  const std::uint64_t tile = first / kTile;
+  if (from.checked != tile) {
+    const std::vector<Hash> above = ReadChecked(level + 1, tile, 1);
+    if (above.empty()) {
+      return {};
+    }
+    std::vector<Hash> hashes = ReadHashes(from.file, tile * kTile, kTile);
+    if (hashes.size() < kTile || chain::MerkleRoot(hashes) != above.front()) {
+      const Slot before = tile << (chain::kLevelBits * (level + 1));
+      sound_ = std::min(before, sound_.value_or(before));
+      return {};
+    }
+    from.checked = tile;
+    from.checked_hashes = std::move(hashes);
+  }
+  const auto begin = from.checked_hashes.begin() + static_cast<std::ptrdiff_t>(first % kTile);
+  return {begin, begin + static_cast<std::ptrdiff_t>(count)};
+}
+
+bool HistoryFiles::EdgeFits() const {
+  for (std::size_t level = 0; level + 1 < levels_.size(); ++level) {
+    for (std::uint64_t tile = levels_.at(level + 1).written; HasWritten(level, tile); ++tile) {
+      if (!FitsAbove(level, tile)) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
 bool HistoryFiles::FitsAbove(std::size_t level, std::uint64_t tile) const {
   std::vector<Hash> hashes = ReadHashes(levels_.at(level).file, tile * kTile, kTile);
   const std::vector<Hash> above = ReadHashes(levels_.at(level + 1).file, tile, 1);

@@ -8,6 +8,7 @@
 // This class has no lock and no thread (history_store.h has both).
 
 #include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,13 @@ class HistoryFiles {
   [[nodiscard]] std::vector<Hash> Read(std::size_t level, std::uint64_t first,
                                        std::size_t count) const;
 
+  /// Like Read, within one tile, but what comes from a file is checked against the entries above it, up to
+  /// one in memory. Nothing comes back if that fails; then sound() says so.
+  [[nodiscard]] std::vector<Hash> ReadChecked(std::size_t level, std::uint64_t first,
+                                              std::size_t count) const;
+  /// Set if ReadChecked has met damage: the number of blocks before it.
+  [[nodiscard]] const std::optional<Slot>& sound() const { return sound_; }
+
   /// Whether the files have this tile, and the entry above it.
   [[nodiscard]] bool HasWritten(std::size_t level, std::uint64_t tile) const {
     return level + 1 < levels_.size() && (tile + 1) * kTile <= levels_.at(level).written &&
@@ -42,6 +50,9 @@ class HistoryFiles {
   /// Whether the tile fits the entry above it; also true if a file can't be read. Requires:
   /// HasWritten. May run while another thread adds blocks.
   [[nodiscard]] bool FitsAbove(std::size_t level, std::uint64_t tile) const;
+
+  /// Whether the entries in memory, which Open took from the files, fit the tiles below them.
+  [[nodiscard]] bool EdgeFits() const;
 
   /// What the files lack.
   struct Piece {
@@ -62,12 +73,16 @@ class HistoryFiles {
     std::uint64_t written = 0;  // hashes that are in the file only: whole tiles
     std::vector<Hash> fresh;    // those that follow them
     std::uint64_t saved = 0;    // hashes in the file
+    // The last tile that was checked: a proof reads it several times.
+    mutable std::optional<std::uint64_t> checked;
+    mutable std::vector<Hash> checked_hashes;
 
     [[nodiscard]] std::uint64_t count() const { return written + fresh.size(); }
   };
 
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;
+  mutable std::optional<Slot> sound_;
 };
 
 }  // namespace cairn::storage

@@ -104,7 +104,7 @@ std::optional<Hash> HistoryStore::RootAt(Slot size) const {
 chain::SubtreeRoot HistoryStore::Subtrees() const {
   const chain::SubtreeRoot roots =
       chain::FromLevels([this](std::size_t level, std::uint64_t first, std::size_t count) {
-        return files_.Read(level, first, count);
+        return files_.ReadChecked(level, first, count);
       });
   return [this, roots](std::uint64_t begin, std::uint64_t end) -> std::optional<Hash> {
     const std::lock_guard lock(mutex_);
@@ -200,7 +200,7 @@ bool HistoryStore::Compare() {
     for (const Hash& hash : hashes.value()) {
       leaves.push_back(chain::LeafOf(ViewOf(hash.bytes)));
     }
-    same = files_.Read(0, first, HistoryFiles::kTile) == leaves;
+    same = files_.Read(0, first, HistoryFiles::kTile) == leaves && files_.EdgeFits();
   }
   for (std::uint64_t tile = 0; same && tile < kTilesAtStart && files_.HasWritten(0, tile); ++tile) {
     same = files_.FitsAbove(0, tile);
@@ -246,6 +246,12 @@ void HistoryStore::WriteTiles() {
 }
 
 void HistoryStore::CheckTiles() {
+  std::unique_lock lock(mutex_);
+  const std::optional<Slot> sound = files_.sound();
+  lock.unlock();
+  if (sound) {
+    return MakeAgain(*sound);
+  }
   for (int i = 0; i < kTilesAStep; ++i) {
     // Only this thread changes what is written, so it needs no lock to look at that.
     if (!files_.HasWritten(level_, tile_)) {
@@ -257,16 +263,19 @@ void HistoryStore::CheckTiles() {
       ++tile_;
       continue;
     }
-    const Slot sound = tile_ << (chain::kLevelBits * (level_ + 1));
-    say_("the history for proofs in " + path_ + " is damaged behind block " +
-         std::to_string(sound) + ": it is made again from there");
-    Result<HistoryFiles> reopened = HistoryFiles::Open(path_, sound);
-    if (reopened.ok()) {
-      const std::lock_guard lock(mutex_);
-      files_ = std::move(reopened).value();
-      behind_ = true;
-    }
-    return;
+    return MakeAgain(tile_ << (chain::kLevelBits * (level_ + 1)));
+  }
+}
+
+void HistoryStore::MakeAgain(Slot sound) {
+  say_("the history for proofs in " + path_ + " is damaged behind block " + std::to_string(sound) +
+       ": it is made again from there");
+  Result<HistoryFiles> reopened = HistoryFiles::Open(path_, sound);
+  if (reopened.ok()) {
+    const std::lock_guard lock(mutex_);
+    files_ = std::move(reopened).value();
+    compared_ = false;  // Open takes what the files say
+    behind_ = true;
   }
 }
 

@@ -51,7 +51,8 @@ class HistoryStore {
   [[nodiscard]] Progress progress() const;
   /// The root over the first `size` blocks. Nothing if the tree does not cover them yet.
   [[nodiscard]] std::optional<Hash> RootAt(Slot size) const;
-  /// For proofs (chain/merkle_path.h). Nothing for what the tree does not cover yet.
+  /// For proofs (chain/merkle_path.h). Nothing for what the tree does not cover yet, and for what is
+  /// damaged: the thread makes that again.
   [[nodiscard]] chain::SubtreeRoot Subtrees() const;
 
   /// Stores the note of a head of this size durably.
@@ -69,6 +70,8 @@ class HistoryStore {
   void WriteTiles();
   /// Compares some written tiles with the entries above them, and has what is damaged made again.
   void CheckTiles();
+  /// Cuts the files off behind so many blocks.
+  void MakeAgain(Slot sound);
   void SayProgress(const Progress& progress);
   /// False: the thread must end.
   bool Pause(std::chrono::steady_clock::duration time);

@@ -118,6 +118,14 @@ std::vector<replica::Hole> Ledger::Impl::Holes() const {
   return holes;
 }
 
+Status Ledger::Impl::Met(Status problem) {
+  const std::lock_guard<std::mutex> lock(damage_mutex);
+  if (!first_damage && problem.code() == Code::kIntegrity) {
+    first_damage = problem;
+  }
+  return problem;
+}
+
 Ledger::Ledger(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Ledger::~Ledger() = default;
@@ -130,6 +138,11 @@ std::uint64_t Ledger::commits() const { return impl_->record.commits; }
 
 std::vector<replica::Hole> Ledger::holes() const { return impl_->Holes(); }
 
+std::optional<Status> Ledger::damage() const {
+  const std::lock_guard<std::mutex> lock(impl_->damage_mutex);
+  return impl_->first_damage;
+}
+
 const std::vector<std::string>& Ledger::torn() const { return impl_->torn; }
 
 Result<BlockPtr> Ledger::Read(Slot slot) const {
@@ -141,7 +154,8 @@ Result<BlockPtr> Ledger::Read(Slot slot) const {
     return Status::Integrity("the block of slot " + std::to_string(slot) + " in " + impl_->path +
                              " is missing; it is being fetched from the other nodes.");
   }
-  return impl_->ReadBlock(slot);
+  Result<BlockPtr> block = impl_->ReadBlock(slot);
+  return block.ok() ? std::move(block) : impl_->Met(block.status());
 }
 
 Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t max_blocks,
@@ -232,16 +246,19 @@ Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {
   std::vector<Hash> hashes;
   at->Seek(BlockKey(first));
   for (Slot slot = first; slot <= last; ++slot, at->Next()) {
-    if (!at->Valid() || at->key() != BlockKey(slot) || HoleAt(holes, slot) != nullptr) {
-      return impl_->BlockFailure(slot,
-                                 at->status().ok() ? rocksdb::Status::NotFound() : at->status());
+    if (HoleAt(holes, slot) != nullptr) {
+      return impl_->BlockFailure(slot, rocksdb::Status::NotFound());
+    }
+    if (!at->Valid() || at->key() != BlockKey(slot)) {
+      return impl_->Met(impl_->BlockFailure(
+          slot, at->status().ok() ? rocksdb::Status::NotFound() : at->status()));
     }
     const Result<HeaderFacts> header = HeaderOfRecord(at->value().ToStringView());
     if (!header.ok()) {
-      return impl_->Damaged(slot, header.status().message());
+      return impl_->Met(impl_->Damaged(slot, header.status().message()));
     }
     if (!hashes.empty() && header->parent != hashes.back()) {
-      return impl_->Damaged(slot - 1, "the block above it names another one");
+      return impl_->Met(impl_->Damaged(slot - 1, "the block above it names another one"));
     }
     hashes.push_back(header->hash);
   }

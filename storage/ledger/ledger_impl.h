@@ -37,6 +37,8 @@ struct Ledger::Impl {
   std::function<void(const Status&)> on_damage;
   mutable std::mutex holes_mutex;  // Check runs concurrently with Commit.
   std::vector<replica::Hole> holes;
+  std::mutex damage_mutex;
+  std::optional<Status> first_damage;
 
   ~Impl();
 
@@ -71,6 +73,8 @@ struct Ledger::Impl {
 
   // ledger.cc
   [[nodiscard]] std::vector<replica::Hole> Holes() const;
+  /// Returns the error of a read outside the holes, and keeps it if it is the first damage.
+  Status Met(Status problem);
   /// As Ledger::Check. Without `bodies`, of the blocks beside the database only the places are read.
   [[nodiscard]] Checked CheckRange(Slot first, Slot last, const std::optional<Hash>& hash_of_last,
                                    bool bodies) const;

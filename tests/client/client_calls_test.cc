@@ -122,6 +122,26 @@ TEST_F(ClientCallsTest, ReadsTheChainOfThePreferredNodeIfItAnswers) {
   EXPECT_EQ(slots.size(), 4U);
 }
 
+TEST_F(ClientCallsTest, ARottenBlockComesFromAnotherNodeOrAfterTheRepair) {
+  ServeChain(1, MakeChain(6));
+  ServeChain(2, MakeChain(6));
+  Micros mended_at = ~Micros{0};
+  fake_.nodes[1].answer = [&, sound = fake_.nodes[1].answer](const api::CallBody& body) {
+    const auto* call = std::get_if<api::ChainCall>(&body);
+    return call != nullptr && call->first == 3 && fake_.now < mended_at
+               ? FakeCluster::Failed(Code::kIntegrity, "it is damaged")
+               : sound(body);
+  };
+  std::vector<Slot> slots;
+  EXPECT_TRUE(Visit(0, 0, std::nullopt, &slots).ok());
+  EXPECT_EQ(slots.size(), 7U);
+  EXPECT_EQ(Visit(1, 0, std::nullopt, &slots).code(), Code::kIntegrity) << "no repair comes";
+  mended_at = fake_.now + kSecond;
+  slots.clear();
+  EXPECT_TRUE(Visit(1, 0, std::nullopt, &slots).ok());
+  EXPECT_EQ(slots.size(), 7U);
+}
+
 TEST_F(ClientCallsTest, RefusesAChainWhoseLinksDoNotHold) {
   std::vector<BlockPtr> blocks = MakeChain(4);
   blocks[3] = chain::Seal(3, blocks[1]->hash, 9000, {});

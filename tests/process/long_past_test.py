@@ -12,7 +12,7 @@ class LongPast(ProcessTest):
         full = str(cluster.put("other", "v")["revision"])
         for deleted in (["k/00007"], ["k/", "--prefix"]):
             self.assertEqual(cluster.cairn("del", *deleted).code, 0)
-            done = cluster.cairn("get", "k/", "--prefix", "--at", full, "--keys-only", "--timeout", "2")
+            done = cluster.cairn("get", "k/", "--prefix", "--at", full, "--keys-only")
             self.assertTrue(done.code == 0 and done.text.replace('"', "").split() == keys, done)
             done = cluster.cairn("get", "k/", "--prefix", "--at", full, "--count")
             self.assertEqual(done.text.split()[0], "2049")

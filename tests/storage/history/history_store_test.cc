@@ -91,6 +91,23 @@ TEST_F(HistoryStoreTest, ADamagedTileIsMadeAgain) {
   ExpectRightRoots(*store, 2 * kTileBlocks + 1);
 }
 
+TEST_F(HistoryStoreTest, AFileThatRotsOrIsCutInUseNeverGivesAWrongRoot) {
+  AwaitWhole(*Open(2 * kTileBlocks));
+  const std::string file = directory_.Sub("history/0");
+  for (const bool cut : {false, true}) {
+    const auto store = Open(2 * kTileBlocks);
+    AwaitWhole(*store);
+    cut ? std::filesystem::resize_file(file, 10) : FlipBit(file, 5 * sizeof(Hash));
+    std::optional<Hash> root = store->RootAt(6);
+    for (int i = 0; i < 30'000 && !root; ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      root = store->RootAt(6);
+    }
+    EXPECT_EQ(root, RootOf(6));
+    AwaitWhole(*store);
+  }
+}
+
 TEST_F(HistoryStoreTest, KeptHeadsComeBackInOrder) {
   ASSERT_TRUE(Open(5)->KeepHead(12, "twelve").ok());
   ASSERT_TRUE(Open(5)->KeepHead(9, "nine").ok());
