@@ -244,7 +244,7 @@ def verify(guide):
         # The shell stays, because tmux can lose the last words of a program that ends.
         guide.run(node_id, f"sh -c 'cairn verify node{node_id}; read key'")
     for node_id in guide.cluster.nodes:
-        guide.waits(node_id, "; tip ")
+        guide.waits(node_id, "requests verify")
 
 
 CHAPTERS = [
