@@ -21,7 +21,22 @@ std::optional<std::string> BytesOf(const Json& json) {
 }
 
 std::string Dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string text = json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  if (text.find('\xc2') == std::string::npos) {
+    return text;
+  }
+  // JSON allows the control characters from U+0080 to U+009F, and terminals obey them.
+  std::string escaped;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0xA0 && escaped.ends_with('\xc2')) {
+      escaped.pop_back();
+      escaped.append(byte < 0x90 ? "\\u008" : "\\u009").push_back("0123456789abcdef"[byte & 15]);
+    } else {
+      escaped.push_back(c);
+    }
+  }
+  return escaped;
 }
 
 }  // namespace cairn::text

@@ -1,0 +1,83 @@
+#include "text/lines.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace cairn::text {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+/// The lines, and the error if there is one.
+Lines Read(std::string_view bytes, std::size_t piece) {
+  Lines lines;
+  LineReader reader;
+  while (!reader.ended()) {
+    reader.Add(bytes.substr(0, piece));
+    bytes.remove_prefix(std::min(piece, bytes.size()));
+    while (const std::optional<Line> line = reader.Next()) {
+      lines.emplace_back(line->text);
+      EXPECT_EQ(line->number, lines.size());
+    }
+  }
+  if (!reader.error().ok()) {
+    lines.push_back(reader.error().message());
+  }
+  return lines;
+}
+
+std::string Utf16(std::u16string_view text, bool big) {
+  std::string bytes;
+  for (const char16_t unit : text) {
+    bytes.push_back(static_cast<char>(big ? unit >> 8 : unit));
+    bytes.push_back(static_cast<char>(big ? unit : unit >> 8));
+  }
+  return bytes;
+}
+
+TEST(LineReaderTest, EveryFormGivesTheSameLinesInPiecesOfAnySize) {
+  Lines forms = {"a ä\n\n€😀\n", "a ä\r\n\r\n€😀", "a ä\r\r€😀\r",
+                 "\ufeffa ä\r\r\n\n\ufeff€😀\r\n"};
+  for (const bool big : {false, true}) {
+    forms.push_back(Utf16(u"\ufeffa ä\r\n\r\n€😀\r\n", big));
+    forms.push_back(Utf16(u"a ä\n\n€😀", big));
+  }
+  for (const std::string& form : forms) {
+    for (std::size_t piece = 1; piece <= form.size(); ++piece) {
+      EXPECT_EQ(Read(form, piece), (Lines{"a ä", "", "€😀"})) << form << " by " << piece;
+    }
+  }
+}
+
+TEST(LineReaderTest, OtherBytesStayAsTheyAre) {
+  EXPECT_EQ(Read("\xff a\rb\xe9 \n", 1), Lines{"\xff a\rb\xe9 "});
+  EXPECT_EQ(Read("", 1), Lines{});
+}
+
+TEST(LineReaderTest, ALineThatCannotBeDecodedIsNamedAndNoPartOfItIsReturned) {
+  const Lines expected = {
+      "a", "line 2 is no whole UTF-16, as which the text begins; save the text as UTF-8"};
+  EXPECT_EQ(Read(Utf16(u"a\nb", false) + "c", 3), expected);
+  EXPECT_EQ(Read(Utf16(u"a\nb\xd800x\nc\n", false), 99), expected);
+  EXPECT_EQ(Read(std::string("\xff\xfe\0\0a\0\0\0", 8), 1),
+            Lines{"line 1 is UTF-32; save the text as UTF-8"});
+}
+
+TEST(LineReaderTest, ALineIsRefusedAsSoonAsItIsTooLong) {
+  LineReader reader;
+  reader.Add(std::string(kMaxLineBytes, 'x'));
+  EXPECT_FALSE(reader.Next() || reader.ended());
+  reader.Add("x");
+  EXPECT_FALSE(reader.Next());
+  EXPECT_EQ(reader.error().code(), Code::kUsage);
+}
+
+TEST(BareTextTest, OnlyWhatSurroundsTheLinesGoes) {
+  EXPECT_EQ(BareText("\r\n  a  b \r\n \r\n\r\n\t# c\r\n\r\n").value(), "a  b\n\n\n# c\n");
+  EXPECT_EQ(BareText(" \n").value(), "");
+}
+
+}  // namespace
+}  // namespace cairn::text
