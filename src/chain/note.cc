@@ -6,20 +6,20 @@
 
 #include "chain/sha256.h"
 #include "common/coding.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::chain {
 namespace {
 
 constexpr std::string_view kDash = "\xe2\x80\x94 ";
-constexpr std::size_t kMaxSignatureBytes = 16 * 1024;
 
 Status NoNote(const std::string& why) {
   return Status::Integrity("this is no signed note: " + why);
 }
 
 std::optional<NoteSignature> ParseSignature(std::string_view line) {
-  if (!line.starts_with(kDash)) {
+  if (!line.starts_with(kDash) || !text::IsUtf8(line)) {
     return std::nullopt;
   }
   line.remove_prefix(kDash.size());
@@ -59,23 +59,28 @@ Result<Note> ParseNote(std::string_view bytes) {
   if (end == std::string_view::npos) {
     return NoNote("it has no empty line before its signatures");
   }
-  Result<std::vector<NoteSignature>> signatures = ParseSignatures(bytes.substr(end + 2));
+  Result<std::vector<NoteSignature>> signatures = ParseSignatures(bytes, end + 2);
   if (!signatures.ok()) {
     return signatures.status();
   }
   return Note{std::string(bytes.substr(0, end + 1)), std::move(signatures).value()};
 }
 
-Result<std::vector<NoteSignature>> ParseSignatures(std::string_view lines) {
-  if (lines.size() >= kMaxSignatureBytes || !text::IsUtf8(lines)) {
-    return NoNote("its signatures are too long, or not UTF-8");
+Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text, std::size_t begin) {
+  std::string_view lines = text.substr(begin);
+  if (lines.size() >= kMaxSignatureBytes) {
+    return Status::Integrity("the signatures have " + text::CountText(lines.size()) +
+                             " bytes, and a head has room for " +
+                             std::to_string(kMaxSignatureBytes / 1024) + " KiB");
   }
   std::vector<NoteSignature> signatures;
   while (!lines.empty()) {
     const std::size_t end = lines.find('\n');
     std::optional<NoteSignature> signature = ParseSignature(lines.substr(0, end));
     if (end == std::string_view::npos || !signature) {
-      return NoNote("a line of its signatures is not a dash, a name and base64");
+      return Status::Integrity(text::MistakeIn(
+          text, text.size() - lines.size(),
+          "this is no signature: one line in UTF-8 with a long dash, a name and base64"));
     }
     signatures.push_back(std::move(*signature));
     lines.remove_prefix(end + 1);

@@ -18,6 +18,8 @@
 namespace cairn::chain {
 
 inline constexpr std::size_t kKeyIdBytes = 4;
+/// The signature lines of a note. C2SP demands room for 16 signatures, and one may have 5 kB.
+inline constexpr std::size_t kMaxSignatureBytes = 256 * 1024;
 
 /// What is signed, and how: a part of the key id.
 enum class SignatureType : std::uint8_t {
@@ -40,10 +42,11 @@ struct Note {
 };
 
 [[nodiscard]] std::string FormatNote(const Note& note);
-/// Integrity with a sentence if the bytes are no signed note, or have over 16 KiB of signatures.
+/// Integrity with a sentence if the bytes are no signed note, or its signatures are too long.
 [[nodiscard]] Result<Note> ParseNote(std::string_view bytes);
-/// The signature lines alone, as witnesses send them.
-[[nodiscard]] Result<std::vector<NoteSignature>> ParseSignatures(std::string_view lines);
+/// The signature lines alone, as witnesses send them: all lines of the text from `begin` on.
+[[nodiscard]] Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text,
+                                                                 std::size_t begin = 0);
 
 /// Who signs under which name.
 struct Verifier {

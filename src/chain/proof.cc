@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "chain/block_format.h"
+#include "chain/note.h"
 #include "common/check.h"
 #include "common/coding.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::chain {
@@ -133,28 +135,34 @@ std::string_view TakeLine(std::string_view* text) {
   return line;
 }
 
-Status Malformed(const std::string& line) {
-  return Status::Integrity("the " + line + " line of the proof is not written as cairn writes it");
+/// `line` is a part of the file.
+Status Malformed(std::string_view file, std::string_view line, const std::string& which) {
+  return Status::Integrity(text::MistakeIn(
+      file, static_cast<std::size_t>(line.data() - file.data()),
+      "the " + which +
+          " line of the proof is not written as cairn writes it; if a mail program has wrapped "
+          "it, get the file as an attachment"));
 }
 
-/// Takes the lines before the head.
-Status ParseLines(std::string_view lines, Proof* proof) {
+/// Takes the lines before the head, which are a part of the file.
+Status ParseLines(std::string_view file, std::string_view lines, Proof* proof) {
   const std::string_view extra = TakeLine(&lines);
   const std::optional<std::string> body =
       extra.starts_with(kExtra) ? text::FromBase64(extra.substr(kExtra.size())) : std::nullopt;
   if (!body) {
-    return Malformed("second");
+    return Malformed(file, extra, "second");
   }
   const std::string_view index = TakeLine(&lines);
   std::from_chars(index.data() + std::min(kIndex.size(), index.size()), index.data() + index.size(),
                   proof->slot);
   if (index != std::string(kIndex) + std::to_string(proof->slot)) {
-    return Malformed("third");
+    return Malformed(file, index, "third");
   }
   while (!lines.empty()) {
-    const std::optional<std::string> hash = text::FromBase64(TakeLine(&lines));
+    const std::string_view line = TakeLine(&lines);
+    const std::optional<std::string> hash = text::FromBase64(line);
     if (!hash || hash->size() != sizeof(Hash)) {
-      return Malformed("hash");
+      return Malformed(file, line, "hash");
     }
     std::ranges::copy(*hash, proof->path.emplace_back().bytes.begin());
   }
@@ -184,9 +192,13 @@ Result<Proof> ParseProof(std::string_view file) {
   }
   Proof proof;
   proof.head = file.substr(end + 2);
-  const Status status = ParseLines(
-      end < kFirstLine.size() ? "" : file.substr(kFirstLine.size(), end - kFirstLine.size()),
-      &proof);
+  Status status = ParseLines(
+      file, file.substr(kFirstLine.size(), end - std::min(end, kFirstLine.size())), &proof);
+  // Here a wrong line of the head is known by its number in the file.
+  if (const std::size_t gap = file.find("\n\n", end + 2);
+      status.ok() && gap != std::string_view::npos) {
+    status = ParseSignatures(file, gap + 2).status();
+  }
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
 }
 

@@ -9,10 +9,13 @@
 
 #include "api/transaction_format.h"
 #include "cli/entry_text.h"
+#include "cli/transaction_input.h"
 #include "cli/transaction_text.h"
 #include "json/transaction_json.h"
 #include "system/clock.h"
-#include "text/json.h"
+#include "text/json_input.h"
+#include "text/lines.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -27,38 +30,54 @@ struct Line {
   client::Operation operation;
   std::vector<std::string> keys;
   bool has_ranges = false;
+  bool is_delete = false;  // of one key, without a transaction
 };
 
+/// What is kept of a line while its operation runs.
+struct Sent {
+  std::size_t number;
+  bool is_delete;
+};
+
+/// A mistake in the line as a whole.
+Status Wrong(const text::Line& line, const Status& why) {
+  return Status::Usage(text::Mistake(line, line.text.find_first_not_of(" \t"), why.message()));
+}
+
 /// An operation or a transaction.
-Result<api::Transaction> ParseJson(const std::string& text) {
-  text::Json json = text::Json::parse(text, nullptr, false);
-  if (json.is_discarded()) {
-    return Status::Usage("this begins as JSON does, but is none");
+Result<api::Transaction> ParseJson(const text::Line& line) {
+  std::size_t at = 0;
+  Result<text::Json> parsed = text::ParseJson(line.text, &at);
+  if (!parsed.ok()) {
+    const bool is_cut = text::Trim(line.text.substr(at)).empty();
+    return Status::Usage(text::Mistake(
+        line, at, parsed.status().message() + (is_cut ? "; write each object on one line" : "")));
   }
+  text::Json json = std::move(parsed).value();
   if (!json.contains("then") && !json.contains("else")) {
     json = {{"then", text::Json::array({std::move(json)})}};
   }
-  return json::ReadTransaction(json);
+  Result<api::Transaction> transaction = json::ReadTransaction(json);
+  return transaction.ok() ? std::move(transaction) : Wrong(line, transaction.status());
 }
 
-Result<api::Transaction> ParseLine(const std::string& text, std::uint64_t number) {
+Result<api::Transaction> ParseLine(const text::Line& line) {
   api::Transaction transaction;
-  if (text.starts_with('{')) {
-    Result<api::Transaction> parsed = ParseJson(text);
+  if (text::Trim(line.text).starts_with('{')) {
+    Result<api::Transaction> parsed = ParseJson(line);
     if (!parsed.ok()) {
-      return Status::Usage("line " + std::to_string(number) + ": " + parsed.status().message());
+      return parsed;
     }
     transaction = std::move(parsed).value();
   } else {
-    Result<api::TxnOperation> operation = ParseOperation(text, number);
+    Result<api::TxnOperation> operation = ParseOperation(line, SecondKey::kIsMistake);
     if (!operation.ok()) {
       return operation.status();
     }
     transaction.then.push_back(std::move(operation).value());
   }
   const Status status = api::CheckTransaction(transaction);
-  return status.ok() ? Result<api::Transaction>(std::move(transaction))
-                     : Status::Usage("line " + std::to_string(number) + ": " + status.message());
+  return status.ok() ? Result<api::Transaction>(std::move(transaction)) : Wrong(line, status);
 }
 
 /// A single operation that needs no transaction, or else the transaction.
@@ -107,6 +126,8 @@ void AddKeys(const api::Transaction& transaction, Line* line) {
 
 Line LineOf(const api::Transaction& transaction) {
   Line line{OperationOf(transaction), {}};
+  line.is_delete = line.operation.write != Op::kTxn &&
+                   std::holds_alternative<api::TxnDelete>(transaction.then.front());
   AddKeys(transaction, &line);
   return line;
 }
@@ -117,22 +138,15 @@ class BatchRun {
       : client_(client), streams_(streams), json_(json), progress_(progress) {}
 
   Status Run() {
-    std::string text;
-    for (bool more = true; more;) {
-      Result<std::string> read = streams_.read_some(kMostBytes);
+    text::LineReader reader;
+    while (!reader.ended()) {
+      const Result<std::string> read = streams_.read_some(kMostBytes);
       if (!read.ok()) {
         return read.status();
       }
-      more = !read->empty();
-      text += read.value();
-      std::size_t begin = 0;
-      for (std::size_t end = 0; begin < text.size(); begin = end + 1) {
-        end = text.find('\n', begin);
-        if (end == std::string::npos && more) {
-          break;  // the rest of this line comes next
-        }
-        end = std::min(end, text.size());
-        if (Status taken = Take(text.substr(begin, end - begin)); !taken.ok()) {
+      reader.Add(read.value());
+      while (const std::optional<text::Line> line = reader.Next()) {
+        if (Status taken = Take(*line); !taken.ok()) {
           return taken;
         }
       }
@@ -141,13 +155,8 @@ class BatchRun {
         return status;
       }
       streams_.out->flush();
-      text.erase(0, begin);
-      if (text.size() > kMostBytes) {
-        return Status::Usage("line " + std::to_string(number_ + 1) +
-                             " is longer than any operation; the lines before it were sent");
-      }
     }
-    return Status::Ok();
+    return reader.error().ok() ? Status::Ok() : EndAt(reader.error());
   }
 
   void Say(const Status& status) const {
@@ -160,7 +169,8 @@ class BatchRun {
                       {"ok", status.ok()},
                       {"executed", done_},
                       {"not_found", not_found_},
-                      {"condition_failed", condition_failed_}};
+                      {"condition_failed", condition_failed_},
+                      {"deleted", deleted_}};
       if (!status.ok()) {
         json["message"] = status.message();
       }
@@ -169,6 +179,9 @@ class BatchRun {
     }
     *streams_.err << (status.ok() ? "" : "cairn batch: " + status.message() + "\n")
                   << text::CountText(done_) << " lines executed in " << text::SecondsText(took)
+                  << (deleted_ > 0 ? ", " + text::CountText(deleted_) +
+                                         (deleted_ == 1 ? " key deleted" : " keys deleted")
+                                   : "")
                   << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
                   << (condition_failed_ > 0
                           ? ", " + text::CountText(condition_failed_) + " whose condition failed"
@@ -177,17 +190,24 @@ class BatchRun {
   }
 
  private:
-  Status Take(const std::string& text) {
-    ++number_;
-    if (text.find_first_not_of(" \t\r") == std::string::npos) {
-      return Flush();  // so numbers_ stays simple
+  /// Executes the lines before a wrong one.
+  Status EndAt(const Status& wrong) {
+    const Status before = Flush();
+    return !before.ok() ? before
+                        : text::WithClause(wrong, done_ == 0 ? "nothing was executed"
+                                                             : "the lines before it were executed");
+  }
+
+  Status Take(const text::Line& given) {
+    if (text::IsComment(given.text)) {
+      return Status::Ok();
     }
-    const Result<api::Transaction> transaction = ParseLine(text, number_);
+    if (text::Trim(given.text).empty()) {
+      return Flush();
+    }
+    const Result<api::Transaction> transaction = ParseLine(given);
     if (!transaction.ok()) {
-      const Status before = Flush();
-      return before.ok() ? Status::Usage(transaction.status().message() +
-                                         "; the lines before it were executed")
-                         : before;
+      return EndAt(transaction.status());
     }
     Line line = LineOf(transaction.value());
     const bool conflicts =
@@ -199,10 +219,8 @@ class BatchRun {
         return status;
       }
     }
-    if (operations_.empty()) {
-      first_ = number_;
-    }
-    bytes_ += text.size();
+    sent_.push_back({given.number, line.is_delete});
+    bytes_ += given.text.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
     return line.has_ranges ? Flush() : Status::Ok();
@@ -211,6 +229,7 @@ class BatchRun {
   /// Executes the lines that were taken.
   Status Flush() {
     const std::vector<client::Operation> operations = std::exchange(operations_, {});
+    const std::vector<Sent> sent = std::exchange(sent_, {});
     const std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
@@ -219,14 +238,15 @@ class BatchRun {
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
           !(can_lack_its_key && result.code == Code::kNotFound)) {
-        return {result.code, "line " + std::to_string(first_ + i) + ": " + result.message +
+        return {result.code, "line " + std::to_string(sent[i].number) + ": " + result.message +
                                  "; lines after it may have been executed"};
       }
       ++done_;
+      deleted_ += sent[i].is_delete && result.ok() ? 1 : 0;
       not_found_ += result.code == Code::kNotFound ? 1 : 0;
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
       if (operations[i].write == Op::kTxn && result.value.empty()) {
-        *streams_.err << "cairn batch: line " << first_ + i
+        *streams_.err << "cairn batch: line " << sent[i].number
                       << " was executed, but what it read is no longer remembered\n";
       }
       Show(operations[i], result);
@@ -238,8 +258,8 @@ class BatchRun {
     return Status::Ok();
   }
 
-  /// Prints what the line has read.
-  void Show(const client::Operation& operation, const client::OperationResult& result) const {
+  /// Prints what the line has read, and counts what its transaction has deleted.
+  void Show(const client::Operation& operation, const client::OperationResult& result) {
     if (!operation.write) {
       if (result.ok()) {
         Show({.key = operation.key, .value = result.value});
@@ -247,7 +267,10 @@ class BatchRun {
     } else if (const auto returned = api::DecodeResult(result.value);
                returned.ok() && operation.write == Op::kTxn) {
       VisitParts(api::DecodeTransaction(operation.value).value(), returned.value(),
-                 [this](const auto& one, const auto& part) { Show(one, part); });
+                 [this](const auto& one, const auto& part) {
+                   deleted_ += std::holds_alternative<api::TxnDelete>(one) ? part.count : 0;
+                   Show(one, part);
+                 });
     }
   }
   void Show(const api::TxnOperation& operation, const api::TxnPart& part) const {
@@ -279,11 +302,11 @@ class BatchRun {
   bool json_;
   bool progress_;
   std::vector<client::Operation> operations_;
+  std::vector<Sent> sent_;      // one for each of operations_
   std::set<std::string> keys_;  // of operations_
   std::size_t bytes_ = 0;
-  std::uint64_t number_ = 0;  // of the line that is read
-  std::uint64_t first_ = 0;   // of operations_
   std::uint64_t done_ = 0;
+  std::uint64_t deleted_ = 0;  // keys
   std::uint64_t not_found_ = 0;
   std::uint64_t condition_failed_ = 0;
   Micros began_ = system::MonotonicNow();

@@ -85,8 +85,10 @@ int RunClientShell(const Context& context, client::Client* client, NodeId node) 
     *streams.out << text;
     streams.out->flush();
   };
-  Shell shell(client, context.global->json, print,
-              [&streams](const std::string& note) { *streams.err << note << std::flush; });
+  Shell shell(
+      client, context.global->json, print,
+      [&streams](const std::string& note) { *streams.err << note << std::flush; },
+      streams.to_terminal);
   if (editor.interactive()) {
     const Status status = client->Reconnect(node);
     *streams.err << (status.ok() ? "connected to node " + std::to_string(node) : status.message())
@@ -94,9 +96,10 @@ int RunClientShell(const Context& context, client::Client* client, NodeId node) 
   }
   const bool left = RunShell(&shell, &editor);
   if (!editor.error().ok()) {
-    return Refuse(
-        streams, context.global->json, "client",
-        Status::Other("can't read the commands from standard input: " + editor.error().message()));
+    return Refuse(streams, context.global->json, "client",
+                  Status(editor.error().code(), "can't read the commands from standard input: " +
+                                                    editor.error().message() +
+                                                    "; the lines before were executed"));
   }
   if (editor.interactive()) {
     *streams.err << (left ? "goodbye\n" : "\ngoodbye\n");

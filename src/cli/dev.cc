@@ -225,15 +225,20 @@ int RunDev(const DevCommand& command) {
     (void)nodes.Start(node.id);
   }
   const auto print = [&screen](const std::string& text) { screen.Print(text); };
-  Shell shell(client.value().get(), false, print, print);
+  Shell shell(client.value().get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
   while (const std::optional<std::string> line = screen.editor().Next()) {
-    if (*line == "help") {
+    const std::string words(text::Trim(*line));
+    if (words == "help") {
       screen.Print(kHelp);
     }
-    if (!ExecuteHere(*line, &nodes, &screen) && !shell.Execute(*line)) {
+    if (!ExecuteHere(words, &nodes, &screen) &&
+        !shell.Execute(*line, screen.editor().line_number())) {
       ::kill(::getpid(), SIGTERM);
       break;
     }
+  }
+  if (const Status& error = screen.editor().error(); !error.ok()) {
+    screen.Print("no more commands are read: " + error.message() + "\n");
   }
   // The end of the input ends the prompt only.
   for (;;) {

@@ -1,5 +1,7 @@
 #include "cli/entry_text.h"
 
+#include <algorithm>
+
 #include "common/limits.h"
 #include "json/entry_json.h"
 #include "text/text.h"
@@ -9,6 +11,17 @@ namespace cairn::cli {
 std::string EntryText(const api::Entry& entry, bool with_value) {
   return text::Quote(entry.key, kMaxKeyBytes) +
          (with_value ? " = " + text::Quote(entry.value, kMaxValueBytes) : "") + "\n";
+}
+
+std::string ShownValue(bool to_terminal, const std::string& value) {
+  const auto controls = [](char c) {
+    const auto octet = static_cast<unsigned char>(c);
+    return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;
+  };
+  // Among the characters of UTF-8 there are control characters from U+0080 to U+009F, too.
+  const bool harmless = std::ranges::none_of(value, controls) && text::IsUtf8(value) &&
+                        value.find('\xc2') == std::string::npos;
+  return to_terminal && !harmless ? text::Quote(value, value.size()) : value;
 }
 
 std::string VersionText(const api::Entry& version, const std::string& author) {

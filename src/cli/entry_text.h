@@ -16,4 +16,7 @@ namespace cairn::cli {
 /// Fields: op key value slot revision created version lease time author.
 [[nodiscard]] text::Json ChangeJson(const api::Entry& change, const std::string& author);
 
+/// A value as a person reads it: on a terminal, one with control characters is quoted.
+[[nodiscard]] std::string ShownValue(bool to_terminal, const std::string& value);
+
 }  // namespace cairn::cli

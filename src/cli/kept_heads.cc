@@ -14,6 +14,7 @@
 #include "common/coding.h"
 #include "storage/files/files.h"
 #include "text/json.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -129,10 +130,9 @@ Answer CheckEvidence(const HeadWords& words) {
   if (!trusted.ok()) {
     return {trusted.status(), ""};
   }
-  const Result<std::string> bytes =
-      storage::ReadSmallFile(storage::AbsolutePath(words.file), kMaxForkBytes);
+  const Result<std::string> bytes = ReadSignedText(words.file, kMaxForkBytes);
   if (!bytes.ok()) {
-    return {Status::Usage(bytes.status().message()), ""};
+    return {bytes.status(), ""};
   }
   const Result<chain::Fork> fork = chain::ParseFork(bytes.value());
   if (!fork.ok()) {
@@ -175,20 +175,37 @@ Answer BodyForWitness(const HeadWords& words) {
   return {Status::Ok(), body};
 }
 
+/// Whether `cairn prove verify` would take these bytes, from those who trust the keys in them.
+Status CheckFile(const std::string& bytes) {
+  const Result<chain::Proof> proof = chain::ParseProof(bytes);
+  return proof.ok() ? chain::CheckProof(proof.value(), chain::ClaimedBy(proof.value())).status()
+                    : proof.status();
+}
+
+Result<std::vector<chain::NoteSignature>> ReadSignatures(const std::string& path) {
+  const Result<std::string> lines = ReadSignedText(path, chain::kMaxProofBytes);
+  if (lines.ok() && lines->empty()) {
+    return Status::Usage("it is empty, so ask the witness again");
+  }
+  return lines.ok() ? chain::ParseSignatures(lines.value()) : lines.status();
+}
+
 Answer JoinSignatures(const HeadWords& words) {
+  const auto refuse = [&words](const std::string& what, const Status& why) {
+    return Answer{text::WithClause(Status(why.code(), what + ": " + why.message()),
+                                   words.file + " stays as it is"),
+                  ""};
+  };
   Result<chain::Proof> proof = ReadProof(words.file);
-  if (!proof.ok()) {
-    return {proof.status(), ""};
+  const Status before = proof.ok() ? CheckFile(chain::FormatProof(proof.value())) : proof.status();
+  if (!before.ok()) {
+    return refuse(words.file, before);
   }
-  Result<chain::Note> note = chain::ParseNote(proof->head);
-  const Result<std::string> lines =
-      storage::ReadSmallFile(storage::AbsolutePath(words.other), chain::kMaxProofBytes);
-  const auto signatures =
-      lines.ok() ? chain::ParseSignatures(lines.value()) : Status::Usage(lines.status().message());
-  if (!note.ok() || !signatures.ok()) {
-    return {note.ok() ? signatures.status() : note.status(), ""};
+  const auto signatures = ReadSignatures(words.other);
+  if (!signatures.ok()) {
+    return refuse(words.other, signatures.status());
   }
-  chain::Note joined = std::move(note).value();
+  chain::Note joined = chain::ParseNote(proof->head).value();
   std::vector<std::string> names;
   for (const chain::NoteSignature& signature : signatures.value()) {
     if (std::ranges::find(joined.signatures, signature) == joined.signatures.end()) {
@@ -198,11 +215,15 @@ Answer JoinSignatures(const HeadWords& words) {
   }
   chain::Proof with_lines = std::move(proof).value();
   with_lines.head = chain::FormatNote(joined);
-  const Status written =
-      storage::ReplaceFile(storage::AbsolutePath(words.file), chain::FormatProof(with_lines));
+  const std::string bytes = chain::FormatProof(with_lines);
+  if (const Status after = CheckFile(bytes); !after.ok()) {
+    return refuse("with these signatures the proof would not hold", after);
+  }
+  const Status written = storage::ReplaceFile(storage::AbsolutePath(words.file), bytes);
   return {written,
           names.empty() ? words.file + " had these signatures already"
-                        : words.file + " has the signature of " + text::JoinWords(names) + " now",
+                        : words.file + " has the signature of " +
+                              text::Printable(text::JoinWords(names)) + " now",
           {{"added", names}}};
 }
 

@@ -184,6 +184,7 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
               std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.Batch(); });
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
+      "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
       "Lines with the same key are executed in their order. The first line that fails ends it.");
 }
 

@@ -6,6 +6,7 @@
 
 #include "config/cluster.h"
 #include "storage/files/files.h"
+#include "text/lines.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -36,6 +37,11 @@ std::string ConfiguredKey() {
 
 }  // namespace
 
+std::string BareWord(const std::string& word) {
+  const Result<std::string> text = text::BareText(word);
+  return text.ok() && !text->empty() ? std::string(text::Trim(text.value())) : word;
+}
+
 void AddTrust(CLI::App* verb, TrustWords* words) {
   verb->add_option("--cluster-key", words->cluster_key,
                    "the cluster's key, as `cairn key` prints it (else $CAIRN_CLUSTER_KEY, "
@@ -49,13 +55,14 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
 }
 
 Result<chain::Trusted> GivenTrust(const TrustWords& words) {
-  if (!words.cluster_key.empty() && !chain::IsOrigin(words.cluster_key)) {
+  const std::string key = BareWord(words.cluster_key);
+  if (!key.empty() && !chain::IsOrigin(key)) {
     return Status::Usage(text::Quote(words.cluster_key, 80) +
                          " is no cluster key: it is the line that `cairn key` prints");
   }
-  chain::Trusted trusted{words.cluster_key, {}};
+  chain::Trusted trusted{key, {}};
   for (const std::string& word : words.recoveries) {
-    const auto recovery = ParseRecovery(word);
+    const auto recovery = ParseRecovery(BareWord(word));
     if (!recovery) {
       return Status::Usage(
           "--accept-recovery takes the slot and the hash of a block, with a colon "
@@ -82,11 +89,19 @@ Result<chain::Trusted> TrustedOf(const TrustWords& words) {
              : Result<chain::Trusted>(std::move(trusted));
 }
 
+Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
+  // UTF-16 takes two bytes for one.
+  const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
+  if (!bytes.ok()) {
+    return Status::Usage("can't read it: " + bytes.status().message());
+  }
+  Result<std::string> text = text::BareText(bytes.value());
+  return text.ok() ? std::move(text) : Status::Integrity(text.status().message());
+}
+
 Result<chain::Proof> ReadProof(const std::string& path) {
-  const Result<std::string> bytes =
-      storage::ReadSmallFile(storage::AbsolutePath(path), chain::kMaxProofBytes);
-  return bytes.ok() ? chain::ParseProof(bytes.value())
-                    : Status::Usage("can't read it: " + bytes.status().message());
+  const Result<std::string> text = ReadSignedText(path, chain::kMaxProofBytes);
+  return text.ok() ? chain::ParseProof(text.value()) : text.status();
 }
 
 Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted) {

@@ -16,6 +16,8 @@ struct TrustWords {
   std::string cluster_key;
   std::vector<std::string> recoveries;  ///< SLOT:HASH
 };
+/// A key from "$(cat FILE)" without the mark and the CR that the file may have.
+[[nodiscard]] std::string BareWord(const std::string& word);
 void AddTrust(CLI::App* verb, TrustWords* words);
 /// Usage, with the form to write, if a word is wrong. There may be no key.
 [[nodiscard]] Result<chain::Trusted> GivenTrust(const TrustWords& words);
@@ -27,6 +29,9 @@ struct ProofFile {
   chain::Proven proven;
   std::string memory = {};  ///< How it agrees with the head that this user remembers; may be empty.
 };
+/// A proof, evidence or signatures, as they were before mail or an editor touched them
+/// (text::BareText). Usage if the file can't be read; Integrity if it is no text.
+[[nodiscard]] Result<std::string> ReadSignedText(const std::string& path, std::size_t most);
 /// Usage if the file can't be read; Integrity if it is no proof.
 [[nodiscard]] Result<chain::Proof> ReadProof(const std::string& path);
 /// The same, and checks it.

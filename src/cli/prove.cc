@@ -74,7 +74,7 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
                              ", which is too long ago; `cairn receipt refresh` gets a newer head");
   }
   if (!words.witness.empty()) {
-    const std::optional<chain::Verifier> witness = chain::ParseVerifier(words.witness);
+    const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(words.witness));
     if (!witness) {
       return Status::Usage("--witness takes a verifier key of C2SP: name+id+key");
     }

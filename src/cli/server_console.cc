@@ -10,6 +10,7 @@
 
 #include "cli/render.h"
 #include "common/limits.h"
+#include "text/mistake.h"
 #include "text/nearest.h"
 #include "text/text.h"
 
@@ -97,9 +98,10 @@ std::vector<std::string> Console::CommandNames() {
 }
 
 Page Console::Execute(const std::string& line) {
-  const auto parsed = terminal::ParseCommandLine(line);
+  std::size_t at = 0;
+  const auto parsed = terminal::ParseCommandLine(line, &at);
   if (!parsed.ok()) {
-    return Sentence(parsed.status().message());
+    return Sentence(text::Mistake({line}, at, parsed.status().message()));
   }
   terminal::CommandLine command_line = parsed.value();
   if (command_line.word.empty()) {
@@ -137,8 +139,8 @@ Page Console::Unknown(const std::string& word) {
   for (const StopVerb& verb : StopVerbs()) {
     names.emplace_back(verb.name);
   }
-  return Sentence(fmt::format("there is no command \"{}\" here; {}help lists the commands", word,
-                              text::DidYouMean(word, names)));
+  return Sentence(fmt::format("there is no command {} here; {}help lists the commands",
+                              text::Quote(word), text::DidYouMean(word, names)));
 }
 
 Page Console::ForClients(const std::string& word) const {

@@ -1,6 +1,5 @@
 #include "cli/shell.h"
 
-#include <array>
 #include <limits>
 #include <utility>
 
@@ -8,7 +7,6 @@
 #include "cli/entry_text.h"
 #include "cli/transaction_text.h"
 #include "json/entry_json.h"
-#include "text/nearest.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -50,17 +48,6 @@ bool ReadOptions(const std::vector<std::string>& arguments, std::size_t first,
   }
   return true;
 }
-
-/// Words of a server's console that people type here, and what to use instead.
-constexpr std::array<std::pair<const char*, const char*>, 8> kServerWords = {
-    {{"printBlockchain", "chain prints the blocks (as `cairn chain` does)"},
-     {"pb", "chain prints the blocks (as `cairn chain` does)"},
-     {"printKVStore", "scan prints all keys and their values"},
-     {"pkv", "scan prints all keys and their values"},
-     {"printQueue", "an operation that waits is one that has not been answered yet"},
-     {"pq", "an operation that waits is one that has not been answered yet"},
-     {"state", "status says how all nodes are"},
-     {"crash", "failProcess(N) kills the process of node N"}}};
 
 std::string OkText(const client::OperationResult& result) {
   return "ok, decided at slot " + std::to_string(result.slot);
@@ -109,59 +96,6 @@ std::vector<std::string> Shell::CommandNames() {
     names.push_back(call ? name + "(" : name);
   }
   return names;
-}
-
-Shell::Shell(client::Client* client, bool json, Print print, Print note)
-    : client_(client), json_(json), print_(std::move(print)), note_(std::move(note)) {}
-
-bool Shell::Execute(const std::string& line) {
-  if (!json_ && line.find_first_not_of(" \t\r\n") == std::string::npos) {
-    return true;
-  }
-  Reply reply = Answer(line);
-  last_failure_ = reply.result.ok() ? last_failure_ : reply.result.code;
-  if (json_) {
-    text::Json json = OperationJson(reply.asked, reply.result, true);
-    for (auto& [name, value] : reply.more.items()) {
-      json[name] = value;
-    }
-    print_(text::Dump(json) + "\n");
-  } else {
-    std::string text = std::move(reply.text);
-    if (text.empty() && !reply.result.ok()) {
-      text = std::string(CodeName(reply.result.code)) + ": " + reply.result.message + "\n";
-    }
-    print_(text);
-    if (reply.result.node != 0) {
-      note_("node " + std::to_string(reply.result.node) + " answered\n");
-    }
-  }
-  return !reply.leave;
-}
-
-Shell::Reply Shell::Answer(const std::string& line) {
-  const Result<terminal::CommandLine> parsed = terminal::ParseCommandLine(line);
-  if (!parsed.ok()) {
-    return Wrong("", parsed.status().message());
-  }
-  if (parsed->word.empty()) {
-    return Wrong("", "the line is empty; help lists the commands");
-  }
-  std::vector<std::string> names;
-  for (const Command& command : Commands()) {
-    if (parsed->Is(command.name)) {
-      return (this->*command.run)(parsed->arguments);
-    }
-    names.emplace_back(command.name);
-  }
-  for (const auto& [word, instead] : kServerWords) {
-    if (parsed->Is(word)) {
-      return Wrong(parsed->word,
-                   parsed->word + " is a command of a server's console; here, " + instead);
-    }
-  }
-  return Wrong(parsed->word, "there is no command " + text::Quote(parsed->word) + "; " +
-                                 text::DidYouMean(parsed->word, names) + "help lists the commands");
 }
 
 Shell::Reply Shell::Wrong(const std::string& op, std::string message) {
@@ -229,7 +163,7 @@ Shell::Reply Shell::RunGet(const Arguments& arguments) {
       options.stale ? client_->GetStale(options.node, arguments[0]) : client_->Get(arguments[0]);
   if (reply.result.ok()) {
     reply.asked.value = reply.result.value;
-    reply.text = reply.result.value + "\n";
+    reply.text = ShownValue(to_terminal_, reply.result.value) + "\n";
   }
   return reply;
 }
@@ -371,7 +305,7 @@ Shell::Reply Shell::RunHelp(const Arguments& /*arguments*/) {
   }
   reply.text +=
       "Upper and lower case count as equal in commands. Quotes (\" or ') allow commas, "
-      "spaces and \\\" \\n \\xNN.\n";
+      "spaces and \\\" \\n \\xNN. A line that begins with # is a comment.\n";
   reply.more["message"] = reply.text;
   return reply;
 }
@@ -381,15 +315,6 @@ Shell::Reply Shell::RunExit(const Arguments& /*arguments*/) {
   reply.asked.op = "e";
   reply.leave = true;
   return reply;
-}
-
-bool RunShell(Shell* shell, terminal::LineEditor* editor) {
-  while (const std::optional<std::string> line = editor->Next()) {
-    if (!shell->Execute(*line)) {
-      return true;
-    }
-  }
-  return false;
 }
 
 }  // namespace cairn::cli

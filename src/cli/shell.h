@@ -2,8 +2,9 @@
 // The client console, `cairn client ID`: each line gets one answer. If a line is invalid, the
 // answer shows the right form, and the shell continues.
 //
-// With --json every line, even an empty or invalid one, is answered with exactly one JSON object on
-// one line. Its fields are op key value ok error slot leader, and those of the command (status:
+// With --json every line, even an empty or invalid one or a comment, is answered with exactly one
+// JSON object on one line.
+// Its fields are op key value ok error slot leader, and those of the command (status:
 // quorum, nodes; chain: blocks; others: message).
 
 #include <functional>
@@ -16,6 +17,7 @@
 #include "terminal/command_line.h"
 #include "terminal/line_editor.h"
 #include "text/json.h"
+#include "text/lines.h"
 
 namespace cairn::cli {
 
@@ -24,11 +26,12 @@ class Shell {
   using Print = std::function<void(const std::string& text)>;
 
   /// `print` gets complete answers with their newlines, and flushes. `note` gets additional
-  /// remarks. The client is not owned.
-  Shell(client::Client* client, bool json, Print print, Print note);
+  /// remarks. The client is not owned. `to_terminal`: see ShownValue.
+  Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal = false);
 
-  /// Executes one line. False if it was the command to leave.
-  bool Execute(const std::string& line);
+  /// Executes one line. False if it was the command to leave. With a `number`, a mistake is shown
+  /// with its line.
+  bool Execute(const std::string& line, std::size_t number = 0);
   /// The code of the last command that failed; kOk if none did.
   [[nodiscard]] Code last_failure() const { return last_failure_; }
 
@@ -53,7 +56,8 @@ class Shell {
   };
   static const std::vector<Command>& Commands();
 
-  Reply Answer(const std::string& line);
+  Reply Answer(const text::Line& line);
+  Reply Dispatch(const terminal::CommandLine& line);
   static Reply Wrong(const std::string& op, std::string message);
   static Reply WrongForm(const std::string& op);
 
@@ -82,6 +86,7 @@ class Shell {
   bool json_;
   Print print_;
   Print note_;
+  bool to_terminal_;
   Code last_failure_ = Code::kOk;
 };
 

@@ -7,6 +7,7 @@
 #include <iostream>
 #include <utility>
 
+#include "cli/entry_text.h"
 #include "cli/render.h"
 #include "client/acquaintance.h"
 #include "config/own_key.h"
@@ -59,14 +60,7 @@ Streams RealStreams() {
 }
 
 std::string ShownValue(const Streams& streams, const std::string& value) {
-  const auto controls = [](char c) {
-    const auto octet = static_cast<unsigned char>(c);
-    return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;
-  };
-  // Among the characters of UTF-8 there are control characters from U+0080 to U+009F, too.
-  const bool harmless = std::ranges::none_of(value, controls) && text::IsUtf8(value) &&
-                        value.find('\xc2') == std::string::npos;
-  return streams.to_terminal && !harmless ? text::Quote(value, value.size()) : value;
+  return ShownValue(streams.to_terminal, value);
 }
 
 void AddGlobalOptions(CLI::App* verb, GlobalOptions* global) {

@@ -1,29 +1,12 @@
 #pragma once
-// Transactions as people write and read them. The input is JSON (transaction_json.h), or has the
-// form of etcdctl: comparisons, an empty line, operations, an empty line, operations for the other
-// case:
-//
-//   value("a") = "1"
-//
-//   put a 2
-//
-//   get a
+// Transactions and their results as people read them.
 
 #include <functional>
 #include <string>
-#include <string_view>
 
 #include "api/transaction.h"
-#include "common/status.h"
 
 namespace cairn::cli {
-
-/// Usage, with a sentence, if the text has neither form.
-[[nodiscard]] Result<api::Transaction> ParseTransaction(std::string_view text);
-
-/// put KEY VALUE, get KEY [END] or del KEY [END], with the options that etcdctl has for them (--prefix,
-/// --lease ID …). Usage, with a sentence that begins with the number of the line, if it is nothing of that.
-[[nodiscard]] Result<api::TxnOperation> ParseOperation(std::string_view line, std::size_t number);
 
 /// Visits the operations that ran, with what each has returned.
 void VisitParts(

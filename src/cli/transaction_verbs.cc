@@ -6,11 +6,13 @@
 
 #include "api/transaction_format.h"
 #include "cli/entry_text.h"
+#include "cli/transaction_input.h"
 #include "cli/transaction_text.h"
 #include "cli/verbs.h"
 #include "common/limits.h"
 #include "json/entry_json.h"
 #include "json/transaction_json.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -55,6 +57,21 @@ api::Transaction Conditional(const std::string& key, const api::TxnOperation& ch
   return {.compares = ComparesOf(key, condition),
           .then = {change},
           .otherwise = {api::TxnGet{.keys = {key, {}}}}};
+}
+
+/// What may surprise the writer of a transaction: that nothing ran, or that many keys went.
+std::string EffectText(const api::Transaction& transaction, bool held,
+                       const api::TxnResult& returned) {
+  if (held && transaction.then.empty()) {
+    return transaction.otherwise.empty()
+               ? "no operation ran; "
+               : "no operation ran, because all are in the third part, for the other case; ";
+  }
+  std::uint64_t deleted = 0;
+  VisitParts(transaction, returned, [&deleted](const auto& operation, const auto& part) {
+    deleted += std::holds_alternative<api::TxnDelete>(operation) ? part.count : 0;
+  });
+  return deleted > 1 ? text::CountText(deleted) + " keys deleted, " : "";
 }
 
 }  // namespace
@@ -245,8 +262,9 @@ int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
 int Verbs::Txn(const std::string& text) {
   const Result<api::Transaction> transaction = ParseTransaction(text);
   if (!transaction.ok()) {
-    return Refuse(streams_, json_, "txn",
-                  cairn::Status::Usage(transaction.status().message() + "; nothing was sent"));
+    return Refuse(
+        streams_, json_, "txn",
+        text::WithClause(cairn::Status::Usage(transaction.status().message()), "nothing was sent"));
   }
   const Done done = Transact(transaction.value());
   const client::OperationResult& result = done.result;
@@ -272,6 +290,7 @@ int Verbs::Txn(const std::string& text) {
     *streams_.err << (!result.ok()                    ? "the condition does not hold; "
                       : transaction->compares.empty() ? ""
                                                       : "the condition holds; ")
+                  << EffectText(transaction.value(), result.ok(), done.returned)
                   << DecidedText(result) << (done.lost ? kLost : "") << "\n";
   }
   return Written(streams_, result.code);

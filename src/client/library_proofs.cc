@@ -6,6 +6,7 @@
 #include "client/library_types.h"
 #include "client/proof_client.h"
 #include "keys/key.h"
+#include "text/lines.h"
 
 namespace cairn {
 
@@ -41,7 +42,9 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
     return ReplyOf(cairn::Status::Usage(
         "this is no cluster key: it is the line that `cairn key` prints, cairn/…"));
   }
-  const Result<chain::Proof> proof = chain::ParseProof(receipt);
+  const Result<std::string> bare = text::BareText(receipt);
+  const Result<chain::Proof> proof = bare.ok() ? chain::ParseProof(bare.value())
+                                               : cairn::Status::Integrity(bare.status().message());
   const Result<chain::Proven> checked = proof.ok()
                                             ? chain::CheckProof(proof.value(), {cluster_key, {}})
                                             : Result<chain::Proven>(proof.status());

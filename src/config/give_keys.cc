@@ -8,13 +8,13 @@
 #include <cstring>
 #include <filesystem>
 #include <regex>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
 #include "config/cluster.h"
 #include "keys/key_file.h"
 #include "system/read_all.h"
+#include "text/lines.h"
 
 namespace cairn::config {
 namespace {
@@ -22,18 +22,21 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMostBytes = 1024 * 1024;
+constexpr std::size_t kMatchedBytes = 200;
 
 /// Writes `key = "…"` below the id of each node. Empty if a node's id is not found.
 std::string WithKeys(const std::string& text, const std::map<NodeId, keys::PublicKey>& keys) {
   static const std::regex table(R"(^\s*\[.*)");
   static const std::regex node_table(R"(^\s*\[\[\s*node\s*\]\].*)");
-  static const std::regex id_line(R"(^\s*id\s*=\s*(\d+)\s*(#.*)?\r?$)");
-  std::istringstream lines(text);
+  static const std::regex id_line(R"(^\s*id\s*=\s*(\d+)\s*(#.*)?$)");
+  text::LineReader reader(text);
   std::string result;
   std::size_t given = 0;
   bool in_node = false;
-  for (std::string line; std::getline(lines, line);) {
-    result += line + "\n";
+  while (const std::optional<text::Line> next = reader.Next()) {
+    result.append(next->text).push_back('\n');
+    // std::regex needs stack for each character.
+    const std::string line(text::Trim(next->text).substr(0, kMatchedBytes));
     if (std::regex_match(line, table)) {
       in_node = std::regex_match(line, node_table);
     }
@@ -47,6 +50,16 @@ std::string WithKeys(const std::string& text, const std::map<NodeId, keys::Publi
     }
   }
   return given == keys.size() ? result : "";
+}
+
+/// Ends the lines of the text with CR LF if those of the original end so.
+std::string WithEndsOf(const std::string& original, const std::string& text) {
+  const bool has_cr = original.find('\r') != std::string::npos;
+  std::string result;
+  for (const char c : text) {
+    result.append(has_cr && c == '\n' ? "\r" : "").push_back(c);
+  }
+  return result;
 }
 
 Status Write(const std::string& path, const std::string& text, mode_t mode) {
@@ -152,10 +165,12 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
     status = keys::SaveKeyFile(files[saved].first, files[saved].second);
   }
   if (status.ok()) {
-    status = Replace(cluster->path,
-                     with_keys + "\n# Who may connect, besides the nodes.\n" +
-                         ClientTable("admin", files.back().second.link.public_key, "admin"),
-                     given.old_file);
+    status =
+        Replace(cluster->path,
+                WithEndsOf(text.value(),
+                           with_keys + "\n# Who may connect, besides the nodes.\n" +
+                               ClientTable("admin", files.back().second.link.public_key, "admin")),
+                given.old_file);
   } else {
     --saved;  // the last one was not written
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "text/mistake.h"
 #include "text/nearest.h"
 
 namespace cairn::config {
@@ -17,7 +18,7 @@ std::string JoinQuoted(const std::vector<std::string>& words) {
 
 }  // namespace
 
-std::string Quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
+std::string Quoted(std::string_view text) { return "\"" + text::Printable(text) + "\""; }
 
 std::string KindOf(const toml::node& node) {
   switch (node.type()) {
@@ -38,9 +39,9 @@ std::string KindOf(const toml::node& node) {
   }
 }
 
-Status TableReader::Wrong(std::size_t line, const std::string& what) const {
+Status TableReader::Wrong(std::size_t line, const std::string& what, std::size_t column) const {
   const std::string place = line == 0 ? "" : ":" + std::to_string(line);
-  return Status::Usage(path_ + place + ": " + what);
+  return Status::Usage(path_ + place + ": " + what + ExcerptOf(bytes_, line, column));
 }
 
 Status TableReader::CheckKeys(const toml::table& table, const std::string& table_name,
@@ -53,7 +54,8 @@ Status TableReader::CheckKeys(const toml::table& table, const std::string& table
     const std::string hint = nearest.empty() ? "known here: " + JoinQuoted(known)
                                              : "did you mean " + Quoted(nearest) + "?";
     return Wrong(key.source().begin.line,
-                 "unknown key " + Quoted(key.str()) + " in " + table_name + "; " + hint);
+                 "unknown key " + Quoted(key.str()) + " in " + table_name + "; " + hint,
+                 key.source().begin.column);
   }
   return Status::Ok();
 }

@@ -19,12 +19,15 @@ namespace cairn::config {
 
 class TableReader {
  public:
-  explicit TableReader(std::string path) : path_(std::move(path)) {}
+  /// `bytes` are those of the file, whose lines the errors show.
+  explicit TableReader(std::string path, std::string bytes = {})
+      : path_(std::move(path)), bytes_(std::move(bytes)) {}
 
   [[nodiscard]] Status Wrong(const toml::node& where, const std::string& what) const {
-    return Wrong(where.source().begin.line, what);
+    return Wrong(where.source().begin.line, what, where.source().begin.column);
   }
-  [[nodiscard]] Status Wrong(std::size_t line, const std::string& what) const;
+  [[nodiscard]] Status Wrong(std::size_t line, const std::string& what,
+                             std::size_t column = 1) const;
 
   /// Usage, with the nearest known key, if the table has an unknown one.
   [[nodiscard]] Status CheckKeys(const toml::table& table, const std::string& table_name,
@@ -53,6 +56,7 @@ class TableReader {
 
  private:
   std::string path_;
+  std::string bytes_;
 };
 
 }  // namespace cairn::config

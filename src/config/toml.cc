@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <string_view>
 
+#include "text/lines.h"
+#include "text/mistake.h"
+
 namespace cairn::config {
 namespace {
 
@@ -20,14 +23,48 @@ std::size_t ContinuedBeyondAscii(std::string_view text) {
   return text.npos;
 }
 
+std::string_view LineOf(std::string_view bytes, std::size_t number) {
+  for (; number > 1 && !bytes.empty(); --number) {
+    bytes.remove_prefix(std::min(bytes.find('\n'), bytes.size() - 1) + 1);
+  }
+  return bytes.substr(0, bytes.find('\n'));
+}
+
+/// The place of a column in its line, in bytes.
+std::size_t PlaceOf(std::string_view line, std::size_t column) {
+  std::size_t at = 0;
+  for (; at < line.size(); ++at) {
+    const bool begins = (static_cast<unsigned char>(line[at]) & 0xC0) != 0x80;
+    if (begins && column-- <= 1) {
+      break;
+    }
+  }
+  return at;
+}
+
+std::string Shown(std::string_view line, std::size_t at) {
+  return text::Excerpt(line, at) + " column " + std::to_string(text::ColumnOf(line, at));
+}
+
 }  // namespace
+
+std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column) {
+  const Result<std::string> plain = text::PlainText(bytes);
+  const std::string_view shown = plain.ok() && line != 0 ? LineOf(plain.value(), line) : "";
+  return shown.empty() ? "" : Shown(shown, PlaceOf(shown, column));
+}
 
 // toml++ asks whether a character is space outside of strings and comments, after a backslash, and at
 // the start of a continued line. A question mark is an error in the first two places. So if the text
 // parses with one for each byte beyond ASCII, only the third place is left.
-Result<toml::table> ParseToml(const std::string& text, const std::string& path) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  std::string ascii = text.substr(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+Result<toml::table> ParseToml(const std::string& bytes, const std::string& path) {
+  const Result<std::string> plain = text::PlainText(bytes);
+  if (!plain.ok()) {
+    return Status::Usage(path + ": " + plain.status().message());
+  }
+  const std::string& text = plain.value();
+  std::string ascii = text;
+  bool in_ascii = true;  // there a column is a byte
   std::ranges::replace_if(ascii, IsBeyondAscii, '?');
   try {
     (void)toml::parse(ascii, path);
@@ -37,14 +74,23 @@ Result<toml::table> ParseToml(const std::string& text, const std::string& path) 
                            ": a line after a backslash must begin with an ASCII character; join "
                            "the two lines");
     }
+    in_ascii = false;
     return toml::parse(text, path);
   } catch (const toml::parse_error& error) {
-    const std::string why(error.description());
-    const bool replaced = why.find('?') != std::string::npos && text.find('?') == std::string::npos;
-    return Status::Usage(path + ":" + std::to_string(error.source().begin.line) +
-                         ": this is not TOML: " + why +
-                         (replaced ? " (? stands for a character beyond ASCII)" : "") +
-                         "; correct the line (data/cluster.toml of the project is an example)");
+    const toml::source_position where = error.source().begin;
+    const std::string_view line = LineOf(text, where.line);
+    const std::size_t at = in_ascii ? std::min<std::size_t>(where.column - 1, line.size())
+                                    : PlaceOf(line, where.column);
+    std::string why = text::Lookalike(line.substr(at));
+    if (why.empty()) {
+      why = text::Printable(error.description());
+      const bool replaced =
+          why.find('?') != std::string::npos && text.find('?') == std::string::npos;
+      why += replaced ? " (? stands for a character beyond ASCII)" : "";
+    }
+    return Status::Usage(path + ":" + std::to_string(where.line) + ": this is not TOML: " + why +
+                         "; correct the line (data/cluster.toml of the project is an example)" +
+                         Shown(line, at));
   }
 }
 

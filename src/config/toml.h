@@ -12,8 +12,12 @@
 
 namespace cairn::config {
 
-/// Usage if the text is not TOML; the message names `path` and the line. Use this and not toml::parse,
+/// Usage if the bytes are no text (text/lines.h) in TOML; the message names `path` and shows the line.
+/// Use this and not toml::parse,
 /// whose behaviour is undefined when it asks of some letters beyond ASCII whether they are space.
-[[nodiscard]] Result<toml::table> ParseToml(const std::string& text, const std::string& path);
+[[nodiscard]] Result<toml::table> ParseToml(const std::string& bytes, const std::string& path);
+
+/// For the end of a message: this line of the file, with a mark at the column. Empty for line 0.
+[[nodiscard]] std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column);
 
 }  // namespace cairn::config

@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "system/read_all.h"
+#include "text/lines.h"
 #include "text/text.h"
 
 namespace cairn::keys {
@@ -25,26 +26,45 @@ std::string SecretText(const SecretKey& key) {
   return text::Base64({reinterpret_cast<const char*>(key.bytes.data()), key.bytes.size()});
 }
 
-/// Takes the next line off `text`, which must be "field value". Empty if it is not.
-std::string_view TakeField(std::string_view field, std::string_view* text) {
-  const std::size_t end = text->find('\n');
-  const std::string_view line = text->substr(0, end);
-  const bool right = end != std::string_view::npos && line.size() > field.size() &&
-                     line.starts_with(field) && line[field.size()] == ' ';
-  text->remove_prefix(right ? end + 1 : 0);
-  return right ? line.substr(field.size() + 1) : std::string_view();
-}
+/// The lines that are neither empty nor comments. No message shows them: they may be secret.
+class Fields {
+ public:
+  explicit Fields(std::string_view bytes) : reader_(bytes) {}
+
+  /// Empty at the end.
+  std::string_view NextLine() {
+    for (++number_; const std::optional<text::Line> line = reader_.Next(); ++number_) {
+      if (!text::Trim(line->text).empty() && !text::IsComment(line->text)) {
+        return text::Trim(line->text);
+      }
+    }
+    return {};
+  }
+  /// The next line must be "field value". Empty if it is not.
+  std::string_view Take(std::string_view field) {
+    const std::string_view line = NextLine();
+    const std::size_t space = std::min(line.find_first_of(" \t"), line.size());
+    return line.substr(0, space) == field ? text::Trim(line.substr(space)) : std::string_view();
+  }
+  [[nodiscard]] bool AtEnd() { return NextLine().empty() && reader_.error().ok(); }
+  /// Of the line that was taken last.
+  [[nodiscard]] std::size_t number() const { return number_; }
+
+ private:
+  text::LineReader reader_;
+  std::size_t number_ = 0;
+};
 
 /// False if the next line is not this field with a key.
-bool TakeKey(std::string_view field, std::string_view* text, PublicKey* key) {
-  const std::optional<PublicKey> taken = ParsePublicKey(TakeField(field, text));
+bool TakeKey(std::string_view field, Fields* fields, PublicKey* key) {
+  const std::optional<PublicKey> taken = ParsePublicKey(fields->Take(field));
   *key = taken.value_or(PublicKey());
   return taken.has_value();
 }
 
-bool TakeSecret(std::string_view field, std::string_view* text, SecretKey* key) {
+bool TakeSecret(std::string_view field, Fields* fields, SecretKey* key) {
   PublicKey taken;
-  const bool right = TakeKey(field, text, &taken);
+  const bool right = TakeKey(field, fields, &taken);
   key->bytes = taken.bytes;
   sodium_memzero(taken.bytes.data(), taken.bytes.size());
   return right;
@@ -64,20 +84,20 @@ bool Agrees(const KeyFile& keys) {
 
 Result<KeyFile> Parse(std::string_view text, const std::string& path) {
   KeyFile keys;
-  const bool known = text.starts_with(kVersionLine) && text.substr(kVersionLine.size(), 1) == "\n";
-  if (!known) {
+  Fields fields(text);
+  if (fields.NextLine() != kVersionLine) {
     return Status::Usage(path + " is no key file of version 1; `cairn keys new NAME` makes one");
   }
-  text.remove_prefix(kVersionLine.size() + 1);
-  keys.name = TakeField("name", &text);
+  keys.name = fields.Take("name");
   const bool whole = CheckName(keys.name).ok() &&
-                     TakeKey("link-public", &text, &keys.link.public_key) &&
-                     TakeSecret("link-secret", &text, &keys.link.secret) &&
-                     TakeKey("signing-public", &text, &keys.signing_public) &&
-                     TakeSecret("signing-secret", &text, &keys.signing_seed) && text.empty();
+                     TakeKey("link-public", &fields, &keys.link.public_key) &&
+                     TakeSecret("link-secret", &fields, &keys.link.secret) &&
+                     TakeKey("signing-public", &fields, &keys.signing_public) &&
+                     TakeSecret("signing-secret", &fields, &keys.signing_seed) && fields.AtEnd();
   if (!whole || !Agrees(keys)) {
-    return Status::Usage("the key file " + path +
-                         " is damaged; restore it from a copy, or make a new key with `cairn keys "
+    return Status::Usage("the key file " + path + " is damaged" +
+                         (whole ? "" : " in line " + std::to_string(fields.number())) +
+                         "; restore it from a copy, or make a new key with `cairn keys "
                          "new NAME` and put its public half into the cluster file");
   }
   return keys;

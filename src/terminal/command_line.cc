@@ -6,24 +6,18 @@
 #include <charconv>
 #include <functional>
 
+#include "text/lines.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::terminal {
 namespace {
 
+using text::Trim;
+
 constexpr std::array<std::string_view, 3> kSpaceOnly = {"put", "get", "del"};
 
 bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
-
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && IsSpace(text.front())) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && IsSpace(text.back())) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
 
 /// The value of a hexadecimal digit; -1 if `c` is not one.
 int HexDigit(char c) {
@@ -43,6 +37,13 @@ class Scanner {
     while (!rest_.empty() && IsSpace(rest_.front())) {
       rest_.remove_prefix(1);
     }
+  }
+  /// What is not taken yet; after a failure it begins at the mistake.
+  [[nodiscard]] std::string_view rest() const { return rest_; }
+  /// Requires: `place` is a part of the text.
+  Status Fail(std::string_view place, std::string why) {
+    rest_ = place;
+    return Status::Usage(std::move(why));
   }
   [[nodiscard]] bool AtEnd() const { return rest_.empty(); }
   [[nodiscard]] bool AtQuote() const {
@@ -79,13 +80,15 @@ class Scanner {
   }
   /// Requires: AtQuote().
   Result<std::string> TakeQuoted() {
+    const std::string_view opening = rest_;
     const char quote = rest_.front();
     rest_.remove_prefix(1);
     std::string text;
     while (!Take(quote)) {
       if (rest_.empty()) {
-        return Status::Usage(std::string("a quote is not closed; end the argument with ") + quote +
-                             ", or write \\" + quote + " for a quote in it");
+        return Fail(opening,
+                    std::string("a quote is not closed; end the argument with a straight ") +
+                        quote + ", or write \\" + quote + " for a quote in it");
       }
       if (!Take('\\')) {
         text.push_back(rest_.front());
@@ -149,61 +152,63 @@ class Scanner {
   std::string_view rest_;
 };
 
-/// Splits "a, b, c", the text between the parentheses.
-Status SplitAtCommas(std::string_view text, std::vector<std::string>* arguments) {
-  Scanner scanner(text);
-  scanner.SkipSpaces();
-  if (scanner.AtEnd()) {
-    return Status::Ok();
+/// Where, in what looks like JSON, a string begins with a curly quote; npos if nowhere.
+std::size_t FindCurlyString(std::string_view json) {
+  bool quoted = false;
+  for (std::size_t i = 1; i < json.size(); ++i) {
+    if (quoted && json[i] == '\\') {
+      ++i;
+    } else if (json[i] == '"') {
+      quoted = !quoted;
+    } else if (!quoted && std::string_view("{[,: ").find(json[i - 1]) != std::string_view::npos &&
+               !text::Lookalike(json.substr(i)).empty()) {
+      return i;
+    }
   }
-  do {
-    scanner.SkipSpaces();
-    const auto is_comma = [](char c) { return c == ','; };
-    if (const std::optional<std::string_view> value = scanner.TakeBracketed(is_comma)) {
-      arguments->emplace_back(*value);
-      scanner.SkipSpaces();
-      continue;
-    }
-    if (!scanner.AtQuote()) {
-      arguments->emplace_back(Trim(scanner.TakeUntil(is_comma)));
-      continue;
-    }
-    Result<std::string> quoted = scanner.TakeQuoted();
-    if (!quoted.ok()) {
-      return quoted.status();
-    }
-    arguments->push_back(std::move(quoted).value());
-    const std::string_view behind = scanner.TakeUntil([](char c) { return c == ','; });
-    if (!Trim(behind).empty()) {
-      return Status::Usage("after the closing quote stands " + text::Quote(Trim(behind)) +
-                           "; write a comma or the closing parenthesis there");
-    }
-  } while (scanner.Take(','));
-  return Status::Ok();
+  return std::string_view::npos;
 }
 
-Status SplitAtSpaces(std::string_view text, std::vector<std::string>* arguments) {
-  Scanner scanner(text);
-  for (scanner.SkipSpaces(); !scanner.AtEnd(); scanner.SkipSpaces()) {
-    if (const std::optional<std::string_view> value = scanner.TakeBracketed(IsSpace)) {
-      arguments->emplace_back(*value);
-      continue;
-    }
-    if (!scanner.AtQuote()) {
-      arguments->emplace_back(scanner.TakeUntil(IsSpace));
-      continue;
-    }
-    Result<std::string> quoted = scanner.TakeQuoted();
-    if (!quoted.ok()) {
-      return quoted.status();
-    }
-    arguments->push_back(std::move(quoted).value());
-    if (const std::string_view behind = scanner.TakeUntil(IsSpace); !behind.empty()) {
-      return Status::Usage("after the closing quote stands " + text::Quote(behind) +
-                           "; write a space there");
-    }
+/// Takes an argument, which ends where `stop` holds. `then` names what may follow it.
+Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const char* then) {
+  if (scanner->AtQuote()) {
+    Result<std::string> quoted = scanner->TakeQuoted();
+    const std::string_view behind = quoted.ok() ? Trim(scanner->TakeUntil(stop)) : "";
+    return behind.empty()
+               ? std::move(quoted)
+               : scanner->Fail(behind, "after the closing quote stands " + text::Quote(behind) +
+                                           "; write " + then + " there");
   }
-  return Status::Ok();
+  const std::optional<std::string_view> bracketed = scanner->TakeBracketed(stop);
+  const std::string_view word = bracketed ? *bracketed : Trim(scanner->TakeUntil(stop));
+  const std::size_t at = bracketed ? FindCurlyString(word) : text::FindLookalike(word);
+  return at == std::string_view::npos
+             ? Result<std::string>(std::string(word))
+             : scanner->Fail(word.substr(at), text::Lookalike(word.substr(at)));
+}
+
+bool IsComma(char c) { return c == ','; }
+
+/// Adds the arguments in `part` of the line, which stand between commas or between spaces.
+Result<CommandLine> Split(CommandLine command, std::string_view line, std::string_view part,
+                          bool at_commas, std::size_t* wrong_at) {
+  Scanner scanner(part);
+  const auto place = [&] { return static_cast<std::size_t>(scanner.rest().data() - line.data()); };
+  scanner.SkipSpaces();
+  for (bool more = !scanner.AtEnd(); more;) {
+    scanner.SkipSpaces();
+    command.places.push_back(place());
+    Result<std::string> argument =
+        at_commas ? TakeArgument(&scanner, IsComma, "a comma or the closing parenthesis")
+                  : TakeArgument(&scanner, IsSpace, "a space");
+    if (!argument.ok()) {
+      *wrong_at = place();
+      return argument.status();
+    }
+    command.arguments.push_back(std::move(argument).value());
+    scanner.SkipSpaces();
+    more = at_commas ? scanner.Take(',') : !scanner.AtEnd();
+  }
+  return command;
 }
 
 }  // namespace
@@ -217,23 +222,38 @@ bool SameWord(std::string_view a, std::string_view b) {
 
 bool CommandLine::Is(std::string_view name) const { return SameWord(word, name); }
 
-Result<CommandLine> ParseCommandLine(std::string_view line) {
+Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at) {
+  return Split({}, line, line, false, wrong_at);
+}
+
+Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* wrong_at) {
+  std::size_t unwanted = 0;
+  wrong_at = wrong_at == nullptr ? &unwanted : wrong_at;
   CommandLine command;
+  if (text::IsComment(line)) {
+    return command;
+  }
   Scanner scanner(Trim(line));
   command.word = scanner.TakeUntil([](char c) { return IsSpace(c) || c == '('; });
+  for (std::size_t at = 0; at < command.word.size(); ++at) {
+    const std::string_view from = Trim(line).substr(at);
+    if (static_cast<unsigned char>(from.front()) >= 0xC0 && !text::Lookalike(from).empty()) {
+      *wrong_at = static_cast<std::size_t>(from.data() - line.data());
+      return Status::Usage(text::Lookalike(from));
+    }
+  }
   const std::string_view rest = scanner.TakeUntil([](char) { return false; });
   const std::string_view behind = Trim(rest);
   const bool space_only = std::any_of(kSpaceOnly.begin(), kSpaceOnly.end(),
                                       [&](std::string_view name) { return command.Is(name); });
   if (behind.empty() || behind.front() != '(' || (space_only && rest.front() != '(')) {
-    const Status status = SplitAtSpaces(behind, &command.arguments);
-    return status.ok() ? Result<CommandLine>(std::move(command)) : status;
+    return Split(std::move(command), line, behind, false, wrong_at);
   }
   if (behind.size() < 2 || behind.back() != ')') {
+    *wrong_at = line.size();
     return Status::Usage("the parenthesis is not closed; end the line with )");
   }
-  const Status status = SplitAtCommas(behind.substr(1, behind.size() - 2), &command.arguments);
-  return status.ok() ? Result<CommandLine>(std::move(command)) : status;
+  return Split(std::move(command), line, behind.substr(1, behind.size() - 2), true, wrong_at);
 }
 
 std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last) {

@@ -10,7 +10,9 @@
 // are ordinary characters. An argument that begins with { or [ ends with the matching bracket, so
 // that JSON needs no quotes around it. In the first form the last parenthesis of the line closes
 // the list. A space before the opening parenthesis is allowed, but not after put, get and del,
-// whose arguments may begin with one. All bytes are allowed: UTF-8 needs no quotes.
+// whose arguments may begin with one. All bytes are allowed: UTF-8 needs no quotes. Only an
+// argument that begins with a curly quote, or has an invisible character at one end, is refused
+// without them (text/mistake.h). A line that begins with # is a comment.
 
 #include <optional>
 #include <string>
@@ -23,15 +25,19 @@
 namespace cairn::terminal {
 
 struct CommandLine {
-  std::string word;  ///< As typed; empty if the line is empty.
+  std::string word;  ///< As typed; empty if the line is empty or a comment.
   std::vector<std::string> arguments;
+  std::vector<std::size_t> places;  ///< Where in the line each argument begins.
 
   /// True if `word` is `name`. Upper and lower case count as equal.
   [[nodiscard]] bool Is(std::string_view name) const;
 };
 
-/// Usage, with a sentence that says what is wrong with the line.
-[[nodiscard]] Result<CommandLine> ParseCommandLine(std::string_view line);
+/// Usage, with a sentence that says what is wrong with the line, and the place in `wrong_at`.
+[[nodiscard]] Result<CommandLine> ParseCommandLine(std::string_view line,
+                                                   std::size_t* wrong_at = nullptr);
+/// The same for arguments between spaces, without a word before them.
+[[nodiscard]] Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at);
 
 /// Reads all of `text` as a decimal number up to `last`; nothing if it is not one.
 [[nodiscard]] std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last);

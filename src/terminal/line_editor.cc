@@ -10,18 +10,19 @@
 #include <cerrno>
 #include <clocale>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <cwchar>
 #include <mutex>
 #include <string_view>
 
 #include "terminal/command_line.h"
+#include "text/lines.h"
 
 namespace cairn::terminal {
 namespace {
 
 constexpr int kHistorySize = 1000;
+constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
 void UseUtf8() {
@@ -74,9 +75,9 @@ struct LineEditor::Impl {
   // On a terminal.
   EditLine* edit = nullptr;
   History* past = nullptr;
-  // From a pipe: a buffer that getline allocates and enlarges.
-  char* buffer = nullptr;
-  std::size_t capacity = 0;
+  // From a pipe.
+  text::LineReader reader;
+  std::size_t number = 0;
   // Held by the thread that draws on the terminal. The thread that edits a line holds it, except
   // while it waits for a key.
   std::mutex drawing;
@@ -90,7 +91,6 @@ struct LineEditor::Impl {
     if (edit != nullptr) {
       el_end(edit);
     }
-    std::free(buffer);
   }
 
   static Impl* Of(EditLine* edit) {
@@ -215,20 +215,24 @@ struct LineEditor::Impl {
   }
 
   std::optional<std::string> NextFromPipe() {
-    ssize_t length = 0;
-    do {
-      std::clearerr(stdin);
-      errno = 0;
-      length = getline(&buffer, &capacity, stdin);
-    } while (length < 0 && errno == EINTR);
-    if (std::ferror(stdin) != 0) {
-      error = Status::Other(std::strerror(errno));  // The line may be incomplete.
-      return std::nullopt;
+    for (;;) {
+      if (const std::optional<text::Line> line = reader.Next()) {
+        number = line->number;
+        return std::string(line->text);
+      }
+      if (reader.ended()) {
+        error = reader.error();
+        return std::nullopt;
+      }
+      std::string piece(kPieceBytes, '\0');
+      const ssize_t got = ::read(STDIN_FILENO, piece.data(), piece.size());
+      if (got >= 0) {
+        reader.Add({piece.data(), static_cast<std::size_t>(got)});
+      } else if (errno != EINTR) {
+        error = Status::Other(std::strerror(errno));  // The line may be incomplete.
+        return std::nullopt;
+      }
     }
-    if (length < 0) {
-      return std::nullopt;
-    }
-    return std::string(buffer, static_cast<std::size_t>(length));
   }
 };
 
@@ -262,6 +266,8 @@ void LineEditor::Beside(const std::function<void()>& write) {
   write();
   el_set(impl_->edit, EL_REFRESH);
 }
+
+std::size_t LineEditor::line_number() const { return impl_->number; }
 
 const Status& LineEditor::error() const { return impl_->error; }
 

@@ -1,7 +1,7 @@
 #pragma once
 // Reads the lines of a console. On a terminal it uses libedit, with a prompt, a history in memory
-// and completion of the commands by TAB. From a pipe or a file it reads the lines as they are, of
-// any length, with no prompt and no echo, so that scripts can drive a console.
+// and completion of the commands by TAB. From a pipe or a file it reads by text/lines.h, up to its
+// limit, with no prompt and no echo, so that scripts can drive a console.
 
 #include <functional>
 #include <memory>
@@ -29,7 +29,10 @@ class LineEditor {
   /// terminal, calls `write`, and draws them again below. If no line is being edited it only calls
   /// `write`. Any thread may call it.
   void Beside(const std::function<void()>& write);
-  /// Why the input could not be read any more; ok at the end of the input.
+  /// Of the last line from a pipe or a file; 0 on a terminal.
+  [[nodiscard]] std::size_t line_number() const;
+  /// Why the input could not be read any more; ok at the end of the input. Usage for a line that is
+  /// too long or can't be decoded.
   [[nodiscard]] const Status& error() const;
   /// True if standard input and output are a terminal.
   [[nodiscard]] bool interactive() const;

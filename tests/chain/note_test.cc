@@ -38,7 +38,7 @@ TEST(NoteTest, WhatIsCutOffOrWrittenInAnotherWayIsNoNote) {
   EXPECT_FALSE(ParseNote(note + "- a AAAA\n").ok());
   EXPECT_FALSE(ParseNote(note + "— a AAB=\n").ok());
   EXPECT_FALSE(ParseNote(note + "— \xff AAAA\n").ok());
-  EXPECT_FALSE(ParseNote(note + "— " + std::string(20'000, 'a') + " AAAA\n").ok());
+  EXPECT_FALSE(ParseNote(note + "— " + std::string(kMaxSignatureBytes, 'a') + " AAAA\n").ok());
 }
 
 TEST(NoteTest, AVerifierHasOneForm) {

@@ -118,8 +118,8 @@ TEST_F(ShellTest, ABadLineGetsTheRightFormAndLosesNothing) {
   EXPECT_NE(Say("printBlockchain").find("command of a server's console; here, chain prints"),
             std::string::npos);
   EXPECT_EQ(Say("put \"k v"),
-            "usage: a quote is not closed; end the argument with \", or write \\\" for a quote in "
-            "it\n");
+            "usage: column 5: a quote is not closed; end the argument with a straight \", or write "
+            "\\\" for a quote in it\n    put \"k v\n        ^\n");
   for (const char* line : {"get k --stale", "get k --node 3", "get", "del", "fault", "fault x",
                            "failLink(1)", "failLink(1, x)", "failProcess", "reconnect", "chain x",
                            "chain --from x", "status x", "verify data/node1", "get k --from 3"}) {

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "cli/transaction_input.h"
+
 namespace cairn::cli {
 namespace {
 
@@ -28,7 +30,9 @@ TEST(TransactionTextTest, TakesTheFormOfEtcdctl) {
 }
 
 TEST(TransactionTextTest, OperationsHaveTheOptionsOfEtcdctl) {
-  const auto of = [](const std::string& line) { return ParseOperation(line, 1).value(); };
+  const auto of = [](const std::string& line) {
+    return ParseOperation({line, 1}, SecondKey::kEndsRange).value();
+  };
   EXPECT_EQ(of("put a 5 --lease=1f --prev-kv"),
             api::TxnOperation(TxnPut{.key = "a", .value = "5", .lease = 31, .previous = true}));
   EXPECT_EQ(of("put a --ignore-value --lease 1f"),
@@ -64,17 +68,17 @@ TEST(TransactionTextTest, PartsMayBeEmpty) {
 
 TEST(TransactionTextTest, WhatItCannotReadIsNamedByItsLine) {
   for (const auto& [text, words] : std::vector<std::pair<std::string, std::string>>{
-           {"valu(\"a\") = 1", "line 1: a comparison is written as"},
-           {"value(\"a\" = 1", "line 1: a comparison is written as"},
-           {"value(a) ~ 1", "line 1: a comparison is written as"},
-           {"version(a) = x", "line 1: version is compared with a number"},
-           {"\nput a", "line 2: an operation is put KEY VALUE"},
-           {"\ndel a b --prefix", "line 2: an operation is"},
-           {"\ndel a --prefx", "line 2: del has no option \"--prefx\""},
-           {"\ndel a --dry-run b", "line 2: del has no option \"--dry-run\""},
-           {"\nget a --prev", "line 2: get has no option"},
-           {"\nput a 1 --lease=x", "line 2: put has no option"},
-           {"\n\n\nget a", "line 4: a transaction has three parts"},
+           {"valu(\"a\") = 1", "line 1, column 1: a comparison is written as"},
+           {"value(\"a\" = 1", "line 1, column 6: a comparison is written as"},
+           {"value(a) ~ 1", "line 1, column 10: a comparison is written as"},
+           {"version(a) = x", "line 1, column 14: version is compared with a number"},
+           {"\nput a", "line 2, column 6: an operation is put KEY VALUE"},
+           {"\ndel a b --prefix", "line 2, column 7: an operation is"},
+           {"\ndel a --prefx", "line 2, column 7: del has no option \"--prefx\""},
+           {"\ndel a --dry-run b", "line 2, column 7: del has no option \"--dry-run\""},
+           {"\nget a --prev", "line 2, column 7: get has no option"},
+           {"\nput a 1 --lease=x", "line 2, column 9: put has no option"},
+           {"\n\n\nget a", "line 4, column 1: a transaction has three parts"},
            {"\nput a 1\nput a 2", "puts one key twice"},
            {"{", "begins as JSON does"}}) {
     const auto parsed = ParseTransaction(text);
@@ -100,7 +104,8 @@ TEST(TransactionTextTest, SaysWhatIsThere) {
 }
 
 TEST(TransactionTextTest, AnEmptyEndDoesNotMeanAllKeys) {
-  EXPECT_EQ(ParseOperation("del a \"\"", 1).status().code(), Code::kUsage);
+  EXPECT_EQ(ParseTransaction("\ndel a \"\"").status().code(), Code::kUsage);
+  EXPECT_EQ(ParseTransaction("\ndel a --to=").status().code(), Code::kUsage);
 }
 
 TEST(TransactionTextTest, ALeaseIsComparedWithItsIdAsItIsPrinted) {

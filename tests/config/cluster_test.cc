@@ -28,14 +28,15 @@ class ClusterTest : public ::testing::Test {
     std::ofstream(Path()) << text;
     return LoadCluster(Path());
   }
-  /// The sentence for a person, without the file's name.
+  /// The sentence for a person, without the file's name and the line that is shown below it.
   std::string ErrorOf(const std::string& text) {
     const Result<Cluster> cluster = Load(text);
     if (cluster.ok()) {
       return "no error";
     }
     EXPECT_EQ(cluster.status().code(), Code::kUsage);
-    const std::string message = cluster.status().message();
+    const std::string message =
+        cluster.status().message().substr(0, cluster.status().message().find('\n'));
     EXPECT_EQ(message.find(Path()), 0U) << message;
     return message.substr(std::min(message.size(), Path().size()));
   }

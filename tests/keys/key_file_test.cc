@@ -83,7 +83,7 @@ TEST_F(KeyFileTest, EveryByteThatChangesAKeyIsNoticed) {
                 Scalar(loaded->link.secret).bytes == Scalar(keys_.link.secret).bytes)
         << "at byte " << i;
     std::ofstream(path_) << text.substr(0, i);
-    EXPECT_FALSE(LoadKeyFile(path_).ok()) << "cut at byte " << i;
+    EXPECT_EQ(LoadKeyFile(path_).ok(), text.substr(i) == "\n") << "cut at byte " << i;
   }
 }
 

@@ -41,7 +41,7 @@ class Batch(ProcessTest):
     def test_it_ends_at_the_first_line_that_is_wrong_and_names_it(self):
         done = self.batch("put a 1\nput b\nput c 3")
         self.assertEqual(done.code, 2)
-        self.assertIn("line 2: ", done.err)
+        self.assertIn("line 2, column 6: ", done.err)
         self.assertEqual(self.cluster.cairn("get", "a").text, "1\n")
         self.assertEqual(self.cluster.cairn("get", "c").code, 3)
 

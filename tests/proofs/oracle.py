@@ -235,7 +235,7 @@ class Signers:
 def open_head(note, origin, keys):
     """Size, root, and who signed when, of a head that a majority of the keys signed."""
     body, _, tail = note.partition("\n\n")
-    need(body.count("\n") == 2 and len(tail.encode()) < 16384, "the head has not three lines")
+    need(body.count("\n") == 2 and len(tail.encode()) < 262144, "the head has not three lines")
     first, size, root = body.split("\n")
     need(first == origin, "the head is of another cluster")
     size, root, signed = number(size), base(root), {}
@@ -296,7 +296,9 @@ def walk(r, origin, last_note, recoveries):
 def verify(file, cluster_key, recoveries=()):
     """Raises Wrong, ValueError or struct.error if anything is wrong with the bytes of a file."""
     need(len(file) <= MOST_BYTES, "too long")
-    lines, empty, note = file.decode().partition("\n\n")
+    # Mail and editors change what stands around the lines, where a proof has nothing.
+    bare = "\n".join(line.strip(" \t\r") for line in file.decode("utf-8-sig").split("\n"))
+    lines, empty, note = (bare.strip("\n") + "\n").partition("\n\n")
     first, extra, index, *path = lines.split("\n") + ["", ""]
     need(empty and first == "c2sp.org/tlog-proof@v1", "no proof file")
     need((extra[:6], index[:6]) == ("extra ", "index "), "no proof file")

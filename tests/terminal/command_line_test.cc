@@ -101,10 +101,11 @@ TEST(CommandLineTest, AnEmptyLineHasNoWord) {
 }
 
 TEST(CommandLineTest, SaysWhatIsWrongWithALine) {
-  EXPECT_EQ(Parse("put \"k v"),
-            (Words{"!",
-                   "a quote is not closed; end the argument with \", or write \\\" for a "
-                   "quote in it"}));
+  EXPECT_EQ(
+      Parse("put \"k v"),
+      (Words{"!",
+             "a quote is not closed; end the argument with a straight \", or write \\\" for a "
+             "quote in it"}));
   EXPECT_EQ(Parse("Operation(put, k, v"),
             (Words{"!", "the parenthesis is not closed; end the line with )"}));
   EXPECT_EQ(Parse("Operation("),

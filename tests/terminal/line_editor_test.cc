@@ -52,14 +52,14 @@ int PipeWith(const std::string& text) {
   return ends[0];
 }
 
-TEST(LineEditorTest, FromAPipeComeTheLinesAsTheyAre) {
+TEST(LineEditorTest, FromAPipeComeTheLinesWithoutTheirEnds) {
   const std::string long_line(50'000, 'x');  // A pipe holds 64 KiB.
   const Input input(PipeWith("  first\t\n\n" + long_line + "\r\nwithout an end"));
   LineEditor editor("never shown> ", {"help"});
   EXPECT_FALSE(editor.interactive());
   EXPECT_EQ(editor.Next(), "  first\t");
   EXPECT_EQ(editor.Next(), "");
-  EXPECT_EQ(editor.Next(), long_line + "\r");
+  EXPECT_EQ(editor.Next(), long_line);
   EXPECT_EQ(editor.Next(), "without an end");
   EXPECT_EQ(editor.Next(), std::nullopt);
   EXPECT_TRUE(editor.error().ok()) << editor.error().message();
