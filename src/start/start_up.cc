@@ -208,6 +208,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return directory.status();
   }
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
+  memory.restart = talk.restart;
   const auto& inform = talk.inform ? talk.inform : talk.say;
   inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
                      ShortHash(genesis->hash), memory.directory.path(),
