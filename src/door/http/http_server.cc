@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "door/asker.h"
 #include "net/wire/tcp.h"
 #include "text/json.h"
 
@@ -305,6 +306,7 @@ bool HttpServer::Answer(const std::shared_ptr<HttpConnection>& connection,
                         const RequestHead& head) {
   HttpReply reply;
   try {
+    const Audience audience([&connection] { return connection->ended(); });
     reply = options_.serve(head.request);
   } catch (const std::exception& error) {
     reply = {.status = kFailed, .type = "text/plain", .body = error.what()};
