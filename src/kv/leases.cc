@@ -90,10 +90,8 @@ void Leases::Attach(api::LeaseId id, std::string_view key) {
 std::vector<std::string> Leases::Members(api::LeaseId id) const {
   std::vector<std::string> members;
   const std::string prefix = MemberKey(id, "");
-  table_->Scan(prefix, "n", [&](std::string_view member, std::string_view) {
-    if (!member.starts_with(prefix)) {
-      return false;
-    }
+  // Without its end, the scan would step over the erased members of all later leases.
+  table_->Scan(prefix, api::EndOfPrefix(prefix), [&](std::string_view member, std::string_view) {
     members.emplace_back(member.substr(prefix.size()));
     return true;
   });
