@@ -284,6 +284,9 @@ VerifyReport Verify(const std::string& path) {
   report.torn = ledger.value()->torn();
   report = JudgeRest(std::move(report), directory.value(), doubt);
   report.notes = doubt.notes;
+  if (const auto unvouched = history.UnvouchedKeys()) {
+    report.notes.push_back(*unvouched);
+  }
   Status rest = report.ok ? history.Finish() : Status::Ok();
   rest = report.ok && rest.ok() ? VerifyOtherFiles(directory.value()) : rest;
   return rest.ok() ? report : Failed(std::move(report), std::move(rest));

@@ -8,7 +8,10 @@
 #include <cstdlib>
 #include <utility>
 
+#include "api/situation.h"
 #include "chain/checkpoint.h"
+#include "chain/recovery.h"
+#include "text/text.h"
 
 namespace cairn::offline {
 namespace {
@@ -90,6 +93,27 @@ void HistoryCheck::NoteSigners(const Block& block) {
       lists_.push_back(list.value());
     }
   }
+}
+
+std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
+  if (lists_.empty()) {
+    return std::nullopt;
+  }
+  const Slot kept = kept_.empty() ? 0 : kept_.rbegin()->first;
+  const auto behind = std::ranges::lower_bound(lists_, kept, {}, &SignerList::last);
+  const SignerList& vouched = behind == lists_.begin() ? *behind : *std::prev(behind);
+  std::vector<NodeId> changed;
+  for (const auto& [node, signer] : lists_.back().signers) {
+    if (vouched.signers.at(node).key != signer.key) {
+      changed.push_back(node);
+    }
+  }
+  if (!chain::IsRecovery(changed.size(), vouched.signers.size())) {
+    return std::nullopt;
+  }
+  return std::string(api::kNoProofs) + "no head in " + path_ +
+         "/heads vouches for the present keys of " + text::NodesText(changed) +
+         ". Start the cluster; if `cairn status` says so, too, run `cairn key recover`";
 }
 
 Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) const {

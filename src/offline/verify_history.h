@@ -27,6 +27,9 @@ class HistoryCheck {
   /// Call it after the last block. The first entry or head that does not fit the chain: Integrity.
   /// Other if a file can't be read.
   [[nodiscard]] Status Finish() const;
+  /// A sentence if a majority of the keys has changed since the last kept head. That is no fault of the
+  /// directory, and another node may have the head.
+  [[nodiscard]] std::optional<std::string> UnvouchedKeys() const;
 
  private:
   struct Level {

@@ -104,10 +104,12 @@ class LostKeys(ProcessTest):
             blocks = cluster.chain(1)
             return [block for block in blocks if block["requests"][0]["op"] == "identify"]
 
-        wait_until("the chain names other keys", lambda: len(lists()) > 1)
+        wait_until("the chain names other keys", lambda: len(lists()) == 3)
+        cluster.put("k", "w")
         cluster.settle()
         before = len(lists())
         cluster.stop()
+        self.assertIn("NO PROOFS", cluster.cairn("verify", cluster[1].data).err)
         out = cluster.directory / "recovered"
         words = ("--cluster-name", "cairn-test", "--out", out)
         done = cluster.cairn("recover", *words, cluster[1].data)
@@ -119,3 +121,6 @@ class LostKeys(ProcessTest):
         cluster.leader()
         (recovery,) = wait_until("the chain names the new keys", lambda: lists()[before:])
         self.assert_proves_after(f"{recovery['slot']}:{recovery['hash']}")
+        cluster.stop()
+        verified = cluster.cairn("verify", cluster[1].data)
+        self.assertEqual((verified.code, "NO PROOFS" in verified.err), (0, False), verified)
