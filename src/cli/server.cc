@@ -136,6 +136,9 @@ void StartConsole(ConsoleChannel* channel, NodeId id) {
         std::cout << page.text << std::flush;
       }
     }
+    if (editor->error().code() == Code::kUsage) {
+      std::cout << "the console is closed: " << editor->error().message() << std::endl;
+    }
     if (editor->interactive()) {
       std::cout << "\nGoodbye: the console is closed, and node " << id
                 << " goes on serving (Ctrl-C stops it).\n"

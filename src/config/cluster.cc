@@ -52,8 +52,9 @@ std::string Absolute(const std::string& path) {
 /// Reads the parsed file into a Cluster. It stops at the first error.
 class FileReader : private TableReader {
  public:
-  FileReader(const toml::table& root, const std::string& path, bool lenient)
-      : TableReader(path), root_(root), lenient_(lenient) {
+  FileReader(const toml::table& root, const std::string& path, const std::string& bytes,
+             bool lenient)
+      : TableReader(path, bytes), root_(root), lenient_(lenient) {
     cluster_.path = path;
   }
 
@@ -373,7 +374,7 @@ Result<Cluster> Load(const std::string& path, bool lenient) {
   if (!root.ok()) {
     return root.status();
   }
-  return FileReader(root.value(), absolute, lenient).Read();
+  return FileReader(root.value(), absolute, text.value(), lenient).Read();
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <istream>
 #include <ostream>
@@ -16,6 +17,7 @@
 #include "storage/files/files.h"
 #include "system/clock.h"
 #include "text/json.h"
+#include "text/lines.h"
 #include "text/text.h"
 
 namespace cairn::offline {
@@ -119,7 +121,10 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
   std::string typed = command.cluster_name.value_or("");
   if (!command.cluster_name) {
     err << "\nType the name of the cluster to go on; anything else changes nothing: " << std::flush;
-    std::getline(in, typed);
+    std::array<char, 1024> line{};  // more than any name
+    in.getline(line.data(), line.size());
+    text::LineReader reader(line.data());
+    typed = reader.Next().value_or(text::Line{}).text;
     if (!in.good()) {
       err << "\n";  // The answer ended without a newline.
     }

@@ -217,3 +217,13 @@ class SavedFiles(ProcessTest):
             done = run_cairn("head", "join", path, self.keep("l", lines))
             self.assertIn("stays as it is", done.err)
             self.assertEqual((done.code != 0, path.read_bytes()), (True, good))
+
+    def test_a_server_closes_its_console_at_a_line_without_end_and_serves_on(self):
+        cluster = self.make_cluster(1).form()
+        cluster[1].answers("x" * ((8 << 20) + 1), "the console is closed: line 1 is longer")
+        self.assertEqual(cluster.cairn("put", "a", "1").code, 0)
+
+    def test_a_wrong_value_in_a_cluster_file_is_shown_in_its_line(self):
+        path = self.keep("cluster.toml", self.make_cluster(1).file_text(allow_faults=1))
+        done = run_cairn("keys", "init", "--config", path)
+        self.assertRegex(done.err, r"toml:3: .*\n    allow_faults = 1\n +\^ column 16")

@@ -78,7 +78,7 @@ class Recover(ProcessTest):
             self.assertIn("nothing was changed", done.err)
         self.assertFalse((cluster.directory / "recovered").exists())
 
-        done = self.recover(4, 5, stdin=b"cairn-test\n")
+        done = self.recover(4, 5, stdin=b"\xef\xbb\xbfcairn-test\r\n")
         self.assertEqual(done.code, 0, done)
         for part in ("What may be lost", "must never be done", str(cluster[5].data)):
             self.assertIn(part, done.err)
