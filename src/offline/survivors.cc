@@ -106,7 +106,7 @@ class Ledgers {
       }
     }
     applied_ = applied.value();
-    const Status present = AddPresent();
+    Status present = AddPresent();
     if (present.code() == Code::kOther || present.code() == Code::kUsage) {
       return present;
     }
@@ -126,7 +126,7 @@ class Ledgers {
     options.node = directory_->identity().node;
     options.incarnation = directory_->identity().incarnation;
     const auto judged = storage::Ledger::Open(directory_->path(), nullptr, options);
-    const std::string flaw = judged.status().message();
+    const std::string& flaw = judged.status().message();
     const Status added = Add(directory_->Sub("ledger"), flaw, {directory_->Sub("guard")});
     if (judged.ok() && !found_.empty()) {
       found_.back().torn = judged.value()->torn();

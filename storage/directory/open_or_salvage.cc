@@ -103,7 +103,7 @@ class Opening {
     // If the ledger is not sound without the end of its log, that may be a write that has rotted.
     Ledger::Options look = options_;
     look.read_only = true;
-    const Status without = Ledger::Open(directory_->path(), genesis_, look).status();
+    Status without = Ledger::Open(directory_->path(), genesis_, look).status();
     if (without.code() == Code::kOther) {
       return without;
     }
