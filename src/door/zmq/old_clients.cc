@@ -23,7 +23,8 @@ api::ReplyBody ForOldClient(api::ChainPart part) {
     return api::Answer{.code = Code::kUsage,
                        .message = "block " + std::to_string((*newer)->slot()) +
                                   " has a kind of request that is newer than this client: read the "
-                                  "chain with the program that the nodes run"};
+                                  "chain with the program that the nodes run",
+                       .value = {}};
   }
   part.blocks.erase(newer, part.blocks.end());
   return part;
