@@ -1,7 +1,12 @@
 #include "kv/store.h"
 
+#include <algorithm>
+
 namespace cairn::kv {
 namespace {
+
+/// A scan remembers a gap when it has stepped over so many erased entries.
+constexpr std::size_t kErasedOfAGap = 1024;
 
 std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
 
@@ -55,6 +60,7 @@ std::string_view Store::TableKey(std::string_view key) {
 }
 
 void Store::Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at) {
+  gaps_.Fill(key);
   table_->Merge(TableKey(key),
                 {.continues = true,
                  .slot = at.slot,
@@ -93,7 +99,36 @@ void Store::ScanHeads(const api::KeySpan& keys,
       visit({keys.from, *record});
     }
   } else if (keys.to->empty() || keys.from < *keys.to) {
-    ScanEntries(*table_, keys.from, *keys.to, visit, /*heads_only=*/true);
+    ScanBetweenGaps(keys.from, *keys.to, visit);
+  }
+}
+
+void Store::ScanBetweenGaps(std::string_view from, std::string_view to,
+                            const std::function<bool(const EntryView&)>& visit) const {
+  bool goes_on = true;
+  std::string at(from);
+  std::string empty_from;  // no entry was seen from here on
+  const auto see = [&](const EntryView& entry) {
+    empty_from.assign(entry.key).push_back('\0');
+    goes_on = visit(entry);
+    return goes_on;
+  };
+  while (true) {
+    const Gaps::Stretch stretch = gaps_.From(at);
+    if (!to.empty() && stretch.from >= to) {
+      return;
+    }
+    const bool last = stretch.to.empty() || (!to.empty() && to <= stretch.to);
+    empty_from = stretch.from;
+    const std::string rest = ScanSomeEntries(*table_, stretch.from, last ? to : stretch.to, see,
+                                             {.heads_only = true, .most_erased = kErasedOfAGap});
+    if (!goes_on || (last && rest.empty())) {
+      return;
+    }
+    at = rest.empty() ? stretch.to : std::max(rest, empty_from);
+    if (empty_from < at) {
+      gaps_.Add(empty_from, at);
+    }
   }
 }
 

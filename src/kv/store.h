@@ -10,6 +10,7 @@
 
 #include "api/range.h"
 #include "api/transaction.h"
+#include "kv/gaps.h"
 #include "kv/record.h"
 #include "kv/table.h"
 
@@ -82,8 +83,11 @@ class Store {
 
  private:
   std::string_view TableKey(std::string_view key);
+  void ScanBetweenGaps(std::string_view from, std::string_view to,
+                       const std::function<bool(const EntryView& entry)>& visit) const;
 
   Table* table_;
+  mutable Gaps gaps_;
   std::vector<Age> deleted_;
   std::string key_;  // Kept only to reuse its memory.
 };

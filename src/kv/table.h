@@ -83,7 +83,7 @@ class Table : public TableView {
 };
 
 /// The table in memory.
-class MemoryTable final : public Table {
+class MemoryTable : public Table {
  public:
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override {
