@@ -120,8 +120,14 @@ Result<Compare> ParseCompare(const Line& line) {
   Compare compare{.keys = {key.value(), {}}, .field = field->field};
   // All signs in a row are the relation: >= is not > with an operand that begins with =.
   const std::size_t relation = Skip(line, close + 1);
-  const std::size_t behind = Skip(line, relation, "=!<>");
-  if (!json::SetRelation(line.text.substr(relation, behind - relation), &compare)) {
+  std::size_t behind = Skip(line, relation, "=!<>");
+  std::string signs(line.text.substr(relation, behind - relation));
+  if (signs.empty()) {  // It may stand between quotes.
+    behind = std::min(line.text.find_first_of(" \t", relation), line.text.size());
+    const Result<std::string> word = OneWord(line, relation, behind);
+    signs = word.ok() ? word.value() : "";
+  }
+  if (!json::SetRelation(signs, &compare)) {
     return Wrong(line, relation, kCompareForm);
   }
   return WithOperand(std::move(compare), line, Skip(line, behind));

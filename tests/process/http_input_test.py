@@ -46,8 +46,7 @@ class HttpInput(SharedClusterTest):
             self.assertEqual(status, 400, path)
             self.assertIn(words, text)
         self.assertEqual(self.cluster.get("b"), b"old")
-        self.assertEqual(ask(self.cluster.http_port(1), "/keys?prefx=b")[0], 400)
-        self.assertEqual(ask(self.cluster.http_port(1), "/keys?prefix=b&&_=17")[0], 200)
+        self.assertEqual(ask(self.cluster.http_port(1), "/keys?prefix=b&nocache=17")[0], 200)
 
 
 class Proxy(ProcessTest):

@@ -15,11 +15,14 @@
 #include "common/check.h"
 #include "door/asker.h"
 #include "net/wire/tcp.h"
+#include "system/clock.h"
 #include "text/json.h"
 
 namespace cairn::door {
 namespace {
 
+/// A client that has ended its sending may still wait for the reply: work goes on for this time.
+constexpr Micros kHalfClosedFor = 10 * kSecond;
 constexpr std::size_t kMostHeadBytes = 16 * 1024;
 constexpr Micros kRequestEvery = 30 * kSecond;
 constexpr Micros kBodyTime = 30 * kSecond;
@@ -306,7 +309,9 @@ bool HttpServer::Answer(const std::shared_ptr<HttpConnection>& connection,
                         const RequestHead& head) {
   HttpReply reply;
   try {
-    const Audience audience([&connection] { return connection->ended(); });
+    const Micros began = system::MonotonicNow();
+    const Audience audience(
+        [&] { return system::MonotonicNow() - began > kHalfClosedFor && connection->ended(); });
     reply = options_.serve(head.request);
   } catch (const std::exception& error) {
     reply = {.status = kFailed, .type = "text/plain", .body = error.what()};

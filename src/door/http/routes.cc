@@ -118,10 +118,10 @@ const std::vector<Routes::Route>& Routes::All() {
       {"GET", "/cluster", &Routes::Cluster},
       {"GET", "/log", &Routes::Log, {"after"}},
       {"GET", "/events", &Routes::Events},
-      {"GET", "/chain", &Routes::Chain, {"from", "to", "summary"}},
-      {"GET", "/block", &Routes::Block, {"slot"}},
-      {"GET", "/keys", &Routes::Keys, {"prefix", "from"}},
-      {"GET", "/history", &Routes::History, {"key", "below"}},
+      {"GET", "/chain", &Routes::Chain},
+      {"GET", "/block", &Routes::Block},
+      {"GET", "/keys", &Routes::Keys},
+      {"GET", "/history", &Routes::History},
       {"POST", "/put", &Routes::Put, {"key", "revision"}},
       {"POST", "/del", &Routes::Del, {"key", "revision"}},
       {"POST", "/fault", &Routes::Fault, {"do", "a", "b", "ms"}},
@@ -271,9 +271,16 @@ HttpReply Routes::Block(const HttpRequest& request) {
   return {.type = "application/octet-stream", .body = part->blocks.front()->encoded};
 }
 
-HttpReply Routes::Range(const api::RangeCall& call) {
-  const api::ReplyBody reply = AskPatiently(ask_, call, kAnswerTime);
+HttpReply Routes::Range(api::RangeCall call) {
+  api::ReplyBody reply = AskPatiently(ask_, call, kAnswerTime);
   const auto* part = std::get_if<api::RangePart>(&reply);
+  // A part may end among deleted keys before it has found an entry.
+  while (part != nullptr && part->entries.empty() && !part->next.empty() &&
+         call.view == api::View::kPresent) {
+    call.from = part->next;
+    reply = AskPatiently(ask_, call, kAnswerTime);
+    part = std::get_if<api::RangePart>(&reply);
+  }
   if (part == nullptr) {
     return Refusal(reply);
   }
@@ -301,7 +308,7 @@ HttpReply Routes::Keys(const HttpRequest& request) {
     return Refusal(cairn::Status::Usage("a key has 4 KiB at most"));
   }
   call.from = std::max(call.from, prefix);
-  return Range(call);
+  return Range(std::move(call));
 }
 
 HttpReply Routes::History(const HttpRequest& request) {

@@ -46,7 +46,7 @@ class Routes {
   HttpReply Del(const HttpRequest& request);
   HttpReply Fault(const HttpRequest& request);
   HttpReply Write(const HttpRequest& request, Op op);
-  HttpReply Range(const api::RangeCall& call);
+  HttpReply Range(api::RangeCall call);
 
   NodeFacts facts_;
   Ask ask_;
