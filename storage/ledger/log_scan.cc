@@ -35,6 +35,15 @@ std::uint8_t Byte(std::string_view bytes, std::size_t at) {
   return static_cast<std::uint8_t>(bytes[at]);
 }
 
+/// The checksum in the header that begins at `at`.
+std::uint32_t StoredCrc(std::string_view log, std::size_t at) {
+  std::uint32_t stored = 0;
+  for (std::size_t i = 0; i < 4; ++i) {
+    stored |= std::uint32_t{Byte(log, at + i)} << (8 * i);
+  }
+  return stored;
+}
+
 /// The whole fragment that begins at `at`, if there is one.
 std::optional<Fragment> FragmentAt(std::string_view log, std::size_t at) {
   const std::size_t block_end = std::min((at / kBlockBytes + 1) * kBlockBytes, log.size());
@@ -46,12 +55,8 @@ std::optional<Fragment> FragmentAt(std::string_view log, std::size_t at) {
   if (type < kFull || type > kLast || length > block_end - at - kHeaderBytes) {
     return std::nullopt;
   }
-  std::uint32_t stored = 0;
-  for (std::size_t i = 0; i < 4; ++i) {
-    stored |= std::uint32_t{Byte(log, at + i)} << (8 * i);
-  }
   // The checksum covers the type, which is right before the payload, and the payload.
-  if (stored != MaskedCrc(log.substr(at + 6, 1 + length))) {
+  if (StoredCrc(log, at) != MaskedCrc(log.substr(at + 6, 1 + length))) {
     return std::nullopt;
   }
   return Fragment{type, log.substr(at + kHeaderBytes, length)};
@@ -89,7 +94,8 @@ class Scanner {
     }
     scan_.lost_the_last = BeginsIn(std::max(end_of_last_, scan_.sound));
     scan_.goes_on = scan_.damaged && (beyond_damage_ || scan_.lost_the_last);
-    scan_.one_more = scan_.damaged && IsOneRecord(SkipTrailer(end_of_last_));
+    const std::size_t behind = SkipTrailer(end_of_last_);
+    scan_.one_more = scan_.damaged && (IsOneRecord(behind) || IsOneButForItsHeader(behind));
     return std::move(scan_);
   }
 
@@ -178,6 +184,20 @@ class Scanner {
         return false;
       }
       at = end;
+    }
+    return false;
+  }
+
+  /// The log from `from` on is one fragment with a wrong length or type, as its checksum shows.
+  [[nodiscard]] bool IsOneButForItsHeader(std::size_t from) const {
+    const std::size_t payload = from + kHeaderBytes;
+    const std::size_t last = std::min(
+        {zeros_ + kMostFinalZeros - 1, log_.size(), (from / kBlockBytes + 1) * kBlockBytes});
+    for (std::size_t end = std::max(zeros_, payload + 1); end <= last; ++end) {
+      const std::string full = char{kFull} + std::string(log_.substr(payload, end - payload));
+      if (StoredCrc(log_, from) == MaskedCrc(full)) {
+        return true;
+      }
     }
     return false;
   }

@@ -40,7 +40,8 @@ struct LogScan {
   /// synced.
   bool lost_the_last = false;
   /// Behind the last certain record stands exactly one more, which is damaged: the lengths of its
-  /// fragments lead to its end, that end is still there, and nothing follows it.
+  /// fragments lead to its end, that end is still there, and nothing follows it. Or only
+  /// its length or its type is wrong.
   bool one_more = false;
 };
 

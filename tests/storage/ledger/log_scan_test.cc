@@ -120,6 +120,15 @@ TEST(LogScanTest, DamageBeforeTheLastRecordIsSeenAsLoss) {
   }
 }
 
+TEST(LogScanTest, AFlipInAnyByteOfTheLastRecordLeavesExactlyOneMore) {
+  const std::string log = WriteLog(9, 100) + std::string(4096, '\0');
+  for (std::size_t at = Offset(log, 7); at < Offset(log, 9); ++at) {
+    std::string flipped = log;
+    flipped[at] = static_cast<char>(flipped[at] ^ 0x10);
+    EXPECT_EQ(ScanLog(flipped).one_more, at >= Offset(log, 8)) << at;
+  }
+}
+
 TEST(LogScanTest, BehindAZeroedPageItGoesOnWithoutTrustingThePlace) {
   const std::string log = WriteLog(30, 1000);
   std::string zeroed = log;
