@@ -94,7 +94,8 @@ std::string Situation(const Survivors& survivors, std::size_t chosen) {
         "has the greatest (accepted ballot, last block), or continues that one\n",
         best.name());
   }
-  if (const Slot lost = HighestLost(survivors); lost > best.head().tip) {
+  const Slot lost = HighestLost(survivors);
+  if (lost > best.head().tip) {
     text += fmt::format(
         "\nMISSING: slots {}..{}. A head, a guard or a state here remembers them, but the new "
         "chain "
@@ -105,7 +106,8 @@ std::string Situation(const Survivors& survivors, std::size_t chosen) {
       static_cast<std::size_t>(std::ranges::count_if(survivors.all, [](const Survivor& each) {
         return each.flaw.empty() && each.head().tip > 0;
       }));
-  if (whole >= QuorumOf(cluster.nodes.size())) {
+  // Nodes would wait for ever for a block that none of them has.
+  if (whole >= QuorumOf(cluster.nodes.size()) && lost <= best.head().tip) {
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
         "replaced, "

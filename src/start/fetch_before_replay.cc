@@ -178,7 +178,8 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
       say(fmt::format(
           "{} blocks of {} are lost and needed for the state: they are fetched from the "
           "other nodes; until then this node neither votes nor serves. If that takes long, see "
-          "whether they run, and what their logs say of this node",
+          "whether they run, and what their logs say of this node. If no node has them, stop all "
+          "nodes and run `cairn recover`",
           fetcher.missing(), directory.Sub("ledger")));
     }
     fetcher.Turn();

@@ -2,8 +2,9 @@
 
 import secrets
 import shutil
+import subprocess
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader
 from cluster import wait_until
 
 
@@ -42,15 +43,41 @@ class NewestBlock(ProcessTest):
         cluster.stop()
         cluster.verify_all()
 
+    def test_where_no_node_has_it_the_advice_leads_to_a_cluster_that_serves(self):
+        cluster = self.make_cluster(3).form()
+        value = secrets.token_hex(8)
+        cluster.put("kept", "v")
+        cluster.settle()
+        cluster.put("key", value)
+        cluster.settle()
+        cluster.kill()
+        for node in (cluster[1], cluster[2]):
+            rot(node, value)
+            node.start()
+            node.says("If no node has them, .*`cairn recover`")
+        cluster.kill()
+        done = cluster.cairn("recover", "--json", "--cluster-name", cluster.name, cluster[1].data,
+                             cluster[2].data)
+        self.assertEqual(done.code, 0, done)
+        self.assertIn("MISSING", done.err)
+        self.assertNotIn("start these nodes instead", done.err)
+        for node in done.json["nodes"]:
+            subprocess.run(" && ".join(node["commands"]), shell=True, check=True)
+        cluster.start()
+        cluster.leader()
+        self.assertEqual(cluster.get("kept"), b"v")
+
     def test_a_node_gives_up_a_block_that_nobody_else_had_once_the_others_work(self):
         cluster = self.make_cluster(3).form()
         cluster.put("key", "decided")
         cluster.settle()
         cluster.stop()
-        node, others = cluster[1], (2, 3)
-        for node_id in others:
+        for node_id in cluster.nodes:
             shutil.copytree(cluster[node_id].data, cluster.directory / f"before{node_id}")
         cluster.start()
+        # A leader writes a block before it is decided. A follower may get it afterwards.
+        node = cluster[steady_leader(cluster)]
+        others = [node_id for node_id in cluster.nodes if node_id != node.id]
         value = secrets.token_hex(8)
         cluster.put("key", value)
         cluster.settle()
@@ -61,7 +88,7 @@ class NewestBlock(ProcessTest):
         rot(node, value)
         cluster.start(node.id, others[0])
         node.says("until then this node neither votes nor serves")
-        self.assertEqual(cluster.cairn("put", "--timeout", "1", "key", "other").code, 4)
+        self.assertEqual(cluster.cairn("get", "--timeout", "1", "key").code, 4)
         self.assertNotIn("new incarnation", node.log())
         cluster.start(others[1])
         new = node.says(r"no other node sends it.*It has the new incarnation (\w+)")[1]
