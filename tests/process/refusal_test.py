@@ -33,9 +33,12 @@ class Refusal(SharedClusterTest):
         return config
 
     def assert_one_sentence(self, done, code, *parts):
-        """One line beginning with cairn: ends what was said, and has all these parts."""
+        """One line beginning with cairn: ends what was said, and has all these parts. Only the
+        wrong line of a file may follow it, with the mark of its column."""
         self.assertEqual(done.code, code, done)
         lines = done.err.splitlines()
+        if lines and "^ column" in lines[-1]:
+            del lines[-2:]
         self.assertEqual(sum(line.startswith("cairn: ") for line in lines), 1, done)
         self.assertTrue(lines[-1].startswith("cairn: "), done)
         self.assertEqual(done.out, b"", done)
@@ -174,7 +177,7 @@ class Refusal(SharedClusterTest):
             for words in (("server", "1"), ("put", "k", "v"), ("status",)):
                 done = run_cairn(*words, environment=clean_environment(CAIRN_CONFIG=config))
                 self.assertEqual(done.code, 2, done)
-                self.assertEqual(len(done.err.splitlines()), 1, done)
+                self.assertRegex(done.err, r"\Acairn.*\n(    .*\n +\^ column \d+\n)?\Z")
                 for part in (str(config), *parts):
                     self.assertIn(part, done.err, done)
 
