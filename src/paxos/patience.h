@@ -4,8 +4,8 @@
 //
 // Silence: the longest time between two messages of a node in the last minute or so. The mean is of
 // no use: a lossy network or a busy machine is quick a hundred times and then slow, and each time
-// that this is taken for a failure costs an election. An outage is no sample: a silence that is far
-// longer than all recent ones, of a peer that had been well, tells nothing about the next one.
+// that this is taken for a failure costs an election. An outage is no sample: a long silence
+// of a peer that had been well tells nothing about the next one.
 //
 // RoundTrip: mean and deviation, as in TCP (RFC 6298), for messages that are merely sent again.
 
@@ -55,8 +55,7 @@ class Silence {
   static constexpr Micros kWell = 1'000'000;
 
   void Weigh(Micros gap, Micros now) {
-    const Micros most = kGrowth * Bound(now);
-    if (gap > std::max(kLongestPause, most)) {
+    if (gap > kLongestPause) {
       const bool was_well = back_at_ == 0 || heard_at_ - back_at_ >= kWell;
       back_at_ = now;
       if (was_well) {
@@ -64,8 +63,9 @@ class Silence {
       }
     }
     // The weight of one silence is limited. Several of them raise the bound.
-    if (std::min(gap, most) > Longest(now)) {
-      longest_ = std::min(gap, most);
+    const Micros weight = std::min(gap, kGrowth * Bound(now));
+    if (weight > Longest(now)) {
+      longest_ = weight;
       longest_at_ = now;
     }
   }

@@ -57,6 +57,16 @@ TEST(SilenceTest, OutagesOfAPeerThatIsWellBetweenThemChangeNothing) {
   }
 }
 
+TEST(SilenceTest, ShortPausesDoNotMakeSamplesOfLongerOutages) {
+  Silence silence(kFloor, kCap);
+  Micros now = 1;
+  for (const Micros seconds : {1U, 1U, 1U, 3U, 3U, 8U, 8U}) {
+    now = Speak(silence, now, 40'000, 2 * kSecond) + seconds * kSecond;
+    silence.Heard(now);
+    EXPECT_LE(silence.Bound(now), 2'100'000U) << seconds;
+  }
+}
+
 TEST(SilenceTest, AfterQuietMinutesItIsAsQuickAsEver) {
   Silence silence(kFloor, kCap);
   Micros now = Speak(silence, 1, kSecond, kMinute);
