@@ -9,6 +9,25 @@ namespace {
 constexpr Micros kSuccessorSilent = 3 * kSecond;
 constexpr Micros kAskToReturnEvery = kSecond;
 
+/// Whether the lists of signers lead from this incarnation to the present ones in steps that each
+/// replace a minority of the nodes, which a recovery never does.
+bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Incarnation incarnation,
+                         Incarnations present) {
+  for (std::size_t i = lists.size(); i-- > 0;) {
+    std::size_t changed = 0;
+    for (const auto& [id, signer] : lists[i].signers) {
+      changed += std::exchange(present[id], signer.incarnation) == signer.incarnation ? 0U : 1U;
+    }
+    if (changed >= QuorumOf(present.size())) {
+      return false;
+    }
+    if (present[node] == incarnation) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 bool Replica::Heeds(const Inbound& inbound) {
@@ -69,7 +88,8 @@ bool Replica::MayReturn(NodeId node, Incarnation incarnation) const {
   return core_.leader && IsSatisfied() &&
          core_.now - std::max(leads_since_, election.HeardAt(node)) >= kSuccessorSilent &&
          std::ranges::none_of(election.peers(), hears_it) &&
-         !core_.machine->IsFromBeforeARecovery(node, incarnation);
+         (!core_.machine->IsFromBeforeARecovery(node, incarnation) ||
+          LeadsByReadmissions(heads_.lists(), node, incarnation, core_.machine->incarnations()));
 }
 
 void Replica::AskToReturn() {

@@ -52,3 +52,16 @@ class OldNode(ProcessTest):
         self.assertEqual(cluster.running(), [1, 2, 3, 4, 5])
         self.readmit(cluster, 1)
         cluster.settle()
+
+    def test_one_that_the_recovery_has_replaced_is_not_readmitted(self):
+        cluster = self.make_cluster(5).form()
+        cluster.settle()
+        self.recover_all_but_node_1(cluster)
+        identity = (cluster[1].data / "identity").read_text()
+        cluster.start(1)
+        cluster[1].says("the chain has replaced node 1")
+        # A lease measures more than the time after which a replaced directory may return.
+        lease = cluster.cairn("lease", "grant", "5", "--json").json["id"]
+        cluster.put("clock", "v", "--lease", lease)
+        wait_until("the lease has run out", lambda: cluster.get("clock") is None)
+        self.assertEqual((cluster[1].data / "identity").read_text(), identity)

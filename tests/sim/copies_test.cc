@@ -153,6 +153,21 @@ TEST(CopiesTest, ARestoredDirectoryWhoseSuccessorIsSilentIsReadmittedAsANewIncar
   }
 }
 
+TEST(CopiesTest, ReadmissionsOfAllNodesInTheirOrderAreNoRecovery) {
+  Scenario s(3, 1450);
+  const Disk backup = ReplaceTheDisk(&s);
+  for (const NodeId node : {2U, 3U}) {
+    s.world.RunFor(kSecond);
+    ASSERT_TRUE(s.world.LoseDisk(node));
+    ASSERT_TRUE(s.world.RunUntil([&] { return s.Settled(); }, 5 * kSecond));
+    ASSERT_TRUE(s.Writes(1, kSecond));
+  }
+  s.world.RunFor(kSecond);
+  s.world.RestoreDisk(1, backup);
+  s.world.Start(1);
+  EXPECT_TRUE(s.world.RunUntil([&] { return s.Settled(); }, 8 * kSecond)) << s.Trouble();
+}
+
 TEST(CopiesTest, ARestoredDirectoryWaitsWhileItsSuccessorIsHeard) {
   Scenario s(3, 1500);
   const Disk backup = ReplaceTheDisk(&s);
