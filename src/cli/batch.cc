@@ -26,7 +26,7 @@ constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
 constexpr Micros kSayEvery = kSecond / 2;
 
-struct Line {
+struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
   bool has_ranges = false;
@@ -101,7 +101,7 @@ client::Operation OperationOf(const api::Transaction& transaction) {
   return {Op::kTxn, {}, api::EncodeTransaction(transaction)};
 }
 
-void AddKeys(const api::Transaction& transaction, Line* line) {
+void AddKeys(const api::Transaction& transaction, BatchLine* line) {
   const auto add = [line](const api::KeySpan& keys) {
     line->keys.push_back(keys.from);
     line->has_ranges = line->has_ranges || keys.to;
@@ -124,8 +124,8 @@ void AddKeys(const api::Transaction& transaction, Line* line) {
   }
 }
 
-Line LineOf(const api::Transaction& transaction) {
-  Line line{OperationOf(transaction), {}};
+BatchLine LineOf(const api::Transaction& transaction) {
+  BatchLine line{OperationOf(transaction), {}};
   line.is_delete = line.operation.write != Op::kTxn &&
                    std::holds_alternative<api::TxnDelete>(transaction.then.front());
   AddKeys(transaction, &line);
@@ -209,7 +209,7 @@ class BatchRun {
     if (!transaction.ok()) {
       return EndAt(transaction.status());
     }
-    Line line = LineOf(transaction.value());
+    BatchLine line = LineOf(transaction.value());
     const bool conflicts =
         line.has_ranges || std::ranges::any_of(line.keys, [this](const std::string& key) {
           return keys_.contains(key);
