@@ -1,6 +1,6 @@
 #pragma once
 // Replies to clients of protocol version 2. These verify each block that they get, and silently drop a
-// reply with a block that they can't decode. Everything else was only added to since then.
+// reply with a block that they can't decode. In all else, version 3 only adds fields.
 
 #include "api/call.h"
 
