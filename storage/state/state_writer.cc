@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "kv/record.h"
 #include "rocksdb/env.h"
+#include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"
 #include "storage/files/rocks.h"
 #include "storage/state/state_files.h"
@@ -38,6 +39,9 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
   // Data is written only by ingesting files, so no memtable can overlap them.
   options.allow_blocking_flush = false;
   options.verify_checksums_before_ingest = true;
+  // Without a snapshot, the first file would leave the sequence number at 0. A compaction does not keep
+  // what a later snapshot with that number needs.
+  const rocksdb::ManagedSnapshot forces_a_number(db);
   return db->IngestExternalFile({file}, options);
 }
 
