@@ -138,8 +138,9 @@ cairn_library(terminal src/terminal cairn_text PkgConfig::EDIT)
 cairn_library(node src/node cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
 cairn_library(start src/start cairn_node)
 cairn_library(offline src/offline cairn_storage cairn_system cairn_text spdlog::spdlog fmt::fmt)
-cairn_library(cli src/cli cairn_start cairn_offline cairn_load cairn_terminal cairn_json
-              CLI11::CLI11)
+cairn_library(render src/render cairn_client cairn_terminal cairn_json fmt::fmt)
+cairn_library(server src/server cairn_start cairn_render)
+cairn_library(cli src/cli cairn_server cairn_offline cairn_load CLI11::CLI11)
 
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)

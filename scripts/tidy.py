@@ -46,10 +46,12 @@ LAYERS = {
     "src/door": 5,
     "src/client": 5,
     "src/load": 6,
+    "src/render": 6,
     "src/node": 8,
     "src/start": 9,
     "src/offline": 9,
-    "src/cli": 10,
+    "src/server": 10,
+    "src/cli": 11,
 }
 
 PURE = ("src/common", "src/api", "src/paxos", "src/chain", "src/kv", "src/replica")
@@ -72,8 +74,9 @@ PACKAGES = (
     ("OpenSSL", re.compile(r"openssl/"), ("src/chain/sha256.cc", "src/door/http/tls.cc"), None),
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),
     ("libedit", re.compile(r"histedit\.h|editline/"), ("src/terminal",), 1),
-    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/start", "src/cli"), None),
-    ("fmt", re.compile(r"fmt/"), ("src/node", "src/start", "src/offline", "src/cli"), None),
+    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/start", "src/server", "src/cli"), None),
+    ("fmt", re.compile(r"fmt/"), ("src/node", "src/start", "src/offline", "src/render", "src/server",
+                                  "src/cli"), None),
     ("CLI11", re.compile(r"CLI/"), ("src/cli",), None),
     ("nlohmann-json", re.compile(r"nlohmann/"), ("src/text",), 1),
 )

@@ -55,6 +55,8 @@ cairn_test(node cairn_start cairn_client)
 cairn_test(attacks cairn_start cairn_client)
 cairn_test(start cairn_start cairn_client)
 cairn_test(offline cairn_offline cairn_start cairn_client)
+cairn_test(render cairn_render)
+cairn_test(server cairn_server)
 cairn_test(cli cairn_cli)
 
 # The tests of the checksum alone, for the release build: they depend on how the program is linked.

@@ -45,7 +45,7 @@ struct FaultCall {
     kFailLink = 1,
     kFixLink = 2,
     kFailProcess = 3,
-    // Stops (node/stops.h).
+    // Stops (node/faults/stops.h).
     kDelay = 4,
     kHoldAccepted = 5,
     kHoldPromise = 6,

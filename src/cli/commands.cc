@@ -4,15 +4,15 @@
 #include <memory>
 #include <utility>
 
-#include "cli/bench.h"
-#include "cli/key_commands.h"
-#include "cli/lease_verbs.h"
-#include "cli/proof_commands.h"
-#include "cli/shell.h"
-#include "cli/stop_words.h"
-#include "cli/trace.h"
+#include "cli/admin/bench.h"
+#include "cli/admin/trace.h"
+#include "cli/data/key_commands.h"
+#include "cli/locks/lease_verbs.h"
+#include "cli/proofs/proof_commands.h"
+#include "cli/shell/shell.h"
 #include "cli/verb.h"
 #include "cli/verbs.h"
+#include "render/stop_words.h"
 #include "terminal/line_editor.h"
 
 namespace cairn::cli {

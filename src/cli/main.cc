@@ -12,18 +12,18 @@
 #include <string_view>
 
 #include "chain/block_format.h"
+#include "cli/admin/keys.h"
 #include "cli/commands.h"
-#include "cli/dev.h"
-#include "cli/keys.h"
+#include "cli/dev/dev.h"
 #include "cli/path_options.h"
-#include "cli/prove.h"
-#include "cli/server.h"
+#include "cli/proofs/prove.h"
 #include "cli/usage.h"
 #include "cli/verbs.h"
 #include "keys/key.h"
 #include "net/wire/wire.h"
 #include "offline/quorum_loss_recovery.h"
 #include "offline/verify.h"
+#include "server/server.h"
 #include "start/needs.h"
 #include "system/descriptors.h"
 

@@ -7,10 +7,10 @@
 #include <iostream>
 #include <utility>
 
-#include "cli/entry_text.h"
-#include "cli/render.h"
 #include "client/acquaintance.h"
 #include "config/own_key.h"
+#include "render/entry_text.h"
+#include "render/render.h"
 #include "system/read_all.h"
 #include "text/text.h"
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/proof_file.h"
+#include "cli/proofs/proof_file.h"
 #include "cli/streams.h"
 #include "cli/verbs.h"
 

@@ -6,11 +6,11 @@
 #include <ostream>
 #include <utility>
 
-#include "cli/batch.h"
-#include "cli/entry_text.h"
-#include "cli/verify_cluster.h"
+#include "cli/admin/verify_cluster.h"
+#include "cli/data/batch.h"
 #include "common/limits.h"
 #include "json/entry_json.h"
+#include "render/entry_text.h"
 #include "text/text.h"
 
 namespace cairn::cli {

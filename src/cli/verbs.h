@@ -9,11 +9,11 @@
 
 #include "api/transaction.h"
 #include "chain/proof_check.h"
-#include "cli/render.h"
-#include "cli/stop_words.h"
 #include "cli/streams.h"
 #include "client/client.h"
 #include "client/head_memory.h"
+#include "render/render.h"
+#include "render/stop_words.h"
 
 namespace cairn::cli {
 

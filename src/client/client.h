@@ -129,7 +129,7 @@ class Client {
 
   /// Sends failLink or fixLink to either end of the link.
   Result<std::string> FaultLink(api::FaultCall::Kind kind, NodeId a, NodeId b);
-  /// Sends a stop (node/stops.h) to this node, at most once.
+  /// Sends a stop (node/faults/stops.h) to this node, at most once.
   Result<std::string> Fault(NodeId node, const api::FaultCall& call);
   /// Has the node read the keys and clients of its cluster file again.
   Result<std::string> Reload(NodeId node);

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/limits.h"
-#include "node/shares.h"
+#include "node/service/shares.h"
 #include "system/clock.h"
 
 namespace cairn::node {

@@ -11,8 +11,8 @@
 
 #include "door/door.h"
 #include "net/peers/peer_network.h"
+#include "node/faults/stops.h"
 #include "node/heartbeat_during_sync.h"
-#include "node/stops.h"
 #include "replica/replica.h"
 #include "storage/ledger/ledger.h"
 

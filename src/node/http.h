@@ -10,7 +10,7 @@
 #include "config/cluster.h"
 #include "door/door.h"
 #include "door/http/node_facts.h"
-#include "node/metrics.h"
+#include "node/observe/metrics.h"
 #include "storage/directory/data_directory.h"
 
 namespace cairn::node {

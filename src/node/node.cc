@@ -12,7 +12,7 @@
 #include "common/fatal.h"
 #include "common/limits.h"
 #include "node/http.h"
-#include "node/shares.h"
+#include "node/service/shares.h"
 #include "replica/lane.h"
 #include "system/clock.h"
 #include "text/text.h"

@@ -10,19 +10,19 @@
 #include <vector>
 
 #include "config/cluster.h"
-#include "door/zmq/client_door.h"
+#include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
-#include "node/clock_watch.h"
-#include "node/disk_watch.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
+#include "node/health/clock_watch.h"
+#include "node/health/disk_watch.h"
+#include "node/health/peer_watch.h"
+#include "node/health/scrub.h"
 #include "node/http.h"
-#include "node/metrics.h"
-#include "node/news.h"
-#include "node/peer_watch.h"
-#include "node/scrub.h"
-#include "node/service.h"
-#include "node/trace.h"
+#include "node/observe/metrics.h"
+#include "node/observe/news.h"
+#include "node/observe/trace.h"
+#include "node/service/service.h"
 #include "replica/replica.h"
 
 namespace cairn::node {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/limits.h"
-#include "door/zmq/client_door.h"
+#include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
 #include "node/node.h"
 #include "replica/repair.h"

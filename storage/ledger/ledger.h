@@ -82,7 +82,7 @@ class Ledger {
   /// finds them (salvage.h), and Commit fills them. May be called from any thread.
   [[nodiscard]] std::vector<replica::Hole> holes() const;
   /// The first damage that any read has met outside the holes, on any thread. A running node salvages its
-  /// ledger when there is one (node/scrub.h), so no reader has to report it.
+  /// ledger when there is one (node/health/scrub.h), so no reader has to report it.
   [[nodiscard]] std::optional<Status> damage() const;
   /// For read_only: one sentence for each torn end that was ignored.
   [[nodiscard]] const std::vector<std::string>& torn() const;

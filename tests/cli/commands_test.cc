@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "cli/command_fixture.h"
-#include "cli/render.h"
 #include "common/limits.h"
+#include "render/render.h"
 
 namespace cairn::cli {
 namespace {

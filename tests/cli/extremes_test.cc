@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/render.h"
-#include "cli/summary.h"
 #include "client/client.h"
 #include "client/fake_cluster.h"
 #include "load/load.h"
+#include "render/render.h"
+#include "render/summary.h"
 
 namespace cairn::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/command_fixture.h"
-#include "cli/render.h"
+#include "render/render.h"
 
 namespace cairn::cli {
 namespace {

@@ -17,7 +17,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "door/zmq/client_door.h"
+#include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
 #include "net/random_messages.h"
 #include "net/wire/zmq_io.h"

@@ -6,7 +6,7 @@
 
 #include "chain/block_format.h"
 #include "common/limits.h"
-#include "node/shares.h"
+#include "node/service/shares.h"
 
 namespace cairn::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/limits.h"
-#include "node/shares.h"
+#include "node/service/shares.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

@@ -1,0 +1,149 @@
+#include "cli/admin/keys.h"
+
+#include <memory>
+#include <ostream>
+#include <utility>
+
+#include "chain/sha256.h"
+#include "cli/verb.h"
+#include "config/cluster.h"
+#include "config/give_keys.h"
+#include "keys/key_file.h"
+#include "text/json.h"
+
+namespace cairn::cli {
+namespace {
+
+struct KeyWords {
+  std::string config;
+  std::string name;
+  std::string role = "writer";
+  std::string file;
+  bool json = false;
+};
+
+void PrintJson(const Streams& streams, const text::Json& json) {
+  *streams.out << text::Dump(json) << "\n";
+}
+
+Status Init(const KeyWords& words, const Streams& streams) {
+  const Result<std::string> file = config::FindClusterFile(words.config);
+  if (!file.ok()) {
+    return file.status();
+  }
+  const Result<config::GivenKeys> given = config::GiveKeys(file.value());
+  if (!given.ok()) {
+    return given.status();
+  }
+  if (words.json) {
+    text::Json json{{"cluster_file", file.value()}, {"old_file", given->old_file}};
+    for (const auto& [node, path] : given->nodes) {
+      json["nodes"].push_back({{"node", node}, {"key_file", path}});
+    }
+    json["client"] = {{"name", "admin"}, {"key_file", given->client}};
+    PrintJson(streams, json);
+    return Status::Ok();
+  }
+  *streams.out << file.value()
+               << "\n  has the public keys now: every machine needs this same file\n"
+               << "  (as it was before: " << given->old_file << ")\n";
+  for (const auto& [node, path] : given->nodes) {
+    *streams.out << path << "\n  only for the machine of node " << node << "\n";
+  }
+  *streams.out << given->client
+               << "\n  for the machine from which you work: it may do everything\n";
+  return Status::Ok();
+}
+
+Status New(const KeyWords& words, const Streams& streams) {
+  if (Status status = keys::CheckName(words.name); !status.ok()) {
+    return status;
+  }
+  const keys::KeyFile keys = keys::NewKeyFile(words.name);
+  const std::string path = words.file.empty() ? words.name + ".key" : words.file;
+  if (Status status = keys::SaveKeyFile(path, keys); !status.ok()) {
+    return status;
+  }
+  if (words.json) {
+    PrintJson(streams, {{"name", keys.name},
+                        {"key", keys.link.public_key.Text()},
+                        {"signing_key", keys.signing_public.Text()},
+                        {"key_file", path}});
+    return Status::Ok();
+  }
+  *streams.err
+      << "The key is in " << path
+      << ". Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
+  *streams.out << config::ClientTable(keys.name, keys.link.public_key, words.role);
+  return Status::Ok();
+}
+
+Status Token(const KeyWords& words, const Streams& streams) {
+  const std::string token = keys::NewToken();
+  const std::string hash = chain::Sha256(token).Hex();
+  if (words.json) {
+    PrintJson(streams, {{"token", token}, {"token_sha256", hash}});
+    return Status::Ok();
+  }
+  *streams.err
+      << "The first line is the token: it is shown only now. Put the second one into the "
+         "[[client]] table of its owner, in the cluster file of every node, and run `cairn "
+         "keys reload`:\n";
+  *streams.out << token << "\ntoken_sha256 = \"" << hash << "\"\n";
+  return Status::Ok();
+}
+
+Status Show(const KeyWords& words, const Streams& streams) {
+  const Result<keys::KeyFile> keys = keys::LoadKeyFile(words.file);
+  if (!keys.ok()) {
+    return keys.status();
+  }
+  if (words.json) {
+    PrintJson(streams, {{"name", keys->name},
+                        {"key", keys->link.public_key.Text()},
+                        {"signing_key", keys->signing_public.Text()}});
+  } else {
+    *streams.out << "name         " << keys->name << "\nkey          "
+                 << keys->link.public_key.Text() << "\nsigning key  " << keys->signing_public.Text()
+                 << "\n";
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams) {
+  CLI::App* verb = app->add_subcommand("keys", "Make and show the keys of nodes and clients");
+  verb->require_subcommand(1);
+  const auto words = std::make_shared<KeyWords>();
+  const auto add = [&](const char* name, const char* what,
+                       Status (*run)(const KeyWords&, const Streams&)) {
+    CLI::App* one = verb->add_subcommand(name, what);
+    one->add_flag("--json", words->json, "print JSON");
+    one->callback([=] {
+      const Status status = run(*words, streams);
+      *exit_code = status.ok() ? Written(streams, Code::kOk)
+                               : Refuse(streams, words->json, std::string("keys ") + name, status);
+    });
+    return one;
+  };
+  add("init", "Give keys to the nodes of a cluster file, and to one client", Init)
+      ->add_option("--config", words->config,
+                   "the cluster file (else $CAIRN_CONFIG, else data/cluster.toml)")
+      ->type_name("FILE");
+  CLI::App* make =
+      add("new", "Make the key of another client, and print its [[client]] table", New);
+  make->add_option("NAME", words->name, "the client's name")->required();
+  make->add_option("--role", words->role, "reader, writer or admin (writer)")
+      ->check(CLI::IsMember({"reader", "writer", "admin"}));
+  make->add_option("--out", words->file, "the new key file (NAME.key)")->type_name("FILE");
+  add("token", "Make a token, with which a client uses the page, HTTP and the API of etcd", Token);
+  add("show", "Print the public half of a key file", Show)
+      ->add_option("FILE", words->file, "the key file")
+      ->required();
+  AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
+          "Have all nodes read the keys and clients of their cluster files again",
+          std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.ReloadKeys(); });
+}
+
+}  // namespace cairn::cli

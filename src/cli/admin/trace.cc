@@ -1,0 +1,226 @@
+#include "cli/admin/trace.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "client/trace_feed.h"
+#include "render/colours.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// How long the nodes have to answer before a line says which of them do.
+constexpr Micros kFirstAnswers = 500'000;
+
+bool HasColour(const Streams& streams) {
+  return streams.out == &std::cout && ::isatty(STDOUT_FILENO) == 1 &&
+         std::getenv("NO_COLOR") == nullptr;
+}
+
+/// One execution of the verb.
+class Watching {
+ public:
+  Watching(const GlobalOptions& global, const Streams& streams)
+      : json_(global.json), colour_(HasColour(streams)), streams_(streams) {}
+
+  Status Prepare(const TraceCommand& command, const GlobalOptions& global);
+  /// Runs until the output is closed. Returns why it ended.
+  Status Run();
+
+ private:
+  using News = client::TraceFeed::News;
+  void Take(const News& news);
+  void SayWhoAnswers();
+  void Print(const std::vector<TraceLine>& lines);
+
+  bool json_;
+  bool colour_;
+  Streams streams_;
+  config::Cluster cluster_;
+  Micros timeout_ = 0;
+  std::function<Micros()> now_;
+  std::vector<NodeId> nodes_;
+  std::unique_ptr<client::TraceFeed> feed_;
+  TraceMerge merge_;
+  std::set<NodeId> answering_;
+  std::set<NodeId> refusing_;
+  Status refusal_;
+  bool said_ = false;  // which nodes answer
+};
+
+Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& global) {
+  const Result<std::uint32_t> kinds = api::ParseTraceKinds(command.kinds);
+  const Result<Micros> timeout = TimeoutOf(global);
+  Result<config::Cluster> cluster = ClusterOf(global);
+  for (const Status& status : {kinds.status(), timeout.status(), cluster.status()}) {
+    if (!status.ok()) {
+      return status;
+    }
+  }
+  timeout_ = timeout.value();
+  cluster_ = std::move(cluster).value();
+  nodes_ = command.nodes;
+  for (const NodeId node : nodes_) {
+    if (cluster_.Find(node) == nullptr) {
+      return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_.path);
+    }
+  }
+  for (const config::NodeAddress& node : cluster_.nodes) {
+    if (command.nodes.empty()) {
+      nodes_.push_back(node.id);
+    }
+  }
+  client::Environment environment = streams_.environment(cluster_);
+  now_ = environment.now;
+  feed_ =
+      std::make_unique<client::TraceFeed>(cluster_, nodes_, kinds.value(), std::move(environment));
+  return Status::Ok();
+}
+
+Status Watching::Run() {
+  const Micros began = now_();
+  while (*streams_.out) {
+    for (const News& news : feed_->Next()) {
+      Take(news);
+    }
+    const Micros passed = now_() - began;
+    const std::size_t heard = answering_.size() + refusing_.size();
+    if (refusing_.size() == nodes_.size()) {
+      return refusal_;
+    }
+    if (!said_ && (heard == nodes_.size() || (passed >= kFirstAnswers && !answering_.empty()))) {
+      SayWhoAnswers();
+    }
+    if (!said_ && passed >= timeout_) {
+      return Status::Unavailable("no answer from " + text::NodesText(nodes_) + " of " +
+                                 cluster_.path + "; start them with `cairn server ID`");
+    }
+    Print(merge_.Take(now_()));
+  }
+  return Status::Other("can't write to standard output; is its disk full or its reader gone?");
+}
+
+void Watching::Take(const News& news) {
+  using Kind = News::Kind;
+  const std::string node = "node " + std::to_string(news.node);
+  switch (news.kind) {
+    case Kind::kTold:
+      if (news.part.gap) {
+        *streams_.err << node
+                      << ": events are missing here, which came faster than they were read\n";
+      }
+      merge_.Add(news.node, news.part, now_());
+      break;
+    case Kind::kAnswers:
+      answering_.insert(news.node);
+      *streams_.err << (said_ ? node + " answers\n" : "");
+      break;
+    case Kind::kSilent:
+      answering_.erase(news.node);
+      *streams_.err << (said_ ? node + " does not answer any more\n" : "");
+      break;
+    case Kind::kRefuses:
+      refusing_.insert(news.node);
+      refusal_ = news.refusal;
+      *streams_.err << news.refusal.message() << "\n";
+      break;
+  }
+}
+
+void Watching::SayWhoAnswers() {
+  said_ = true;
+  std::vector<NodeId> others;
+  std::ranges::copy_if(nodes_, std::back_inserter(others),
+                       [&](NodeId node) { return !answering_.contains(node); });
+  *streams_.err << "watches " << text::NodesText(answering_)
+                << (others.empty() ? "" : "; no answer from " + text::NodesText(others))
+                << "; Ctrl-C ends it\n";
+  streams_.err->flush();
+}
+
+void Watching::Print(const std::vector<TraceLine>& lines) {
+  for (const TraceLine& line : lines) {
+    if (json_) {
+      *streams_.out << text::Dump(TraceJson(line)) << "\n";
+    } else if (colour_) {
+      *streams_.out << ColourOf(line.node) << TraceText(line) << kNoColour << "\n";
+    } else {
+      *streams_.out << TraceText(line) << "\n";
+    }
+  }
+  streams_.out->flush();
+}
+
+}  // namespace
+
+std::string TraceText(const TraceLine& line) {
+  constexpr std::size_t kTimeAt = 11;  // after the date
+  constexpr std::size_t kTimeSize = 15;
+  return text::TimeText(line.event.time).substr(kTimeAt, kTimeSize) + " node " +
+         std::to_string(line.node) + "  " + api::Describe(line.event);
+}
+
+text::Json TraceJson(const TraceLine& line) {
+  const api::TraceEvent& event = line.event;
+  const api::TraceRow& row = api::RowOf(event.verb);
+  text::Json json;
+  json["time"] = event.time;
+  json["node"] = line.node;
+  json["event"] = row.name;
+  json["kind"] = api::NameOfTraceKind(row.kind);
+  json["text"] = api::Describe(event);
+  const auto add = [&json](std::string_view name, const auto& value, bool is_there) {
+    if (is_there && !name.empty()) {
+      json[std::string(name)] = value;
+    }
+  };
+  add("to", event.to, event.to != 0);
+  add("from", event.from, event.from != 0);
+  add(row.ballot, event.ballot.ToString(), !event.ballot.IsNone());
+  add("accepted", event.accepted.ToString(), !event.accepted.IsNone());
+  add("first", event.first, event.first != 0);
+  add(row.slot, event.slot, true);
+  add(row.count, event.count, true);
+  std::vector<NodeId> by;
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    if ((event.by >> node & 1U) != 0) {
+      by.push_back(node);
+    }
+  }
+  add("by", by, !by.empty());
+  add("refused", api::Describe(event.refusal), event.refusal != api::Refusal::kNone);
+  add("lost", true, event.cut);
+  return json;
+}
+
+int RunTrace(const TraceCommand& command, const GlobalOptions& global, const Streams& streams) {
+  Watching watching(global, streams);
+  Status status = watching.Prepare(command, global);
+  if (status.ok()) {
+    status = watching.Run();
+  }
+  return Refuse(streams, global.json, "trace", status);
+}
+
+void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
+  auto command = std::make_shared<TraceCommand>();
+  CLI::App* verb = app->add_subcommand(
+      "trace", "Show what all nodes do: each message, decision and sync, until Ctrl-C");
+  AddGlobalOptions(verb, global);
+  verb->add_option("KINDS", command->kinds, "peers, blocks, disk, heartbeats (the first three)")
+      ->type_name("");
+  verb->add_option("--nodes", command->nodes, "these nodes alone")
+      ->delimiter(',')
+      ->check(CLI::Range(1U, kMaxNodes))
+      ->type_name("N[,N...]");
+  verb->callback([=] { *exit_code = RunTrace(*command, *global, streams); });
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,52 @@
+#pragma once
+// `cairn verify --cluster`: checks that the nodes of a running cluster have the same chain, and
+// that the chain verifies.
+//
+// Equal hashes at a slot mean equal histories up to it. So one hash of each node is compared at the
+// common slot, the smallest decided slot that any node reports, and another one at the highest slot
+// that each node knows. Decided blocks never change, so a cluster under load can be compared, too.
+// Then the chain of one node, or of each node (`full`), is fetched and verified block by block.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/client.h"
+#include "render/render.h"
+#include "text/json.h"
+
+namespace cairn::cli {
+
+/// The result for one node.
+struct NodeVerdict {
+  NodeId node = 0;
+  bool reachable = false;
+  Slot decided = 0;
+  Slot compared = 0;                     ///< The slot at which it was compared with the reference.
+  std::optional<Slot> first_difference;  ///< The first slot that differs from the reference.
+  std::uint64_t blocks = 0;              ///< Fetched from this node and verified.
+  Status problem;                        ///< Why it does not verify, or not answer.
+};
+
+struct ClusterVerdict {
+  std::vector<NodeVerdict> nodes;  ///< Ascending by id.
+  Slot common = 0;
+  Hash hash;             ///< The reference's hash at the common slot.
+  NodeId reference = 0;  ///< Compared with the others; in the largest group that agrees.
+  std::uint64_t blocks = 0;
+  std::uint64_t requests = 0;  ///< In the verified blocks.
+  /// Integrity if nodes differ or a block does not verify; Unavailable if no majority answers.
+  Status status;
+};
+
+/// Checks the blocks that are decided when it starts.
+[[nodiscard]] ClusterVerdict VerifyCluster(client::Client* client, bool full);
+
+/// One line for each node, and a summary of what was verified.
+[[nodiscard]] std::string VerdictText(const ClusterVerdict& verdict);
+/// Fields: ok error message common_slot hash reference blocks requests, nodes. Each node has id
+/// reachable decided compared equal first_difference blocks message.
+[[nodiscard]] text::Json VerdictJson(const ClusterVerdict& verdict);
+
+}  // namespace cairn::cli

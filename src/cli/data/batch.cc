@@ -1,0 +1,325 @@
+#include "cli/data/batch.h"
+
+#include <algorithm>
+#include <ostream>
+#include <set>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "api/transaction_format.h"
+#include "cli/data/transaction_input.h"
+#include "json/transaction_json.h"
+#include "render/entry_text.h"
+#include "render/transaction_text.h"
+#include "system/clock.h"
+#include "text/json_input.h"
+#include "text/lines.h"
+#include "text/mistake.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// What one run of the client takes: lines, and their bytes.
+constexpr std::size_t kMostLines = 10'000;
+constexpr std::size_t kMostBytes = std::size_t{8} << 20;
+constexpr Micros kSayEvery = kSecond / 2;
+
+struct BatchLine {
+  client::Operation operation;
+  std::vector<std::string> keys;
+  bool has_ranges = false;
+  bool is_delete = false;  // of one key, without a transaction
+};
+
+/// What is kept of a line while its operation runs.
+struct Sent {
+  std::size_t number;
+  bool is_delete;
+};
+
+/// A mistake in the line as a whole.
+Status Wrong(const text::Line& line, const Status& why) {
+  return Status::Usage(text::Mistake(line, line.text.find_first_not_of(" \t"), why.message()));
+}
+
+/// An operation or a transaction.
+Result<api::Transaction> ParseJson(const text::Line& line) {
+  std::size_t at = 0;
+  Result<text::Json> parsed = text::ParseJson(line.text, &at);
+  if (!parsed.ok()) {
+    const bool is_cut = text::Trim(line.text.substr(at)).empty();
+    return Status::Usage(text::Mistake(
+        line, at, parsed.status().message() + (is_cut ? "; write each object on one line" : "")));
+  }
+  text::Json json = std::move(parsed).value();
+  if (!json.contains("then") && !json.contains("else")) {
+    json = {{"then", text::Json::array({std::move(json)})}};
+  }
+  Result<api::Transaction> transaction = json::ReadTransaction(json);
+  return transaction.ok() ? std::move(transaction) : Wrong(line, transaction.status());
+}
+
+Result<api::Transaction> ParseLine(const text::Line& line) {
+  api::Transaction transaction;
+  if (text::Trim(line.text).starts_with('{')) {
+    Result<api::Transaction> parsed = ParseJson(line);
+    if (!parsed.ok()) {
+      return parsed;
+    }
+    transaction = std::move(parsed).value();
+  } else {
+    Result<api::TxnOperation> operation = ParseOperation(line, SecondKey::kIsMistake);
+    if (!operation.ok()) {
+      return operation.status();
+    }
+    transaction.then.push_back(std::move(operation).value());
+  }
+  const Status status = api::CheckTransaction(transaction);
+  return status.ok() ? Result<api::Transaction>(std::move(transaction)) : Wrong(line, status);
+}
+
+/// A single operation that needs no transaction, or else the transaction.
+client::Operation OperationOf(const api::Transaction& transaction) {
+  if (transaction.then.size() == 1 && transaction.compares.empty()) {
+    const api::TxnOperation& only = transaction.then.front();
+    const auto* const put = std::get_if<api::TxnPut>(&only);
+    if (put != nullptr && put->lease == 0 && !put->previous && !put->keep_value &&
+        !put->keep_lease) {
+      return {Op::kPut, put->key, put->value};
+    }
+    const auto* const del = std::get_if<api::TxnDelete>(&only);
+    if (del != nullptr && !del->keys.to && !del->previous) {
+      return {Op::kDel, del->keys.from, {}};
+    }
+    const auto* const get = std::get_if<api::TxnGet>(&only);
+    if (get != nullptr && !get->keys.to && !get->keys_only && !get->count_only) {
+      return {std::nullopt, get->keys.from, {}};
+    }
+  }
+  return {Op::kTxn, {}, api::EncodeTransaction(transaction)};
+}
+
+void AddKeys(const api::Transaction& transaction, BatchLine* line) {
+  const auto add = [line](const api::KeySpan& keys) {
+    line->keys.push_back(keys.from);
+    line->has_ranges = line->has_ranges || keys.to;
+  };
+  for (const api::Compare& compare : transaction.compares) {
+    add(compare.keys);
+  }
+  for (const auto* branch : {&transaction.then, &transaction.otherwise}) {
+    for (const api::TxnOperation& operation : *branch) {
+      const auto* const put = std::get_if<api::TxnPut>(&operation);
+      const auto* const get = std::get_if<api::TxnGet>(&operation);
+      if (const auto* const within = std::get_if<api::Transaction>(&operation)) {
+        AddKeys(*within, line);
+      } else {
+        add(put != nullptr   ? api::KeySpan{put->key, {}}
+            : get != nullptr ? get->keys
+                             : std::get<api::TxnDelete>(operation).keys);
+      }
+    }
+  }
+}
+
+BatchLine LineOf(const api::Transaction& transaction) {
+  BatchLine line{OperationOf(transaction), {}};
+  line.is_delete = line.operation.write != Op::kTxn &&
+                   std::holds_alternative<api::TxnDelete>(transaction.then.front());
+  AddKeys(transaction, &line);
+  return line;
+}
+
+class BatchRun {
+ public:
+  BatchRun(client::Client* client, const Streams& streams, bool json, bool progress)
+      : client_(client), streams_(streams), json_(json), progress_(progress) {}
+
+  Status Run() {
+    text::LineReader reader;
+    while (!reader.ended()) {
+      const Result<std::string> read = streams_.read_some(kMostBytes);
+      if (!read.ok()) {
+        return read.status();
+      }
+      reader.Add(read.value());
+      while (const std::optional<text::Line> line = reader.Next()) {
+        if (Status taken = Take(*line); !taken.ok()) {
+          return taken;
+        }
+      }
+      // The input has ended, or its next line may come much later.
+      if (Status status = Flush(); !status.ok()) {
+        return status;
+      }
+      streams_.out->flush();
+    }
+    return reader.error().ok() ? Status::Ok() : EndAt(reader.error());
+  }
+
+  void Say(const Status& status) const {
+    if (progress_) {
+      *streams_.err << "\r\x1b[K";
+    }
+    const Micros took = std::max<Micros>(system::MonotonicNow() - began_, 1);
+    if (json_) {
+      text::Json json{{"op", "batch"},
+                      {"ok", status.ok()},
+                      {"executed", done_},
+                      {"not_found", not_found_},
+                      {"condition_failed", condition_failed_},
+                      {"deleted", deleted_}};
+      if (!status.ok()) {
+        json["message"] = status.message();
+      }
+      *streams_.out << text::Dump(json) << "\n";
+      return;
+    }
+    *streams_.err << (status.ok() ? "" : "cairn batch: " + status.message() + "\n")
+                  << text::CountText(done_) << " lines executed in " << text::SecondsText(took)
+                  << (deleted_ > 0 ? ", " + text::CountText(deleted_) +
+                                         (deleted_ == 1 ? " key deleted" : " keys deleted")
+                                   : "")
+                  << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
+                  << (condition_failed_ > 0
+                          ? ", " + text::CountText(condition_failed_) + " whose condition failed"
+                          : "")
+                  << "\n";
+  }
+
+ private:
+  /// Executes the lines before a wrong one.
+  Status EndAt(const Status& wrong) {
+    const Status before = Flush();
+    return !before.ok() ? before
+                        : text::WithClause(wrong, done_ == 0 ? "nothing was executed"
+                                                             : "the lines before it were executed");
+  }
+
+  Status Take(const text::Line& given) {
+    if (text::IsComment(given.text)) {
+      return Status::Ok();
+    }
+    if (text::Trim(given.text).empty()) {
+      return Flush();
+    }
+    const Result<api::Transaction> transaction = ParseLine(given);
+    if (!transaction.ok()) {
+      return EndAt(transaction.status());
+    }
+    BatchLine line = LineOf(transaction.value());
+    const bool conflicts =
+        line.has_ranges || std::ranges::any_of(line.keys, [this](const std::string& key) {
+          return keys_.contains(key);
+        });
+    if (conflicts || operations_.size() == kMostLines || bytes_ >= kMostBytes) {
+      if (Status status = Flush(); !status.ok()) {
+        return status;
+      }
+    }
+    sent_.push_back({given.number, line.is_delete});
+    bytes_ += given.text.size();
+    keys_.insert(line.keys.begin(), line.keys.end());
+    operations_.push_back(std::move(line.operation));
+    return line.has_ranges ? Flush() : Status::Ok();
+  }
+
+  /// Executes the lines that were taken.
+  Status Flush() {
+    const std::vector<client::Operation> operations = std::exchange(operations_, {});
+    const std::vector<Sent> sent = std::exchange(sent_, {});
+    const std::vector<client::OperationResult> results = client_->Run(operations);
+    keys_.clear();
+    bytes_ = 0;
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      const client::OperationResult& result = results[i];
+      const bool can_lack_its_key = operations[i].write != Op::kTxn;
+      if (!result.ok() && result.code != Code::kConditionFailed &&
+          !(can_lack_its_key && result.code == Code::kNotFound)) {
+        return {result.code, "line " + std::to_string(sent[i].number) + ": " + result.message +
+                                 "; lines after it may have been executed"};
+      }
+      ++done_;
+      deleted_ += sent[i].is_delete && result.ok() ? 1 : 0;
+      not_found_ += result.code == Code::kNotFound ? 1 : 0;
+      condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
+      if (operations[i].write == Op::kTxn && result.value.empty()) {
+        *streams_.err << "cairn batch: line " << sent[i].number
+                      << " was executed, but what it read is no longer remembered\n";
+      }
+      Show(operations[i], result);
+    }
+    if (const Micros now = system::MonotonicNow(); progress_ && now >= said_ + kSayEvery) {
+      said_ = now;
+      *streams_.err << "\r\x1b[K" << text::CountText(done_) << " lines" << std::flush;
+    }
+    return Status::Ok();
+  }
+
+  /// Prints what the line has read, and counts what its transaction has deleted.
+  void Show(const client::Operation& operation, const client::OperationResult& result) {
+    if (!operation.write) {
+      if (result.ok()) {
+        Show({.key = operation.key, .value = result.value});
+      }
+    } else if (const auto returned = api::DecodeResult(result.value);
+               returned.ok() && operation.write == Op::kTxn) {
+      VisitParts(api::DecodeTransaction(operation.value).value(), returned.value(),
+                 [this](const auto& one, const auto& part) {
+                   deleted_ += std::holds_alternative<api::TxnDelete>(one) ? part.count : 0;
+                   Show(one, part);
+                 });
+    }
+  }
+  void Show(const api::TxnOperation& operation, const api::TxnPart& part) const {
+    const auto* const get = std::get_if<api::TxnGet>(&operation);
+    if (IsCut(operation, part)) {
+      *streams_.err << "cairn batch: " << CutText(operation) << "\n";
+    }
+    if (!json_) {
+      *streams_.out << PartText(operation, part);
+    } else if (get != nullptr && get->count_only) {
+      *streams_.out << text::Dump({{"count", part.count}, {"more", part.more}}) << "\n";
+    } else if (get != nullptr && get->keys_only) {
+      for (const api::Entry& entry : part.entries) {
+        *streams_.out << text::Dump({{"key", text::BytesJson(entry.key)}}) << "\n";
+      }
+    } else {
+      std::ranges::for_each(part.entries, [this](const api::Entry& entry) { Show(entry); });
+    }
+  }
+  void Show(const api::Entry& entry) const {
+    *streams_.out << (json_ ? text::Dump({{"key", text::BytesJson(entry.key)},
+                                          {"value", text::BytesJson(entry.value)}}) +
+                                  "\n"
+                            : EntryText(entry, true));
+  }
+
+  client::Client* client_;
+  Streams streams_;
+  bool json_;
+  bool progress_;
+  std::vector<client::Operation> operations_;
+  std::vector<Sent> sent_;      // one for each of operations_
+  std::set<std::string> keys_;  // of operations_
+  std::size_t bytes_ = 0;
+  std::uint64_t done_ = 0;
+  std::uint64_t deleted_ = 0;  // keys
+  std::uint64_t not_found_ = 0;
+  std::uint64_t condition_failed_ = 0;
+  Micros began_ = system::MonotonicNow();
+  Micros said_ = began_;
+};
+
+}  // namespace
+
+int RunBatch(client::Client* client, const Streams& streams, bool json, bool progress) {
+  BatchRun run(client, streams, json, progress);
+  const Status status = run.Run();
+  run.Say(status);
+  return Written(streams, status.code());
+}
+
+}  // namespace cairn::cli

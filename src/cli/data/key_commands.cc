@@ -1,0 +1,248 @@
+#include "cli/data/key_commands.h"
+
+#include <utility>
+
+#include "json/lease_id.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr char kDashes[] =
+    "Write -- before a KEY or VALUE that begins with a dash: cairn put -- -key -value";
+
+/// CLI11 reads -1 as the greatest number.
+CLI::Validator NotNegative() {
+  return CLI::Validator(
+      [](const std::string& word) {
+        return word.starts_with('-') ? std::string("write a number from 0 on") : std::string();
+      },
+      "");
+}
+
+int Get(Verbs& verbs, const Words& words) {
+  const NodeId node = words.stale ? words.node : 0;
+  const api::RangeCall& wanted = words.range;
+  if (!words.is_range() &&
+      (wanted.limit != 0 || wanted.keys_only || wanted.count_only || words.descending)) {
+    return verbs.Reject("get",
+                        Status::Usage("--limit, --keys-only, --count and --descending are of "
+                                      "ranges: add --prefix, --to END or --from-key"));
+  }
+  if (words.is_range() && words.raw) {
+    return verbs.Reject(
+        "get", Status::Usage("--raw prints one value, and a range has many: leave it out"));
+  }
+  if (!words.is_range() && !words.at) {
+    return verbs.Get(words.key, words.raw, node);
+  }
+  api::RangeCall range = words.range;
+  range.from = words.key;
+  range.to = words.span_end();
+  if (words.at) {
+    range.view = api::View::kAt;
+    range.revision = *words.at;
+  }
+  if (!words.is_range()) {
+    return verbs.GetAt(range, words.raw, node);
+  }
+  return verbs.Range(range, node, words.descending);
+}
+
+int PutAlone(Verbs& verbs, const Words& words) {
+  if (!words.condition.any() && !words.previous && words.lease.empty() && words.ttl == 0) {
+    return verbs.Put(words.key, words.value);
+  }
+  const std::optional<api::LeaseId> lease = json::ParseLease(words.lease);
+  if (!words.lease.empty() && !lease) {
+    return verbs.Reject("put", Status::Usage(text::Quote(words.lease) +
+                                             " is no lease; `cairn lease list` prints them"));
+  }
+  const Result<std::string> value = words.value == "-" ? verbs.ReadInput("the value") : words.value;
+  if (!value.ok()) {
+    return verbs.Reject("put", value.status());
+  }
+  return words.ttl == 0
+             ? verbs.PutIf(words.key, value.value(), words.condition, words.previous,
+                           lease.value_or(0))
+             : verbs.PutFor(words.key, value.value(), words.condition, words.previous, words.ttl);
+}
+
+int Put(Verbs& verbs, const Words& words) {
+  const int done = PutAlone(verbs, words);
+  return done != 0 || words.receipt.empty() ? done : verbs.SaveReceipt(words.receipt);
+}
+
+int Del(Verbs& verbs, const Words& words) {
+  if (words.is_range()) {
+    return words.condition.any()
+               ? verbs.Reject("del",
+                              Status::Usage("a condition is of one key: leave it out, or write a "
+                                            "transaction (cairn txn --help)"))
+               : verbs.DelRange(words.key, words.range_end(), words.previous);
+  }
+  return words.condition.any() || words.previous
+             ? verbs.DelIf(words.key, words.condition, words.previous)
+             : verbs.Del(words.key);
+}
+
+/// Adds the options that say what to print of a range.
+void AddShownRange(CLI::App* get, const std::shared_ptr<Words>& words) {
+  AddRange(get, words);
+  get->add_option("--limit", words->range.limit, "of a range: at most so many")
+      ->check(NotNegative())
+      ->type_name("N");
+  CLI::Option* keys =
+      get->add_flag("--keys-only", words->range.keys_only, "of a range: without the values");
+  CLI::Option* count =
+      get->add_flag("--count", words->range.count_only, "of a range: how many keys it has")
+          ->excludes(keys);
+  get->add_flag("--descending", words->descending, "of a range: the last key first")
+      ->excludes(count);
+}
+
+void AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
+           const char* what) {
+  verb->add_option_function<Revision>(
+          name, [words](const Revision& revision) { words->at = revision; }, what)
+      ->check(NotNegative())
+      ->type_name("REVISION");
+}
+
+/// Adds what must hold for a change.
+void AddConditions(CLI::App* verb, const std::shared_ptr<Words>& words) {
+  verb->add_option_function<Revision>(
+          "--if-revision",
+          [words](const Revision& revision) { words->condition.revision = revision; },
+          "only if KEY was last written at this revision; else exit code 3")
+      ->check(NotNegative())
+      ->type_name("N");
+  verb->add_flag("--prev", words->previous, "print what was replaced or deleted");
+}
+
+void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto put_words = std::make_shared<Words>();
+  CLI::App* put = AddVerb(app, context, "put", "Write VALUE under KEY", put_words, Put);
+  AddBytes(put, "KEY", &put_words->key, "1 to 4096 bytes");
+  AddBytes(put, "VALUE", &put_words->value, "up to 1 MiB; - reads standard input to its end");
+  put->add_flag("--if-absent", put_words->condition.absent,
+                "only if there is no KEY; else exit code 3");
+  put->add_option_function<std::string>(
+         "--if-value", [put_words](const std::string& v) { put_words->condition.value = v; },
+         "only if KEY has this value; else exit code 3")
+      ->type_name("OLD");
+  AddConditions(put, put_words);
+  CLI::Option* lease =
+      put->add_option("--lease", put_words->lease, "delete KEY when this lease ends")
+          ->check(NotEmpty("write the id that `cairn lease grant` printed"))
+          ->type_name("ID");
+  put->add_option("--ttl", put_words->ttl, "delete KEY after so many seconds, by a new lease")
+      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->excludes(lease)
+      ->type_name("SECONDS");
+  put->add_option("--receipt", put_words->receipt,
+                  "write a proof of it into FILE, which anybody can check without the cluster")
+      ->type_name("FILE");
+  AddNode(put, "--node", &put_words->node, "ask this node first");
+  put->footer(kDashes);
+
+  auto del_words = std::make_shared<Words>();
+  CLI::App* del = AddVerb(app, context, "del", "Delete KEY, or a range of keys", del_words, Del);
+  AddBytes(del, "KEY", &del_words->key, "the key to delete; exit code 3 if there is none");
+  AddRange(del, del_words);
+  AddConditions(del, del_words);
+  AddNode(del, "--node", &del_words->node, "ask this node first");
+  del->footer(kDashes);
+}
+
+void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<Words>();
+  CLI::App* cas =
+      AddVerb(app, context, "cas", "Write NEW under KEY if it has the value OLD; else exit code 3",
+              words, [](Verbs& verbs, const Words& given) {
+                return verbs.Cas(given.key, given.old, given.value);
+              });
+  AddBytes(cas, "KEY", &words->key, "the key to write");
+  AddBytes(cas, "OLD", &words->old, "the value that it must have");
+  AddBytes(cas, "NEW", &words->value, "the value that it gets");
+  cas->footer(kDashes);
+
+  CLI::App* txn =
+      AddVerb(app, context, "txn", "Run the transaction on standard input",
+              std::make_shared<Words>(), [](Verbs& verbs, const Words&) {
+                const Result<std::string> text = verbs.ReadInput("the transaction");
+                return text.ok() ? verbs.Txn(text.value()) : verbs.Reject("txn", text.status());
+              });
+  txn->footer(
+      "Comparisons, an empty line, operations, an empty line, operations for the other case:\n"
+      "  value(\"a\") = \"1\"\n\n  put a 2\n\n  get a\n"
+      "It compares value, version, created, revision or lease by = != < or >. JSON is taken, too: "
+      "src/cli/README.md. Exit code 3 if a comparison does not hold.");
+
+  CLI::App* batch =
+      AddVerb(app, context, "batch", "Execute the lines of standard input, many at once",
+              std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.Batch(); });
+  batch->footer(
+      "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
+      "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
+      "Lines with the same key are executed in their order. The first line that fails ends it.");
+}
+
+void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<Words>();
+  CLI::App* get = AddVerb(app, context, "get", "Print the value of KEY, or a range of keys", words,
+                          [](Verbs& verbs, const Words& given) { return Get(verbs, given); });
+  AddBytes(get, "KEY", &words->key, "the key to read; exit code 3 if there is none");
+  get->add_flag("--raw", words->raw, "print the bytes alone, without a newline");
+  AddShownRange(get, words);
+  AddAt(get, words, "--at", "as it was at this revision");
+  CLI::Option* node = AddNode(get, "--node", &words->node, "ask this node first");
+  get->add_flag("--stale", words->stale, "what node N has, possibly old (needs --node N)")
+      ->needs(node);
+  get->footer(kDashes);
+}
+
+void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<Words>();
+  CLI::App* history = AddVerb(
+      app, context, "history", "Print the versions of KEY, newest first", words,
+      [](Verbs& verbs, const Words& given) { return verbs.History(given.key, given.range.limit); });
+  AddBytes(history, "KEY", &words->key, "exit code 3 if it has no versions");
+  history->add_option("--limit", words->range.limit, "at most so many")
+      ->check(NotNegative())
+      ->type_name("N");
+  AddNode(history, "--node", &words->node, "ask this node first");
+  history->footer(kDashes);
+
+  auto compacted = std::make_shared<Words>();
+  CLI::App* compact = AddVerb(
+      app, context, "compact", "End reads of the store as it was before REVISION", compacted,
+      [](Verbs& verbs, const Words& given) { return verbs.Compact(given.at.value_or(0)); });
+  AddAt(compact, compacted, "REVISION", "the first one that can still be read");
+  compact->get_option("REVISION")->required();
+
+  auto watched = std::make_shared<Words>();
+  CLI::App* watch = AddVerb(
+      app, context, "watch", "Print each change of KEY as it comes, until Ctrl-C", watched,
+      [](Verbs& verbs, const Words& given) {
+        return verbs.Watch({.from = given.key, .to = given.span_end()}, given.at, given.previous);
+      });
+  AddBytes(watch, "KEY", &watched->key, "the key, or the beginning of the range");
+  AddRange(watch, watched);
+  AddAt(watch, watched, "--from",
+        "begin with the changes of this revision (else: with the next one)");
+  watch->add_flag("--prev", watched->previous, "print also what was replaced or deleted");
+  AddNode(watch, "--node", &watched->node, "ask this node first");
+  watch->footer(kDashes);
+}
+
+}  // namespace
+
+void AddKeyCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
+  AddWrites(app, context);
+  AddTransactions(app, context);
+  AddReads(app, context);
+  AddPast(app, context);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,384 @@
+#include "cli/data/transaction_input.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "api/operation.h"
+#include "api/range.h"
+#include "json/lease_id.h"
+#include "json/transaction_json.h"
+#include "json/transaction_names.h"
+#include "terminal/command_line.h"
+#include "text/json_input.h"
+#include "text/mistake.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+using api::Compare;
+using terminal::CommandLine;
+using text::Line;
+
+constexpr char kCompareForm[] =
+    "a comparison is written as value(\"key\") = \"value\", with value, version, created, revision "
+    "or lease, and = != < or >";
+constexpr char kOperationForm[] = "an operation is put KEY VALUE, get KEY or del KEY";
+
+Status Wrong(const Line& line, std::size_t at, const std::string& why) {
+  return Status::Usage(text::Mistake(line, at, why));
+}
+
+/// The first place from `at` on that has none of the characters.
+std::size_t Skip(const Line& line, std::size_t at, std::string_view characters = " \t\r") {
+  return std::min(line.text.find_first_not_of(characters, at), line.text.size());
+}
+
+/// The one word, with or without quotes, between two places of a comparison.
+Result<std::string> OneWord(const Line& line, std::size_t begin, std::size_t end) {
+  std::size_t at = 0;
+  const Result<CommandLine> words = terminal::ParseWords(line.text.substr(begin, end - begin), &at);
+  if (!words.ok()) {
+    return Wrong(line, begin + at, words.status().message());
+  }
+  if (words->arguments.size() != 1) {
+    return words->arguments.empty()
+               ? Wrong(line, end, kCompareForm)
+               : Wrong(line, begin + words->places[1],
+                       "here is a word too many; what has spaces in it goes between quotes");
+  }
+  return words->arguments[0];
+}
+
+Result<Compare> WithOperand(Compare compare, const Line& line, std::size_t at) {
+  const Result<std::string> word = OneWord(line, at, line.text.size());
+  if (!word.ok()) {
+    return word.status();
+  }
+  if (compare.field == Compare::Field::kValue) {
+    compare.value = word.value();
+    return compare;
+  }
+  if (compare.field == Compare::Field::kLease && word.value() != "0") {
+    compare.number = json::ParseLease(word.value()).value_or(0);
+    return compare.number != 0 ? Result<Compare>(compare)
+                               : Wrong(line, at, "lease is compared with the id of a lease, or 0");
+  }
+  const auto number =
+      terminal::ParseNumber(word.value(), std::numeric_limits<std::uint64_t>::max());
+  if (!number) {
+    return Wrong(line, at, std::string(json::NameOf(compare.field)) + " is compared with a number");
+  }
+  compare.number = *number;
+  return compare;
+}
+
+/// What stands before the first parenthesis; null if it is nothing that can be compared.
+const json::FieldName* FieldOf(const Line& line) {
+  std::string_view word = text::Trim(line.text.substr(0, line.text.find('(')));
+  // As etcdctl takes them.
+  word = terminal::SameWord(word, "c") ? "create" : terminal::SameWord(word, "m") ? "mod" : word;
+  const auto* const field = std::ranges::find_if(json::kFields, [&](const json::FieldName& known) {
+    return terminal::SameWord(word, known.name) || terminal::SameWord(word, known.etcd);
+  });
+  return field == json::kFields.end() ? nullptr : field;
+}
+
+/// value("key") = "operand"
+Result<Compare> ParseCompare(const Line& line) {
+  const json::FieldName* const field = FieldOf(line);
+  const std::size_t open = line.text.find('(');
+  if (field == nullptr || open == std::string_view::npos) {
+    return Wrong(line, Skip(line, 0),
+                 std::string(kCompareForm) + "; operations stand behind an empty line");
+  }
+  // The closing parenthesis is the first one behind the key, which may be quoted.
+  std::size_t close = open;
+  char quote = '\0';
+  while (close < line.text.size() && (quote != '\0' || line.text[close] != ')')) {
+    const char c = line.text[close];
+    if (quote == '\0' && (c == '"' || c == '\'')) {
+      quote = c;
+    } else if (c == '\\' && quote != '\0') {
+      ++close;
+    } else if (c == quote) {
+      quote = '\0';
+    }
+    ++close;
+  }
+  if (close >= line.text.size()) {
+    return Wrong(line, open, kCompareForm);
+  }
+  const Result<std::string> key = OneWord(line, open + 1, close);
+  if (!key.ok()) {
+    return key.status();
+  }
+  Compare compare{.keys = {key.value(), {}}, .field = field->field};
+  // All signs in a row are the relation: >= is not > with an operand that begins with =.
+  const std::size_t relation = Skip(line, close + 1);
+  std::size_t behind = Skip(line, relation, "=!<>");
+  std::string signs(line.text.substr(relation, behind - relation));
+  if (signs.empty()) {  // It may stand between quotes.
+    behind = std::min(line.text.find_first_of(" \t", relation), line.text.size());
+    const Result<std::string> word = OneWord(line, relation, behind);
+    signs = word.ok() ? word.value() : "";
+  }
+  if (!json::SetRelation(signs, &compare)) {
+    return Wrong(line, relation, kCompareForm);
+  }
+  return WithOperand(std::move(compare), line, Skip(line, behind));
+}
+
+/// `text` has LF at the end of each line.
+Result<api::Transaction> ParseParts(std::string_view text) {
+  api::Transaction transaction;
+  int part = 0;  // comparisons, then, else
+  bool is_first = true;
+  text::LineReader reader(text);
+  while (const std::optional<Line> line = reader.Next()) {
+    if (text::IsComment(line->text)) {
+      continue;
+    }
+    if (text::Trim(line->text).empty()) {
+      ++part;
+      continue;
+    }
+    // Empty lines before the first comparison end nothing.
+    part = std::exchange(is_first, false) && FieldOf(*line) != nullptr ? 0 : part;
+    if (part == 0) {
+      Result<Compare> compare = ParseCompare(*line);
+      if (!compare.ok()) {
+        return compare.status();
+      }
+      transaction.compares.push_back(std::move(compare).value());
+    } else if (part <= 2) {
+      Result<api::TxnOperation> operation = ParseOperation(*line, SecondKey::kEndsRange);
+      if (!operation.ok()) {
+        return operation.status();
+      }
+      (part == 1 ? transaction.then : transaction.otherwise)
+          .push_back(std::move(operation).value());
+    } else {
+      return Wrong(*line, Skip(*line, 0),
+                   "a transaction has three parts: comparisons, operations, and operations for "
+                   "the other case; an empty line ends each");
+    }
+  }
+  return transaction;
+}
+
+/// Comments become empty lines, so that the other lines keep their numbers.
+std::string WithoutComments(std::string_view text) {
+  std::string rest;
+  text::LineReader reader(text);
+  while (const std::optional<Line> line = reader.Next()) {
+    rest.append(text::IsComment(line->text) ? "" : line->text).push_back('\n');
+  }
+  return rest;
+}
+
+Result<api::Transaction> ParseEitherForm(std::string_view text) {
+  const std::string bare = WithoutComments(text);
+  if (!text::Trim(bare).starts_with('{')) {
+    return ParseParts(text);
+  }
+  std::size_t at = 0;
+  const Result<text::Json> json = text::ParseJson(bare, &at);
+  return json.ok() ? json::ReadTransaction(json.value())
+                   : Status::Usage(text::MistakeIn(bare, at, json.status().message()));
+}
+
+/// What stands behind the name of an operation.
+struct OperationWords {
+  std::vector<std::string> keys;    // and the value of a put
+  std::vector<std::size_t> places;  // of the keys
+  std::optional<std::string> to;
+  bool prefix = false;
+  bool from_key = false;
+  bool keys_only = false;
+  bool count_only = false;
+  bool previous = false;
+  bool keep_value = false;
+  bool keep_lease = false;
+  std::uint64_t limit = 0;
+  api::LeaseId lease = 0;
+
+  Status Read(const std::string& operation, const CommandLine& command, const Line& line) {
+    const std::vector<std::string>& arguments = command.arguments;
+    bool options_end = false;
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      const std::string& word = arguments[i];
+      const std::size_t at = command.places[i];
+      // A value may begin with dashes, as a certificate does.
+      const bool is_option =
+          word == "--" || (word.starts_with("--") && word[2] >= 'a' && word[2] <= 'z');
+      if (options_end || !is_option) {
+        keys.push_back(word);
+        places.push_back(at);
+        continue;
+      }
+      options_end = word == "--";
+      if (options_end || SetFlag(operation, word)) {
+        continue;
+      }
+      const std::size_t equals = std::min(word.find('='), word.size());
+      const bool has_value = equals < word.size() || i + 1 < arguments.size();
+      const std::string name = word.substr(0, equals);
+      const std::string joined = word.substr(std::min(equals + 1, word.size()));
+      if (joined.starts_with('"') || joined.starts_with('\'') || !text::Lookalike(joined).empty()) {
+        return Wrong(line, at + equals, "write a space instead of =, and then straight quotes");
+      }
+      if (!has_value ||
+          !SetValue(operation, name, equals < word.size() ? joined : arguments[++i])) {
+        return Wrong(line, at,
+                     operation + " has no option " + text::Quote(word) +
+                         ", or not with that value; write -- before a key that begins with dashes");
+      }
+    }
+    return Status::Ok();
+  }
+
+ private:
+  bool SetFlag(const std::string& operation, const std::string& word) {
+    struct Flag {
+      const char* name;
+      const char* operations;
+      bool OperationWords::* set;
+    };
+    constexpr std::array<Flag, 9> kFlags = {
+        {{"--prefix", "get del", &OperationWords::prefix},
+         {"--from-key", "get del", &OperationWords::from_key},
+         {"--keys-only", "get", &OperationWords::keys_only},
+         {"--count", "get", &OperationWords::count_only},
+         {"--count-only", "get", &OperationWords::count_only},
+         {"--prev", "put del", &OperationWords::previous},
+         {"--prev-kv", "put del", &OperationWords::previous},
+         {"--ignore-value", "put", &OperationWords::keep_value},
+         {"--ignore-lease", "put", &OperationWords::keep_lease}}};
+    for (const Flag& flag : kFlags) {
+      if (word == flag.name &&
+          std::string_view(flag.operations).find(operation) != std::string::npos) {
+        return this->*flag.set = true;
+      }
+    }
+    return false;
+  }
+  bool SetValue(const std::string& operation, const std::string& name, const std::string& value) {
+    if (operation != api::NameOf(Op::kPut) && name == "--to" && !to) {
+      to = value;
+      return true;
+    }
+    if (operation == "get" && name == "--limit") {
+      const auto number = terminal::ParseNumber(value, std::numeric_limits<std::uint64_t>::max());
+      limit = number.value_or(0);
+      return number.has_value();
+    }
+    const auto id = name == "--lease" && operation == api::NameOf(Op::kPut)
+                        ? json::ParseLease(value)
+                        : std::nullopt;
+    lease = id.value_or(0);
+    return id.has_value();
+  }
+};
+
+Result<api::TxnOperation> PutOf(const OperationWords& words, const Line& line) {
+  const std::size_t needed = words.keep_value ? 1 : 2;
+  if (words.keys.size() != needed) {
+    const bool too_many = words.keys.size() > needed;
+    return Wrong(
+        line, too_many ? words.places[needed] : line.text.size(),
+        kOperationForm + std::string(words.keep_value ? "; with --ignore-value without VALUE"
+                                     : too_many       ? "; a key or value with spaces goes between "
+                                                        "quotes: put city \"New York\""
+                                                      : ""));
+  }
+  return api::TxnOperation(api::TxnPut{.key = words.keys[0],
+                                       .value = words.keep_value ? "" : words.keys[1],
+                                       .lease = words.lease,
+                                       .previous = words.previous,
+                                       .keep_value = words.keep_value,
+                                       .keep_lease = words.keep_lease});
+}
+
+/// The keys of a get or a del.
+Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line, SecondKey second) {
+  const std::vector<std::string>& given = words.keys;
+  const int options = (words.to ? 1 : 0) + (words.prefix ? 1 : 0) + (words.from_key ? 1 : 0);
+  const std::size_t most = second == SecondKey::kEndsRange && options == 0 ? 2 : 1;
+  const std::string form =
+      std::string(kOperationForm) + ", and a range has one of --to END, --prefix and --from-key";
+  if (given.empty() || options > 1) {
+    return Wrong(line, line.text.size(), form);
+  }
+  if (given.size() > most) {
+    return Wrong(line, words.places[most],
+                 form + "; a key with spaces goes between quotes: " +
+                     text::Quote(given[0] + " " + given[1] + (given.size() > 2 ? " ..." : "")));
+  }
+  api::KeySpan keys{given[0], given.size() == 2 ? given[1] : words.to};
+  // As an end, such a dash is above all keys in ASCII.
+  if (given.size() == 2 && (line.text.substr(words.places[1]).starts_with("–") ||
+                            line.text.substr(words.places[1]).starts_with("—"))) {
+    return Wrong(line, words.places[1],
+                 "this is a long dash, as word processors write them; write -- for an option, or "
+                 "quotes around a key");
+  }
+  if (keys.to && keys.to->empty()) {
+    return Wrong(line, given.size() == 2 ? words.places[1] : line.text.size(),
+                 "END is empty; write --from-key if you mean all keys from KEY on");
+  }
+  if (words.prefix || words.from_key) {
+    keys.to = words.prefix ? api::EndOfPrefix(given[0]) : "";
+  }
+  return keys;
+}
+
+}  // namespace
+
+Result<api::TxnOperation> ParseOperation(const Line& line, SecondKey second) {
+  std::size_t at = 0;
+  const Result<CommandLine> parsed = terminal::ParseCommandLine(line.text, &at);
+  if (!parsed.ok()) {
+    return Wrong(line, at, parsed.status().message());
+  }
+  const std::string name = parsed->Is("put")   ? "put"
+                           : parsed->Is("get") ? "get"
+                           : parsed->Is("del") ? "del"
+                                               : "";
+  if (name.empty()) {
+    return Wrong(line, Skip(line, 0), kOperationForm);
+  }
+  OperationWords words;
+  if (Status status = words.Read(name, parsed.value(), line); !status.ok()) {
+    return status;
+  }
+  if (parsed->Is("put")) {
+    return PutOf(words, line);
+  }
+  Result<api::KeySpan> keys = SpanOf(words, line, second);
+  if (!keys.ok()) {
+    return keys.status();
+  }
+  return name == "get" ? api::TxnOperation(api::TxnGet{.keys = std::move(keys).value(),
+                                                       .limit = words.limit,
+                                                       .keys_only = words.keys_only,
+                                                       .count_only = words.count_only})
+                       : api::TxnOperation(api::TxnDelete{.keys = std::move(keys).value(),
+                                                          .previous = words.previous});
+}
+
+Result<api::Transaction> ParseTransaction(std::string_view bytes) {
+  const Result<std::string> text = text::PlainText(bytes);
+  Result<api::Transaction> parsed = text.ok() ? ParseEitherForm(text.value()) : text.status();
+  if (!parsed.ok()) {
+    return parsed;
+  }
+  Status status = api::CheckTransaction(parsed.value());
+  return status.ok() ? std::move(parsed) : std::move(status);
+}
+
+}  // namespace cairn::cli

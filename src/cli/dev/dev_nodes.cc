@@ -1,0 +1,213 @@
+#include "cli/dev/dev_nodes.h"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <thread>
+#include <utility>
+
+#include "server/server.h"
+
+namespace cairn::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// What a child does until it is a node. Between fork and exec only system calls are safe.
+[[noreturn]] void Become(char* const* words, char* const* environment, int input, int output) {
+  ::setpgid(0, 0);  // Ctrl-C is for the parent, which ends its nodes in order
+  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::dup2(input, STDIN_FILENO);
+  ::dup2(output, STDOUT_FILENO);
+  ::dup2(output, STDERR_FILENO);
+  ::execve("/proc/self/exe", words, environment);
+  ::_exit(127);
+}
+
+std::string DescribeEnd(int status) {
+  return WIFSIGNALED(status)
+             ? "its process was ended by SIG" + std::string(sigabbrev_np(WTERMSIG(status)))
+             : "its process ended with exit code " + std::to_string(WEXITSTATUS(status));
+}
+
+/// The file of the ledger that holds most of its blocks.
+Result<std::string> LargestFile(const std::string& directory) {
+  std::error_code error;
+  std::pair<std::uintmax_t, std::string> largest;
+  for (fs::directory_iterator file(directory, error), end; !error && file != end;
+       file.increment(error)) {
+    const std::string ending = file->path().extension();
+    if (ending == ".sst" || ending == ".log") {
+      largest = std::max(largest, {file->file_size(error), file->path().string()});
+    }
+  }
+  return largest.first > 0 ? Result<std::string>(largest.second)
+                           : Status::NotFound("there is no file to damage in " + directory);
+}
+
+Result<std::string> FlipBit(const std::string& path) {
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  const std::string bytes{std::istreambuf_iterator<char>(file), {}};
+  // A log is longer than what was written to it: the rest is zeros.
+  const std::size_t end = bytes.find_last_not_of('\0');
+  if (!file || end == std::string::npos) {
+    return Status::Other("can't read " + path);
+  }
+  const std::size_t at = end / 2;
+  file.clear();
+  file.seekp(static_cast<std::streamoff>(at));
+  file.put(static_cast<char>(bytes[at] ^ 0x10));
+  file.close();
+  return file.fail() ? Result<std::string>(Status::Other("can't write " + path))
+                     : "a bit was flipped at byte " + std::to_string(at) + " of " + path;
+}
+
+}  // namespace
+
+DevNodes::DevNodes(config::Cluster cluster, std::uint16_t dev_port,
+                   std::function<void(NodeId, const std::string&)> print)
+    : cluster_(std::move(cluster)),
+      dev_port_(std::string(kDevPort) + "=" + std::to_string(dev_port)),
+      print_(std::move(print)) {}
+
+void DevNodes::Stop() {
+  std::unique_lock lock(mutex_);
+  over_ = true;
+  for (const auto& [node, child] : children_) {
+    if (child.pid > 0) {
+      ::kill(child.pid, SIGTERM);
+    }
+  }
+  changed_.wait(lock, [this] { return threads_ == 0; });
+}
+
+Status DevNodes::Start(NodeId node) {
+  if (cluster_.Find(node) == nullptr) {
+    return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_.path);
+  }
+  const std::lock_guard lock(mutex_);
+  if (over_ || children_[node].pid != 0) {
+    return Status::Usage("node " + std::to_string(node) + " runs already");
+  }
+  children_[node].pid = -1;  // in a moment
+  ++threads_;
+  std::thread([this, node] { Run(node); }).detach();
+  return Status::Ok();
+}
+
+void DevNodes::Run(NodeId node) {
+  std::array<int, 2> input{};
+  std::array<int, 2> output{};
+  int status = 127 << 8;
+  if (::pipe2(input.data(), O_CLOEXEC) == 0 && ::pipe2(output.data(), O_CLOEXEC) == 0) {
+    std::array<std::string, 5> words = {"cairn", "server", std::to_string(node), "--config",
+                                        cluster_.path};
+    std::array<char*, words.size() + 1> arguments{};
+    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    std::vector<char*> variables;
+    for (char** variable = environ; *variable != nullptr; ++variable) {
+      if (std::strncmp(*variable, "CAIRN_", 6) != 0) {
+        variables.push_back(*variable);
+      }
+    }
+    variables.push_back(dev_port_.data());
+    variables.push_back(nullptr);
+    const int pid = ::fork();
+    if (pid == 0) {
+      Become(arguments.data(), variables.data(), input[0], output[1]);
+    }
+    ::close(input[0]);
+    ::close(output[1]);
+    if (pid > 0) {  // -1 would mean all processes
+      {
+        const std::lock_guard lock(mutex_);
+        children_[node] = {pid, input[1]};
+        changed_.notify_all();
+        if (over_) {
+          ::kill(pid, SIGTERM);
+        }
+      }
+      PassOn(node, output[0]);
+      ::waitpid(pid, &status, 0);
+    } else {
+      ::close(input[1]);
+    }
+    ::close(output[0]);
+  }
+  print_(node, DescribeEnd(status));
+  const std::lock_guard lock(mutex_);
+  ::close(std::exchange(children_[node], {}).input);
+  --threads_;
+  changed_.notify_all();
+}
+
+void DevNodes::PassOn(NodeId node, int output) {
+  std::string held;
+  std::array<char, 4096> buffer;
+  for (;;) {
+    const ssize_t count = ::read(output, buffer.data(), buffer.size());
+    if (count < 0 && errno == EINTR) {
+      continue;
+    }
+    if (count <= 0) {
+      return;
+    }
+    held.append(buffer.data(), static_cast<std::size_t>(count));
+    std::size_t begin = 0;
+    for (std::size_t end = held.find('\n'); end != std::string::npos;
+         end = held.find('\n', begin)) {
+      print_(node, held.substr(begin, end - begin));
+      begin = end + 1;
+    }
+    held.erase(0, begin);
+  }
+}
+
+Status DevNodes::Type(NodeId node, const std::string& line) {
+  const std::lock_guard lock(mutex_);
+  const auto child = children_.find(node);
+  if (child == children_.end() || child->second.pid <= 0) {
+    return Status::Usage("node " + std::to_string(node) + " does not run: start " +
+                         std::to_string(node) + " starts it");
+  }
+  const std::string typed = line + "\n";
+  return ::write(child->second.input, typed.data(), typed.size()) ==
+                 static_cast<ssize_t>(typed.size())
+             ? Status::Ok()
+             : Status::Other("the console of node " + std::to_string(node) + " takes nothing");
+}
+
+Result<std::string> DevNodes::Damage(NodeId node) {
+  if (cluster_.Find(node) == nullptr) {
+    return Status::Usage("there is no node " + std::to_string(node));
+  }
+  {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return children_[node].pid >= 0; });
+    if (const int pid = children_[node].pid; pid > 0) {
+      ::kill(pid, SIGKILL);
+    }
+    changed_.wait(lock, [&] { return children_[node].pid == 0; });
+  }
+  const Result<std::string> file =
+      LargestFile(config::DefaultDataDirectory(cluster_, node) + "/ledger");
+  Result<std::string> done = file.ok() ? FlipBit(file.value()) : file;
+  const Status started = Start(node);
+  return done.ok() && !started.ok() ? Result<std::string>(started) : done;
+}
+
+}  // namespace cairn::cli

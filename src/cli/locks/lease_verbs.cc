@@ -1,0 +1,191 @@
+#include "cli/locks/lease_verbs.h"
+
+#include <ostream>
+#include <utility>
+
+#include "cli/locks/elect.h"
+#include "cli/locks/lock.h"
+#include "json/lease_id.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// The arguments of one verb.
+struct LeaseWords {
+  std::string id;
+  std::uint32_t seconds = 0;
+};
+
+text::Json LeaseJson(const api::LeaseState& lease, const client::OperationResult& result) {
+  return {{"id", text::ClientText(lease.id)},
+          {"seconds", lease.seconds},
+          {"left", static_cast<double>(lease.left) / kSecond},
+          {"slot", result.slot},
+          {"revision", result.revision}};
+}
+
+std::string LeaseText(const api::LeaseState& lease) {
+  return text::ClientText(lease.id) + "  " + std::to_string(lease.seconds) + " s, " +
+         text::SecondsText(lease.left) + " left\n";
+}
+
+/// Prints the result of a request about one lease.
+int Say(const Context& context, const std::string& op, const client::OperationResult& result,
+        const std::vector<api::LeaseState>& leases) {
+  std::ostream& out = *context.streams.out;
+  if (!result.ok()) {
+    return Refuse(context.streams, context.global->json, op, {result.code, result.message});
+  }
+  if (context.global->json && op == "lease revoke") {
+    out << text::Dump(
+               {{"op", op}, {"ok", true}, {"slot", result.slot}, {"revision", result.revision}})
+        << "\n";
+  }
+  for (const api::LeaseState& lease : leases) {
+    out << (context.global->json ? text::Dump(LeaseJson(lease, result)) + "\n" : LeaseText(lease));
+  }
+  return Written(context.streams, Code::kOk);
+}
+
+Status WrongId(const std::string& id) {
+  return Status::Usage(text::Quote(id) +
+                       " is no lease: write the 16 digits that `cairn lease grant` "
+                       "or `cairn lease list` printed");
+}
+
+int Grant(const Context& context, client::Client& client, const LeaseWords& words) {
+  const api::LeaseGrant grant{client.NewLeaseId(), words.seconds};
+  const client::OperationResult result = client.Do({Op::kLease, {}, api::EncodeGrant(grant)});
+  return Say(context, "lease grant", result, {{grant.id, grant.seconds, grant.seconds * kSecond}});
+}
+
+int Revoke(const Context& context, client::Client& client, const LeaseWords& words) {
+  const std::optional<api::LeaseId> id = json::ParseLease(words.id);
+  return id ? Say(context, "lease revoke",
+                  client.Do({Op::kRevoke, {}, api::EncodeRevoke({*id, 0})}), {})
+            : Refuse(context.streams, context.global->json, "lease revoke", WrongId(words.id));
+}
+
+int Ask(const Context& context, client::Client& client, const LeaseWords& words, bool renew) {
+  const std::string op = renew ? "lease keep-alive" : "lease ttl";
+  const std::optional<api::LeaseId> id = json::ParseLease(words.id);
+  if (!id) {
+    return Refuse(context.streams, context.global->json, op, WrongId(words.id));
+  }
+  client::OperationResult result = client.AskLease({*id, renew});
+  const std::vector<api::LeaseState> leases = api::DecodeLeases(result.value);
+  if (result.ok() && leases.empty()) {
+    result =
+        client::Failed(Code::kNoLease, "there is no lease " + words.id + "; it may have ended");
+  }
+  return Say(context, op, result, leases);
+}
+
+int List(const Context& context, client::Client& client, const LeaseWords& /*words*/) {
+  const client::OperationResult result = client.AskLease({});
+  const std::vector<api::LeaseState> leases = api::DecodeLeases(result.value);
+  if (leases.size() == api::kMostListedLeases) {
+    *context.streams.err << "cairn lease list: a list has the first "
+                         << text::CountText(leases.size())
+                         << " leases; `cairn lease ttl ID` shows any other one\n";
+  }
+  return Say(context, "lease list", result, leases);
+}
+
+using Run = std::function<int(const Context&, client::Client&, const LeaseWords&)>;
+
+CLI::App* Add(CLI::App* app, const std::shared_ptr<Context>& context, const std::string& name,
+              const std::string& what, const std::shared_ptr<LeaseWords>& words, const Run& run) {
+  CLI::App* verb = app->add_subcommand(name, what);
+  AddGlobalOptions(verb, context->global);
+  verb->callback([context, name, words, run] {
+    const auto client = OpenClient(*context, 0);
+    *context->exit_code =
+        client.ok() ? run(*context, *client.value(), *words)
+                    : Refuse(context->streams, context->global->json, name, client.status());
+  });
+  return verb;
+}
+
+void AddTtl(CLI::App* verb, std::uint32_t* seconds) {
+  verb->add_option("--ttl", *seconds, "seconds after which a dead holder loses it (10)")
+      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->type_name("SECONDS");
+}
+
+void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<LockCommand>();
+  CLI::App* lock = Add(app, context, "lock", "Run COMMAND while holding the lock NAME", nullptr,
+                       [words](const Context& c, client::Client& client, const LeaseWords&) {
+                         return RunLock(*words, &client, c.streams, c.global->json);
+                       });
+  AddBytes(lock, "NAME", &words->name, "the lock; whoever waits for it gets it in turn");
+  const auto take = [words](const CLI::results_t& typed) {
+    words->command = typed;
+    return true;
+  };
+  // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
+  lock->add_option("COMMAND", take, "the command and its arguments, behind --")
+      ->expected(CLI::detail::expected_max_vector_size, -1)
+      ->allow_extra_args(false)
+      ->take_all()
+      ->required()
+      ->type_name("");
+  AddTtl(lock, &words->seconds);
+  lock->footer(
+      "COMMAND finds the fencing token in $CAIRN_LOCK_REVISION: each holder has a greater one "
+      "than the holders before. The exit code is that of COMMAND; 4 if the lock was lost.");
+}
+
+void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<Election>();
+  auto observes = std::make_shared<bool>(false);
+  CLI::App* elect =
+      Add(app, context, "elect", "Stand for the office NAME, and hold it until Ctrl-C", nullptr,
+          [words, observes](const Context& c, client::Client& client, const LeaseWords&) {
+            return *observes ? RunObserver(words->name, &client, c.streams, c.global->json)
+                             : RunCandidate(*words, &client, c.streams, c.global->json);
+          });
+  AddBytes(elect, "NAME", &words->name, "the office; one candidate at a time holds it");
+  CLI::Option* value =
+      elect->add_option("VALUE", words->value, "what others read of this candidate")->type_name("");
+  elect->add_flag("--observe", *observes, "do not stand: print who holds it, now and later")
+      ->excludes(value);
+  AddTtl(elect, &words->seconds);
+}
+
+}  // namespace
+
+void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
+  CLI::App* lease = app->add_subcommand(
+      "lease", "Leases: keys that are deleted when nobody keeps their lease alive");
+  lease->require_subcommand(1);
+  auto grant = std::make_shared<LeaseWords>();
+  Add(lease, context, "grant", "Make a lease, and print its id", grant, Grant)
+      ->add_option("SECONDS", grant->seconds, "how long it lives without a keep-alive")
+      ->required()
+      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->type_name("");
+  const auto add = [&](const char* name, const char* what, const Run& run) {
+    auto words = std::make_shared<LeaseWords>();
+    Add(lease, context, name, what, words, run)
+        ->add_option("ID", words->id, "the lease")
+        ->required()
+        ->type_name("");
+  };
+  add("keep-alive", "Give a lease its full time again",
+      [](const Context& c, client::Client& client, const LeaseWords& words) {
+        return Ask(c, client, words, true);
+      });
+  add("ttl", "Say how long a lease still lives",
+      [](const Context& c, client::Client& client, const LeaseWords& words) {
+        return Ask(c, client, words, false);
+      });
+  add("revoke", "End a lease now, and delete its keys", Revoke);
+  Add(lease, context, "list", "Print all leases", std::make_shared<LeaseWords>(), List);
+  AddLock(app, context);
+  AddElect(app, context);
+}
+
+}  // namespace cairn::cli

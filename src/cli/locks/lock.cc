@@ -1,0 +1,63 @@
+#include "cli/locks/lock.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <ostream>
+
+#include "cli/locks/end_signal.h"
+#include "cli/locks/supervised_command.h"
+#include "client/place.h"
+#include "system/clock.h"
+
+namespace cairn::cli {
+namespace {
+
+/// Keeps the lease alive until the command has ended. Returns its exit code.
+int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Streams& streams) {
+  for (bool lost = false;;) {
+    const std::optional<int> code = command.TakeExitCode();
+    if (!lost) {
+      lost = command.overdue() || (!code && !lease->Keep());
+      command.SetDeadline(lost ? std::min(lease->LostAt(), system::MonotonicNow())
+                               : lease->LostAt());
+      if (lost) {
+        *streams.err << "cairn lock: the lock is lost; the command is told to end\n" << std::flush;
+      }
+    }
+    if (!lost && code == SupervisedCommand::kCantRun) {
+      *streams.err << "cairn lock: exit code 127: there is no such command, or it can't be run\n";
+    }
+    if (code) {
+      return lost ? ExitCode(Code::kUnavailable) : *code;
+    }
+    ::usleep(client::KeptLease::kKeepEvery);
+  }
+}
+
+}  // namespace
+
+int RunLock(const LockCommand& lock, client::Client* client, const Streams& streams, bool json) {
+  CatchEnd();
+  client::KeptLease lease(lock.seconds, client);
+  client::Place place(lock.name, "waits", &lease, client);
+  const Result<bool> first = place.Enter([] { return TakeEnd() == 0; });
+  Status status = first.ok() && (!first.value() || TakeEnd() != 0)
+                      ? Status::Other("ended while it waited for the lock")
+                      : first.status();
+  if (status.ok()) {
+    ::setenv("CAIRN_LOCK_REVISION", std::to_string(place.revision()).c_str(), 1);
+    const auto child = SupervisedCommand::Start(lock.command, lease.LostAt(), lease.Grace());
+    status = child.status();
+    if (child.ok()) {
+      const int code = Attend(child.value(), &lease, streams);
+      lease.End();
+      return code;
+    }
+  }
+  lease.End();
+  return Refuse(streams, json, "lock", status);
+}
+
+}  // namespace cairn::cli

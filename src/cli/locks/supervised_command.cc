@@ -1,0 +1,213 @@
+#include "cli/locks/supervised_command.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+#include "cli/locks/end_signal.h"
+#include "system/clock.h"
+
+namespace cairn::cli {
+namespace {
+
+/// How often the supervisor looks at the deadline and at its parent.
+constexpr timespec kSupervisorLooks = {0, 20'000'000};
+
+Status NoProcess() {
+  return Status::Other(std::string("can't start a process: ") + std::strerror(errno));
+}
+
+int ExitCodeOf(int status) {
+  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/// All processes of the machine, by their parents (proc(5)).
+std::multimap<pid_t, pid_t> ChildrenOfAll() {
+  std::multimap<pid_t, pid_t> children;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    std::string stat;
+    std::getline(std::ifstream(at->path() / "stat"), stat, '\0');
+    pid_t process = 0;
+    pid_t parent = 0;
+    char state = 0;
+    if (std::istringstream(at->path().filename()) >> process &&
+        std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> parent) {
+      children.emplace(parent, process);
+    }
+  }
+  return children;
+}
+
+void SignalDescendants(int signal) {
+  std::multimap<pid_t, pid_t> children = ChildrenOfAll();
+  for (std::vector<pid_t> parents = {::getpid()}; !parents.empty();) {
+    if (const auto child = children.extract(parents.back())) {
+      ::kill(child.mapped(), signal);
+      parents.push_back(child.mapped());
+    } else {
+      parents.pop_back();
+    }
+  }
+}
+
+/// Waits until a child ends or a signal comes, kSupervisorLooks at most.
+void AwaitChild() {
+  sigset_t child_ends;
+  ::sigemptyset(&child_ends);
+  ::sigaddset(&child_ends, SIGCHLD);
+  ::pthread_sigmask(SIG_BLOCK, &child_ends, nullptr);
+  ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+}
+
+/// Returns when none is left.
+void EndDescendants(Micros kill_at) {
+  SignalDescendants(SIGTERM);
+  for (pid_t ended = 0; (ended = ::waitpid(-1, nullptr, WNOHANG)) >= 0;) {
+    if (ended > 0) {
+      continue;
+    }
+    if (system::MonotonicNow() >= kill_at) {
+      SignalDescendants(SIGKILL);
+    }
+    AwaitChild();
+  }
+}
+
+bool HasATerminal() {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_CLOEXEC);
+  return terminal >= 0 && ::close(terminal) == 0;
+}
+
+/// Starts the command in that process group; 0: in a new one. Returns what to send signals to: the new
+/// group, or else the process alone. 0 if there is no process.
+pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
+  std::vector<char*> words;
+  for (const std::string& word : command) {
+    words.push_back(const_cast<char*>(word.c_str()));  // NOLINT: execvp does not change them
+  }
+  words.push_back(nullptr);
+  const pid_t parent = ::getpid();
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::setpgid(0, group);
+    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (::getppid() == parent && TakeEnd() == 0) {
+      ::execvp(words[0], words.data());
+    }
+    ::_exit(SupervisedCommand::kCantRun);
+  }
+  if (child < 0) {
+    return 0;
+  }
+  ::setpgid(child, group);  // both do it: whoever is first
+  return group == 0 ? -child : child;
+}
+
+}  // namespace
+
+struct SupervisedCommand::Shared {
+  std::atomic<Micros> deadline;
+  std::atomic<bool> overdue;
+  std::atomic<bool> interrupted;
+  std::atomic<bool> typed;  // a Ctrl-C that the supervisor has not yet seen
+};
+
+Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
+                                                   Micros deadline, Micros grace) {
+  if (::access("/proc/self/stat", R_OK) != 0) {
+    return Status::Other("can't find the processes of a command without /proc: mount it");
+  }
+  void* const memory =
+      ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) {
+    return NoProcess();
+  }
+  SupervisedCommand started;
+  started.grace_ = grace;
+  started.shared_.reset(new (memory) Shared{deadline, false, false, false},
+                        [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the supervisor is killed
+  std::signal(SIGCHLD, SIG_DFL);       // If it is ignored, exit codes are lost.
+  const pid_t parent = ::getpid();
+  // Only the group of this process may read its terminal, as ssh and sudo do whatever their input is.
+  const pid_t group = HasATerminal() ? ::getpgrp() : 0;
+  started.supervisor_ = ::fork();
+  if (started.supervisor_ == 0) {  // Other threads are gone; the allocator is made for that.
+    ::setpgid(0, 0);               // What stops or kills the group of the parent does not reach it.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t child = Spawn(command, group);
+    ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child));
+  }
+  return started.supervisor_ < 0 ? Result<SupervisedCommand>(NoProcess()) : started;
+}
+
+int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
+  for (;;) {
+    int status = 0;
+    const pid_t ended = ::waitpid(-1, &status, WNOHANG);
+    const Micros now = system::MonotonicNow();
+    const Micros deadline = shared_->deadline;
+    shared_->overdue = now >= deadline || ::getppid() != parent;
+    if (overdue() || ended == std::abs(command)) {
+      // A command that ends by itself may leave a daemon on purpose.
+      if (overdue() || shared_->interrupted || WIFSIGNALED(status)) {
+        EndDescendants(std::min(now, deadline) + grace_);
+      }
+      return ExitCodeOf(status);
+    }
+    if (const int signal = TakeEnd(); signal != 0) {
+      shared_->interrupted = true;
+      ::kill(command, signal);
+    }
+    // Within that group the command got the Ctrl-C itself, and many skip their clean-up at a second one.
+    if (shared_->typed.exchange(false) && ::getpgid(std::abs(command)) != ::getpgid(parent)) {
+      ::kill(command, SIGINT);
+    }
+    if (ended == 0) {
+      AwaitChild();
+    }
+  }
+}
+
+void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline = deadline; }
+
+bool SupervisedCommand::overdue() const { return shared_->overdue; }
+
+std::optional<int> SupervisedCommand::TakeExitCode() const {
+  int status = 0;
+  const bool ended = ::waitpid(supervisor_, &status, WNOHANG) > 0;
+  if (const int signal = TakeEnd(); signal != 0) {
+    shared_->interrupted = true;
+    if (EndWasTyped()) {
+      shared_->typed = true;
+    } else if (!ended) {
+      ::kill(supervisor_, signal);
+    }
+  }
+  if (!ended) {
+    return std::nullopt;
+  }
+  if (WIFSIGNALED(status)) {
+    EndDescendants(0);
+  } else if (shared_->interrupted) {  // The command may have ended before the supervisor knew that.
+    EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_);
+  }
+  return ExitCodeOf(status);
+}
+
+}  // namespace cairn::cli

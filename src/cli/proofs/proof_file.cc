@@ -1,0 +1,128 @@
+#include "cli/proofs/proof_file.h"
+
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "config/cluster.h"
+#include "storage/files/files.h"
+#include "text/lines.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// SLOT:HASH
+std::optional<std::pair<Slot, Hash>> ParseRecovery(const std::string& word) {
+  const std::size_t colon = word.find(':');
+  if (colon == std::string::npos) {
+    return std::nullopt;
+  }
+  Slot slot = 0;
+  const char* const end = word.data() + colon;
+  const auto parsed = std::from_chars(word.data(), end, slot);
+  const std::optional<Hash> hash = ParseHash(std::string_view(word).substr(colon + 1));
+  return parsed.ptr == end && parsed.ec == std::errc() && hash
+             ? std::optional(std::pair(slot, *hash))
+             : std::nullopt;
+}
+
+/// The key in the cluster file that other verbs would use; empty if there is none.
+std::string ConfiguredKey() {
+  const Result<std::string> path = config::FindClusterFile("");
+  const Result<config::Cluster> cluster =
+      path.ok() ? config::LoadCluster(path.value()) : Result<config::Cluster>(path.status());
+  return cluster.ok() ? cluster->cluster_key : "";
+}
+
+}  // namespace
+
+std::string BareWord(const std::string& word) {
+  const Result<std::string> text = text::BareText(word);
+  return text.ok() && !text->empty() ? std::string(text::Trim(text.value())) : word;
+}
+
+void AddTrust(CLI::App* verb, TrustWords* words) {
+  verb->add_option("--cluster-key", words->cluster_key,
+                   "the cluster's key, as `cairn key` prints it (else $CAIRN_CLUSTER_KEY, "
+                   "else that in the cluster file)")
+      ->envname("CAIRN_CLUSTER_KEY")
+      ->type_name("KEY");
+  verb->add_option("--accept-recovery", words->recoveries,
+                   "take the keys that `cairn recover` made, in the block with this slot and hash")
+      ->type_name("SLOT:HASH")
+      ->allow_extra_args(false);
+}
+
+Result<chain::Trusted> GivenTrust(const TrustWords& words) {
+  const std::string key = BareWord(words.cluster_key);
+  if (!key.empty() && !chain::IsOrigin(key)) {
+    return Status::Usage(text::Quote(words.cluster_key, 80) +
+                         " is no cluster key: it is the line that `cairn key` prints");
+  }
+  chain::Trusted trusted{key, {}};
+  for (const std::string& word : words.recoveries) {
+    const auto recovery = ParseRecovery(BareWord(word));
+    if (!recovery) {
+      return Status::Usage(
+          "--accept-recovery takes the slot and the hash of a block, with a colon "
+          "between them, and not " +
+          text::Quote(word, 80));
+    }
+    trusted.recoveries.insert(*recovery);
+  }
+  return trusted;
+}
+
+Result<chain::Trusted> TrustedOf(const TrustWords& words) {
+  Result<chain::Trusted> given = GivenTrust(words);
+  if (!given.ok() || !given->cluster_key.empty()) {
+    return given;
+  }
+  chain::Trusted trusted = std::move(given).value();
+  trusted.cluster_key = ConfiguredKey();
+  return trusted.cluster_key.empty()
+             ? Status::Usage(
+                   "a proof is checked against the key of its cluster: add --cluster-key "
+                   "cairn/… with the line that `cairn key` prints, or write it into the "
+                   "cluster file")
+             : Result<chain::Trusted>(std::move(trusted));
+}
+
+Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
+  // UTF-16 takes two bytes for one.
+  const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
+  if (!bytes.ok()) {
+    return Status::Usage("can't read it: " + bytes.status().message());
+  }
+  Result<std::string> text = text::BareText(bytes.value());
+  return text.ok() ? std::move(text) : Status::Integrity(text.status().message());
+}
+
+Result<chain::Proof> ReadProof(const std::string& path) {
+  const Result<std::string> text = ReadSignedText(path, chain::kMaxProofBytes);
+  return text.ok() ? chain::ParseProof(text.value()) : text.status();
+}
+
+Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted) {
+  Result<chain::Proof> proof = ReadProof(path);
+  if (!proof.ok()) {
+    return proof.status();
+  }
+  Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
+  return proven.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(proven).value()})
+                     : proven.status();
+}
+
+std::string HeadText(const chain::Proven& proven) {
+  std::vector<NodeId> nodes;
+  nodes.reserve(proven.head.signed_at.size());
+  for (const auto& [node, seconds] : proven.head.signed_at) {
+    nodes.push_back(node);
+  }
+  return text::CountText(proven.head.head.size) + " blocks, signed by " + text::NodesText(nodes) +
+         " of " + std::to_string(proven.signers.size()) + " members, " +
+         text::TimeText(proven.head.Time() * kSecond);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,265 @@
+#include "cli/proofs/prove.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <ostream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/operation.h"
+#include "chain/checkpoint.h"
+#include "chain/sha256.h"
+#include "cli/proofs/proof_file.h"
+#include "client/acquaintance.h"
+#include "client/head_memory.h"
+#include "common/limits.h"
+#include "config/cluster.h"
+#include "json/block_json.h"
+#include "render/render.h"
+#include "storage/files/files.h"
+#include "system/clock.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+struct ProveWords {
+  std::vector<std::string> files;
+  TrustWords trust;
+  bool json = false;
+  // What must hold besides.
+  std::optional<std::string> key;
+  std::string value_file;
+  std::optional<Slot> slot;
+  std::optional<std::uint64_t> max_age;  // seconds
+  std::string witness;
+};
+
+Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
+  if (!words.key && words.value_file.empty()) {
+    return Status::Ok();
+  }
+  if (!proven.request || api::IsTransaction(proven.request->request.op)) {
+    return Status::Usage("--key and --value are of a receipt for one key, and this is " +
+                         std::string(proven.request ? "one for a transaction" : "a head"));
+  }
+  const chain::ProvenRequest& request = *proven.request;
+  if (words.key && *words.key != request.request.key) {
+    return Status::Integrity("the receipt is for the key " + text::Quote(request.request.key));
+  }
+  if (words.value_file.empty()) {
+    return Status::Ok();
+  }
+  const Result<std::string> value =
+      storage::ReadSmallFile(storage::AbsolutePath(words.value_file), kMaxValueBytes);
+  if (!value.ok()) {
+    return Status::Usage("can't read the value: " + value.status().message());
+  }
+  return chain::Sha256(value.value()) == request.digest
+             ? Status::Ok()
+             : Status::Integrity("the receipt is for another value than that of " +
+                                 words.value_file);
+}
+
+Status CheckDemands(const ProveWords& words, const ProofFile& file) {
+  if (words.slot && *words.slot != file.proof.slot) {
+    return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
+  }
+  const std::uint64_t now = system::WallNow() / kSecond;
+  const std::uint64_t signed_at = file.proven.head.Time();
+  if (words.max_age && signed_at + *words.max_age < now) {
+    return Status::Integrity("its head was signed " + text::TimeText(signed_at * kSecond) +
+                             ", which is too long ago; `cairn receipt refresh` gets a newer head");
+  }
+  if (!words.witness.empty()) {
+    const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(words.witness));
+    if (!witness) {
+      return Status::Usage("--witness takes a verifier key of C2SP: name+id+key");
+    }
+    if (!chain::HasSignature(file.proof.head, *witness)) {
+      return Status::Integrity("the witness " + witness->name + " did not sign its head");
+    }
+  }
+  return CheckRequest(words, file.proven);
+}
+
+std::string AuthorOf(const Request& request) { return config::AuthorText({}, request.author); }
+
+std::string WhatText(const chain::ProvenRequest& proven) {
+  return proven.shown
+             ? RequestText(proven.request, AuthorOf(proven.request))
+             : api::NameOf(proven.request.op) + " " + text::Quote(proven.request.key) +
+                   ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
+}
+
+/// Whether the remembered head of the cluster, if there is one, allows this proof. Empty: there is
+/// nothing to say. Integrity: the two exclude each other.
+Result<std::string> CompareWithMemory(const ProofFile& file) {
+  const auto compared =
+      client::HeadMemory(client::StateDirectory("heads")).Compare(file.proof, file.proven);
+  if (!compared.ok()) {
+    return compared.status();
+  }
+  const client::HeadMemory::Comparison& known = compared.value();
+  if (known.size == 0) {
+    return std::string();
+  }
+  const std::string head = "the head of " + text::CountText(known.size) + " blocks that you know";
+  if (known.kinship == chain::Kinship::kForked) {
+    return Status::Integrity(
+        "its history excludes " + head + ": somebody rewrote the history" +
+        (known.evidence.empty() ? "" : "; the evidence is in " + known.evidence));
+  }
+  return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
+}
+
+std::string ProvenText(const std::string& path, const ProofFile& file) {
+  const chain::Proven& proven = file.proven;
+  std::string text = path + " holds\n";
+  if (proven.request) {
+    text += "  request  " + WhatText(*proven.request) + "\n";
+  }
+  return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
+         text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
+         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  memory   " + file.memory + "\n");
+}
+
+/// Fields: file ok error slot index block time request size signers members cluster_key memory; also
+/// message if it does not hold. What is not known is null.
+text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
+  text::Json json{{"file", path}, {"ok", file.ok()}};
+  if (!file.ok()) {
+    json["error"] = CodeName(file.status().code());
+    json["message"] = file.status().message();
+    return json;
+  }
+  const chain::Proven& proven = file->proven;
+  json["error"] = nullptr;
+  json["slot"] = proven.block.slot;
+  json["index"] = proven.request ? text::Json(proven.request->index) : text::Json(nullptr);
+  json["block"] = proven.hash.Hex();
+  json["time"] = proven.block.time;
+  json["request"] = nullptr;
+  if (proven.request) {
+    text::Json request =
+        json::RequestJson(proven.request->request, AuthorOf(proven.request->request));
+    if (!proven.request->shown) {
+      request["value"] = nullptr;
+    }
+    request["value_sha256"] = proven.request->digest.Hex();
+    json["request"] = std::move(request);
+  }
+  json["size"] = proven.head.head.size;
+  json["signers"] = text::Json::array();
+  for (const auto& [node, seconds] : proven.head.signed_at) {
+    json["signers"].push_back({{"node", node}, {"time", seconds * kSecond}});
+  }
+  json["members"] = proven.signers.size();
+  json["cluster_key"] = proven.head.head.origin;
+  json["memory"] = file->memory.empty() ? text::Json(nullptr) : text::Json(file->memory);
+  return json;
+}
+
+/// Prints one verdict, and returns its code.
+Code Say(const Streams& streams, const char* verb, const ProveWords& words, const std::string& path,
+         const Result<ProofFile>& file) {
+  if (words.json) {
+    *streams.out << text::Dump(ProvenJson(path, file)) << "\n";
+  } else if (file.ok()) {
+    *streams.out << ProvenText(path, file.value());
+  } else {
+    *streams.err << "cairn prove " << verb << ": " << path << ": " << file.status().message()
+                 << "\n";
+  }
+  return file.status().code();
+}
+
+Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
+                        const std::string& path) {
+  Result<ProofFile> file = OpenProof(path, trusted);
+  if (!file.ok()) {
+    return file;
+  }
+  if (Status status = CheckDemands(words, file.value()); !status.ok()) {
+    return status;
+  }
+  Result<std::string> memory = CompareWithMemory(file.value());
+  if (!memory.ok()) {
+    return memory.status();
+  }
+  ProofFile judged = std::move(file).value();
+  judged.memory = std::move(memory).value();
+  return judged;
+}
+
+int Verify(const ProveWords& words, const Streams& streams) {
+  const Result<chain::Trusted> trusted = TrustedOf(words.trust);
+  if (!trusted.ok()) {
+    return Refuse(streams, words.json, "prove verify", trusted.status());
+  }
+  Code first = Code::kOk;
+  for (const std::string& path : words.files) {
+    const Code code = Say(streams, "verify", words, path, Judge(words, trusted.value(), path));
+    first = first == Code::kOk ? code : first;
+  }
+  return Written(streams, first);
+}
+
+/// Checks the file against the keys in it, so these are what is left for the user to compare.
+int Show(const ProveWords& words, const Streams& streams) {
+  const std::string& path = words.files.front();
+  const Result<chain::Proof> proof = ReadProof(path);
+  const chain::Trusted claimed = proof.ok() ? chain::ClaimedBy(proof.value()) : chain::Trusted{};
+  const Result<ProofFile> file =
+      proof.ok() ? OpenProof(path, claimed) : Result<ProofFile>(proof.status());
+  const Code code = Say(streams, "show", words, path, file);
+  if (file.ok() && !words.json) {
+    *streams.out << "  if this is the key of your cluster:\n  " << claimed.cluster_key << "\n";
+    for (const auto& [slot, hash] : claimed.recoveries) {
+      *streams.out << "  and if `cairn recover` made the keys in this block:\n  " << slot << ":"
+                   << hash.Hex() << "\n";
+    }
+  }
+  return Written(streams, code);
+}
+
+void AddDemands(CLI::App* verb, ProveWords* words) {
+  verb->add_option("--key", words->key, "the receipt must be for this key")->type_name("KEY");
+  verb->add_option("--value", words->value_file, "and for the value in this file")
+      ->type_name("FILE");
+  verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
+  verb->add_option("--max-age", words->max_age, "the head must not be signed longer ago than this")
+      ->type_name("SECONDS");
+  verb->add_option("--witness", words->witness,
+                   "this witness, too, must have signed the head (a verifier key of C2SP)")
+      ->type_name("VKEY");
+}
+
+}  // namespace
+
+void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
+  CLI::App* prove =
+      app->add_subcommand("prove", "Check receipts and heads that were kept, without a cluster");
+  prove->require_subcommand(1);
+  const auto words = std::make_shared<ProveWords>();
+  const auto add = [&](const char* name, const char* what,
+                       int (*run)(const ProveWords&, const Streams&)) {
+    CLI::App* verb = prove->add_subcommand(name, what);
+    verb->add_flag("--json", words->json, "print one JSON object for each file");
+    verb->callback([=] { *exit_code = run(*words, streams); });
+    return verb;
+  };
+  CLI::App* verify = add(
+      "verify", "Check proof files against the cluster's key; exit code 6 if one is wrong", Verify);
+  verify->add_option("FILE", words->files, "the proof files")->required();
+  AddTrust(verify, &words->trust);
+  AddDemands(verify, words.get());
+  add("show", "Print what a proof file shows, and the key that it is of", Show)
+      ->add_option("FILE", words->files, "the proof file")
+      ->required()
+      ->expected(1);
+}
+
+}  // namespace cairn::cli

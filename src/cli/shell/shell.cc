@@ -1,0 +1,320 @@
+#include "cli/shell/shell.h"
+
+#include <limits>
+#include <utility>
+
+#include "api/transaction_format.h"
+#include "json/entry_json.h"
+#include "render/entry_text.h"
+#include "render/transaction_text.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// The options of a typed line. Each of them except --stale has a number as its value.
+struct LineOptions {
+  NodeId node = 0;
+  std::optional<Slot> from;
+  std::optional<Slot> to;
+  bool stale = false;
+};
+
+/// Reads the arguments from `first` on. False if they are not a list of options.
+bool ReadOptions(const std::vector<std::string>& arguments, std::size_t first,
+                 LineOptions* options) {
+  for (std::size_t i = first; i < arguments.size(); ++i) {
+    if (terminal::SameWord(arguments[i], "--stale")) {
+      options->stale = true;
+      continue;
+    }
+    const std::string& name = arguments[i];
+    const std::optional<std::uint64_t> number =
+        ++i < arguments.size()
+            ? terminal::ParseNumber(arguments[i], std::numeric_limits<Slot>::max())
+            : std::nullopt;
+    if (!number) {
+      return false;
+    }
+    if (terminal::SameWord(name, "--node") && *number >= 1 && *number <= kMaxNodes) {
+      options->node = static_cast<NodeId>(*number);
+    } else if (terminal::SameWord(name, "--from")) {
+      options->from = number;
+    } else if (terminal::SameWord(name, "--to")) {
+      options->to = number;
+    } else {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::string OkText(const client::OperationResult& result) {
+  return "ok, decided at slot " + std::to_string(result.slot);
+}
+
+}  // namespace
+
+const std::vector<Shell::Command>& Shell::Commands() {
+  static const std::vector<Command> commands = {
+      {"Operation", "Operation(put, key, value), Operation(get, key) or Operation(del, key)",
+       "the same as put, get and del; cas, scan and history work, too", &Shell::RunOperation},
+      {"put", "put KEY VALUE", "writes the value", &Shell::RunPut},
+      {"get", "get KEY [--stale --node N]", "reads the value (--stale: what node N has)",
+       &Shell::RunGet},
+      {"scan", "scan [PREFIX]", "the keys that begin with PREFIX, and their values",
+       &Shell::RunScan},
+      {"del", "del KEY", "deletes the key", &Shell::RunDel},
+      {"cas", "cas KEY OLD NEW", "writes NEW if the key has the value OLD", &Shell::RunCas},
+      {"history", "history KEY", "the versions of the key, newest first", &Shell::RunHistory},
+      {"status", "status", "how the nodes are, and who leads", &Shell::RunStatus},
+      {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
+       &Shell::RunChain},
+      {"fault", "fault failLink A B, fault fixLink A B, fault failProcess N or fault STOP N",
+       "makes a fault, if the cluster file allows it; `cairn fault --help` has the stops",
+       &Shell::RunFault},
+      {"failLink", "failLink(A, B)", "cuts the link between two nodes", &Shell::RunFailLink},
+      {"fixLink", "fixLink(A, B)", "mends it", &Shell::RunFixLink},
+      {"failProcess", "failProcess(N)", "kills the process of a node", &Shell::RunFailProcess},
+      {"reconnect", "reconnect N", "talks to node N first from now on", &Shell::RunReconnect},
+      {"verify", "cairn verify DIR, typed outside of this console", "checks a stopped directory",
+       &Shell::RunVerify},
+      {"help", "help", "this list", &Shell::RunHelp},
+      {"?", "?", "this list", &Shell::RunHelp},
+      {"e", "e", "leaves", &Shell::RunExit},
+      {"exit", "exit", "leaves", &Shell::RunExit},
+      {"quit", "quit", "leaves", &Shell::RunExit},
+  };
+  return commands;
+}
+
+std::vector<std::string> Shell::CommandNames() {
+  std::vector<std::string> names;
+  for (const Command& command : Commands()) {
+    const std::string name = command.name;
+    const bool call = std::string(command.form).find(name + "(") == 0;
+    names.push_back(call ? name + "(" : name);
+  }
+  return names;
+}
+
+Shell::Reply Shell::Wrong(const std::string& op, std::string message) {
+  Reply reply;
+  reply.asked.op = op;
+  reply.result = client::ResultOf(Status::Usage(std::move(message)));
+  return reply;
+}
+
+Shell::Reply Shell::WrongForm(const std::string& op) {
+  for (const Command& command : Commands()) {
+    if (terminal::SameWord(op, command.name)) {
+      return Wrong(op, std::string("write ") + command.form +
+                           "; what has commas, spaces or quotes in it goes between quotes");
+    }
+  }
+  return Wrong(op, "help lists the commands");
+}
+
+Shell::Reply Shell::RunOperation(const Arguments& arguments) {
+  if (!arguments.empty()) {
+    const Arguments rest(arguments.begin() + 1, arguments.end());
+    if (terminal::SameWord(arguments[0], "put") && rest.size() == 2) {
+      return RunPut(rest);
+    }
+    if (terminal::SameWord(arguments[0], "get") && rest.size() == 1) {
+      return RunGet(rest);
+    }
+    if (terminal::SameWord(arguments[0], "scan")) {
+      return RunScan(rest);
+    }
+    if (terminal::SameWord(arguments[0], "del") && rest.size() == 1) {
+      return RunDel(rest);
+    }
+    if (terminal::SameWord(arguments[0], "cas") && rest.size() == 3) {
+      return RunCas(rest);
+    }
+    if (terminal::SameWord(arguments[0], "history") && rest.size() == 1) {
+      return RunHistory(rest);
+    }
+  }
+  return WrongForm("Operation");
+}
+
+Shell::Reply Shell::RunPut(const Arguments& arguments) {
+  if (arguments.size() != 2) {
+    return WrongForm("put");
+  }
+  Reply reply;
+  reply.asked = {"put", arguments[0], arguments[1]};
+  reply.result = client_->Put(arguments[0], arguments[1]);
+  reply.text = reply.result.ok() ? OkText(reply.result) + "\n" : "";
+  return reply;
+}
+
+Shell::Reply Shell::RunGet(const Arguments& arguments) {
+  LineOptions options;
+  if (arguments.empty() || !ReadOptions(arguments, 1, &options) || options.from || options.to ||
+      options.stale != (options.node != 0)) {
+    return WrongForm("get");
+  }
+  Reply reply;
+  reply.asked = {"get", arguments[0], std::nullopt};
+  reply.result =
+      options.stale ? client_->GetStale(options.node, arguments[0]) : client_->Get(arguments[0]);
+  if (reply.result.ok()) {
+    reply.asked.value = reply.result.value;
+    reply.text = ShownValue(to_terminal_, reply.result.value) + "\n";
+  }
+  return reply;
+}
+
+Shell::Reply Shell::RunScan(const Arguments& arguments) {
+  if (arguments.size() > 1) {
+    return WrongForm("scan");
+  }
+  const std::string prefix = arguments.empty() ? "" : arguments[0];
+  Reply reply;
+  reply.asked.op = "scan";
+  text::Json entries = text::Json::array();
+  const Status status = client_->Range({.from = prefix, .to = api::EndOfPrefix(prefix)}, 0,
+                                       [&](const api::Entry& entry) {
+                                         if (json_) {
+                                           entries.push_back(json::EntryJson(entry, true));
+                                         } else {
+                                           print_(EntryText(entry, true));
+                                         }
+                                       });
+  reply.result = client::ResultOf(status);
+  reply.more["entries"] = std::move(entries);
+  return reply;
+}
+
+Shell::Reply Shell::RunDel(const Arguments& arguments) {
+  if (arguments.size() != 1) {
+    return WrongForm("del");
+  }
+  Reply reply;
+  reply.asked = {"del", arguments[0], std::nullopt};
+  reply.result = client_->Del(arguments[0]);
+  reply.text = reply.result.ok() ? OkText(reply.result) + "\n" : "";
+  return reply;
+}
+
+Shell::Reply Shell::RunCas(const Arguments& arguments) {
+  if (arguments.size() != 3) {
+    return WrongForm("cas");
+  }
+  const std::string& key = arguments[0];
+  Reply reply;
+  reply.asked = {"cas", key, arguments[2]};
+  reply.result =
+      client_->Do({Op::kTxn,
+                   {},
+                   api::EncodeTransaction({.compares = {api::ValueIs(key, arguments[1])},
+                                           .then = {api::TxnPut{.key = key, .value = arguments[2]}},
+                                           .otherwise = {api::TxnGet{.keys = {key, {}}}}})});
+  const Result<api::TxnResult> returned = api::DecodeResult(reply.result.value);
+  if (reply.result.code == Code::kConditionFailed && returned.ok()) {
+    reply.result.message = "nothing was changed: " + CurrentText(key, returned->parts.at(0));
+  }
+  reply.text = reply.result.ok() ? OkText(reply.result) + "\n" : "";
+  return reply;
+}
+
+Shell::Reply Shell::RunHistory(const Arguments& arguments) {
+  if (arguments.size() != 1) {
+    return WrongForm("history");
+  }
+  Reply reply;
+  reply.asked = {"history", arguments[0], std::nullopt};
+  text::Json versions = text::Json::array();
+  reply.result = client_->History(arguments[0], 0, [&](const api::Entry& version) {
+    const std::string author = config::AuthorText(client_->cluster(), version.author);
+    if (json_) {
+      versions.push_back(ChangeJson(version, author));
+    } else {
+      print_(VersionText(version, author));
+    }
+  });
+  reply.more["versions"] = std::move(versions);
+  return reply;
+}
+
+Shell::Reply Shell::RunStatus(const Arguments& arguments) {
+  if (!arguments.empty()) {
+    return WrongForm("status");
+  }
+  const std::vector<client::NodeReport> reports = client_->StatusOfAll();
+  const Summary summary = Summarize(reports);
+  Reply reply;
+  reply.asked.op = "status";
+  reply.result = client::ResultOf(summary.problem);
+  reply.result.leader = summary.leader;
+  reply.text = StatusText(reports, summary);
+  reply.more = StatusJson(reports, summary);
+  return reply;
+}
+
+Shell::Reply Shell::RunChain(const Arguments& arguments) {
+  LineOptions options;
+  if (!ReadOptions(arguments, 0, &options) || options.stale) {
+    return WrongForm("chain");
+  }
+  Reply reply;
+  reply.asked.op = "chain";
+  text::Json blocks = text::Json::array();
+  const Status status = client_->Chain(options.node, options.from.value_or(0), options.to,
+                                       [&](const Block& block, Slot /*decided*/) {
+                                         if (json_) {
+                                           blocks.push_back(BlockJson(block, client_->cluster()));
+                                         } else {
+                                           print_(BlockText(block, client_->cluster()));
+                                         }
+                                       });
+  reply.result = client::ResultOf(status);
+  reply.more["blocks"] = std::move(blocks);
+  return reply;
+}
+
+Shell::Reply Shell::RunReconnect(const Arguments& arguments) {
+  const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds(arguments);
+  if (!ids.ok() || ids->size() != 1) {
+    return WrongForm("reconnect");
+  }
+  Reply reply;
+  reply.asked.op = "reconnect";
+  reply.result = client::ResultOf(client_->Reconnect(ids.value()[0]));
+  if (reply.result.ok()) {
+    reply.text = "connected to node " + std::to_string(ids.value()[0]) + "\n";
+  }
+  return reply;
+}
+
+Shell::Reply Shell::RunVerify(const Arguments& /*arguments*/) {
+  return Wrong(
+      "verify",
+      "verify looks into the directory of a stopped node, or compares all nodes; leave with "
+      "e and type cairn verify DIR, or cairn verify --cluster");
+}
+
+Shell::Reply Shell::RunHelp(const Arguments& /*arguments*/) {
+  Reply reply;
+  reply.asked.op = "help";
+  for (const Command& command : Commands()) {
+    reply.text += std::string(command.form) + "\n    " + command.what + "\n";
+  }
+  reply.text +=
+      "Upper and lower case count as equal in commands. Quotes (\" or ') allow commas, "
+      "spaces and \\\" \\n \\xNN. A line that begins with # is a comment.\n";
+  reply.more["message"] = reply.text;
+  return reply;
+}
+
+Shell::Reply Shell::RunExit(const Arguments& /*arguments*/) {
+  Reply reply;
+  reply.asked.op = "e";
+  reply.leave = true;
+  return reply;
+}
+
+}  // namespace cairn::cli

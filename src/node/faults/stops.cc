@@ -1,0 +1,204 @@
+#include "node/faults/stops.h"
+
+#include <fmt/core.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include "system/clock.h"
+#include "text/text.h"
+
+namespace cairn::node {
+namespace {
+
+// Before a staged crash: what the node has sent leaves through ZeroMQ's thread, which reports nothing.
+constexpr std::chrono::milliseconds kTimeToLeave(50);
+constexpr Micros kMillisecond = 1'000;
+
+std::string NameOf(HeldKind kind) {
+  return kind == HeldKind::kAccepted  ? "each Accepted"
+         : kind == HeldKind::kPromise ? "each Promise"
+                                      : "what it knows as decided";
+}
+
+}  // namespace
+
+Stops::Stops(net::PeerNetwork* peers,
+             std::function<void(std::span<const replica::Outbound>)> on_send)
+    : peers_(peers), on_send_(std::move(on_send)) {}
+
+Result<std::string> Stops::Do(const api::FaultCall& call) {
+  using Kind = api::FaultCall::Kind;
+  switch (call.kind) {
+    case Kind::kDelay:
+      return Delay(call.b, call.ms);
+    case Kind::kHoldAccepted:
+      return Hold(HeldKind::kAccepted);
+    case Kind::kHoldPromise:
+      return Hold(HeldKind::kPromise);
+    case Kind::kHoldDecided:
+      return Hold(HeldKind::kDecided);
+    case Kind::kRelease:
+      return Release();
+    case Kind::kPause:
+      paused_ = true;
+      return std::string("it is paused: it does nothing until resume");
+    case Kind::kResume:
+      return std::string(std::exchange(paused_, false) ? "it goes on" : "it was not paused");
+    case Kind::kCrashBeforeCommit:
+      return CrashAt(Crash::kBeforeCommit);
+    case Kind::kCrashAfterCommit:
+      return CrashAt(Crash::kAfterCommit);
+    case Kind::kCrashNever:
+      return CrashAt(Crash::kNever);
+    case Kind::kSlowDisk:
+      return SlowDisk(call.ms);
+    case Kind::kFullDisk:
+      return FullDisk(true);
+    case Kind::kFreeDisk:
+      return FullDisk(false);
+    case Kind::kWipe:
+      wipe_ = true;
+      return std::string("it moves all that it has aside and starts anew, with nothing");
+    case Kind::kFailLink:
+    case Kind::kFixLink:
+    case Kind::kFailProcess:
+      break;
+  }
+  return Status::Usage("this is no stop");
+}
+
+Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
+  std::vector<NodeId> peers = peers_->peers();
+  if (peer != 0) {
+    if (std::ranges::find(peers, peer) == peers.end()) {
+      return Status::Usage(fmt::format("node {} is no other node of this cluster", peer));
+    }
+    peers = {peer};
+  }
+  if (ms > kLongestDelay) {
+    return Status::Usage(fmt::format("a delay is {} ms at most", kLongestDelay));
+  }
+  for (const NodeId each : peers) {
+    late_.Delay(each, ms * kMillisecond);
+  }
+  return peers.empty() ? "it is alone: there is nobody to be late for"
+         : ms == 0
+             ? fmt::format("what it says to {} leaves at once", text::NodesText(peers))
+             : fmt::format("what it says to {} leaves {} ms later", text::NodesText(peers), ms);
+}
+
+std::string Stops::Hold(HeldKind kind) {
+  late_.Hold(kind);
+  return fmt::format("it keeps {} to itself until release", NameOf(kind));
+}
+
+std::string Stops::Release() {
+  const std::size_t held = late_.held();
+  late_.Release();
+  return fmt::format("it holds nothing back any more; {} {}", held,
+                     held == 1 ? "message leaves now" : "messages leave now");
+}
+
+std::string Stops::CrashAt(Crash when) {
+  crash_ = when;
+  return when == Crash::kNever ? "its commits do not kill it"
+                               : fmt::format("it dies right {} its next commit",
+                                             when == Crash::kBeforeCommit ? "before" : "after");
+}
+
+Result<std::string> Stops::SlowDisk(std::uint32_t ms) {
+  if (ms > kSlowestDisk) {
+    return Status::Usage(fmt::format("a disk is slowed by {} ms at most", kSlowestDisk));
+  }
+  slow_disk_ms_ = ms;
+  return ms == 0 ? std::string("its disk is as fast as it is")
+                 : fmt::format("each commit takes {} ms longer", ms);
+}
+
+std::string Stops::FullDisk(bool full) {
+  full_disk_ = full;
+  return full ? "it takes its disk for full" : "it asks its disk again how much room there is";
+}
+
+std::vector<std::string> Stops::Notes() const {
+  std::vector<std::string> notes;
+  std::string delays;
+  for (const auto& [peer, by] : late_.delays()) {
+    delays += fmt::format("{}node {} {} ms", delays.empty() ? "" : ", ", peer, by / kMillisecond);
+  }
+  if (!delays.empty()) {
+    notes.push_back("what it says is delayed: to " + delays + " (delay 0 ends it)");
+  }
+  for (const HeldKind kind : late_.holds()) {
+    notes.push_back(fmt::format("holds back {} (release ends it)", NameOf(kind)));
+  }
+  if (late_.dropped() > 0) {
+    notes.push_back(
+        fmt::format("{} messages that waited were too many, and are lost", late_.dropped()));
+  }
+  if (paused_) {
+    notes.emplace_back("is paused (resume ends it)");
+  }
+  if (crash_ != Crash::kNever) {
+    notes.push_back(fmt::format("dies {} its next commit (crash off ends it)",
+                                crash_ == Crash::kBeforeCommit ? "before" : "after"));
+  }
+  if (slow_disk()) {
+    notes.push_back(fmt::format("each commit is made to take {} ms longer (slowDisk 0 ends it)",
+                                slow_disk_ms_));
+  }
+  if (full_disk_) {
+    notes.emplace_back("is made to take its disk for full (fullDisk off ends it)");
+  }
+  return notes;
+}
+
+void Stops::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
+                 const std::function<replica::Seen(NodeId)>& seen_of) {
+  if (late_.Idle()) {
+    on_send_(messages);
+    peers_->Send(messages, stamp, seen_of);
+    return;
+  }
+  const Micros now = system::MonotonicNow();
+  for (const replica::Outbound& message : messages) {
+    late_.Add({message, stamp, seen_of(message.to)}, now);
+  }
+  SendWhatIsDue();
+}
+
+void Stops::SendWhatIsDue() {
+  if (late_.Idle()) {
+    return;
+  }
+  for (const Said& said : late_.Take(system::MonotonicNow())) {
+    on_send_({&said.message, 1});
+    peers_->Send(said.message, said.stamp, said.seen);
+  }
+}
+
+void Stops::BeforeCommit() const { DieAt(Crash::kBeforeCommit); }
+
+void Stops::AfterCommit() const {
+  DieAt(Crash::kAfterCommit);
+  if (slow_disk()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(slow_disk_ms_));
+  }
+}
+
+void Stops::DieAt(Crash when) const {
+  if (crash_ == when) {
+    spdlog::warn("dies now, right {} a commit, as it was told",
+                 when == Crash::kBeforeCommit ? "before" : "after");
+    std::this_thread::sleep_for(kTimeToLeave);
+    ::kill(::getpid(), SIGKILL);
+  }
+}
+
+}  // namespace cairn::node

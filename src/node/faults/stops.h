@@ -1,0 +1,76 @@
+#pragma once
+// Stops: a person makes a running node wait, die at a chosen moment, or work without its disk, to
+// see how the other nodes react. The driver sends and commits through this class. No stop breaks a
+// rule: messages are late or lost, as on any network; a disk is slow, full or gone, as any disk may
+// be; and a process dies. Each stop has a command that ends it, and all end with the process.
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "api/call.h"
+#include "net/peers/peer_network.h"
+#include "node/faults/late_messages.h"
+
+namespace cairn::node {
+
+class Stops {
+ public:
+  /// Milliseconds. A node with a slow disk must still have time to hear that it is fast again.
+  static constexpr std::uint32_t kLongestDelay = 60'000;
+  static constexpr std::uint32_t kSlowestDisk = 2'000;
+
+  /// `on_send` is called with the messages at the moment when they leave. Owns none of the
+  /// pointers; what they point to must outlive this object.
+  Stops(net::PeerNetwork* peers, std::function<void(std::span<const replica::Outbound>)> on_send);
+
+  /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
+  /// valid stop.
+  Result<std::string> Do(const api::FaultCall& call);
+  /// The stops that are in force, one sentence each.
+  [[nodiscard]] std::vector<std::string> Notes() const;
+
+  /// As PeerNetwork::Send, but late where a stop says so.
+  void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
+            const std::function<replica::Seen(NodeId)>& seen_of);
+  /// Sends the messages that have waited long enough.
+  void SendWhatIsDue();
+
+  /// Must be called right before and right after each commit of the ledger. They may block, and may
+  /// not return.
+  void BeforeCommit() const;
+  void AfterCommit() const;
+
+  /// True if messages wait here, or would.
+  [[nodiscard]] bool late() const { return !late_.Idle(); }
+  /// True if the node only listens to its console, to calls about the node itself, and to faults.
+  [[nodiscard]] bool paused() const { return paused_; }
+  [[nodiscard]] bool slow_disk() const { return slow_disk_ms_ > 0; }
+  /// True if the node must treat its disk as full.
+  [[nodiscard]] bool full_disk() const { return full_disk_; }
+  /// True if the node must give up all its data and start anew.
+  [[nodiscard]] bool wipe() const { return wipe_; }
+
+ private:
+  enum class Crash : std::uint8_t { kNever, kBeforeCommit, kAfterCommit };
+
+  Result<std::string> Delay(NodeId peer, std::uint32_t ms);
+  std::string Hold(HeldKind kind);
+  std::string Release();
+  std::string CrashAt(Crash when);
+  Result<std::string> SlowDisk(std::uint32_t ms);
+  std::string FullDisk(bool full);
+  void DieAt(Crash when) const;
+
+  net::PeerNetwork* peers_;
+  std::function<void(std::span<const replica::Outbound>)> on_send_;
+  LateMessages late_;
+  Crash crash_ = Crash::kNever;
+  std::uint32_t slow_disk_ms_ = 0;
+  bool paused_ = false;
+  bool full_disk_ = false;
+  bool wipe_ = false;
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,304 @@
+#include "node/observe/metrics.h"
+
+#include <fmt/core.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <filesystem>
+#include <fstream>
+#include <initializer_list>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "api/readiness.h"
+#include "chain/block_format.h"
+#include "net/wire/wire.h"
+#include "system/clock.h"
+
+namespace cairn::node {
+namespace {
+
+struct Label {
+  std::string_view name;
+  std::string_view value;  ///< Without quotation marks, backslashes and line feeds.
+};
+struct Row {
+  Figure figure;
+  const char* type;
+  const char* name;
+  const char* help;
+  Label label = {};  ///< Rows of one name follow each other.
+};
+
+constexpr const char* kGauge = "gauge";
+constexpr const char* kCounter = "counter";
+
+constexpr auto kRows = std::to_array<Row>({
+    {Figure::kIsLeader, kGauge, "cairn_is_leader", "Whether this node leads."},
+    {Figure::kHasQuorum, kGauge, "cairn_has_quorum",
+     "Whether this node leads or hears a leader with a majority."},
+    {Figure::kReady, kGauge, "cairn_ready", "Whether /readyz answers ok."},
+    {Figure::kBallotRound, kGauge, "cairn_ballot_round",
+     "Round of the ballot of its leader: it grows with every election."},
+    {Figure::kTipSlot, kGauge, "cairn_tip_slot", "Slot of the newest block of its log."},
+    {Figure::kDecidedSlot, kGauge, "cairn_decided_slot", "Newest slot that it knows as decided."},
+    {Figure::kAppliedSlot, kGauge, "cairn_applied_slot", "Slot up to which its state is applied."},
+    {Figure::kBehindSlots, kGauge, "cairn_behind_slots",
+     "Decided blocks that it has heard of and not yet applied."},
+    {Figure::kLostSlots, kGauge, "cairn_lost_slots",
+     "Decided blocks that its disk has lost and that it fetches again."},
+    {Figure::kRestoredBlocks, kCounter, "cairn_restored_blocks_total",
+     "Blocks that its disk had lost and that it has fetched again."},
+    {Figure::kRevision, kGauge, "cairn_revision", "Revision of its store."},
+    {Figure::kElectionsWon, kCounter, "cairn_elections_won_total",
+     "Elections that this node has won."},
+    {Figure::kLeaderChanges, kCounter, "cairn_leader_changes_total",
+     "Changes of the leader that it follows."},
+    {Figure::kOpenRequests, kGauge, "cairn_open_requests",
+     "Requests of its clients that wait for an answer."},
+    {Figure::kSessions, kGauge, "cairn_sessions", "Client sessions that its state remembers."},
+    {Figure::kLeases, kGauge, "cairn_leases", "Leases in its store."},
+    {Figure::kWatches, kGauge, "cairn_watches", "Watches that wait for a change."},
+    {Figure::kWatchesBehind, kGauge, "cairn_watches_behind_slots",
+     "Applied blocks whose changes the watches have not yet been told."},
+    {Figure::kPeerConnections,
+     kGauge,
+     "cairn_connections",
+     "Connections that are open: of other nodes, and of clients (HTTP included).",
+     {"port", "peer"}},
+    {Figure::kClientConnections, kGauge, "cairn_connections", "", {"port", "client"}},
+    {Figure::kReceivedFromPeers,
+     kCounter,
+     "cairn_received_bytes_total",
+     "Bytes that have come.",
+     {"port", "peer"}},
+    {Figure::kReceivedFromClients, kCounter, "cairn_received_bytes_total", "", {"port", "client"}},
+    {Figure::kSentToPeers,
+     kCounter,
+     "cairn_sent_bytes_total",
+     "Bytes that were sent.",
+     {"port", "peer"}},
+    {Figure::kSentToClients, kCounter, "cairn_sent_bytes_total", "", {"port", "client"}},
+    {Figure::kDenied, kCounter, "cairn_denied_calls_total",
+     "Calls that the key of their client does not allow."},
+    {Figure::kDroppedFromPeers,
+     kCounter,
+     "cairn_dropped_messages_total",
+     "Messages that were invalid, or not meant for this node.",
+     {"port", "peer"}},
+    {Figure::kDroppedFromClients, kCounter, "cairn_dropped_messages_total", "", {"port", "client"}},
+    {Figure::kUnsentToPeers,
+     kCounter,
+     "cairn_unsent_messages_total",
+     "Messages that were dropped because the receiver is gone or too slow.",
+     {"port", "peer"}},
+    {Figure::kUnsentToClients, kCounter, "cairn_unsent_messages_total", "", {"port", "client"}},
+    {Figure::kDiskFree, kGauge, "cairn_disk_free_bytes", "Room on the disk of its data."},
+    {Figure::kDiskFull, kGauge, "cairn_disk_full",
+     "Whether the disk is full: the node takes no new blocks."},
+    {Figure::kProofsLost, kGauge, "cairn_proofs_lost",
+     "Whether the cluster serves, and too few nodes have keys that verifiers know."},
+    {Figure::kScrubPasses, kCounter, "cairn_scrub_passes_total",
+     "Times that all blocks and the state were read and verified."},
+    {Figure::kScrubVerified, kGauge, "cairn_scrub_verified_blocks",
+     "Blocks that the current pass has verified."},
+    {Figure::kScrubBlocks, kGauge, "cairn_scrub_blocks",
+     "Blocks that the current pass has to verify."},
+    {Figure::kScrubTime, kGauge, "cairn_scrub_last_pass_timestamp_seconds",
+     "When the last pass ended; 0: none has."},
+    {Figure::kLongestTurn, kGauge, "cairn_longest_turn_seconds",
+     "Processor time of the longest turn of its loop; 0.02 are meant to be enough."},
+});
+
+struct PeerMetric {
+  const char* name;
+  const char* type;
+  const char* help;
+};
+constexpr std::size_t kPeerUp = 0;
+constexpr std::array<PeerMetric, 4> kPeerMetrics = {{
+    {"cairn_peer_up", kGauge, "Whether this node hears the other one."},
+    {"cairn_peer_behind_slots", kGauge,
+     "Decided blocks that the other node did not know at its last word."},
+    {"cairn_peer_round_trip_seconds", kGauge,
+     "Time in which the other node mostly answers; 0: not measured."},
+    {"cairn_fetched_blocks_total", kCounter, "Blocks that the other node has sent on request."},
+}};
+
+constexpr std::array kAskedNames = {"write", "read", "lease"};
+
+/// True only of a node whose loop turns.
+bool NeedsTheLoop(Figure figure) {
+  return figure == Figure::kIsLeader || figure == Figure::kHasQuorum || figure == Figure::kReady;
+}
+
+std::size_t QuarantinedIn(const std::string& directory) {
+  std::error_code error;
+  std::size_t count = 0;
+  for (std::filesystem::directory_iterator entry(directory + "/quarantine", error), end;
+       !error && entry != end; entry.increment(error)) {
+    ++count;
+  }
+  return count;
+}
+
+double ResidentBytes() {
+  std::ifstream pages("/proc/self/statm");
+  double all = 0;
+  double resident = 0;
+  pages >> all >> resident;
+  return resident * static_cast<double>(::sysconf(_SC_PAGESIZE));
+}
+
+double ProcessorSeconds() {
+  rusage usage{};
+  ::getrusage(RUSAGE_SELF, &usage);
+  return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+         static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1e-6;
+}
+
+}  // namespace
+
+void Distribution::Note(std::uint64_t value) {
+  const std::uint64_t steps = value <= first_ ? 0 : (value - 1) / first_;
+  auto& count = counts_.at(
+      std::min<std::size_t>(static_cast<std::size_t>(std::bit_width(steps)), kBuckets - 1));
+  count.store(count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+  sum_.store(sum_.load(std::memory_order_relaxed) + value, std::memory_order_relaxed);
+}
+
+Metrics::Metrics(std::string directory)
+    : directory_(std::move(directory)), turned_at_(system::MonotonicNow()) {}
+
+void Metrics::Turned(Micros took) {
+  turns_.Note(took);
+  turned_at_.store(system::MonotonicNow(), std::memory_order_relaxed);
+}
+
+void Metrics::Set(NodeId peer, const Peer& known) {
+  PeerRow& row = peers_.at(peer);
+  row.values[kPeerUp] = known.up ? 1 : 0;
+  row.values[1] = static_cast<double>(known.behind);
+  row.values[2] = static_cast<double>(known.round_trip) * 1e-6;
+  row.values[3] = static_cast<double>(known.fetched);
+  row.exists = true;
+}
+
+void Metrics::Answered(Asked what, Code code, Micros took) {
+  const auto row = static_cast<std::size_t>(what);
+  auto& count = answers_.at(row).at(static_cast<std::size_t>(code));
+  count.store(count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+  request_.at(row).Note(took);
+}
+
+/// Writes metrics in Prometheus' text format. Metrics of one name must follow each other.
+struct Metrics::Renderer {
+  std::string text = {};
+
+  void Add(const char* name, const char* help, const char* type, double value,
+           std::initializer_list<Label> labels = {}) {
+    Begin(name, help, type);
+    Line(name, "", labels, value);
+  }
+
+  void Add(const char* name, const char* help, const Distribution& values,
+           std::initializer_list<Label> labels = {}) {
+    Begin(name, help, "histogram");
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < Distribution::kBuckets; ++i) {
+      count += values.CountOf(i);
+      const bool is_last = i + 1 == Distribution::kBuckets;
+      const std::string end = is_last ? "+Inf" : fmt::format("{}", values.EndOf(i));
+      std::vector<Label> with_end = labels;
+      with_end.push_back({"le", end});
+      Line(name, "_bucket", with_end, static_cast<double>(count));
+    }
+    Line(name, "_sum", labels, values.sum());
+    Line(name, "_count", labels, static_cast<double>(count));
+  }
+
+ private:
+  void Begin(std::string_view name, std::string_view help, std::string_view type) {
+    if (std::exchange(last_, name) != name) {
+      text.append("# HELP ").append(name).append(" ").append(help);
+      text.append("\n# TYPE ").append(name).append(" ").append(type).append("\n");
+    }
+  }
+
+  void Line(std::string_view name, std::string_view suffix, const std::vector<Label>& labels,
+            double value) {
+    text.append(name).append(suffix);
+    char before = '{';
+    for (const Label& label : labels) {
+      text.append(1, std::exchange(before, ',')).append(label.name);
+      text.append("=\"").append(label.value).append("\"");
+    }
+    text.append(labels.empty() ? " " : "} ").append(fmt::format("{}", value)).append("\n");
+  }
+
+  std::string_view last_;
+};
+
+std::string Metrics::Text() const {
+  const Micros turned_at = turned_at_;
+  const Micros stalled = std::max(system::MonotonicNow(), turned_at) - turned_at;
+  const bool hangs = stalled >= api::kLoopHangs;
+  Renderer all;
+  all.Add("cairn_build_info", "Versions of the protocol and of the block format.", kGauge, 1,
+          {{"protocol", std::to_string(net::kWireVersion)},
+           {"block_format", std::to_string(chain::kBlockVersion)}});
+  all.Add("cairn_loop_stalled_seconds",
+          "Time since its loop last ended a turn: it grows while a sync hangs.", kGauge,
+          static_cast<double>(stalled) * 1e-6);
+  for (const Row& row : kRows) {
+    const double value = hangs && NeedsTheLoop(row.figure)
+                             ? 0
+                             : figures_.at(static_cast<std::size_t>(row.figure)).load();
+    if (row.label.name.empty()) {
+      all.Add(row.name, row.help, row.type, value);
+    } else {
+      all.Add(row.name, row.help, row.type, value, {row.label});
+    }
+  }
+  for (std::size_t i = 0; i < kPeerMetrics.size(); ++i) {
+    for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
+      if (peers_.at(peer).exists) {
+        all.Add(kPeerMetrics.at(i).name, kPeerMetrics.at(i).help, kPeerMetrics.at(i).type,
+                hangs && i == kPeerUp ? 0 : peers_.at(peer).values.at(i).load(),
+                {{"peer", std::to_string(peer)}});
+      }
+    }
+  }
+  for (std::size_t what = 0; what < kAsked; ++what) {
+    for (std::size_t code = 0; code < kCodes; ++code) {
+      if (const std::uint64_t count = answers_.at(what).at(code); count > 0 || code == 0) {
+        all.Add(
+            "cairn_requests_total", "Requests of its clients that were answered.", kCounter,
+            static_cast<double>(count),
+            {{"operation", kAskedNames.at(what)}, {"result", CodeName(static_cast<Code>(code))}});
+      }
+    }
+  }
+  for (std::size_t what = 0; what < kAsked; ++what) {
+    all.Add("cairn_request_seconds", "Time from a request to its answer, in this node.",
+            request_.at(what), {{"operation", kAskedNames.at(what)}});
+  }
+  all.Add("cairn_sync_seconds", "Time until a commit was durable.", sync_);
+  all.Add("cairn_block_requests", "Requests in the blocks that it has stored.", block_requests_);
+  all.Add("cairn_block_bytes", "Bytes of the blocks that it has stored.", block_bytes_);
+  all.Add("cairn_turn_seconds", "Processor time of the turns of its loop.", turns_);
+  all.Add("cairn_quarantined", "Damaged or replaced data that its directory keeps.", kGauge,
+          static_cast<double>(QuarantinedIn(directory_)));
+  all.Add("process_cpu_seconds_total", "Processor time of the process.", kCounter,
+          ProcessorSeconds());
+  all.Add("process_resident_memory_bytes", "Resident memory of the process.", kGauge,
+          ResidentBytes());
+  return std::move(all.text);
+}
+
+}  // namespace cairn::node

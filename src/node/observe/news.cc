@@ -1,0 +1,190 @@
+#include "node/observe/news.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/limits.h"
+#include "text/text.h"
+
+namespace cairn::node {
+namespace {
+
+/// A node that had no leader for a shorter time was not away: leaders change.
+constexpr Micros kAway = kSecond;
+/// Blocks. A node that is further behind is reported as catching up, whatever the reason.
+constexpr Slot kFarBehind = 2 * kRecentBlocks;
+/// The first line waits this long to learn which nodes send the blocks.
+constexpr Micros kFirstBlocks = kSecond;
+constexpr Micros kProgressEvery = 5 * kSecond;
+
+std::string Blocks(Slot count) {
+  return text::CountText(count) + (count == 1 ? " block" : " blocks");
+}
+
+/// "block 5", "blocks 5 to 9".
+std::string Range(Slot first, Slot last) {
+  return first == last ? fmt::format("block {}", last)
+                       : fmt::format("blocks {} to {}", first, last);
+}
+
+/// " from nodes 1 and 3": the nodes whose count has grown. If there are none, the leader: it sends
+/// a follower the few blocks that it lacks.
+std::string Sources(const std::map<NodeId, Slot>& before, const News::Facts& facts) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, count] : facts.fetched) {
+    const auto known = before.find(node);
+    if (known == before.end() || known->second < count) {
+      nodes.push_back(node);
+    }
+  }
+  if (nodes.empty() && facts.status.leader != 0) {
+    nodes.push_back(facts.status.leader);
+  }
+  return nodes.empty() ? "" : " from " + text::NodesText(nodes);
+}
+
+std::string Speed(Slot blocks, Micros took) {
+  const double seconds = static_cast<double>(std::max<Micros>(took, 1000)) / kSecond;
+  return text::CountText(static_cast<std::uint64_t>(static_cast<double>(blocks) / seconds)) +
+         " a second";
+}
+
+}  // namespace
+
+void News::Look(const Facts& facts, Micros now) {
+  LookAtLead(facts);
+  LookAtDistance(facts, now);
+  LookAtHoles(facts);
+  LookAtWho(facts);
+}
+
+void News::LookAtLead(const Facts& facts) {
+  const replica::Leadership& lead = facts.leadership;
+  const bool leads = facts.status.role == "leader";
+  if (leading_ && !leads && lead.ballot == led_) {
+    const std::size_t nodes = facts.status.heard + facts.status.missing.size();
+    Tell(fmt::format(
+        "leads no more in ballot {}: {}", led_.ToString(),
+        facts.status.promised > led_
+            ? fmt::format("ballot {} is higher", facts.status.promised.ToString())
+        : facts.status.heard < QuorumOf(nodes)
+            ? fmt::format("it has lost its majority, for it is connected with {} of {} nodes "
+                          "(itself included)",
+                          facts.status.heard, nodes)
+            : "a majority follows it no more, or can go on better without it"));
+  }
+  if (lead.ballot != led_) {
+    led_ = lead.ballot;
+    const std::string adopted =
+        lead.tip == lead.decided
+            ? "no block was undecided"
+            : fmt::format("it adopted {}, undecided until now, {}",
+                          Range(lead.decided + 1, lead.tip),
+                          lead.adopted_from == facts.status.node
+                              ? "which it had itself"
+                              : fmt::format("from node {}", lead.adopted_from));
+    Tell(fmt::format("leads in ballot {} with the promises of {}; {}", led_.ToString(),
+                     text::NodesText(lead.promised), adopted));
+  }
+  leading_ = leads;
+}
+
+void News::LookAtDistance(const Facts& facts, Micros now) {
+  const api::ReplicaStatus& status = facts.status;
+  const Slot behind = status.goal - std::min(status.goal, status.tip);
+  if (return_) {
+    TellOfReturn(facts, now);
+    return;
+  }
+  if (status.leader == 0) {
+    if (!away_since_) {
+      // A start counts as a return, however short the node was away.
+      away_since_ = began_ ? now : now - std::min(now, kAway);
+      away_tip_ = status.tip;
+      fetched_ = facts.fetched;
+    }
+    began_ = true;
+    if (behind < kFarBehind) {
+      return;
+    }
+  }
+  const bool was_away = away_since_ && now - *away_since_ >= kAway;
+  const Slot missed = status.goal - std::min(status.goal, was_away ? away_tip_ : status.tip);
+  if ((was_away && missed > 0 && status.goal > 1 && status.role != "leader") ||
+      behind >= kFarBehind) {
+    return_ = Return{.from = was_away ? away_tip_ : status.tip, .began = now};
+    fetched_ = was_away ? fetched_ : facts.fetched;
+    TellOfReturn(facts, now);
+  }
+  began_ = true;
+  away_since_.reset();
+}
+
+void News::TellOfReturn(const Facts& facts, Micros now) {
+  const api::ReplicaStatus& status = facts.status;
+  const Slot got = status.tip - std::min(status.tip, return_->from);
+  const Micros took = now - return_->began;
+  const std::string sources = Sources(fetched_, facts);
+  // The status knows the goal only from linked nodes: it falls when links are lost.
+  return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
+  if (status.tip >= return_->goal) {
+    Tell(return_->said_at == 0
+             ? fmt::format("was {} behind and has got them{}; its newest is {}", Blocks(got),
+                           sources, status.tip)
+             : fmt::format("has caught up: {}{} in {}, {}; its newest is {}", Blocks(got), sources,
+                           took < kSecond ? text::MillisText(took) : text::SecondsText(took),
+                           Speed(got, took), status.tip));
+    return_.reset();
+    return;
+  }
+  if (status.tip >= status.goal) {
+    return;  // no node that has the blocks is linked now
+  }
+  const Slot behind = status.goal - status.tip;
+  if (return_->said_at == 0) {
+    if (facts.fetched == fetched_ && took < kFirstBlocks) {
+      return;  // the senders will be known in a moment
+    }
+    Tell(fmt::format("is {} behind, at {} of {}, and fetches them{}",
+                     Blocks(status.goal - return_->from), return_->from, status.goal, sources));
+  } else if (now - return_->said_at >= kProgressEvery) {
+    Tell(fmt::format(
+        "is still {} behind, and gets {}{}", Blocks(behind),
+        Speed(status.tip - std::min(status.tip, return_->said), now - return_->said_at), sources));
+  } else {
+    return;
+  }
+  return_->said_at = now;
+  return_->said = status.tip;
+}
+
+void News::LookAtHoles(const Facts& facts) {
+  const Slot lost = facts.status.lost;
+  if (lost == 0 && lost_ > 0) {
+    Tell(
+        fmt::format("the {} that its disk had lost {} back, verified by the hashes of the blocks "
+                    "above: its ledger is whole again",
+                    Blocks(lost_), lost_ == 1 ? "is" : "are"));
+  }
+  lost_ = lost == 0 ? 0 : std::max(lost, lost_);
+}
+
+void News::LookAtWho(const Facts& facts) {
+  if (facts.who == who_) {
+    return;
+  }
+  const Incarnations before = std::exchange(who_, facts.who);
+  for (const auto& [node, incarnation] : who_) {
+    const auto known = before.find(node);
+    if (known != before.end() && known->second != incarnation) {
+      Tell(fmt::format("{} is readmitted as incarnation {}, and votes again",
+                       node == facts.status.node ? "this node" : fmt::format("node {}", node),
+                       FormatIncarnation(incarnation)));
+    }
+  }
+}
+
+}  // namespace cairn::node

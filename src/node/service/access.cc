@@ -1,0 +1,56 @@
+#include "node/service/access.h"
+
+#include <algorithm>
+
+#include "chain/sha256.h"
+#include "common/coding.h"
+
+namespace cairn::node {
+
+Status Access::Admit(door::InboundCall* call) {
+  auto* write = std::get_if<api::Write>(&call->body);
+  auto* lease = std::get_if<api::LeaseCall>(&call->body);
+  if (lease != nullptr) {
+    lease->owner = {};
+  }
+  if (call->caller == nullptr) {
+    if (write != nullptr) {
+      write->request.author = {};
+      write->request.own_leases = false;
+    }
+    return Status::Ok();
+  }
+  const api::Caller& caller = *call->caller;
+  const auto who = [&] { return "\"" + caller.name + "\" at " + call->remote; };
+  Status allowed = api::CheckPermission(caller, call->body);
+  if (!allowed.ok()) {
+    ++denied_;
+    refusals_.Warn("refused " + who() + ": " + allowed.message());
+  } else if (std::holds_alternative<api::FaultCall>(call->body)) {
+    commands_.Warn(who() + " commands a fault");
+  } else if (std::holds_alternative<api::ReloadCall>(call->body)) {
+    commands_.Warn(who() + " has the keys and clients read again");
+  } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
+    receipt->client = SessionOf(caller.author, receipt->client);
+  } else if (write != nullptr) {
+    write->request.author = caller.author;
+    write->request.client = SessionOf(caller.author, write->request.client);
+    write->request.own_leases = !caller.prefixes.empty() && api::NamesLease(write->request);
+  } else if (lease != nullptr && !caller.prefixes.empty()) {
+    lease->owner = caller.author;
+  }
+  return allowed;
+}
+
+ClientId SessionOf(const Author& author, ClientId client) {
+  if (author.IsNone()) {
+    return client;
+  }
+  Writer id;
+  id.U64(client);
+  const Hash hash = chain::Sha256({ViewOf(author.bytes), id.bytes()});
+  Reader reader({reinterpret_cast<const char*>(hash.bytes.data()), hash.bytes.size()});
+  return std::max<ClientId>(1, reader.U64());
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,329 @@
+#include "node/service/past.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/check.h"
+#include "common/fatal.h"
+#include "common/limits.h"
+#include "storage/files/quarantine.h"
+#include "text/text.h"
+
+namespace cairn::node {
+namespace {
+
+constexpr char kName[] = "versions";
+/// A call waits this long for the index; then its client is told how far it is.
+constexpr Micros kIndexPatience = 2 * kSecond;
+/// Time between two looks for watches whose time is over.
+constexpr Micros kLookEvery = kSecond / 20;
+/// A node follows the changes for so long after a call for them, because its client will ask again.
+constexpr Micros kFollowFor = 5 * kSecond;
+/// Bytes of a reply without entries, and of an entry without key and value; rounded up.
+constexpr std::size_t kSmallReply = 256;
+/// Calls that wait here at once, at most: each may hold two keys.
+constexpr std::size_t kMostWaiting = 20'000;
+
+/// The index is derived, and need not survive damage.
+storage::State::Options TableOptions(const DurableState* durable) {
+  return {// What is read is written again at once, and then found in the overlay.
+          .read_bytes = std::size_t{256} << 10,
+          .is_scanned = true,
+          .name = kName,
+          .on_damage = [durable](const Status& damage) {
+            const auto moved = storage::MoveToQuarantine(durable->directory.path(), kName);
+            const std::string why =
+                damage.message() + " " +
+                (moved.ok() ? "It was moved to " + moved.value() : moved.status().message());
+            if (durable->restart) {
+              durable->restart(why);
+            }
+            StopNow(Status::Integrity(why));
+          }};
+}
+
+std::size_t BytesOf(const api::RangePart& part) {
+  std::size_t bytes = kSmallReply;
+  for (const api::Entry& entry : part.entries) {
+    bytes += kSmallReply + entry.key.size() + entry.value.size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr(Slot)> recent,
+           std::function<bool()> learns)
+    : door_(door), durable_(durable), recent_(std::move(recent)), learns_(std::move(learns)) {}
+
+Past::~Past() = default;
+
+api::RangeCall& Past::RangeOf(door::InboundCall& call) const {
+  return std::get<api::RangeCall>(call.body);
+}
+
+Result<BlockPtr> Past::Read(Slot slot) const {
+  const BlockPtr recent = recent_(slot);
+  return recent != nullptr ? Result<BlockPtr>(recent) : durable_->ledger->Read(slot);
+}
+
+Status Past::Open() {
+  const std::string& directory = durable_->directory.path();
+  for (bool again = false;; again = true) {
+    auto table = storage::State::Open(directory, TableOptions(durable_));
+    const bool damaged = table.status().code() == Code::kIntegrity;
+    if (!table.ok() && (!damaged || again)) {
+      return table.status();
+    }
+    if (!damaged && kv::VersionIndex::IsKnown(*table.value())) {
+      auto index = std::make_unique<kv::VersionIndex>(table.value().get());
+      const Slot slot = index->slot();
+      const auto block = slot > 0 && slot <= durable_->machine->applied()
+                             ? Read(slot)
+                             : Result<BlockPtr>(Status::NotFound("there is none"));
+      if (block.status().code() == Code::kOther) {
+        return block.status();  // That says nothing about the index.
+      }
+      if (slot == 0 || (block.ok() && block.value()->hash == index->hash())) {
+        table_ = std::move(table).value();
+        index_ = std::move(index);
+        history_ = std::make_unique<kv::History>(durable_->machine.get(), index_.get(),
+                                                 [this](Slot at) { return Read(at); });
+        return Status::Ok();
+      }
+    }
+    // Damaged, of another format or of another chain: it is made anew.
+    table = Status::Other("closed");
+    if (const auto moved = storage::MoveToQuarantine(directory, kName); !moved.ok()) {
+      return moved.status();
+    }
+  }
+}
+
+bool Past::CatchUp(const TimeIsUp& time_is_up) {
+  const kv::StateMachine& machine = *durable_->machine;
+  while (index_->slot() < machine.applied()) {
+    const Slot slot = index_->slot() + 1;
+    const Result<BlockPtr> block = Read(slot);
+    if (!block.ok()) {
+      blocked_by_ = block.status();
+      return false;
+    }
+    index_->Add(*block.value(), kv::Changes(*block.value(), machine.EffectsOf(slot)));
+    if (time_is_up()) {
+      break;
+    }
+  }
+  return index_->slot() == machine.applied();
+}
+
+void Past::Follow(const TimeIsUp& time_is_up) {
+  while (followed_ < durable_->machine->applied()) {
+    const Result<const kv::Changes*> changes = history_->ChangesIn(followed_ + 1);
+    if (!changes.ok()) {
+      blocked_by_ = changes.status();
+      return;
+    }
+    WakeWatchersOf(*changes.value());
+    ++followed_;
+    followed_revision_ = changes.value()->revision();
+    if (time_is_up()) {
+      return;
+    }
+  }
+}
+
+bool Past::Lags(const Status& read) const {
+  return read.code() == Code::kUnavailable && index_->slot() < durable_->machine->applied();
+}
+
+void Past::Refuse(const door::ReturnAddress& to, const Status& why) {
+  const Revision first = why.code() == Code::kCompacted ? durable_->machine->compacted() : 0;
+  // What this node's disk does not give, another node has, and this one after its repair.
+  const bool is_of_the_disk = why.code() == Code::kIntegrity || why.code() == Code::kOther;
+  const bool has_peers = durable_->machine->incarnations().size() > 1;
+  const Code code = is_of_the_disk && has_peers ? Code::kUnavailable : why.code();
+  door_->Reply(to, api::Answer{code, why.message(), 0, {}, 0, first});
+}
+
+std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up) {
+  if (index_ == nullptr) {
+    if (const Status opened = Open(); !opened.ok()) {
+      Refuse(call.address, opened);
+      return kSmallReply;
+    }
+  }
+  api::RangeCall& range = RangeOf(call);
+  const bool is_watch = range.view == api::View::kChanges;
+  follows_until_ = is_watch ? now + kFollowFor : follows_until_;
+  indexes_until_ = range.reads_previous ? now + kFollowFor : indexes_until_;
+  Result<api::RangePart> part = history_->Read(range);
+  // While others wait, the index grows once a turn (Work), however many calls there are.
+  if (Lags(part.status()) && waiting_.empty() && CatchUp(time_is_up)) {
+    part = history_->Read(range);
+  }
+  const bool is_up_to_date = is_watch && part.ok() && part->entries.empty() &&
+                             part->revision >= durable_->machine->revision();
+  const bool waits = Lags(part.status()) || (is_up_to_date && range.wait_ms > 0);
+  if (waits && waiting_.size() + watches_.size() >= kMostWaiting) {
+    Refuse(call.address, Status::Unavailable("too many clients wait at this node for changes: ask "
+                                             "another one, or again in a moment"));
+  } else if (waits && !part.ok()) {
+    waiting_.push_back({std::move(call), now + kIndexPatience});
+  } else if (waits) {
+    range.revision = std::max(range.revision, part->revision);
+    const Micros until = now + Micros{range.wait_ms} * 1000;
+    Keep(std::move(call), until);
+  } else if (!part.ok()) {
+    Refuse(call.address, part.status());
+  } else if (is_up_to_date && !range.stale && !learns_()) {
+    Refuse(call.address,
+           Status::Unavailable("this node hears of no leader, or its disk is full, so it may not "
+                               "learn what changes: ask another one"));
+  } else {
+    const std::size_t bytes = BytesOf(part.value());
+    door_->Reply(call.address, std::move(part).value());
+    return bytes;
+  }
+  return kSmallReply;
+}
+
+Slot Past::behind() const {
+  return watches_.empty() ? 0 : durable_->machine->applied() - followed_;
+}
+
+void Past::Work(Micros now, const TimeIsUp& time_is_up) {
+  blocked_by_ = Status::Ok();
+  if (Follows(now)) {
+    Follow(time_is_up);
+  } else {
+    followed_ = durable_->machine->applied();
+    followed_revision_ = durable_->machine->revision();
+  }
+  if ((!waiting_.empty() || now < indexes_until_) && CatchUp(time_is_up)) {
+    ServeWaiting(/*watches_only=*/false);
+  }
+  if (now >= next_look_) {
+    next_look_ = now + kLookEvery;
+    if (CanSpareIndex()) {
+      ServeWaiting(/*watches_only=*/true);
+    }
+    EndOverdue(now);
+  }
+}
+
+void Past::ServeWaiting(bool watches_only) {
+  for (Watch& one : std::exchange(waiting_, {})) {
+    if (watches_only && RangeOf(one.call).view != api::View::kChanges) {
+      waiting_.push_back(std::move(one));
+    } else {
+      door_->Owe(std::move(one.call));
+    }
+  }
+}
+
+bool Past::CanSpareIndex() {
+  const api::RangeCall* newest = nullptr;
+  for (Watch& one : waiting_) {
+    const api::RangeCall& range = RangeOf(one.call);
+    if (range.view == api::View::kChanges &&
+        (newest == nullptr || range.revision > newest->revision)) {
+      newest = &range;
+    }
+  }
+  return newest != nullptr && history_->Read(*newest).ok();
+}
+
+void Past::WorkAhead(const TimeIsUp& time_is_up) {
+  if (index_ != nullptr) {
+    (void)CatchUp(time_is_up);
+  }
+}
+
+void Past::EndOverdue(Micros now) {
+  std::erase_if(waiting_, [&](const Watch& one) {
+    // A watch may come to do without the index.
+    const bool is_watch = std::get<api::RangeCall>(one.call.body).view == api::View::kChanges;
+    if (now < one.until && (blocked_by_.ok() || is_watch)) {
+      return false;
+    }
+    if (!blocked_by_.ok()) {
+      Refuse(one.call.address, blocked_by_);
+      return true;
+    }
+    Refuse(one.call.address,
+           Status::Unavailable("node " + std::to_string(durable_->directory.identity().node) +
+                               " makes its index of versions: " + text::CountText(index_->slot()) +
+                               " of " + text::CountText(durable_->machine->applied()) +
+                               " blocks; ask again in a moment"));
+    return true;
+  });
+  std::vector<Id> over;
+  for (const auto& [id, watch] : watches_) {
+    if (now >= watch.until) {
+      over.push_back(id);
+    }
+  }
+  for (const Id id : over) {
+    RangeOf(watches_.at(id).call).wait_ms = 0;  // it is told how far the changes are
+    Wake(id, followed_revision_);
+  }
+}
+
+void Past::Keep(door::InboundCall call, Micros until) {
+  const Id id = next_id_++;
+  const api::RangeCall& range = RangeOf(call);
+  if (range.to == api::KeyAfter(range.from)) {
+    watches_of_key_.emplace(range.from, id);
+  } else {
+    watched_ranges_.emplace(id, range);
+  }
+  watches_.emplace(id, Watch{std::move(call), until});
+}
+
+/// Serves the watch, whose range has not changed up to revision `from`.
+void Past::Wake(Id id, Revision from) {
+  const auto watch = watches_.find(id);
+  if (watch == watches_.end()) {
+    return;
+  }
+  door::InboundCall call = std::move(watch->second.call);
+  watches_.erase(watch);
+  watched_ranges_.erase(id);
+  api::RangeCall& range = RangeOf(call);
+  const auto [first, last] = watches_of_key_.equal_range(range.from);
+  const auto place = std::find_if(first, last, [id](const auto& one) { return one.second == id; });
+  if (place != last) {
+    watches_of_key_.erase(place);
+  }
+  if (range.revision < from) {
+    range.revision = from;
+    range.place = 0;
+  }
+  door_->Owe(std::move(call));
+}
+
+void Past::WakeWatchersOf(const kv::Changes& changes) {
+  if (watches_.empty()) {
+    return;
+  }
+  std::vector<Id> woken;
+  std::vector<std::string_view> keys;
+  for (const kv::Change& change : changes.all()) {
+    keys.emplace_back(change.key);
+    const auto [first, last] = watches_of_key_.equal_range(change.key);
+    std::for_each(first, last, [&woken](const auto& one) { woken.push_back(one.second); });
+  }
+  std::ranges::sort(keys);
+  for (const auto& [id, range] : watched_ranges_) {
+    const auto key = std::ranges::lower_bound(keys, range.from);
+    if (key != keys.end() && kv::IsIn(range, *key)) {
+      woken.push_back(id);
+    }
+  }
+  for (const Id id : woken) {
+    Wake(id, changes.before());
+  }
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,183 @@
+#include "node/service/proofs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/permission.h"
+#include "common/limits.h"
+#include "kv/changes.h"
+
+namespace cairn::node {
+namespace {
+
+/// After this time the client asks another node.
+constexpr Micros kHeadPatience = 1 * kSecond;
+
+/// The place of the request that the call means. Requires: the block is applied.
+Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
+                              const kv::StateMachine& machine) {
+  if (call.sequence == 0 && call.key.empty()) {
+    return call.index;
+  }
+  if (call.sequence != 0) {
+    const auto request = std::ranges::find_if(block.requests, [&call](const Request& each) {
+      return each.client == call.client && each.sequence == call.sequence;
+    });
+    if (request != block.requests.end()) {
+      return static_cast<std::uint32_t>(request - block.requests.begin());
+    }
+  } else if (block.slot() > 0) {
+    // A request that names the key may have lost its condition, or be a copy of an older one.
+    const kv::Changes changes(block, machine.EffectsOf(block.slot()));
+    const std::vector<kv::Change>& all = changes.all();
+    const auto last = std::find_if(all.rbegin(), all.rend(), [&call](const kv::Change& change) {
+      return change.key == call.key;
+    });
+    if (last != all.rend()) {
+      return last->place;
+    }
+  }
+  return Status::NotFound("the block at slot " + std::to_string(block.slot()) +
+                          " has no such request");
+}
+
+Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
+  return std::visit([](const auto& each) { return each.slot; }, call);
+}
+
+}  // namespace
+
+std::size_t Proofs::BeginReceipt(const door::InboundCall& call, Micros now) {
+  return Begin({.from = call.address,
+                .call = std::get<api::ReceiptCall>(call.body),
+                .caller = call.caller,
+                .since = now});
+}
+
+std::size_t Proofs::BeginHead(replica::Token token, const door::InboundCall& call, Micros now) {
+  return Begin({.from = call.address,
+                .call = std::get<api::HeadCall>(call.body),
+                .since = now,
+                .point = token});
+}
+
+std::size_t Proofs::Begin(Waiting&& waiting) {
+  door_->Await(&waiting.from, kMaxCatchUpBytes);
+  waiting_.push_back(std::move(waiting));
+  return kMaxCatchUpBytes;
+}
+
+bool Proofs::Take(const replica::LocalAnswer& answer, Micros now) {
+  const auto waiting = std::ranges::find(waiting_, answer.token, &Waiting::point);
+  if (waiting == waiting_.end()) {
+    return false;
+  }
+  if (answer.answer.code == Code::kOk) {
+    auto& head = std::get<api::HeadCall>(waiting->call);
+    head.slot = std::max(head.slot, answer.answer.slot);
+    waiting->point.reset();
+    waiting->since = now;
+  } else {
+    door_->Reply(waiting->from, answer.answer);
+    waiting_.erase(waiting);
+  }
+  return true;
+}
+
+void Proofs::Serve(Micros now, const std::function<bool()>& time_is_up) {
+  std::erase_if(waiting_, [&](Waiting& waiting) { return !time_is_up() && Answer(waiting, now); });
+}
+
+bool Proofs::Answer(Waiting& waiting, Micros now) {
+  if (waiting.point) {
+    return false;  // the replica always answers
+  }
+  replica::Heads& heads = replica_->heads();
+  if (const auto* head = std::get_if<api::HeadCall>(&waiting.call); head && head->recover) {
+    heads.WantRecovery();
+  }
+  if (heads.lost() && !heads.recovery_wanted()) {
+    door_->Reply(waiting.from,
+                 api::Answer{Code::kUnavailable, api::Describe(*heads.lost()), 0, {}, 0});
+    return true;
+  }
+  const Slot slot = SlotOf(waiting.call);
+  const Slot applied = durable_->machine->applied();
+  if (!waiting.asked && applied >= slot) {
+    replica_->WantHead();
+    waiting.asked = true;
+  }
+  Result<std::string> file = Status::Unavailable(
+      applied < slot ? "this node has not reached slot " + std::to_string(slot) +
+                           "; its newest is " + std::to_string(applied)
+      : heads.missing() != 0 ? "this node lacks a block that names the keys of the members"
+      : heads.origin().empty()
+          ? "the chain does not name the keys of the members yet: all nodes must be up once with a "
+            "program that can prove things"
+          : "no majority of the members has signed a head in time");
+  if (waiting.asked && heads.newest().size > slot) {
+    file = std::visit([&](const auto& call) { return Prove(call, waiting.caller.get()); },
+                      waiting.call);
+  } else if (now - waiting.since < kHeadPatience) {
+    return false;
+  }
+  if (file.ok()) {
+    door_->Reply(waiting.from, api::ProofFile{std::move(file).value()});
+  } else {
+    door_->Reply(waiting.from,
+                 api::Answer{file.status().code(), file.status().message(), 0, {}, 0});
+  }
+  return true;
+}
+
+Result<chain::Archive> Proofs::ReadArchive() {
+  const std::vector<SignerList>& lists = replica_->heads().lists();
+  while (changes_.size() < lists.size()) {
+    const Result<BlockPtr> block = durable_->ledger->Read(lists[changes_.size()].last);
+    if (!block.ok()) {
+      return Status::Unavailable(block.status().message());
+    }
+    changes_.push_back(block.value());
+  }
+  chain::Archive archive{durable_->history->Subtrees(), changes_, {}};
+  for (const replica::HeadToKeep& head : replica_->heads().kept()) {
+    archive.heads.push_back(head.note);
+  }
+  return archive;
+}
+
+Result<std::string> Proofs::Prove(const api::HeadCall& call, const api::Caller* /*caller*/) {
+  const replica::GatheredHead& head = replica_->heads().newest();
+  const Result<chain::Archive> archive = ReadArchive();
+  const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
+  if (!archive.ok() || !block.ok()) {
+    return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
+  }
+  const Result<chain::Proof> proof =
+      chain::ProveHead(archive.value(), *block.value(), call.older, head.note);
+  return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+}
+
+Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const api::Caller* caller) {
+  const Result<chain::Archive> archive = ReadArchive();
+  const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
+  if (!archive.ok() || !block.ok()) {
+    return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
+  }
+  const Result<std::uint32_t> place = PlaceIn(*block.value(), call, *durable_->machine);
+  if (!place.ok()) {
+    return place.status();
+  }
+  const std::vector<Request>& requests = block.value()->requests;
+  if (caller != nullptr && place.value() < requests.size() &&
+      !api::MaySee(*caller, requests[place.value()])) {
+    return Status::Denied("this request is not within the prefixes of \"" + caller->name +
+                          "\": its receipt is for who may read all of its keys");
+  }
+  const Result<chain::Proof> proof =
+      chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only,
+                          replica_->heads().newest().note);
+  return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,277 @@
+#include "node/service/service.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "chain/block_format.h"
+#include "common/check.h"
+#include "common/limits.h"
+#include "kv/range.h"
+#include "node/service/shares.h"
+#include "system/clock.h"
+
+namespace cairn::node {
+namespace {
+
+// Bytes of an answer without its value, rounded up.
+constexpr std::size_t kAnswerBytes = 256;
+
+api::Answer ErrorAnswer(const Status& status) {
+  return {status.code(), status.message(), 0, {}, 0};
+}
+
+Author AuthorOf(const door::InboundCall& call) {
+  return call.caller == nullptr ? Author{} : call.caller->author;
+}
+
+/// Hides what the caller may not see of blocks.
+void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
+  if (auto* part = std::get_if<api::ChainPart>(reply)) {
+    for (BlockPtr& block : part->blocks) {
+      block = chain::Mask(
+          block, [&caller](const Request& request) { return api::MaySee(caller, request); });
+    }
+  }
+}
+
+}  // namespace
+
+Service::Service(door::Door* door, replica::Replica* replica, const DurableState* durable,
+                 std::string cluster_name, Hooks hooks)
+    : door_(door),
+      replica_(replica),
+      durable_(durable),
+      cluster_name_(std::move(cluster_name)),
+      hooks_(std::move(hooks)),
+      access_([](const std::string& line) { spdlog::warn(line); }),
+      ranges_(door),
+      snapshots_(durable),
+      past_(
+          door, durable,
+          [replica](Slot slot) {
+            const paxos::Log& log = replica->acceptor().log();
+            return slot <= log.decided() ? log.At(slot) : nullptr;
+          },
+          [replica] { return replica->Learns(); }),
+      proofs_(door, replica, durable),
+      next_token_(system::RandomBits()) {}
+
+void Service::TakeCallsWhilePaused(int most) {
+  for (int i = 0; i < most; ++i) {
+    std::optional<door::InboundCall> call = door_->Next();
+    if (!call) {
+      return;
+    }
+    const bool of_the_node = std::holds_alternative<api::Hello>(call->body) ||
+                             std::holds_alternative<api::StatusCall>(call->body) ||
+                             std::holds_alternative<api::FaultCall>(call->body);
+    if (of_the_node) {
+      Handle(*std::move(call));
+    } else {
+      kept_.push_back(*std::move(call));
+    }
+  }
+}
+
+void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
+  for (door::InboundCall& call : std::exchange(kept_, {})) {
+    Handle(std::move(call));
+  }
+  for (int i = 0; i < most && !time_is_up(); ++i) {
+    std::optional<door::InboundCall> call = door_->Next();
+    if (!call) {
+      return;
+    }
+    Handle(*std::move(call));
+  }
+}
+
+void Service::Handle(door::InboundCall&& call) {
+  if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
+    door_->Reply(call.address, ErrorAnswer(allowed));
+    return;
+  }
+  if (auto* write = std::get_if<api::Write>(&call.body)) {
+    replica_->Submit(Begin(call.address, Asked::kWrite), std::move(write->request));
+  } else if (std::holds_alternative<api::Read>(call.body) && door_->HasRoom(call.address)) {
+    BeginRead(call);
+  } else {
+    // Answered from durable data at the end of the turn, once there is room for a reply.
+    door_->Owe(std::move(call));
+  }
+}
+
+replica::Token Service::Begin(const door::ReturnAddress& from, Asked what) {
+  const replica::Token token = next_token_++;
+  calls_.emplace(token, Open{from, what, system::MonotonicNow()});
+  return token;
+}
+
+void Service::BeginRead(door::InboundCall& call) {
+  std::string& key = std::get<api::Read>(call.body).key;
+  // The current value shows how much room the answer will need.
+  door_->Await(&call.address, kAnswerBytes + machine().store().SizeOf(key));
+  replica_->Read(Begin(call.address, Asked::kRead), std::move(key), AuthorOf(call));
+}
+
+void Service::AnswerQuestions() {
+  const Micros now = system::MonotonicNow();
+  ranges_.Serve(machine().applied(), now);
+  snapshots_.Forget(now);
+  const auto time_limit = [](Micros limit) {
+    return [work = system::WorkLimit(limit)]() mutable { return work.IsOver(); };
+  };
+  // The index may need minutes, and questions that need no index don't wait for it.
+  past_.Work(now, time_limit(kQuestionsTime / 2));
+  proofs_.Serve(now, time_limit(kQuestionsTime / 2));
+  if (door_->OwesNow()) {
+    const Past::TimeIsUp time_is_up = time_limit(kQuestionsTime / 2);
+    door_->Pay([&](door::InboundCall& call) { return ServeOwed(call, time_is_up); }, time_is_up);
+  }
+  door_->Flush();
+}
+
+void Service::WorkAhead() {
+  const Micros began = system::MonotonicNow();
+  if (ahead_.IsDue(began)) {
+    past_.WorkAhead([work = system::WorkLimit(kAheadTime)]() mutable { return work.IsOver(); });
+    ahead_.Took(began, system::MonotonicNow());
+  }
+}
+
+std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
+  auto& range = std::get<api::RangeCall>(call.body);
+  if (api::NeedsReadPoint(range, machine().revision())) {
+    const replica::Token token = next_token_++;
+    const Author author = AuthorOf(call);
+    ranges_.Begin(token, std::move(call));
+    replica_->FindReadPoint(token, author);
+    return kAnswerBytes;
+  }
+  const Micros now = system::MonotonicNow();
+  // Only the further parts of long ranges are timed, because the thread's clock costs a system call.
+  const bool is_further_part = range.goes_on && range.view == api::View::kAt;
+  if (is_further_part && ranges_.Postpone(call, now)) {
+    return 0;
+  }
+  const Micros began = is_further_part ? system::ThreadTime() : 0;
+  // As long as nothing has changed, the revision of a range's first part is the present one.
+  const bool is_present = range.view == api::View::kPresent ||
+                          (range.view == api::View::kAt && range.revision == machine().revision());
+  if (is_present) {
+    door_->Reply(call.address, snapshots_.ReadPresent(range, now));
+  } else if (auto part =
+                 range.view == api::View::kAt ? snapshots_.ReadKept(range, now) : std::nullopt) {
+    door_->Reply(call.address, *std::move(part));
+  } else {
+    return past_.Serve(call, now, time_is_up);
+  }
+  if (is_further_part) {
+    ranges_.Took(system::ThreadTime() - began, machine().applied(), now);
+  }
+  return kMaxRangeBytes;
+}
+
+std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
+  return std::visit(
+      [&](auto& body) -> std::size_t {
+        using Body = std::decay_t<decltype(body)>;
+        if constexpr (std::is_same_v<Body, api::Write>) {
+          CAIRN_CHECK(false, "a write is the replica's to answer");
+          return 0;
+        } else if constexpr (std::is_same_v<Body, api::Read>) {
+          BeginRead(call);
+          return kAnswerBytes;
+        } else if constexpr (std::is_same_v<Body, api::LeaseCall>) {
+          replica_->AskLease(Begin(call.address, Asked::kLease), body, AuthorOf(call));
+          return kAnswerBytes;
+        } else if constexpr (std::is_same_v<Body, api::HeadCall>) {
+          const replica::Token token = next_token_++;
+          const std::size_t reserved = proofs_.BeginHead(token, call, system::MonotonicNow());
+          replica_->FindReadPoint(token, AuthorOf(call));
+          return reserved;
+        } else if constexpr (std::is_same_v<Body, api::ReceiptCall>) {
+          return proofs_.BeginReceipt(call, system::MonotonicNow());
+        } else if constexpr (std::is_same_v<Body, api::RangeCall>) {
+          return ServeRange(call, time_is_up);
+        } else {
+          api::ReplyBody reply = Serve(body);
+          if (call.caller != nullptr) {
+            MaskFor(*call.caller, &reply);
+          }
+          door_->Reply(call.address, reply);
+          const auto* answer = std::get_if<api::Answer>(&reply);
+          return answer == nullptr ? kMaxCatchUpBytes : kAnswerBytes + answer->value.size();
+        }
+      },
+      call.body);
+}
+
+void Service::Answer(replica::LocalAnswer answer) {
+  if (const Micros now = system::MonotonicNow();
+      ranges_.Take(answer, now) || proofs_.Take(answer, now)) {
+    return;
+  }
+  const auto call = calls_.find(answer.token);
+  if (call != calls_.end()) {
+    const Open& open = call->second;
+    hooks_.answered(open.what, answer.answer.code, system::MonotonicNow() - open.since);
+    door_->Reply(open.from, std::move(answer.answer));
+    calls_.erase(call);
+  }
+}
+
+api::ReplyBody Service::Serve(const api::Hello& /*call*/) const {
+  const api::ReplicaStatus status = replica_->Report();
+  return api::Welcome{identity().node, cluster_name_, identity().cluster, status.decided,
+                      status.leader};
+}
+
+api::ReplyBody Service::Serve(const api::StaleRead& call) const {
+  api::Answer answer;
+  if (auto entry = machine().store().GetLatest(call.key)) {
+    answer.value = std::move(entry->value);
+  } else {
+    answer = ErrorAnswer(
+        Status::NotFound("there is no such key at node " + std::to_string(identity().node)));
+  }
+  answer.slot = machine().applied();
+  answer.revision = machine().revision();
+  answer.leader = replica_->LeaderHint();
+  return answer;
+}
+
+api::ReplyBody Service::Serve(const api::StatusCall& /*call*/) const { return hooks_.report(); }
+
+api::ReplyBody Service::Serve(const api::ChainCall& call) const {
+  // Shows only what is on the disk. The replica may be a turn ahead of it, and may know another
+  // block as decided than the disk has at that slot.
+  const Slot tip = ledger().head().tip;
+  const Slot decided = replica_->acceptor().changed() ? ledger().head().decided
+                                                      : replica_->acceptor().log().decided();
+  api::ChainPart part{{}, tip, std::min(decided, tip)};
+  if (call.first <= std::min(call.last, tip)) {
+    auto blocks = ledger().ReadRange(call.first, call.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+    if (!blocks.ok()) {
+      return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)
+    }
+    part.blocks = std::move(blocks).value();
+  }
+  return part;
+}
+
+api::ReplyBody Service::Serve(const api::FaultCall& call) const {
+  const Result<std::string> done = hooks_.fault(call);
+  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : ErrorAnswer(done.status());
+}
+
+api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {
+  const Result<std::string> done = hooks_.reload();
+  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : ErrorAnswer(done.status());
+}
+
+api::ReplyBody Service::Serve(const api::TraceCall& call) const { return hooks_.trace(call); }
+
+}  // namespace cairn::node

@@ -1,0 +1,360 @@
+#include "server/server.h"
+
+#include <poll.h>
+#include <spdlog/spdlog.h>
+#include <sys/eventfd.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "common/check.h"
+#include "config/cluster.h"
+#include "config/host.h"
+#include "config/listen.h"
+#include "config/own_key.h"
+#include "net/wire/endpoint.h"
+#include "node/node.h"
+#include "server/console_channel.h"
+#include "server/log.h"
+#include "server/server_console.h"
+#include "server/service_manager.h"
+#include "server/terminal_keeper.h"
+#include "start/restart.h"
+#include "start/start_up.h"
+#include "system/clock.h"
+#include "terminal/line_editor.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+int Complain(const Status& status) {
+  std::cerr << "cairn: " << status.message() << std::endl;
+  return ExitCode(status.code());
+}
+
+/// Makes signals readable from a descriptor, and blocks them in all threads that start later. So no
+/// signal, except those of a crash, ends a server without a line in its log.
+class Signals {
+ public:
+  Signals() {
+    sigset_t set;
+    sigemptyset(&set);
+    for (const int number : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM,
+                             SIGPROF, SIGIO, SIGPWR, SIGSTKFLT, SIGXCPU}) {
+      sigaddset(&set, number);
+    }
+    for (int number = SIGRTMIN; number <= SIGRTMAX; ++number) {
+      sigaddset(&set, number);
+    }
+    pthread_sigmask(SIG_BLOCK, &set, nullptr);
+    std::signal(SIGPIPE, SIG_IGN);
+    fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+  }
+
+  /// Readable while a signal is pending.
+  [[nodiscard]] int fd() const { return fd_; }
+  /// Handles the pending signals. True if the server must stop.
+  [[nodiscard]] bool TakeStop() {
+    signalfd_siginfo info{};
+    while (::read(fd_, &info, sizeof info) == sizeof info) {
+      const auto number = static_cast<int>(info.ssi_signo);
+      const std::string who = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
+                                                : fmt::format("process {}", info.ssi_pid);
+      if (number == SIGTERM || number == SIGINT) {
+        spdlog::info("SIG{} came from {}", sigabbrev_np(number), who);
+        return true;
+      }
+      if (number == SIGHUP) {
+        files_.Reopen();
+        reload_ = true;
+        continue;
+      }
+      const char* name = sigabbrev_np(number);
+      spdlog::warn(
+          "signal {}{} came from {} and means nothing to a server: this node goes on (SIGTERM "
+          "stops it, SIGHUP has it read keys and clients again, and open its log again)",
+          number, name == nullptr ? "" : fmt::format(" (SIG{})", name), who);
+    }
+    return false;
+  }
+  /// Whether the cluster file must be read again, by a signal since the last call.
+  [[nodiscard]] bool TakeReload() { return std::exchange(reload_, false); }
+
+ private:
+  int fd_;
+  bool reload_ = false;
+  LogFiles files_;
+};
+
+/// Shows a progress bar on a terminal if the work takes longer than a second.
+class ProgressBar {
+ public:
+  void Show(Slot done, Slot all) {
+    const Micros now = system::MonotonicNow();
+    if (::isatty(STDERR_FILENO) == 0 || now - began_ < 1'000'000 || now - shown_ < 100'000) {
+      return;
+    }
+    shown_ = now;
+    const auto width = static_cast<int>(40 * done / all);
+    std::fprintf(stderr, "\rverifying the chain [%.*s%*s] %llu of %llu blocks", width,
+                 "########################################", 40 - width, "",
+                 static_cast<unsigned long long>(done), static_cast<unsigned long long>(all));
+  }
+  ~ProgressBar() {
+    if (shown_ != 0) {
+      std::fprintf(stderr, "\n");
+    }
+  }
+
+ private:
+  Micros began_ = system::MonotonicNow();
+  Micros shown_ = 0;
+};
+
+/// Starts the console's thread. It may block on its terminal for ever, so nothing waits for its
+/// end.
+void StartConsole(ConsoleChannel* channel, NodeId id) {
+  // Lives until the process ends, because the log is drawn together with it.
+  auto* const editor =
+      new terminal::LineEditor("server " + std::to_string(id) + "> ", Console::CommandNames());
+  DrawLogBeside(editor);
+  std::thread([channel, id, editor] {
+    while (const auto line = editor->Next()) {
+      Page page = channel->Ask(*line);
+      std::cout << page.text << std::flush;
+      while (page.more) {
+        page = channel->Next();
+        std::cout << page.text << std::flush;
+      }
+    }
+    if (editor->error().code() == Code::kUsage) {
+      std::cout << "the console is closed: " << editor->error().message() << std::endl;
+    }
+    if (editor->interactive()) {
+      std::cout << "\nGoodbye: the console is closed, and node " << id
+                << " goes on serving (Ctrl-C stops it).\n"
+                << std::flush;
+    }
+  }).detach();
+}
+
+/// Answers the console's question, if there is one. True if it was the command to leave.
+bool AnswerConsole(ConsoleChannel* channel, Console* console) {
+  const auto question = channel->Take();
+  if (!question) {
+    return false;
+  }
+  (void)TakeDrawn();
+  Page page = question->next ? console->NextPage() : console->Execute(question->line);
+  if (page.text == TakeDrawn() + "\n") {
+    page.text.clear();  // The log has just printed this on the same terminal.
+  }
+  const bool leave = page.leave;
+  if (!leave) {
+    channel->Answer(std::move(page));
+  }
+  return leave;
+}
+
+/// Handles signals while a node starts, even if the start is blocked. A start may end at any
+/// instruction, as by kill -9, without loss of data.
+class SignalsDuringStart {
+ public:
+  SignalsDuringStart(Signals& signals, const TerminalKeeper& keeper)
+      : over_(::eventfd(0, EFD_CLOEXEC)) {
+    CAIRN_CHECK(over_ >= 0, "a start has descriptors to spare");
+    thread_ = std::thread([this, &signals, &keeper] {
+      std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {over_, POLLIN, 0}}};
+      while (::poll(items.data(), items.size(), -1) < 0 || items[1].revents == 0) {
+        if (signals.TakeStop()) {
+          keeper.Restore();
+          spdlog::info("stops cleanly, before its start was over");
+          ::_exit(0);
+        }
+      }
+    });
+  }
+  ~SignalsDuringStart() {
+    CAIRN_CHECK(::eventfd_write(over_, 1) == 0, "the event is open");
+    thread_.join();
+    ::close(over_);
+  }
+  SignalsDuringStart(const SignalsDuringStart&) = delete;
+  SignalsDuringStart& operator=(const SignalsDuringStart&) = delete;
+
+ private:
+  int over_;
+  std::thread thread_;
+};
+
+/// Where `cairn dev` serves the page, if it has started this process.
+std::uint16_t DevPort() {
+  const char* const port = std::getenv(kDevPort);
+  return port == nullptr ? 0 : static_cast<std::uint16_t>(std::atoi(port));
+}
+
+Result<node::DurableState> StartUpAloud(const ServerCommand& command,
+                                        const config::Cluster& cluster,
+                                        const TerminalKeeper& keeper, Signals& signals,
+                                        ServiceManager* manager) {
+  const SignalsDuringStart obeyed(signals, keeper);
+  const std::string directory =
+      command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
+  ProgressBar bar;
+  return start::StartUp(directory, cluster, command.id,
+                        {[](const std::string& line) { spdlog::warn(line); },
+                         [&](Slot done, Slot all) {
+                           bar.Show(done, all);
+                           manager->Alive();
+                         },
+                         [&keeper](const std::string& why) {
+                           keeper.Restore();
+                           start::RestartNow(why);
+                         },
+                         [](const std::string& line) { spdlog::info(line); }});
+}
+
+/// Who can change the cluster file can let anybody in.
+void WarnOfWriters(const config::Cluster& cluster) {
+  struct stat info{};
+  if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
+      (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    spdlog::warn("other users may write {}, and so may let anybody in: chmod go-w ends that",
+                 cluster.path);
+  }
+}
+
+/// Says once at the start how the links are protected.
+std::string LinksText(const config::Cluster& cluster) {
+  if (cluster.has_keys()) {
+    return cluster.plain_links
+               ? "; links have keys, but links without keys are accepted, too, and who "
+                 "has no key may do everything (plain_links in the cluster file)"
+               : "; links have keys";
+  }
+  return cluster.insecure
+             ? "; links have no keys: anybody who reaches this node can read and change "
+               "everything (insecure in the cluster file; `cairn keys init` ends it)"
+             : "";
+}
+
+void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
+  const config::NodeAddress& node = *cluster.Find(id);
+  const std::string host = config::ListenHost(cluster, id);
+  const Result<std::string> resolved = net::ResolveAddress(host);
+  const std::string address = resolved.ok() ? resolved.value() : host;
+  const auto at = [](const std::string& name, std::uint16_t port) {
+    return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
+                                               : fmt::format("[{}]:{}", name, port);
+  };
+  spdlog::info(
+      "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
+      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host,
+      node.http_port == 0
+          ? ""
+          : fmt::format("; the page is at {}://{}/", node.tls.any() ? "https" : "http",
+                        at(node.host, node.http_port)),
+      LinksText(cluster),
+      cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
+  if (config::IsLoopback(address) && !config::IsLoopback(host)) {
+    spdlog::warn(
+        "{} is the loopback address {} on this machine, so no other machine reaches this node: "
+        "correct /etc/hosts, or start it with --listen 0.0.0.0",
+        host, address);
+  }
+}
+
+/// Runs the node until it is told to stop or must restart.
+void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
+  // Lives until the process ends, because the console's thread may be waiting on it.
+  auto* const channel = new ConsoleChannel;
+  Console console(node);
+  StartConsole(channel, id);
+  for (bool leave = false; !leave && !node->must_restart();) {
+    const bool called = node->RunOnce({signals.fd(), channel->fd()});
+    manager->Serving([node] { return node->Report(); });
+    leave = called && (signals.TakeStop() || AnswerConsole(channel, &console));
+    if (signals.TakeReload()) {  // perhaps told during the start
+      (void)node->Reload();      // it logs what it did
+    }
+    for (const api::TraceEvent& event : node->trace().TakeForConsole()) {
+      LogTrace(event);
+    }
+  }
+}
+
+}  // namespace
+
+int RunServer(const ServerCommand& command) {
+  const auto trace = api::ParseTraceKinds({command.trace});
+  if (!command.trace.empty() && !trace.ok()) {
+    return Complain(trace.status());
+  }
+  const auto file = config::FindClusterFile(command.config);
+  if (!file.ok()) {
+    return Complain(file.status());
+  }
+  auto cluster = config::LoadCluster(file.value());
+  if (!cluster.ok()) {
+    return Complain(cluster.status());
+  }
+  if (cluster->Find(command.id) == nullptr) {
+    std::vector<NodeId> known;
+    for (const config::NodeAddress& node : cluster->nodes) {
+      known.push_back(node.id);
+    }
+    return Complain(Status::Usage("there is no node " + std::to_string(command.id) + " in " +
+                                  cluster->path + ": start one of its own, " +
+                                  text::JoinWords(known, "or") +
+                                  ", or name another file with --config"));
+  }
+  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
+  if (!cluster.ok()) {
+    return Complain(cluster.status());
+  }
+  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
+    return Complain(safe);
+  }
+  config::Cluster placed = std::move(cluster).value();
+  placed.listen = command.listen;
+  cluster = std::move(placed);
+  const TerminalKeeper keeper;
+  Signals signals;  // before any thread starts
+  BeginLog(command.id, command.log);
+  ServiceManager manager;
+  auto memory = StartUpAloud(command, cluster.value(), keeper, signals, &manager);
+  if (!memory.ok()) {
+    return Complain(memory.status());
+  }
+  node::DurableState remembered = std::move(memory).value();
+  auto node = node::Node::Open(cluster.value(), command.id, &remembered,
+                               {.log = RecentLog, .changed = NoteState, .dev_port = DevPort()});
+  if (!node.ok()) {
+    return Complain(node.status());
+  }
+  SayWhereItListens(cluster.value(), command.id);
+  WarnOfWriters(cluster.value());
+  node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
+  Serve(node->get(), command.id, signals, &manager);
+  if (const auto& why = node.value()->must_restart()) {
+    keeper.Restore();
+    start::RestartNow(*why);
+  }
+  spdlog::info("stops cleanly");
+  manager.Stopping();
+  if (Status flushed = remembered.state->Flush(); !flushed.ok()) {
+    return Complain(flushed);
+  }
+  return 0;
+}
+
+}  // namespace cairn::cli
