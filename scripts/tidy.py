@@ -8,7 +8,7 @@ What is checked:
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
-  files      no file is longer than 400 lines; a header says #pragma once, and what it is
+  files      a class has one source, of 600 lines at most; a header says #pragma once, and what it is
   manners    no yield, no scheduling class, no priority of its own: messages would wait for it
   names      no retired word comes back
   operations what a put or a delete is stands in the table of operations, and where it is applied
@@ -19,7 +19,10 @@ import pathlib
 import re
 import sys
 
-MAX_LINES = 400
+MAX_LINES = 600
+# These classes span several sources. No other class may: give a part of its state to a second class.
+SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State",
+                  "src/client Client", "src/cli Verbs", "src/load Load", "src/node Node")
 
 # Folder -> layer; an include goes to the own folder or to a lower layer, never sideways. A file
 # belongs to the deepest folder that is named here.
@@ -36,6 +39,7 @@ LAYERS = {
     "src/kv": 2,
     "src/replica": 3,
     "src/config": 3,
+    "src/codec": 3,
     "storage/files": 4,
     "storage/ledger": 5,
     "storage/state": 6, "storage/history": 6,
@@ -69,7 +73,7 @@ PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
     ("xxHash", re.compile(r"xxhash\.h"), ("storage",), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
-    ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/net", "src/door/etcd"), None),
+    ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/codec", "src/net", "src/door/etcd"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/keys", "src/chain", "src/net/wire/curve.cc"), None),
     ("OpenSSL", re.compile(r"openssl/"), ("src/chain/sha256.cc", "src/door/http/tls.cc"), None),
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),
@@ -195,7 +199,21 @@ def check_lengths(root):
     for path in files_below(root, tops, COUNTED):
         count = len(lines_of(root, path))
         if count > MAX_LINES:
-            yield path, count, f"{count} lines are more than {MAX_LINES}: split it by its reasons"
+            yield path, count, f"{count} lines are more than {MAX_LINES}: split it by job"
+
+
+METHOD = re.compile(r"(?:[A-Za-z][^=(]* )?([A-Z]\w+)(?:::[A-Z]\w+)?::~?\w+\(")
+
+
+def check_classes(root):
+    first = {}
+    for path in files_below(root, ("src", "storage"), (".cc",)):
+        for number, line in enumerate(lines_of(root, path), 1):
+            match = METHOD.match(line)
+            name = f"{folder_of(path)} {match.group(1)}" if match else None
+            if name and name not in SPREAD_CLASSES and first.setdefault(name, path) != path:
+                yield path, number, f"{match.group(1)} has its source in {first[name]}: one class, one source"
+                break
 
 
 def check_headers(root):
@@ -369,8 +387,9 @@ def check_named_tests(root):
                 yield path, number, f"there is no test {name}"
 
 
-CHECKS = (check_includes, check_rings, check_lengths, check_headers, check_twins, check_manners,
-          check_names, check_operations, check_mutants, check_test_names, check_named_tests)
+CHECKS = (check_includes, check_rings, check_lengths, check_classes, check_headers, check_twins,
+          check_manners, check_names, check_operations, check_mutants, check_test_names,
+          check_named_tests)
 
 
 def breaches_of(root):

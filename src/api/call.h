@@ -1,6 +1,6 @@
 #pragma once
 // The calls of clients and the replies of nodes, as plain structs. Each door translates them into
-// the protocol of its clients (net/wire/client_codec.h: Protobuf).
+// the protocol of its clients (codec/client_codec.h: Protobuf).
 // Every call carries an id that its client chose; the reply carries the same id. A call gets one
 // reply (ChainCall: one part; the client asks again from the next slot).
 

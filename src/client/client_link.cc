@@ -7,7 +7,7 @@
 #include <deque>
 #include <utility>
 
-#include "net/wire/client_codec.h"
+#include "codec/client_codec.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/host_lookup.h"
 #include "net/wire/socket_readiness.h"

@@ -9,7 +9,7 @@
 
 namespace cairn {
 
-/// The greatest possible round. On the wire every number is less than 2^56 (net/wire/wire.h): every
+/// The greatest possible round. On the wire every number is less than 2^56 (codec/wire.h): every
 /// node would refuse a greater round, so no node creates one.
 inline constexpr std::uint64_t kMaxRound = (std::uint64_t{1} << 56) - 1;
 /// One message raises the greatest round that a node knows by no more than this. Rounds count

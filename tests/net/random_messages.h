@@ -9,8 +9,8 @@
 
 #include "api/call.h"
 #include "chain/block_format.h"
+#include "codec/client_codec.h"
 #include "net/peers/peer_codec.h"
-#include "net/wire/client_codec.h"
 #include "replica/peer_message.h"
 
 namespace cairn::net::testing {

@@ -19,7 +19,7 @@ constexpr std::array<std::uint64_t, 7> kExtremes = {
     1,
     kMaxOpenRequests,
     std::uint64_t{1} << 40,
-    (std::uint64_t{1} << 56) - 1,  // as in net/wire/wire.h
+    (std::uint64_t{1} << 56) - 1,  // as in codec/wire.h
     std::uint64_t{1} << 63,
     ~std::uint64_t{0}};
 constexpr ClientId kFirstStranger = 20'000;

@@ -1,12 +1,16 @@
 #include "cli/shell/shell.h"
 
+#include <array>
 #include <limits>
+#include <string>
 #include <utility>
 
 #include "api/transaction_format.h"
 #include "json/entry_json.h"
 #include "render/entry_text.h"
 #include "render/transaction_text.h"
+#include "text/mistake.h"
+#include "text/nearest.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -52,6 +56,17 @@ bool ReadOptions(const std::vector<std::string>& arguments, std::size_t first,
 std::string OkText(const client::OperationResult& result) {
   return "ok, decided at slot " + std::to_string(result.slot);
 }
+
+/// Words of a server's console that people type here, and what to use instead.
+constexpr std::array<std::pair<const char*, const char*>, 8> kServerWords = {
+    {{"printBlockchain", "chain prints the blocks (as `cairn chain` does)"},
+     {"pb", "chain prints the blocks (as `cairn chain` does)"},
+     {"printKVStore", "scan prints all keys and their values"},
+     {"pkv", "scan prints all keys and their values"},
+     {"printQueue", "an operation that waits is one that has not been answered yet"},
+     {"pq", "an operation that waits is one that has not been answered yet"},
+     {"state", "status says how all nodes are"},
+     {"crash", "failProcess(N) kills the process of node N"}}};
 
 }  // namespace
 
@@ -315,6 +330,153 @@ Shell::Reply Shell::RunExit(const Arguments& /*arguments*/) {
   reply.asked.op = "e";
   reply.leave = true;
   return reply;
+}
+
+Shell::Reply Shell::RunFault(const Arguments& arguments) {
+  if (!arguments.empty()) {
+    const Arguments rest(arguments.begin() + 1, arguments.end());
+    if (terminal::SameWord(arguments[0], "failLink")) {
+      return RunFailLink(rest);
+    }
+    if (terminal::SameWord(arguments[0], "fixLink")) {
+      return RunFixLink(rest);
+    }
+    if (terminal::SameWord(arguments[0], "failProcess")) {
+      return RunFailProcess(rest);
+    }
+    if (const StopVerb* verb = FindStop(arguments[0])) {
+      return RunStop(*verb, rest);
+    }
+  }
+  return WrongForm("fault");
+}
+
+Shell::Reply Shell::RunStop(const StopVerb& verb, const Arguments& arguments) {
+  const Result<std::vector<NodeId>> node =
+      terminal::ParseNodeIds(arguments.empty() ? arguments : Arguments{arguments.front()});
+  if (!node.ok() || node->size() != 1) {
+    return Wrong("fault", std::string("write fault ") + verb.name + " N " + verb.arguments +
+                              ", N being the node");
+  }
+  const Result<api::FaultCall> call =
+      ParseStop(verb, Arguments(arguments.begin() + 1, arguments.end()));
+  return FaultReply(verb.name,
+                    call.ok() ? client_->Fault(node->front(), call.value()) : call.status());
+}
+
+Shell::Reply Shell::FaultReply(const char* op, const Result<std::string>& done) {
+  Reply reply;
+  reply.asked.op = op;
+  reply.result = client::ResultOf(done.status());
+  if (done.ok()) {
+    reply.text = done.value() + "\n";
+    reply.more["message"] = done.value();
+  }
+  return reply;
+}
+
+Shell::Reply Shell::RunFailLink(const Arguments& arguments) {
+  return ChangeLink("failLink", api::FaultCall::Kind::kFailLink, arguments);
+}
+
+Shell::Reply Shell::RunFixLink(const Arguments& arguments) {
+  return ChangeLink("fixLink", api::FaultCall::Kind::kFixLink, arguments);
+}
+
+Shell::Reply Shell::ChangeLink(const char* op, api::FaultCall::Kind kind,
+                               const Arguments& arguments) {
+  const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds(arguments);
+  if (!ids.ok() || ids->size() != 2) {
+    return WrongForm(op);
+  }
+  return FaultReply(op, client_->FaultLink(kind, ids.value()[0], ids.value()[1]));
+}
+
+Shell::Reply Shell::RunFailProcess(const Arguments& arguments) {
+  const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds(arguments);
+  if (!ids.ok() || ids->size() != 1) {
+    return WrongForm("failProcess");
+  }
+  return FaultReply("failProcess", client_->FailProcess(ids.value()[0]));
+}
+
+Shell::Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal)
+    : client_(client),
+      json_(json),
+      print_(std::move(print)),
+      note_(std::move(note)),
+      to_terminal_(to_terminal) {}
+
+bool Shell::Execute(const std::string& line, std::size_t number) {
+  if (!json_ && text::Trim(line).empty()) {
+    return true;
+  }
+  Reply reply = Answer({line, number});
+  last_failure_ = reply.result.ok() ? last_failure_ : reply.result.code;
+  if (json_) {
+    text::Json json = OperationJson(reply.asked, reply.result, true);
+    for (auto& [name, value] : reply.more.items()) {
+      json[name] = value;
+    }
+    print_(text::Dump(json) + "\n");
+  } else {
+    std::string text = std::move(reply.text);
+    if (text.empty() && !reply.result.ok()) {
+      text = std::string(CodeName(reply.result.code)) + ": " + reply.result.message + "\n";
+    }
+    print_(text);
+    if (reply.result.node != 0) {
+      note_("node " + std::to_string(reply.result.node) + " answered\n");
+    }
+  }
+  return !reply.leave;
+}
+
+Shell::Reply Shell::Answer(const text::Line& line) {
+  if (text::IsComment(line.text)) {
+    Reply reply;
+    reply.asked.op = "comment";
+    return reply;
+  }
+  std::size_t at = 0;
+  const Result<terminal::CommandLine> parsed = terminal::ParseCommandLine(line.text, &at);
+  if (!parsed.ok()) {
+    return Wrong("", text::Mistake(line, at, parsed.status().message()));
+  }
+  if (parsed->word.empty()) {
+    return Wrong("", "the line is empty; help lists the commands");
+  }
+  Reply reply = Dispatch(parsed.value());
+  if (reply.result.code == Code::kUsage && line.number != 0) {
+    reply.result.message = text::Mistake(line, line.text.find(parsed->word), reply.result.message);
+  }
+  return reply;
+}
+
+Shell::Reply Shell::Dispatch(const terminal::CommandLine& line) {
+  std::vector<std::string> names;
+  for (const Command& command : Commands()) {
+    if (line.Is(command.name)) {
+      return (this->*command.run)(line.arguments);
+    }
+    names.emplace_back(command.name);
+  }
+  for (const auto& [word, instead] : kServerWords) {
+    if (line.Is(word)) {
+      return Wrong(line.word, line.word + " is a command of a server's console; here, " + instead);
+    }
+  }
+  return Wrong(line.word, "there is no command " + text::Quote(line.word) + "; " +
+                              text::DidYouMean(line.word, names) + "help lists the commands");
+}
+
+bool RunShell(Shell* shell, terminal::LineEditor* editor) {
+  while (const std::optional<std::string> line = editor->Next()) {
+    if (!shell->Execute(*line, editor->line_number())) {
+      return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace cairn::cli

@@ -11,12 +11,12 @@
 #include <unordered_map>
 #include <vector>
 
+#include "codec/client_codec.h"
+#include "codec/sender.h"
 #include "common/status.h"
 #include "door/door.h"
 #include "door/native/reply_queue.h"
-#include "net/wire/client_codec.h"
-#include "net/wire/listener.h"
-#include "net/wire/sender.h"
+#include "door/native/zmtp/listener.h"
 #include "net/wire/warn_limiter.h"
 
 namespace cairn::door {

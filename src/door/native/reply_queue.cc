@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/wire/sender.h"
+#include "codec/sender.h"
 
 namespace cairn::door {
 namespace {

@@ -6,9 +6,9 @@
 #include <unordered_map>
 #include <vector>
 
+#include "codec/client_codec.h"
 #include "door/door.h"
-#include "net/wire/client_codec.h"
-#include "net/wire/listener.h"
+#include "door/native/zmtp/listener.h"
 #include "net/wire/warn_limiter.h"
 
 namespace cairn::door {

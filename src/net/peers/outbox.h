@@ -13,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "codec/sender.h"
 #include "common/types.h"
 #include "net/peers/dealer.h"
 #include "net/peers/links.h"
@@ -20,7 +21,6 @@
 #include "net/wire/endpoint.h"
 #include "net/wire/host_lookup.h"
 #include "net/wire/port.h"
-#include "net/wire/sender.h"
 #include "net/wire/warn_limiter.h"
 #include "replica/lane.h"
 #include "replica/peer_message.h"

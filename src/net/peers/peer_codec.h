@@ -11,8 +11,8 @@
 #include <string_view>
 #include <variant>
 
+#include "codec/wire.h"
 #include "common/status.h"
-#include "net/wire/wire.h"
 #include "replica/peer_message.h"
 
 namespace cairn::net {

@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/shared_codec.h"
 #include "common/check.h"
 #include "net/peers/peer_codec.h"
-#include "net/wire/shared_codec.h"
 #include "proto/peer.pb.h"
 
 namespace cairn::net {

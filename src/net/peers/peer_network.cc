@@ -6,11 +6,11 @@
 #include <unordered_map>
 #include <utility>
 
+#include "codec/sender.h"
 #include "net/peers/links.h"
 #include "net/peers/outbox.h"
 #include "net/peers/peer_codec.h"
 #include "net/peers/router.h"
-#include "net/wire/sender.h"
 #include "net/wire/tcp.h"
 #include "net/wire/warn_limiter.h"
 

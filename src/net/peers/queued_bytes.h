@@ -8,7 +8,7 @@
 #include <memory>
 #include <zmq.hpp>
 
-#include "net/wire/wire.h"
+#include "codec/wire.h"
 
 namespace cairn::net {
 

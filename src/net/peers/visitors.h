@@ -10,8 +10,8 @@
 #include <map>
 #include <string>
 
+#include "codec/wire.h"
 #include "net/wire/strangers.h"
-#include "net/wire/wire.h"
 
 namespace cairn::net {
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <zmq.hpp>
 
+#include "codec/wire.h"
 #include "common/status.h"
 #include "net/wire/endpoint.h"
-#include "net/wire/wire.h"
 
 namespace cairn::net {
 

@@ -17,7 +17,7 @@
 
 #include "api/readiness.h"
 #include "chain/block_format.h"
-#include "net/wire/wire.h"
+#include "codec/wire.h"
 #include "system/clock.h"
 
 namespace cairn::node {

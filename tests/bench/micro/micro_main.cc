@@ -15,9 +15,9 @@
 #include "bench/micro/allocations.h"
 #include "bench/micro/group.h"
 #include "chain/block_format.h"
+#include "codec/client_codec.h"
 #include "common/check.h"
 #include "kv/state_machine.h"
-#include "net/wire/client_codec.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
 

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "client/client_link.h"
+#include "codec/client_codec.h"
+#include "door/native/zmtp/listener.h"
 #include "door/nodes.h"
-#include "net/wire/client_codec.h"
-#include "net/wire/listener.h"
 
 namespace cairn::door {
 namespace {

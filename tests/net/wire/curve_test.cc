@@ -7,8 +7,8 @@
 
 #include <functional>
 
+#include "door/native/zmtp/listener.h"
 #include "net/wire/endpoint.h"
-#include "net/wire/listener.h"
 #include "net/wire/zmq_io.h"
 #include "tests/net/ports.h"
 #include "tests/net/strangers.h"

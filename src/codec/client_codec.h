@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "api/call.h"
+#include "codec/wire.h"
 #include "common/status.h"
-#include "net/wire/wire.h"
 
 namespace cairn::net {
 

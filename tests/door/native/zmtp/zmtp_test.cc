@@ -1,4 +1,4 @@
-#include "net/wire/zmtp.h"
+#include "door/native/zmtp/zmtp.h"
 
 #include <gtest/gtest.h>
 

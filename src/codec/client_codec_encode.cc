@@ -2,10 +2,10 @@
 #include <type_traits>
 #include <utility>
 
+#include "codec/client_codec.h"
+#include "codec/shared_codec.h"
 #include "common/check.h"
 #include "common/coding.h"
-#include "net/wire/client_codec.h"
-#include "net/wire/shared_codec.h"
 #include "proto/client.pb.h"
 
 namespace cairn::net {

@@ -1,4 +1,4 @@
-#include "net/wire/shared_codec.h"
+#include "codec/shared_codec.h"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>

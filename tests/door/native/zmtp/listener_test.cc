@@ -1,4 +1,4 @@
-#include "net/wire/listener.h"
+#include "door/native/zmtp/listener.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

@@ -2,12 +2,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "codec/client_codec.h"
+#include "codec/sender.h"
+#include "codec/shared_codec.h"
 #include "common/check.h"
 #include "common/coding.h"
 #include "common/limits.h"
-#include "net/wire/client_codec.h"
-#include "net/wire/sender.h"
-#include "net/wire/shared_codec.h"
 #include "proto/client.pb.h"
 
 namespace cairn::net {

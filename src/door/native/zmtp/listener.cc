@@ -1,4 +1,4 @@
-#include "net/wire/listener.h"
+#include "door/native/zmtp/listener.h"
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -31,6 +31,16 @@ constexpr std::size_t kStride = std::size_t{64} * 1024;
 constexpr auto kPatience = 30s;
 constexpr auto kShortPatience = 1s;
 constexpr auto kTendEvery = 100ms;
+
+constexpr int kAcceptsALook = 64;
+// Connections that have not introduced themselves. Beyond that number a new one takes the place of one
+// that has had kNewFor for it.
+constexpr std::size_t kMostStrangers = 1024;
+constexpr auto kNewFor = 1s;
+
+// Bytes of queued data that one Look sends. Sending copies them.
+constexpr std::size_t kSendALook = std::size_t{4} << 20;
+constexpr auto kPingEvery = 500ms;
 
 }  // namespace
 
@@ -337,6 +347,171 @@ void Listener::CloseStalled() {
     }
   }
   Bury();
+}
+
+void Listener::Accept() {
+  for (int i = 0; i < kAcceptsALook; ++i) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    const int fd = ::accept4(socket_, reinterpret_cast<sockaddr*>(&address), &size,
+                             SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd >= 0 && !MakeRoom()) {
+      ::close(fd);  // whoever it is will come again
+      SetAccepting(false);
+      return;
+    }
+    if (fd >= 0) {
+      Admit(fd, AddressText(address, size));
+    } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+      SetAccepting(false);  // else the descriptor would stay readable
+      return;
+    } else if (errno == EAGAIN) {
+      return;
+    }
+  }
+}
+
+bool Listener::MakeRoom() {
+  const bool full = connections_.size() >= bounds_.most_connections;
+  if (strangers_.count() > 0 && (full || strangers_.count() >= kMostStrangers)) {
+    const Id first = strangers_.First();
+    if (!full && clock_ - connections_.at(first)->heard < kNewFor) {
+      return false;
+    }
+    Close(first);
+  } else if (full) {
+    Close(std::ranges::min_element(connections_, {}, [](const auto& entry) {
+            return entry.second->heard;
+          })->first);
+  }
+  return true;
+}
+
+void Listener::Admit(int fd, std::string remote) {
+  TuneConnection(fd);
+  QueueLittle(fd);
+  const Id id = ++last_id_;
+  if (!WatchSocket(epoll_, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, id)) {
+    ::close(fd);
+    return;
+  }
+  auto connection = std::make_unique<Connection>(
+      id, fd, std::move(remote), ZmtpReader(bounds_.max_frame_bytes, admission_), clock_);
+  Connection& added = *connections_.emplace(id, std::move(connection)).first->second;
+  strangers_.Add(id, added.remote);
+  SendNow(added, ZmtpGreeting(admission_ != nullptr));
+}
+
+void Listener::SetAdmission(std::shared_ptr<const Admission> admission) {
+  admission_ = std::move(admission);
+  for (const auto& [id, connection] : connections_) {
+    if (!IsAdmitted(*connection)) {
+      Doom(*connection);
+    }
+  }
+  Bury();
+}
+
+bool Listener::IsAdmitted(Connection& connection) const {
+  if (!connection.in.open()) {
+    return false;  // it began to introduce itself to the old admission
+  }
+  const std::optional<keys::PublicKey>& key = connection.in.key();
+  return key ? admission_ != nullptr && admission_->known.contains(*key)
+             : admission_ == nullptr || admission_->plain;
+}
+
+bool Listener::Send(Id to, ZmtpFrame frame, bool delimited) {
+  const auto found = connections_.find(to);
+  if (found == connections_.end() || found->second->doomed) {
+    return false;
+  }
+  Connection& connection = *found->second;
+  const std::string_view bytes = frame.Close(delimited, connection.in.curve());
+  if (connection.out.empty()) {
+    connection.going.Begin(clock_);
+  }
+  connection.out.push_back({std::move(frame), bytes});
+  connection.unsent += bytes.size();
+  unsent_ += bytes.size();
+  if (connection.out.size() == 1) {
+    SendSome(connection);
+  }
+  return true;
+}
+
+void Listener::SendSome(Connection& connection) {
+  while (!connection.out.empty()) {
+    Frame& next = connection.out.front();
+    const ssize_t count =
+        ::send(connection.fd, next.rest.data(), next.rest.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (count < 0) {
+      if (errno == EAGAIN) {
+        connection.blocked = connection.late = true;
+      } else if (errno != EINTR) {
+        Doom(connection);
+        return;
+      } else {
+        continue;
+      }
+      return;
+    }
+    const auto bytes = static_cast<std::size_t>(count);
+    sent_ += bytes;
+    connection.going.Moved(bytes, clock_);
+    next.rest.remove_prefix(bytes);
+    connection.unsent -= bytes;
+    unsent_ -= bytes;
+    if (next.rest.empty()) {
+      connection.out.pop_front();
+    }
+  }
+  if (std::exchange(connection.late, false)) {
+    news_.push_back(connection.id);
+  }
+}
+
+void Listener::SendNow(Connection& connection, std::string_view bytes) {
+  if (!connection.out.empty()) {
+    return;  // a frame may be half sent, and is a sign of life itself
+  }
+  const ssize_t count =
+      ::send(connection.fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (count >= 0 && static_cast<std::size_t>(count) != bytes.size()) {
+    Doom(connection);  // if even so few bytes don't fit, the connection is stuck
+  }
+}
+
+void Listener::StayAlive() {
+  const auto now = std::chrono::steady_clock::now();
+  const bool pings = now - last_ping_ >= kPingEvery;
+  last_ping_ = pings ? now : last_ping_;
+  for (const auto& [id, connection] : connections_) {
+    if (connection->doomed) {
+      continue;
+    }
+    if (!connection->out.empty()) {
+      SendSome(*connection);
+    } else if (pings && connection->in.open()) {
+      SendNow(*connection, ZmtpPing(connection->in.curve()));
+    }
+  }
+}
+
+std::size_t Listener::unsent(Id to) const {
+  const auto found = connections_.find(to);
+  return found == connections_.end() ? 0 : found->second->unsent;
+}
+
+void Listener::SendOn() {
+  const std::size_t before = unsent_;
+  while (!sending_.empty() && before - unsent_ < kSendALook) {
+    const auto found = connections_.find(sending_.front());
+    sending_.pop_front();
+    if (found != connections_.end()) {
+      SendSome(*found->second);
+    }
+  }
 }
 
 }  // namespace cairn::net

@@ -1,4 +1,4 @@
-#include "net/wire/sender.h"
+#include "codec/sender.h"
 
 #include <algorithm>
 

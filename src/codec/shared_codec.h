@@ -18,12 +18,12 @@
 #include <string_view>
 #include <vector>
 
+#include "api/answer.h"
+#include "codec/wire.h"
 #include "common/ballot.h"
 #include "common/block.h"
 #include "common/status.h"
-#include "net/wire/wire.h"
 #include "proto/shared.pb.h"
-#include "replica/peer_message.h"
 
 namespace cairn::net {
 

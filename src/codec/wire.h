@@ -13,8 +13,8 @@
 #include <string_view>
 
 #include "common/limits.h"
+#include "common/stamp.h"
 #include "common/types.h"
-#include "replica/peer_memory.h"
 
 namespace cairn::net {
 

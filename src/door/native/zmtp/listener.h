@@ -32,9 +32,9 @@
 #include <vector>
 
 #include "common/status.h"
+#include "door/native/zmtp/zmtp.h"
 #include "net/wire/port.h"
 #include "net/wire/strangers.h"
-#include "net/wire/zmtp.h"
 
 namespace cairn::net {
 

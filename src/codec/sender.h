@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "codec/wire.h"
 #include "common/status.h"
-#include "net/wire/wire.h"
 
 namespace cairn::net {
 

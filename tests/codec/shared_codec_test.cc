@@ -1,4 +1,4 @@
-#include "net/wire/shared_codec.h"
+#include "codec/shared_codec.h"
 
 #include <gtest/gtest.h>
 

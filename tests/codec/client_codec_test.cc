@@ -1,4 +1,4 @@
-#include "net/wire/client_codec.h"
+#include "codec/client_codec.h"
 
 #include <gtest/gtest.h>
 
