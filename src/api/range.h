@@ -35,6 +35,16 @@ enum class View : std::uint8_t {
   kChanges = 3,   ///< What changed after `revision`, in order.
 };
 
+/// Bounds, inclusive, on the revisions of the entries that a range returns. 0: no bound.
+struct RevisionFilter {
+  Revision least = 0;
+  Revision most = 0;
+  Revision least_created = 0;
+  Revision most_created = 0;
+
+  friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
+};
+
 /// Asks for the keys from `from` (inclusive) to `to` (exclusive), in byte order. A reply holds a
 /// part of them; the client asks for more from RangePart::next. Each part is the state at a slot.
 struct RangeCall {
@@ -53,6 +63,14 @@ struct RangeCall {
   bool goes_on = false;
   /// kChanges: the caller will read what the changes replace, so the node keeps its index of versions current.
   bool reads_previous = false;
+  /// kChanges: RangePart::previous is wanted.
+  bool with_previous = false;
+  /// kPresent and kAt: other keys are counted, but not returned, and `limit` does not count them.
+  RevisionFilter filter = {};
+  /// kPresent and kAt: the part does not end at the limit, but goes on counting.
+  bool counts_rest = false;
+  /// kPresent and kAt: the range has only the keys of this lease; 0: it has all.
+  std::uint64_t lease = 0;
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;
 
@@ -66,6 +84,9 @@ struct RangePart {
   Revision revision = 0;
   std::uint32_t place = 0;  ///< and so many changes of the next one.
   Revision compacted = 0;   ///< The first revision that can be read; 0: all can (api/compaction.h).
+  /// kChanges with `with_previous`: what each entry has replaced; one without a key if nothing. A node
+  /// of an older release leaves this empty.
+  std::vector<Entry> previous = {};
 };
 
 /// Whether a node whose store is at revision `reached` must find a read point (R9) before it serves the
