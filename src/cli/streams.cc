@@ -7,7 +7,7 @@
 #include <iostream>
 #include <utility>
 
-#include "client/acquaintance.h"
+#include "client/link/acquaintance.h"
 #include "config/own_key.h"
 #include "render/entry_text.h"
 #include "render/render.h"

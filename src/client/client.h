@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "api/lease_id.h"
-#include "client/batch.h"
-#include "client/exchange.h"
+#include "client/link/batch.h"
+#include "client/link/exchange.h"
 #include "client/session.h"
 
 namespace cairn::client {

@@ -6,7 +6,7 @@
 
 #include "chain/block_format.h"
 #include "client/client.h"
-#include "client/wait_times.h"
+#include "client/link/wait_times.h"
 #include "common/limits.h"
 #include "text/text.h"
 

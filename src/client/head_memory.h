@@ -25,7 +25,7 @@ namespace cairn::client {
 
 class HeadMemory {
  public:
-  /// `directory`: StateDirectory("heads") of client/acquaintance.h; empty: nothing is remembered.
+  /// `directory`: StateDirectory("heads") of client/link/acquaintance.h; empty: nothing is remembered.
   explicit HeadMemory(std::string directory) : directory_(std::move(directory)) {}
 
   struct Met {

@@ -6,7 +6,7 @@
 #include "api/operation.h"
 #include "client/library.h"
 #include "client/library_types.h"
-#include "client/place.h"
+#include "client/recipes/place.h"
 #include "system/clock.h"
 
 namespace cairn {

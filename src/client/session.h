@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "client/transport.h"
+#include "client/link/transport.h"
 #include "common/types.h"
 
 namespace cairn::client {

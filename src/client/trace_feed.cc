@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/outcome_tracker.h"
+#include "client/link/outcome_tracker.h"
 
 namespace cairn::client {
 namespace {

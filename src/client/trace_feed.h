@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/link.h"
+#include "client/link/link.h"
 
 namespace cairn::client {
 

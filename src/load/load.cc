@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 
-#include "client/wait_times.h"
+#include "client/link/wait_times.h"
 #include "common/check.h"
 #include "text/text.h"
 

@@ -18,7 +18,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/cluster_view.h"
+#include "client/link/cluster_view.h"
 #include "load/load_client.h"
 #include "load/load_connection.h"
 #include "load/load_result.h"

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "api/call.h"
-#include "client/outcome_tracker.h"
+#include "client/link/outcome_tracker.h"
 #include "client/session.h"
 #include "load/load_work.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "client/outcome_tracker.h"
+#include "client/link/outcome_tracker.h"
 
 namespace cairn::load {
 namespace {

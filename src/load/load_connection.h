@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "client/transport.h"
+#include "client/link/transport.h"
 
 namespace cairn::load {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "client/wait_times.h"
+#include "client/link/wait_times.h"
 #include "load/load.h"
 
 namespace cairn::load {

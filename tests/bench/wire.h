@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "chain/block_format.h"
-#include "client/client_link.h"
+#include "client/link/client_link.h"
 #include "config/cluster.h"
 #include "system/clock.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/transaction_format.h"
-#include "client/kept_lease.h"
+#include "client/recipes/kept_lease.h"
 #include "system/clock.h"
 #include "text/text.h"
 

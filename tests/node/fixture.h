@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "chain/block_format.h"
-#include "client/client_link.h"
+#include "client/link/client_link.h"
 #include "common/roster.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"

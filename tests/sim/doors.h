@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "client/transport.h"
+#include "client/link/transport.h"
 #include "sim/past.h"
 #include "sim/random.h"
 #include "sim/world.h"

@@ -5,7 +5,7 @@
 #include <ostream>
 
 #include "cli/locks/end_signal.h"
-#include "client/place.h"
+#include "client/recipes/place.h"
 #include "text/json.h"
 #include "text/text.h"
 

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn elect`: candidates for one office. The first one in the queue (client/place.h) holds it until
+// `cairn elect`: candidates for one office. The first one in the queue (client/recipes/place.h) holds it until
 // it ends or loses its lease.
 
 #include <cstdint>

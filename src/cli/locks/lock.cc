@@ -8,7 +8,7 @@
 
 #include "cli/locks/end_signal.h"
 #include "cli/locks/supervised_command.h"
-#include "client/place.h"
+#include "client/recipes/place.h"
 #include "system/clock.h"
 
 namespace cairn::cli {

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn lock`: runs a command while it holds a lock. How holders follow one another: client/place.h.
+// `cairn lock`: runs a command while it holds a lock. How holders follow one another: client/recipes/place.h.
 
 #include <cstdint>
 #include <string>

@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "client/client_link.h"
+#include "client/link/client_link.h"
 #include "codec/client_codec.h"
 #include "door/native/zmtp/listener.h"
 #include "door/nodes.h"

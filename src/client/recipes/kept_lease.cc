@@ -1,4 +1,4 @@
-#include "client/kept_lease.h"
+#include "client/recipes/kept_lease.h"
 
 #include <algorithm>
 

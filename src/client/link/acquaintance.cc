@@ -1,4 +1,4 @@
-#include "client/acquaintance.h"
+#include "client/link/acquaintance.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -15,10 +15,10 @@
 #include <string>
 #include <utility>
 
+#include "client/link/outcome_tracker.h"
+#include "client/link/route.h"
 #include "client/operation.h"
 #include "client/options.h"
-#include "client/outcome_tracker.h"
-#include "client/route.h"
 
 namespace cairn::client {
 

@@ -1,4 +1,4 @@
-#include "client/client_link.h"
+#include "client/link/client_link.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

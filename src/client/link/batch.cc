@@ -1,8 +1,8 @@
-#include "client/batch.h"
+#include "client/link/batch.h"
 
 #include <algorithm>
 
-#include "client/wait_times.h"
+#include "client/link/wait_times.h"
 #include "common/limits.h"
 #include "text/text.h"
 

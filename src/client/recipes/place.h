@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "client/kept_lease.h"
+#include "client/recipes/kept_lease.h"
 
 namespace cairn::client {
 

@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
+#include "client/link/outcome_tracker.h"
+#include "client/link/route.h"
 #include "client/operation.h"
 #include "client/options.h"
-#include "client/outcome_tracker.h"
-#include "client/route.h"
 #include "client/session.h"
 
 namespace cairn::client {

@@ -9,8 +9,8 @@
 #include <set>
 #include <string>
 
-#include "client/cluster_view.h"
-#include "client/link.h"
+#include "client/link/cluster_view.h"
+#include "client/link/link.h"
 #include "client/options.h"
 
 namespace cairn::client {

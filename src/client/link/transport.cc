@@ -1,11 +1,11 @@
-#include "client/transport.h"
+#include "client/link/transport.h"
 
 #include <chrono>
 #include <thread>
 #include <utility>
 
 #include "chain/block_format.h"
-#include "client/client_link.h"
+#include "client/link/client_link.h"
 #include "system/clock.h"
 
 namespace cairn::client {

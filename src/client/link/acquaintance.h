@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "client/transport.h"
+#include "client/link/transport.h"
 #include "common/types.h"
 #include "config/cluster.h"
 

@@ -1,4 +1,4 @@
-#include "client/batch.h"
+#include "client/link/batch.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "client/exchange.h"
+#include "client/link/exchange.h"
 
 #include <algorithm>
 
-#include "client/wait_times.h"
+#include "client/link/wait_times.h"
 #include "text/text.h"
 
 namespace cairn::client {

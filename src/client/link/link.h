@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "client/cluster_view.h"
+#include "client/link/cluster_view.h"
+#include "client/link/transport.h"
 #include "client/options.h"
-#include "client/transport.h"
 
 namespace cairn::client {
 

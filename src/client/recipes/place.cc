@@ -1,4 +1,4 @@
-#include "client/place.h"
+#include "client/recipes/place.h"
 
 #include <charconv>
 #include <string_view>

@@ -6,7 +6,7 @@
 
 #include "api/call.h"
 #include "api/transmissions.h"
-#include "client/cluster_view.h"
+#include "client/link/cluster_view.h"
 #include "client/operation.h"
 #include "config/cluster.h"
 

@@ -1,4 +1,4 @@
-#include "client/route.h"
+#include "client/link/route.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "client/link.h"
+#include "client/link/link.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "client/outcome_tracker.h"
-#include "client/wait_times.h"
+#include "client/link/outcome_tracker.h"
+#include "client/link/wait_times.h"
 
 namespace cairn::client {
 namespace {

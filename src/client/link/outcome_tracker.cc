@@ -1,4 +1,4 @@
-#include "client/outcome_tracker.h"
+#include "client/link/outcome_tracker.h"
 
 #include "text/text.h"
 

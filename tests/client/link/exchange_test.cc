@@ -1,4 +1,4 @@
-#include "client/exchange.h"
+#include "client/link/exchange.h"
 
 #include <gtest/gtest.h>
 

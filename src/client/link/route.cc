@@ -1,6 +1,6 @@
-#include "client/route.h"
+#include "client/link/route.h"
 
-#include "client/outcome_tracker.h"
+#include "client/link/outcome_tracker.h"
 #include "text/text.h"
 
 namespace cairn::client {
