@@ -42,6 +42,10 @@ struct RevisionFilter {
   Revision least_created = 0;
   Revision most_created = 0;
 
+  [[nodiscard]] bool Admits(Revision revision, Revision created) const {
+    return revision >= least && (most == 0 || revision <= most) && created >= least_created &&
+           (most_created == 0 || created <= most_created);
+  }
   friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
 };
 
@@ -67,9 +71,11 @@ struct RangeCall {
   bool with_previous = false;
   /// kPresent and kAt: other keys are counted, but not returned, and `limit` does not count them.
   RevisionFilter filter = {};
-  /// kPresent and kAt: the part does not end at the limit, but goes on counting.
+  /// kPresent and kAt: the part does not end at the limit, but goes on counting. If it has a `next` and
+  /// `limit` entries, the caller counts the rest with `count_only`.
   bool counts_rest = false;
-  /// kPresent and kAt: the range has only the keys of this lease; 0: it has all.
+  /// kPresent and kAt: the range has only the keys of this lease; 0: it has all. A client with
+  /// prefixes may name any range, and gets those of its keys that lie in it.
   std::uint64_t lease = 0;
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;

@@ -45,7 +45,8 @@ struct QueueEntry {
 struct LinkStatus {
   NodeId peer = 0;
   /// "up", "silent" (nothing heard lately), "cut" (failLink), "replaced" (the peer uses an
-  /// incarnation that the chain has replaced, and is not heeded).
+  /// incarnation that the chain has replaced, and is not heeded), "forked" (the two nodes have decided
+  /// different chains).
   std::string state;
 };
 struct StatusReport {

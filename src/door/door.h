@@ -13,6 +13,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "api/call.h"
 #include "api/permission.h"
@@ -41,6 +43,20 @@ struct InboundCall {
   /// Who asks; null: the links have no keys, and everybody may do everything.
   std::shared_ptr<const api::Caller> caller = nullptr;
   std::string remote = {};  ///< The caller's IP address, for people; only set with a caller.
+  /// A write is answered once this node has applied it, so that a stale read here sees it. A node that
+  /// can't apply it in time sends the same answer nevertheless.
+  bool awaits_apply = false;
+};
+
+/// The state of a node that a door reports in the headers of its responses.
+struct NodeFacts {
+  std::uint64_t term = 0;  ///< The round of the ballot that the node has promised.
+  NodeId leader = 0;       ///< 0: the node neither leads nor follows a leader.
+  Slot applied = 0;
+  Revision revision = 0;   ///< Of the node's store.
+  Revision compacted = 0;  ///< As in api::RangePart.
+
+  friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
 
 /// The clients that a door knows, by their keys.
@@ -53,6 +69,10 @@ class Door : public net::Port {
   virtual std::optional<InboundCall> Next() = 0;
   /// Queues the reply; the next Flush sends it.
   virtual void Reply(const ReturnAddress& to, const api::ReplyBody& body) = 0;
+  /// Like Reply, for a large reply that the door may keep without a copy.
+  virtual void HandOver(const ReturnAddress& to, api::RangePart&& part) {
+    Reply(to, std::move(part));
+  }
   /// From now on knows these clients, and closes the connections of all others, and of those whose
   /// rights have changed. `plain_links`: clients without keys are accepted, too. No effect if the
   /// cluster has no keys; if it has, the door answers nobody before the first call.
@@ -65,6 +85,12 @@ class Door : public net::Port {
   }
   /// From now on frames also name the cluster by the hash of its block 1.
   virtual void SetFormed(const Hash& block_1) = 0;
+  /// The node calls this when the facts have changed, before any reply that rests on the change.
+  virtual void SetFacts(const NodeFacts& /*facts*/) {}
+  /// Appends the open calls that are to wait no longer: their client has gone, or asks for the progress
+  /// of a watch. The node asks in each turn; list a call until it has its reply. A watch is answered as
+  /// if its `wait_ms` were over. Other calls end within their own short bounds.
+  virtual void ListHurried(std::vector<ReturnAddress>* /*calls*/) {}
 
   /// Whether there is room for another reply now. There is none for a client that does not read its
   /// replies or that is still owed replies, and none for any client if all replies together take

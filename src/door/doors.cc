@@ -67,6 +67,10 @@ void Doors::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
   doors_[to.door]->Reply(to, body);
 }
 
+void Doors::HandOver(const ReturnAddress& to, api::RangePart&& part) {
+  doors_[to.door]->HandOver(to, std::move(part));
+}
+
 void Doors::SetCallers(Callers callers, bool plain_links) {
   for (const auto& door : doors_) {
     door->SetCallers(callers, plain_links);
@@ -92,6 +96,22 @@ Result<std::function<void()>> Doors::TryCertificate(const keys::TlsFiles& files)
 void Doors::SetFormed(const Hash& block_1) {
   for (const auto& door : doors_) {
     door->SetFormed(block_1);
+  }
+}
+
+void Doors::SetFacts(const NodeFacts& facts) {
+  for (const auto& door : doors_) {
+    door->SetFacts(facts);
+  }
+}
+
+void Doors::ListHurried(std::vector<ReturnAddress>* calls) {
+  for (std::size_t at = 0; at < doors_.size(); ++at) {
+    std::size_t next = calls->size();
+    doors_[at]->ListHurried(calls);
+    for (; next < calls->size(); ++next) {
+      (*calls)[next].door = at;
+    }
   }
 }
 

@@ -29,9 +29,12 @@ class Doors final : public Door {
 
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
+  void HandOver(const ReturnAddress& to, api::RangePart&& part) override;
   void SetCallers(Callers callers, bool plain_links) override;
   [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override;
   void SetFormed(const Hash& block_1) override;
+  void SetFacts(const NodeFacts& facts) override;
+  void ListHurried(std::vector<ReturnAddress>* calls) override;
   [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
   void Await(ReturnAddress* to, std::size_t bytes) override;
   void Owe(InboundCall call) override;
