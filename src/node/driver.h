@@ -27,7 +27,7 @@ class Driver {
     std::function<void(std::span<const replica::Outbound>)> on_send = [](const auto&) {};
     /// Called after a commit, with the time that it took.
     std::function<void(const replica::LedgerWrite&, Micros)> on_commit = [](const auto&, Micros) {};
-    /// Does what a turn asks for the history (node_history.cc), and returns what is to be sent.
+    /// Does what a turn asks for the history (head_signer.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(const replica::Effects&)> on_history =
         [](const auto&) { return std::vector<replica::Outbound>(); };
     /// A block on the disk can't be read or does not verify.

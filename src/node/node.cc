@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include <fmt/core.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -8,9 +9,11 @@
 #include <csignal>
 #include <utility>
 
+#include "api/readiness.h"
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
+#include "common/roster.h"
 #include "node/http.h"
 #include "node/service/shares.h"
 #include "replica/lane.h"
@@ -30,6 +33,11 @@ constexpr Micros kLongestDelay = 50'000;
 // A turn takes all waiting messages before one commit; this limits it under a flood.
 constexpr int kMessagesATurn = 4096;
 constexpr int kTurnsInARow = 16;
+constexpr Micros kLongTurn = 20'000;
+/// Blocks that the history takes in a moment.
+constexpr Slot kShortWork = 10'000;
+/// Prometheus asks every few seconds at most.
+constexpr Micros kMeasureEvery = kSecond;
 
 std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
   std::vector<NodeId> ids;
@@ -74,8 +82,7 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
 Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
            std::shared_ptr<Metrics> metrics, const Surroundings& surroundings)
-    : cluster_(cluster),
-      self_(self),
+    : self_(self),
       memory_(memory),
       changed_(surroundings.changed),
       metrics_(std::move(metrics)),
@@ -88,8 +95,9 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       trace_(
           &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
       news_([](const std::string& line) { spdlog::info(line); }),
-      disk_(memory->directory.path()),
-      scrub_(memory->ledger.get(), memory->state.get(), replica_.acceptor().log()),
+      settings_(cluster, memory, peers_.get(), door_.get(), &replica_),
+      memory_watch_(&replica_, memory),
+      signer_(&replica_, memory),
       service_(door_.get(), &replica_, memory, cluster.name,
                {.report = [this] { return Report(); },
                 .fault = [this](const api::FaultCall& call) { return DoFault(call); },
@@ -104,16 +112,17 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            .on_send = [this](const auto& messages) { trace_.Sends(messages); },
            .on_commit =
                [this](const replica::LedgerWrite& write, Micros took) {
-                 disk_.Note(took);
+                 memory_watch_.NoteSync(took);
                  trace_.Synced(write, took);
                  metrics_->Synced(took);
                  for (const BlockPtr& block : write.blocks) {
                    metrics_->Stored(block->requests.size(), block->encoded.size());
                  }
                },
-           .on_history = [this](const replica::Effects& effects) { return WorkOnHistory(effects); },
-           .on_damage = [this](const Status& problem) { OnBadRead(problem); }}) {
-  AdmitCallers();
+           .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
+           .on_damage =
+               [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
+  settings_.AdmitCallers();
   memory->recovered.blocks.clear();
   LearnIdentity();
 }
@@ -134,9 +143,9 @@ int Node::WaitMs() const {
 
 bool Node::RunOnce(const std::vector<int>& fds) {
   if (driver_.stops().wipe()) {
-    Wipe();
+    memory_watch_.Wipe();
   }
-  if (must_restart_) {
+  if (must_restart()) {
     return false;
   }
   if (driver_.stops().paused()) {
@@ -160,8 +169,9 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     SayWhatChanged();
     SayWhoIsSilent();
     LearnIdentity();
-    LookAfterMemory();
-    if (must_restart_) {
+    TellOfStrangers();
+    memory_watch_.Look(last_turn_, driver_.stops().full_disk());
+    if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
     }
   }
@@ -231,13 +241,13 @@ api::StatusReport Node::Report() const {
   report.formed = formed_;
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
-  for (const config::NodeAddress& node : cluster_.nodes) {
+  for (const config::NodeAddress& node : cluster().nodes) {
     if (node.id != self_) {
       report.links.push_back({node.id, peers_->IsCut(node.id) ? "cut" : replica_.LinkTo(node.id)});
     }
   }
   report.dropped = peers_->dropped() + door_->dropped();
-  report.verified = scrub_.verified();
+  report.verified = memory_watch_.scrub().verified();
   report.sessions = machine().session_count();
   report.longest_turn = longest_turn_;
   report.notes = Notes();
@@ -252,11 +262,11 @@ api::StatusReport Node::Report() const {
 }
 
 Status Node::FaultsAllowed() const {
-  return cluster_.allow_faults
+  return cluster().allow_faults
              ? Status::Ok()
              : Status::Denied(
                    "faults are not allowed in this cluster: set allow_faults = true in " +
-                   cluster_.path + " and start the nodes again");
+                   cluster().path + " and start the nodes again");
 }
 
 Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
@@ -264,7 +274,7 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
     return allowed;
   }
   const NodeId peer = a == self_ ? b : a;
-  if ((a != self_ && b != self_) || a == b || cluster_.Find(peer) == nullptr) {
+  if ((a != self_ && b != self_) || a == b || cluster().Find(peer) == nullptr) {
     return Status::Usage(
         "a link has two different nodes of the cluster for its ends and this is node " +
         std::to_string(self_) + ": say it at one of the ends, for example " +
@@ -309,7 +319,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
   left_out_ = leave_out;
   std::vector<NodeId> reached;
   std::vector<NodeId> cut;
-  for (const config::NodeAddress& node : cluster_.nodes) {
+  for (const config::NodeAddress& node : cluster().nodes) {
     if (node.id == self_ || std::ranges::find(leave_out, node.id) != leave_out.end()) {
       continue;
     }
@@ -336,7 +346,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
 }
 
 void Node::SayWhoIsSilent() {
-  for (const config::NodeAddress& node : cluster_.nodes) {
+  for (const config::NodeAddress& node : cluster().nodes) {
     const bool expected = node.id != self_ && formed_ && !peers_->IsCut(node.id) &&
                           std::ranges::find(left_out_, node.id) == left_out_.end();
     if (!expected) {
@@ -365,8 +375,172 @@ void Node::SayWhatChanged() {
   if (const auto complaint = clock_.Complaint(status.ahead, last_turn_)) {
     spdlog::warn(*complaint);
   }
-  SayWhoIsTheCluster();
+  signer_.SayWhoIsTheCluster();
   Measure(status);
+}
+
+void Node::LearnIdentity() {
+  if (formed_ || ledger().head().decided == 0) {
+    return;
+  }
+  std::optional<Hash> block_1;
+  if (const BlockPtr block = replica_.acceptor().log().At(1)) {
+    block_1 = block->hash;
+  } else if (const auto read = ledger().Read(1); read.ok()) {
+    block_1 = read.value()->hash;
+  }
+  if (!block_1) {
+    return;  // The block is lost; the other nodes will send it.
+  }
+  if (Status noted = memory_->directory.NoteFormed(*block_1); !noted.ok()) {
+    StopNow(noted);
+  }
+  formed_ = block_1;
+  peers_->SetFormed(*formed_);
+  door_->SetFormed(*formed_);
+  spdlog::info("belongs to the cluster \"{}\" whose block 1 is {}", cluster().name, formed_->Hex());
+}
+
+void Node::TellOfStrangers() {
+  using Kind = replica::Stranger::Kind;
+  for (const replica::Stranger& stranger : replica_.TakeStrangers()) {
+    const std::string at = peers_->AddressOf(stranger.node, stranger.life);
+    const std::string incarnation = FormatIncarnation(stranger.incarnation);
+    switch (stranger.kind) {
+      case Kind::kReplaced:
+        peers_->TellReplaced(stranger.node, stranger.incarnation);
+        spdlog::warn(
+            "node {} at {} speaks as incarnation {}, which the chain has replaced: nothing that it "
+            "says is heeded. If it does not begin anew within seconds, stop it, move its data "
+            "directory away, and start it with the one that the chain knows, or with an empty one",
+            stranger.node, at, incarnation);
+        break;
+      case Kind::kForked:
+      case Kind::kSaysForked:
+        spdlog::error(
+            "node {} at {} has another chain than this node: their decided blocks do not link, so "
+            "the two do not work together. One of them runs on a directory from before `cairn "
+            "recover`, or from a copy of the cluster. Stop that one, move its data directory away, "
+            "and start it with the one that the recovery made, or with an empty one",
+            stranger.node, at);
+        break;
+      case Kind::kOlderMemory:
+        spdlog::warn(
+            "node {} at {} runs on an older copy of its data directory: it has made commits that "
+            "this copy does not hold, so it is not heeded until it has begun anew",
+            stranger.node, at);
+        break;
+      case Kind::kSecondLife:
+        spdlog::error(
+            "two processes call themselves node {} (incarnation {}): the one at {} is heeded, the "
+            "one at {} is not. One of them runs on a copy of the other's data directory: stop the "
+            "copy, and compare the addresses in the cluster files of both",
+            stranger.node, incarnation, peers_->AddressOf(stranger.node, stranger.heard), at);
+        break;
+    }
+  }
+}
+
+std::vector<std::string> Node::Notes() const {
+  std::vector<std::string> notes = driver_.stops().Notes();
+  if (memory_watch_.scrub().passes() == 0) {
+    notes.push_back(fmt::format("verifies the blocks from before its start: {} of {}",
+                                memory_watch_.scrub().verified(), memory_watch_.scrub().all()));
+  }
+  if (const auto made = memory_->history->progress(); made.size + kShortWork < made.all) {
+    notes.push_back(
+        fmt::format("makes the history for proofs: {} of {} blocks", made.size, made.all));
+  }
+  for (const auto& [node, words] : replica_.heads().forks()) {
+    notes.push_back("THE HISTORY FORKS: " + words);
+  }
+  if (const auto& lost = replica_.heads().lost()) {
+    notes.push_back(api::Describe(*lost));
+  }
+  if (memory_watch_.slow_disk()) {
+    notes.push_back(*memory_watch_.slow_disk());
+  }
+  if (memory_watch_.unreadable()) {
+    notes.push_back(*memory_watch_.unreadable());
+  }
+  if (clock_.words()) {
+    notes.push_back(*clock_.words());
+  }
+  if (longest_turn_ > kLongTurn) {
+    notes.push_back(
+        fmt::format("the longest turn of its loop took {} ms of a processor, of which {} are meant "
+                    "to be enough",
+                    longest_turn_ / 1000, kLongTurn / 1000));
+  }
+  return notes;
+}
+
+void Node::Measure(const api::ReplicaStatus& status) {
+  if (const Ballot& ballot = replica_.leadership().ballot; ballot != won_) {
+    won_ = ballot;
+    metrics_->Add(Figure::kElectionsWon);
+  }
+  if (status.leader != 0 && status.leader != last_leader_) {
+    metrics_->Add(Figure::kLeaderChanges, last_leader_ == 0 ? 0 : 1);
+    last_leader_ = status.leader;
+  }
+  if (last_turn_ - measured_at_ < kMeasureEvery) {
+    return;
+  }
+  measured_at_ = last_turn_;
+  const api::StatusReport report = Report();
+  const auto set = [this](Figure figure, auto value) {
+    metrics_->Set(figure, static_cast<double>(value));
+  };
+  set(Figure::kIsLeader, status.role == "leader");
+  set(Figure::kHasQuorum, status.quorum);
+  set(Figure::kReady, api::WhyNotReady(report).empty());
+  set(Figure::kBallotRound, status.ballot.round);
+  set(Figure::kTipSlot, status.tip);
+  set(Figure::kDecidedSlot, status.decided);
+  set(Figure::kAppliedSlot, status.applied);
+  set(Figure::kBehindSlots, status.goal - std::min(status.goal, status.applied));
+  set(Figure::kLostSlots, status.lost);
+  set(Figure::kRestoredBlocks, replica_.restored());
+  set(Figure::kRevision, machine().revision());
+  set(Figure::kOpenRequests, service_.open_requests());
+  set(Figure::kSessions, report.sessions);
+  set(Figure::kLeases, machine().leases().all().size());
+  set(Figure::kWatches, service_.watches());
+  set(Figure::kWatchesBehind, service_.watches_behind());
+  const net::Traffic with_peers = peers_->traffic();
+  const net::Traffic with_clients = door_->traffic();
+  set(Figure::kReceivedFromPeers, with_peers.received);
+  set(Figure::kReceivedFromClients, with_clients.received);
+  set(Figure::kSentToPeers, with_peers.sent);
+  set(Figure::kSentToClients, with_clients.sent);
+  set(Figure::kPeerConnections, with_peers.connections);
+  set(Figure::kClientConnections, with_clients.connections);
+  set(Figure::kDenied, service_.denied());
+  set(Figure::kDroppedFromPeers, peers_->dropped());
+  set(Figure::kDroppedFromClients, door_->dropped());
+  set(Figure::kUnsentToPeers, peers_->unsent());
+  set(Figure::kUnsentToClients, door_->unsent());
+  set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
+  set(Figure::kDiskFull, status.full);
+  set(Figure::kProofsLost, replica_.heads().lost().has_value());
+  if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
+    scrub_passes_ = passes;
+    set(Figure::kScrubPasses, passes);
+    set(Figure::kScrubTime, system::WallNow() / kSecond);
+  }
+  set(Figure::kScrubVerified, memory_watch_.scrub().verified());
+  set(Figure::kScrubBlocks, memory_watch_.scrub().all());
+  metrics_->Set(Figure::kLongestTurn, static_cast<double>(longest_turn_) * 1e-6);
+  for (const api::LinkStatus& link : report.links) {
+    const paxos::Heartbeat* const last = replica_.LastOf(link.peer);
+    const auto fetched = replica_.fetched().find(link.peer);
+    metrics_->Set(link.peer,
+                  {.up = link.state == "up",
+                   .behind = status.decided - std::min(status.decided, last ? last->decided : 0),
+                   .round_trip = replica_.ToAndFrom(link.peer),
+                   .fetched = fetched == replica_.fetched().end() ? 0 : fetched->second});
+  }
 }
 
 }  // namespace cairn::node

@@ -14,26 +14,19 @@
 #include "net/peers/peer_network.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
+#include "node/head_signer.h"
 #include "node/health/clock_watch.h"
-#include "node/health/disk_watch.h"
+#include "node/health/memory_watch.h"
 #include "node/health/peer_watch.h"
-#include "node/health/scrub.h"
 #include "node/http.h"
 #include "node/observe/metrics.h"
 #include "node/observe/news.h"
 #include "node/observe/trace.h"
 #include "node/service/service.h"
+#include "node/settings.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
-
-/// Addresses and identity of a node, for its ports.
-[[nodiscard]] net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
-                                                  const storage::Identity& identity);
-[[nodiscard]] door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
-                                                  const storage::Identity& identity);
-/// Who may connect as a client.
-[[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster);
 
 class Node {
  public:
@@ -48,19 +41,21 @@ class Node {
   bool RunOnce(const std::vector<int>& fds);
   /// Set once the node can't go on in this process: a sentence that says why. RunOnce then does
   /// nothing more; the next start knows what to do (restart.h).
-  [[nodiscard]] const std::optional<std::string>& must_restart() const { return must_restart_; }
+  [[nodiscard]] const std::optional<std::string>& must_restart() const {
+    return memory_watch_.must_restart();
+  }
 
   /// Reads the keys, the clients, their rights and the certificate again. A client that is no
   /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
   /// Usage, and all the old ones stay, if a file is wrong or has changed in more than that.
-  Result<std::string> Reload();
+  Result<std::string> Reload() { return settings_.Reload(); }
 
   // For the console and for client calls.
   [[nodiscard]] api::StatusReport Report() const;
   [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return replica_.Queue(); }
   [[nodiscard]] const kv::StateMachine& machine() const { return *memory_->machine; }
   [[nodiscard]] const storage::Ledger& ledger() const { return *memory_->ledger; }
-  [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
+  [[nodiscard]] const config::Cluster& cluster() const { return settings_.cluster(); }
   [[nodiscard]] NodeId self() const { return self_; }
   [[nodiscard]] Trace& trace() { return trace_; }
   /// Cuts or mends the link between nodes a and b; this node must be one of them. Returns a
@@ -82,31 +77,14 @@ class Node {
 
   /// `began`: the turn, by the thread's clock.
   void TakeMessages(Micros began);
-  void AdmitCallers();
-  Result<std::string> TakeKeys(const config::Cluster& cluster);
   /// How long the loop may wait for events, in milliseconds.
   [[nodiscard]] int WaitMs() const;
   /// Replaces a turn while the node is paused.
   bool ListenOnly(const std::vector<int>& fds);
   void SayWhatChanged();
-  // The history (node_history.cc).
-  /// Adds the blocks that were applied, keeps and signs heads; returns the signatures for others.
-  std::vector<replica::Outbound> WorkOnHistory(const replica::Effects& effects);
-  /// Logs the cluster key once it is known, and each fork of the history.
-  void SayWhoIsTheCluster();
   /// Once block 1 is durably known as decided, its hash identifies this cluster, on the wire and in
   /// the data directory. From then on the directory is that of a member.
   void LearnIdentity();
-  /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
-  /// memory.
-  void LookAfterMemory();
-  /// Handles a block or a file of the state that could not be used. The next start salvages damage.
-  /// A read that failed for another reason is logged, and the next pass of the scrub tries it
-  /// again.
-  void OnBadRead(const Status& problem);
-  void Salvage(const Status& damage);
-  /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
-  void Wipe();
   /// Once a tick: updates the metrics.
   void Measure(const api::ReplicaStatus& status);
   void SayWhoIsSilent();
@@ -115,7 +93,6 @@ class Node {
   [[nodiscard]] Status FaultsAllowed() const;
   Result<std::string> DoFault(const api::FaultCall& call);
 
-  config::Cluster cluster_;
   NodeId self_;
   DurableState* memory_;
   std::function<void(const api::ReplicaStatus&)> changed_;
@@ -132,23 +109,17 @@ class Node {
   replica::Replica replica_;
   Trace trace_;
   News news_;
-  DiskWatch disk_;
-  std::optional<Hash> formed_;             // the hash of block 1, once it is decided
-  std::optional<std::string> slow_disk_;   // the last complaint
-  std::optional<std::string> unreadable_;  // the last read that failed without being damage
-  Micros unreadable_at_ = 0;
+  std::optional<Hash> formed_;  // the hash of block 1, once it is decided
   ClockWatch clock_;
   PeerWatch watch_;
   std::vector<NodeId> left_out_;  // at the last Reconnect
-  std::optional<std::string> must_restart_;
-  Scrub scrub_;
+  Settings settings_;
+  MemoryWatch memory_watch_;
+  HeadSigner signer_;
   Service service_;
   Driver driver_;
   Micros longest_turn_ = 0;  // in processor time
   std::string last_words_;
-  std::string cluster_key_;                     // as logged
-  std::size_t forks_ = 0;                       // as logged
-  std::optional<api::LostProofs> lost_proofs_;  // as logged
 };
 
 }  // namespace cairn::node

@@ -1,14 +1,13 @@
-// What a node does for proofs: it keeps the history of its chain, and signs heads of it.
+#include "node/head_signer.h"
 
 #include <spdlog/spdlog.h>
 
 #include "chain/checkpoint.h"
-#include "node/node.h"
 #include "system/clock.h"
 
 namespace cairn::node {
 
-std::vector<replica::Outbound> Node::WorkOnHistory(const replica::Effects& effects) {
+std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects) {
   storage::HistoryStore& history = *memory_->history;
   for (const replica::AppliedBlock& block : effects.applied) {
     history.Add(block.slot, block.hash);
@@ -27,8 +26,8 @@ std::vector<replica::Outbound> Node::WorkOnHistory(const replica::Effects& effec
     const chain::Head head{wanted.origin, wanted.size, *root};
     const replica::Cosigned cosigned{
         wanted.size, *root, chain::Cosign(head, memory_->seed, system::WallNow() / kSecond)};
-    if (wanted.to == self_) {
-      replica_.TakeSignature(cosigned, chain::LogLineOf(head, memory_->seed));
+    if (wanted.to == memory_->directory.identity().node) {
+      replica_->TakeSignature(cosigned, chain::LogLineOf(head, memory_->seed));
     } else {
       signatures.push_back({wanted.to, cosigned});
     }
@@ -36,11 +35,11 @@ std::vector<replica::Outbound> Node::WorkOnHistory(const replica::Effects& effec
   return signatures;
 }
 
-void Node::SayWhoIsTheCluster() {
-  replica::Heads& heads = replica_.heads();
+void HeadSigner::SayWhoIsTheCluster() {
+  replica::Heads& heads = replica_->heads();
   storage::Ledger& ledger = *memory_->ledger;
   if (heads.missing() != 0 && storage::HoleAt(ledger.holes(), heads.missing()) == nullptr) {
-    heads.KnowSigners(replica::ReadSigners(machine().signers().last, [&](Slot slot) {
+    heads.KnowSigners(replica::ReadSigners(memory_->machine->signers().last, [&](Slot slot) {
       const Result<BlockPtr> block = ledger.Read(slot);
       return block.ok() ? block.value() : nullptr;
     }));

@@ -1,13 +1,13 @@
-// How the cluster file becomes the addresses and keys of a node's ports.
+#include "node/settings.h"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <memory>
 #include <tuple>
+#include <utility>
 
 #include "config/listen.h"
-#include "node/node.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -85,17 +85,25 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
           .key = KeyOf(cluster)};
 }
 
-void Node::AdmitCallers() {
+Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
+                   door::Door* door, replica::Replica* replica)
+    : cluster_(std::move(cluster)),
+      memory_(memory),
+      peers_(peers),
+      door_(door),
+      replica_(replica) {}
+
+void Settings::AdmitCallers() {
   door_->SetCallers(CallersOf(cluster_), cluster_.plain_links);
-  replica_.RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
+  replica_->RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
   std::vector<api::Caller> callers;
   for (const auto& [key, caller] : CallersOf(cluster_)) {
     callers.push_back(*caller);
   }
-  replica_.SetCallers(callers);
+  replica_->SetCallers(callers);
 }
 
-Result<std::string> Node::Reload() {
+Result<std::string> Settings::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
   Result<std::string> done =
       cluster.ok() ? TakeKeys(cluster.value()) : Result<std::string>(cluster.status());
@@ -107,7 +115,8 @@ Result<std::string> Node::Reload() {
   return done;
 }
 
-Result<std::string> Node::TakeKeys(const config::Cluster& cluster) {
+Result<std::string> Settings::TakeKeys(const config::Cluster& cluster) {
+  const NodeId self = identity().node;
   const auto place = [](const config::NodeAddress& node) {
     return std::tuple(node.id, node.host, node.client_port, node.peer_port);
   };
@@ -117,11 +126,11 @@ Result<std::string> Node::TakeKeys(const config::Cluster& cluster) {
     return Status::Usage("the name, the nodes or the use of keys has changed in " + cluster.path +
                          ", which only a restart of this node can follow; nothing was taken over");
   }
-  if (Status safe = config::CheckListen(cluster, self_, cluster_.listen); !safe.ok()) {
+  if (Status safe = config::CheckListen(cluster, self, cluster_.listen); !safe.ok()) {
     return safe;
   }
-  const config::NodeAddress& runs = *cluster_.Find(self_);
-  const config::NodeAddress& file = *cluster.Find(self_);
+  const config::NodeAddress& runs = *cluster_.Find(self);
+  const config::NodeAddress& file = *cluster.Find(self);
   std::string more;
   if (runs.tls.any() && file.tls.any() && (runs.http_port != 0 || runs.etcd_port != 0)) {
     const Result<std::function<void()>> use = door_->TryCertificate(file.tls);
@@ -153,8 +162,7 @@ Result<std::string> Node::TakeKeys(const config::Cluster& cluster) {
   cluster_.plain_links = cluster.plain_links;
   AdmitCallers();
   if (new_peers) {
-    peers_->SetKeys(PeerOptions(cluster_, memory_->directory.identity()).peers,
-                    cluster_.plain_links);
+    peers_->SetKeys(PeerOptions(cluster_, identity()).peers, cluster_.plain_links);
   }
   return "the keys of " + std::to_string(cluster_.nodes.size()) + " nodes and " +
          std::to_string(cluster_.clients.size()) + " clients are those of " + cluster_.path +

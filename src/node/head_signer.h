@@ -1,0 +1,33 @@
+#pragma once
+// What a node does for proofs: it keeps the history of its chain, and signs heads of it.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/durable_state.h"
+#include "replica/replica.h"
+
+namespace cairn::node {
+
+class HeadSigner {
+ public:
+  /// Nothing is owned.
+  HeadSigner(replica::Replica* replica, DurableState* memory)
+      : replica_(replica), memory_(memory) {}
+
+  /// Adds the blocks that were applied, keeps and signs heads; returns the signatures for others.
+  std::vector<replica::Outbound> Work(const replica::Effects& effects);
+  /// Logs the cluster key once it is known, and each fork of the history.
+  void SayWhoIsTheCluster();
+
+ private:
+  replica::Replica* replica_;
+  DurableState* memory_;
+  std::string cluster_key_;                     // as logged
+  std::size_t forks_ = 0;                       // as logged
+  std::optional<api::LostProofs> lost_proofs_;  // as logged
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,91 @@
+#include "node/health/memory_watch.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "common/fatal.h"
+#include "storage/directory/identity.h"
+#include "storage/directory/open_or_salvage.h"
+#include "storage/files/quarantine.h"
+#include "storage/ledger/salvage_mark.h"
+
+namespace cairn::node {
+namespace {
+
+/// A failed read stays in the status for this long after it last occurred.
+constexpr Micros kUnreadableFor = 60'000'000;
+
+}  // namespace
+
+MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
+    : replica_(replica),
+      memory_(memory),
+      disk_(memory->directory.path()),
+      scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log()) {}
+
+void MemoryWatch::Look(Micros now, bool plays_full) {
+  const auto say = [](const std::string& line) { spdlog::warn(line); };
+  const replica::Room room = disk_.LookForRoom(now);
+  replica_->SetRoom(plays_full ? replica::Room::kReserve : room);
+  if (auto complaint = disk_.Complaint(now)) {
+    spdlog::warn(*complaint);
+    slow_disk_ = std::move(complaint);
+  }
+  scrub_.SetTop(replica_->acceptor().log());
+  if (const auto damage = scrub_.TakeDamage()) {
+    if (damage->of_state) {
+      const auto moved = storage::MoveToQuarantine(memory_->directory.path(), "state");
+      must_restart_ =
+          damage->problem.message() +
+          (moved.ok() ? " It was moved to " + moved.value() + " and is rebuilt from the chain"
+                      : " " + moved.status().message());
+    } else {
+      Salvage(damage->problem);
+    }
+  }
+  if (const auto trouble = scrub_.trouble()) {
+    OnBadRead(*trouble, now);
+  } else if (now - unreadable_at_ > kUnreadableFor) {
+    unreadable_.reset();
+  }
+  if (replica_->forgotten()) {
+    const Status forgot =
+        storage::BeginAnew(&memory_->directory, memory_->ledger.get(), *replica_->forgotten(), say);
+    must_restart_ = forgot.ok() ? *replica_->forgotten() : forgot.message();
+  }
+}
+
+void MemoryWatch::OnBadRead(const Status& problem, Micros now) {
+  if (problem.code() == Code::kIntegrity) {
+    Salvage(problem);
+    return;
+  }
+  unreadable_at_ = now;
+  if (unreadable_ != problem.message()) {
+    unreadable_ = problem.message();
+    spdlog::warn("{} Nothing shows that anything is damaged: it is tried again.", *unreadable_);
+  }
+}
+
+void MemoryWatch::Salvage(const Status& damage) {
+  if (damage.code() != Code::kIntegrity) {
+    StopNow(damage);
+  }
+  const Status marked = storage::MarkForSalvage(memory_->directory.path(), damage.message());
+  must_restart_ = marked.ok() ? damage.message() : marked.message();
+}
+
+void MemoryWatch::Wipe() {
+  const std::string why = "this node was told to wipe its disk";
+  Status wiped = storage::Forget(&memory_->directory, why,
+                                 [](const std::string& line) { spdlog::warn(line); });
+  if (wiped.ok()) {
+    // If the process dies before this, the next start finds a state that belongs to no chain, and
+    // moves it away as well.
+    wiped = storage::MoveToQuarantine(memory_->directory.path(), "state").status();
+  }
+  must_restart_ = wiped.ok() ? why : wiped.message();
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,53 @@
+#pragma once
+// How a running node looks after its memory: room and speed of the disk, damage, forgetting.
+
+#include <optional>
+#include <string>
+
+#include "node/durable_state.h"
+#include "node/health/disk_watch.h"
+#include "node/health/scrub.h"
+#include "replica/replica.h"
+
+namespace cairn::node {
+
+class MemoryWatch {
+ public:
+  /// Nothing is owned.
+  MemoryWatch(replica::Replica* replica, DurableState* memory);
+
+  /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
+  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full.
+  void Look(Micros now, bool plays_full);
+  /// A commit took so long.
+  void NoteSync(Micros took) { disk_.Note(took); }
+  /// Handles a block or a file of the state that could not be used. The next start salvages damage.
+  /// A read that failed for another reason is logged, and the next pass of the scrub tries it
+  /// again.
+  void OnBadRead(const Status& problem, Micros now);
+  /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
+  void Wipe();
+
+  /// See Node::must_restart.
+  [[nodiscard]] const std::optional<std::string>& must_restart() const { return must_restart_; }
+  [[nodiscard]] const DiskWatch& disk() const { return disk_; }
+  [[nodiscard]] const Scrub& scrub() const { return scrub_; }
+  /// The last complaint about the speed of the disk.
+  [[nodiscard]] const std::optional<std::string>& slow_disk() const { return slow_disk_; }
+  /// The last read that failed without being damage.
+  [[nodiscard]] const std::optional<std::string>& unreadable() const { return unreadable_; }
+
+ private:
+  void Salvage(const Status& damage);
+
+  replica::Replica* replica_;
+  DurableState* memory_;
+  DiskWatch disk_;
+  Scrub scrub_;
+  std::optional<std::string> slow_disk_;
+  std::optional<std::string> unreadable_;
+  Micros unreadable_at_ = 0;
+  std::optional<std::string> must_restart_;
+};
+
+}  // namespace cairn::node
