@@ -46,6 +46,7 @@ LAYERS = {
     "storage/salvage": 6,
     "storage/directory": 7,
     "src/net/wire": 4,
+    "src/net/http": 4.3,
     "src/net/peers": 5,
     "src/door": 5,
     "src/client": 5,
