@@ -37,6 +37,7 @@ LAYERS = {
     "src/paxos": 2,
     "src/chain": 2,
     "src/kv": 2,
+    "src/ops": 2,
     "src/replica": 3,
     "src/config": 3,
     "src/codec": 3,
@@ -59,7 +60,7 @@ LAYERS = {
     "src/cli": 11,
 }
 
-PURE = ("src/common", "src/api", "src/paxos", "src/chain", "src/kv", "src/replica")
+PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/replica")
 # How a process ends is told to a person, by common alone.
 IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(

@@ -35,6 +35,7 @@ endfunction()
 
 cairn_test(common cairn_common)
 cairn_test(api cairn_api)
+cairn_test(ops cairn_ops cairn_kv cairn_chain)
 cairn_test(text cairn_text)
 cairn_test(json cairn_json cairn_kv)
 cairn_test(system cairn_system)

@@ -1,0 +1,40 @@
+#include "ops/op.h"
+
+#include <gtest/gtest.h>
+
+namespace cairn::ops {
+namespace {
+
+class Twice final : public Compound {
+ public:
+  Twice() : Compound({}) {}
+
+ private:
+  void Advance() override {
+    Emit({{.key = "k"}});
+    if (++outputs_ == 2) {
+      End({});
+    }
+  }
+  int outputs_ = 0;
+};
+
+TEST(Compound, PutsOutWhatComesWithItsEnd) {
+  Twice op;
+  EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
+  EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
+  EXPECT_EQ(op.entries().size(), 1U);
+  EXPECT_EQ(op.Next(0).kind, Step::Kind::kEnd);
+  EXPECT_TRUE(op.status().ok());
+}
+
+TEST(Compound, PutsOutNothingAfterCancel) {
+  Twice op;
+  EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
+  op.Cancel();
+  EXPECT_EQ(op.Next(0).kind, Step::Kind::kEnd);
+  EXPECT_EQ(op.status().code(), Code::kUnavailable);
+}
+
+}  // namespace
+}  // namespace cairn::ops
