@@ -22,7 +22,7 @@ import sys
 MAX_LINES = 600
 # These classes span several sources. No other class may: give a part of its state to a second class.
 SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State",
-                  "src/client Client", "src/cli Verbs", "src/load Load")
+                  "src/client Client")
 
 # Folder -> layer; an include goes to the own folder or to a lower layer, never sideways. A file
 # belongs to the deepest folder that is named here.

@@ -6,26 +6,85 @@
 
 #include "cli/admin/bench.h"
 #include "cli/admin/trace.h"
+#include "cli/admin/verify_cluster.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/proofs/proof_commands.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
-#include "cli/verbs.h"
+#include "client/admin.h"
 #include "render/stop_words.h"
 #include "terminal/line_editor.h"
 
 namespace cairn::cli {
 namespace {
 
+/// Returns 0 only if there is a leader with a majority.
+int RunStatus(const Invocation& verb) {
+  const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
+  const Summary summary = Summarize(reports);
+  if (verb.json) {
+    *verb.streams.out << text::Dump(StatusJson(reports, summary)) << "\n";
+    for (const std::string& warning : summary.warnings) {
+      *verb.streams.err << "!!! " << warning << "\n";
+    }
+  } else {
+    *verb.streams.out << StatusText(reports, summary);
+  }
+  return Written(verb.streams, summary.problem.code());
+}
+
+int RunChain(const Invocation& verb, NodeId node, Slot from, std::optional<Slot> to) {
+  const Status status =
+      client::ReadChain(*verb.client, node, from, to, [&verb](const Block& block, Slot decided) {
+        if (verb.json) {
+          *verb.streams.out << text::Dump(BlockJson(block, verb.client->cluster())) << "\n";
+        } else {
+          *verb.streams.out << BlockText(block, verb.client->cluster())
+                            << (block.slot() > decided ? "  (not yet known as decided there)\n"
+                                                       : "");
+        }
+      });
+  if (!status.ok()) {
+    Reject(verb, "chain", status);
+  }
+  return Written(verb.streams, status.code());
+}
+
+/// Returns 6 if nodes differ or a block does not verify, 4 if there is no majority.
+int PrintVerdict(const Invocation& verb, bool full) {
+  const ClusterVerdict verdict = VerifyCluster(verb.client, full);
+  *verb.streams.out << (verb.json ? text::Dump(VerdictJson(verdict)) + "\n" : VerdictText(verdict));
+  if (!verdict.status.ok()) {
+    *verb.streams.err << "cairn verify: " << verdict.status.message() << "\n";
+  }
+  return Written(verb.streams, verdict.status.code());
+}
+
+int FinishFault(const Invocation& verb, const std::string& name, const Result<std::string>& done) {
+  if (verb.json) {
+    text::Json json = OperationJson({name, {}, {}}, client::ResultOf(done.status()), false);
+    if (done.ok()) {
+      json["message"] = done.value();
+    }
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else if (done.ok()) {
+    *verb.streams.err << done.value() << "\n";
+  } else {
+    *verb.streams.err << "cairn fault: " << done.status().message() << "\n";
+  }
+  return Written(verb.streams, done.status().code());
+}
+
 void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddVerb(app, context, "status", "Say how the nodes are; exit code 4 without a majority",
-          std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.Status(); });
+          std::make_shared<Words>(),
+          [](const Invocation& verb, const Words&) { return RunStatus(verb); });
 
   auto range = std::make_shared<Words>();
   CLI::App* chain = AddVerb(app, context, "chain", "Print the blocks that a node has", range,
-                            [](Verbs& verbs, const Words& given) {
-                              return verbs.Chain(given.node, given.from, given.to);
+                            [](const Invocation& verb, const Words& given) {
+                              return RunChain(verb, given.node, given.from, given.to);
                             });
   AddNode(chain, "--node", &range->node, "this node's chain (else: of one that answers)");
   chain->add_option("--from", range->from, "the first slot (0)")->type_name("SLOT");
@@ -39,24 +98,30 @@ void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, cons
                   api::FaultCall::Kind kind, const char* what) {
   // The ends of the link are not the preferred node, so words->node stays 0.
   auto ends = std::make_shared<std::pair<NodeId, NodeId>>();
-  CLI::App* verb = AddVerb(fault, context, name, what, std::make_shared<Words>(),
-                           [name, kind, ends](Verbs& verbs, const Words&) {
-                             return verbs.FaultLink(name, kind, ends->first, ends->second);
-                           });
-  AddNode(verb, "A", &ends->first, "one end of the link")->required();
-  AddNode(verb, "B", &ends->second, "the other end")->required();
+  CLI::App* command =
+      AddVerb(fault, context, name, what, std::make_shared<Words>(),
+              [name, kind, ends](const Invocation& verb, const Words&) {
+                return FinishFault(
+                    verb, name, client::FaultLink(*verb.client, kind, ends->first, ends->second));
+              });
+  AddNode(command, "A", &ends->first, "one end of the link")->required();
+  AddNode(command, "B", &ends->second, "the other end")->required();
 }
 
 void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const StopVerb& stop) {
   auto words = std::make_shared<Words>();
   auto arguments = std::make_shared<std::vector<std::string>>();
-  CLI::App* verb = AddVerb(fault, context, stop.name, std::string("Stop: ") + stop.what, words,
-                           [&stop, arguments](Verbs& verbs, const Words& given) {
-                             return verbs.Stop(given.node, stop, *arguments);
-                           });
-  AddNode(verb, "N", &words->node, "the node")->required();
+  CLI::App* command = AddVerb(
+      fault, context, stop.name, std::string("Stop: ") + stop.what, words,
+      [&stop, arguments](const Invocation& verb, const Words& given) {
+        const Result<api::FaultCall> call = ParseStop(stop, *arguments);
+        return FinishFault(
+            verb, stop.name,
+            call.ok() ? client::Command(*verb.client, given.node, call.value()) : call.status());
+      });
+  AddNode(command, "N", &words->node, "the node")->required();
   if (*stop.arguments != '\0') {
-    verb->add_option("WHAT", *arguments, stop.arguments)->required()->type_name("");
+    command->add_option("WHAT", *arguments, stop.arguments)->required()->type_name("");
   }
 }
 
@@ -69,9 +134,11 @@ void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddLinkFault(fault, context, "fixLink", api::FaultCall::Kind::kFixLink,
                "Mend the link between two nodes");
   auto words = std::make_shared<Words>();
-  CLI::App* process =
-      AddVerb(fault, context, "failProcess", "Kill the process of a node", words,
-              [](Verbs& verbs, const Words& given) { return verbs.FailProcess(given.node); });
+  CLI::App* process = AddVerb(fault, context, "failProcess", "Kill the process of a node", words,
+                              [](const Invocation& verb, const Words& given) {
+                                return FinishFault(verb, "failProcess",
+                                                   client::FailProcess(*verb.client, given.node));
+                              });
   AddNode(process, "N", &words->node, "the node")->required();
   for (const StopVerb& stop : StopVerbs()) {
     AddStop(fault, context, stop);
@@ -144,7 +211,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
 int RunVerifyCluster(GlobalOptions global, bool full, Streams streams) {
   const Context context{&global, nullptr, std::move(streams)};
   const Result<std::unique_ptr<client::Client>> client = OpenClient(context, 0);
-  return client.ok() ? Verbs(client.value().get(), context.streams, global.json).VerifyCluster(full)
+  return client.ok() ? PrintVerdict({client.value().get(), context.streams, global.json}, full)
                      : Refuse(context.streams, global.json, "verify", client.status());
 }
 

@@ -4,7 +4,7 @@
 #include <ostream>
 #include <string_view>
 
-#include "cli/verbs.h"
+#include "cli/invocation.h"
 #include "text/nearest.h"
 #include "text/text.h"
 

@@ -30,7 +30,7 @@ Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeI
 
 CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const std::string& name,
                   const std::string& what, const std::shared_ptr<Words>& words,
-                  const std::function<int(Verbs&, const Words&)>& run) {
+                  const std::function<int(const Invocation&, const Words&)>& run) {
   CLI::App* verb = app->add_subcommand(name, what);
   AddGlobalOptions(verb, context->global);
   verb->callback([verb, context, name, words, run] {
@@ -42,8 +42,8 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
       *context->exit_code = Refuse(context->streams, context->global->json, name, client.status());
       return;
     }
-    Verbs verbs(client.value().get(), context->streams, context->global->json);
-    *context->exit_code = run(verbs, *words);
+    *context->exit_code =
+        run({client.value().get(), context->streams, context->global->json}, *words);
   });
   return verb;
 }

@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
+#include "cli/data/transaction_verbs.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/streams.h"
-#include "cli/verbs.h"
 
 namespace cairn::cli {
 
@@ -68,7 +68,7 @@ struct Words {
 /// Adds a verb that calls `run` with its arguments.
 CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const std::string& name,
                   const std::string& what, const std::shared_ptr<Words>& words,
-                  const std::function<int(Verbs&, const Words&)>& run);
+                  const std::function<int(const Invocation&, const Words&)>& run);
 CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char* what);
 /// Adds a key or value that is taken exactly as typed: the parser's conversion would change some.
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what);

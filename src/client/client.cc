@@ -1,13 +1,40 @@
 #include "client/client.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/operation.h"
+#include "client/link/wait_times.h"
 #include "common/check.h"
 #include "common/limits.h"
 #include "text/text.h"
 
 namespace cairn::client {
+namespace {
+
+/// How long to wait for the connection to a single node, which may not be running.
+constexpr Micros kConnectTime = 1'000'000;
+/// How long to wait for the status of all nodes.
+constexpr Micros kStatusTime = 1'000'000;
+/// If all other nodes have answered, nodes without a connection by then are not waited for.
+constexpr Micros kStatusConnectTime = 400'000;
+/// How long to wait for each node in turn.
+constexpr Micros kStatusSlice = 2'000;
+
+void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report) {
+  if (!sender.ok()) {
+    report->reason = sender.message();
+    report->refused = sender.code();
+  } else if (const auto* status = std::get_if<api::StatusReport>(&reply.body)) {
+    report->report = *status;
+  } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
+    report->reason = answer->message;
+    report->refused = IsLasting(RefusalOf(*answer)) ? answer->code : Code::kOk;
+  }
+}
+
+}  // namespace
 Client::Client(config::Cluster cluster, Options options, Environment environment)
     : cluster_(std::move(cluster)), options_(options), environment_(std::move(environment)) {
   CAIRN_CHECK(!cluster_.nodes.empty(), "a cluster has nodes");
@@ -98,16 +125,11 @@ OperationResult Client::GetStale(NodeId node, const std::string& key) {
   if (std::optional<OperationResult> wrong = Unsent(api::CheckKey(key))) {
     return *std::move(wrong);
   }
-  const Result<api::ReplyBody> reply = Ask(node, api::StaleRead{key}, true);
-  if (!reply.ok()) {
-    return ResultOf(reply.status());
+  const Result<api::Answer> answer = Expect<api::Answer>(Ask(node, api::StaleRead{key}, true));
+  if (!answer.ok()) {
+    return ResultOf(answer.status());
   }
-  const auto* answer = std::get_if<api::Answer>(&reply.value());
-  if (answer == nullptr) {
-    return Failed(Code::kOther, "node " + std::to_string(node) +
-                                    " gave an answer of another kind; is it of another version?");
-  }
-  OperationResult result = ResultOf(*answer);
+  OperationResult result = ResultOf(answer.value());
   result.node = node;
   if (result.code == Code::kNotFound) {
     result.message = "node " + std::to_string(node) + " has no key " + text::Quote(key);
@@ -131,6 +153,170 @@ Status Client::CheckNode(NodeId node) const {
   }
   return Status::Usage("there is no node " + std::to_string(node) + "; " + cluster_.path + " has " +
                        text::NodesText(known));
+}
+
+Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool repeat) {
+  if (Status status = CheckNode(node); !status.ok()) {
+    return status;
+  }
+  Link& link = links_.at(node);
+  const Micros began = environment_.now();
+  const Micros deadline = began + options_.timeout;
+  const Micros connect_timeout = began + std::min(kConnectTime, options_.timeout);
+  Micros next_send = began;
+  std::set<std::uint64_t> sent;
+  for (Micros now = began; now < deadline; now = environment_.now()) {
+    if (sent.empty() || (repeat && now >= next_send)) {
+      if (const Result<std::uint64_t> id = link.Send(body); id.ok()) {
+        sent.insert(id.value());
+        next_send = now + options_.try_timeout;
+      }
+    }
+    const std::optional<api::ClientReply> reply = link.Receive(std::min(deadline, now + kSlice));
+    if (reply && (reply->id == 0 || sent.count(reply->id) > 0)) {
+      Status sender = link.CheckSender(*reply);
+      return sender.ok() ? Result<api::ReplyBody>(reply->body) : std::move(sender);
+    }
+    if (!reply && !link.Connected() &&
+        (environment_.now() >= connect_timeout || (!repeat && !sent.empty()))) {
+      break;
+    }
+  }
+  const bool connected = link.Connected();
+  if (!repeat && !connected) {
+    link.Close();  // A queued call must not reach the node's next life.
+  }
+  return Status::Unavailable(config::NodeText(link.address()) +
+                             (connected ? " is connected and does not answer"
+                                        : " does not answer; is `cairn server " +
+                                              std::to_string(node) + "` running there?"));
+}
+
+bool IsNotReady(const Result<api::ReplyBody>& reply) {
+  const auto* answer = reply.ok() ? std::get_if<api::Answer>(&reply.value()) : nullptr;
+  return answer != nullptr &&
+         (answer->code == Code::kUnavailable || answer->code == Code::kIntegrity);
+}
+
+Result<api::ReplyBody> Client::AskUntilReady(
+    const std::function<Result<api::ReplyBody>()>& ask) const {
+  const Micros deadline = environment_.now() + options_.timeout;
+  Result<api::ReplyBody> reply = ask();
+  for (Micros pause = NextPause(0); IsNotReady(reply) && environment_.now() + pause < deadline;
+       pause = NextPause(pause)) {
+    environment_.sleep(pause);
+    // A node restarts to mend its disk, and is silent meanwhile.
+    if (Result<api::ReplyBody> again = ask(); again.status().code() != Code::kUnavailable) {
+      reply = std::move(again);
+    }
+  }
+  return reply;
+}
+
+std::vector<NodeReport> Client::StatusOfAll() {
+  std::vector<NodeReport> reports;
+  reports.reserve(links_.size());
+  for (const auto& [node, link] : links_) {
+    reports.push_back({node, std::nullopt, "no answer"});
+  }
+  CollectStatus(&reports, environment_.now() + std::min(options_.timeout, kStatusTime));
+  return reports;
+}
+
+void Client::CollectStatus(std::vector<NodeReport>* reports, Micros until) {
+  const Micros connect_until = environment_.now() + kStatusConnectTime;
+  std::map<NodeId, std::uint64_t> sent;
+  std::set<NodeId> answered;
+  bool worth_waiting = true;
+  while (worth_waiting && environment_.now() < until) {
+    worth_waiting = false;
+    for (NodeReport& report : *reports) {
+      Link& link = links_.at(report.node);
+      if (answered.count(report.node) > 0) {
+        continue;
+      }
+      if (sent.count(report.node) == 0) {
+        if (const Result<std::uint64_t> id = link.Send(api::StatusCall{}); id.ok()) {
+          sent[report.node] = id.value();
+        }
+      }
+      const std::optional<api::ClientReply> reply =
+          link.Receive(std::min(until, environment_.now() + kStatusSlice));
+      const auto id = sent.find(report.node);
+      if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
+        TakeReport(*reply, link.CheckSender(*reply), &report);
+        answered.insert(report.node);
+      } else {
+        worth_waiting = worth_waiting || link.Connected() || environment_.now() < connect_until;
+      }
+    }
+  }
+}
+
+OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
+  if (!range.stale) {
+    Options options = options_;
+    if (options.preferred == 0 && range.view != api::View::kChanges &&
+        range.to != api::KeyAfter(range.from)) {
+      // The node that has read one part keeps that state for the others. Any node reads as well as the
+      // leader, which has more to do.
+      options.preferred = view_.good;
+    }
+    Exchange exchange("get", false, options, &environment_, &links_, &view_);
+    return exchange.Run([&range]() -> api::CallBody { return range; });
+  }
+  const auto ask = [&] { return Ask(node, range, true); };
+  Result<api::RangePart> part =
+      Expect<api::RangePart>(range.view == api::View::kPresent ? ask() : AskUntilReady(ask));
+  OperationResult result = ResultOf(part.status());
+  if (part.ok()) {
+    result.node = node;
+    result.slot = part->slot;
+    result.revision = part->revision;
+    result.range = std::move(part).value();
+  }
+  return result;
+}
+
+OperationResult Client::AskLease(const api::LeaseCall& lease) {
+  Exchange exchange("question about a lease", false, options_, &environment_, &links_, &view_);
+  return exchange.Run([&lease]() -> api::CallBody { return lease; });
+}
+
+OperationResult Client::Prove(const api::CallBody& call) {
+  Exchange exchange("question for a proof", false, options_, &environment_, &links_, &view_);
+  return exchange.Run([&call]() -> api::CallBody { return call; });
+}
+
+OperationResult Client::GetEntry(const std::string& key, NodeId node) {
+  const Operation get{std::nullopt, key, {}};
+  if (std::optional<OperationResult> wrong = Unsent(Check(get))) {
+    return *std::move(wrong);
+  }
+  OperationResult result =
+      ReadPart({.from = key, .to = api::KeyAfter(key), .stale = node != 0}, node);
+  result.leader = view_.leader;
+  if (result.ok() && result.range.entries.empty()) {
+    result.code = Code::kNotFound;
+    Explain(get, &result);
+  } else if (result.ok()) {
+    result.value = result.range.entries.front().value;
+  }
+  return result;
+}
+
+Status Client::Hello(NodeId node) {
+  const Result<api::Welcome> welcome = Expect<api::Welcome>(Ask(node, api::Hello{}, true));
+  return welcome.ok() ? CheckWelcome(links_.at(node).address(), welcome.value()) : welcome.status();
+}
+
+Status Client::Reconnect(NodeId node) {
+  if (Status status = CheckNode(node); !status.ok()) {
+    return status;
+  }
+  options_.preferred = node;
+  links_.at(node).Close();
+  return Hello(node);
 }
 
 }  // namespace cairn::client

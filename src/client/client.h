@@ -43,6 +43,25 @@ struct RangeRead {
   std::optional<std::string> next = std::nullopt;
 };
 
+/// The reply as the type that success has; otherwise the node's refusal.
+template <typename Reply>
+Result<Reply> Expect(Result<api::ReplyBody> reply) {
+  if (!reply.ok()) {
+    return reply.status();
+  }
+  api::ReplyBody body = std::move(reply).value();
+  if (auto* expected = std::get_if<Reply>(&body)) {
+    return std::move(*expected);
+  }
+  const auto* answer = std::get_if<api::Answer>(&body);
+  return answer != nullptr
+             ? RefusalOf(*answer)
+             : Status::Other("the node sent an unexpected type of reply; check its version");
+}
+
+/// Whether the node says that it can't read yet, because it repairs its disk or builds its index.
+[[nodiscard]] bool IsNotReady(const Result<api::ReplyBody>& reply);
+
 class Client {
  public:
   /// Requires: a cluster of at least one node; options.preferred one of them, or 0.
@@ -121,26 +140,21 @@ class Client {
   /// second at most, however long the timeout is.
   std::vector<NodeReport> StatusOfAll();
 
-  /// Visits the blocks from..to of one node (0: the first that answers) in order; without `to`, up
-  /// to the node's tip. `decided` is the last slot that the node knows as decided. Each part must
-  /// arrive within the timeout. Integrity if the blocks that the node sends are no chain.
-  Status Chain(NodeId node, Slot from, std::optional<Slot> to,
-               const std::function<void(const Block& block, Slot decided)>& visit);
-
-  /// Sends failLink or fixLink to either end of the link.
-  Result<std::string> FaultLink(api::FaultCall::Kind kind, NodeId a, NodeId b);
-  /// Sends a stop (node/faults/stops.h) to this node, at most once.
-  Result<std::string> Fault(NodeId node, const api::FaultCall& call);
-  /// Has the node read the keys and clients of its cluster file again.
-  Result<std::string> Reload(NodeId node);
-  /// Ends the node's process at once. The node can't answer, so a missing answer means success.
-  Result<std::string> FailProcess(NodeId node);
+  /// Asks this node only, until the timeout expires. `repeat` false: the call is sent at most once.
+  Result<api::ReplyBody> Ask(NodeId node, const api::CallBody& body, bool repeat);
+  /// Calls `ask` again while the node says that it is not ready, until the timeout expires.
+  Result<api::ReplyBody> AskUntilReady(const std::function<Result<api::ReplyBody>()>& ask) const;
+  /// Usage if another node answers.
+  Status Hello(NodeId node);
+  /// Requires: CheckNode(node).ok().
+  [[nodiscard]] Link& link(NodeId node) { return links_.at(node); }
 
   /// For each operation from now on. Requires: above 0.
   void SetTimeout(Micros timeout) { options_.timeout = timeout; }
   [[nodiscard]] Micros timeout() const { return options_.timeout; }
   /// Asks `node` first from now on. Requires: CheckNode(node).ok().
   void Prefer(NodeId node) { options_.preferred = node; }
+  [[nodiscard]] NodeId preferred() const { return options_.preferred; }
   /// From now on asks only `node`. Requires: CheckNode(node).ok().
   void UseOnly(NodeId node) {
     options_.preferred = node;
@@ -161,14 +175,7 @@ class Client {
   void RenewSession();
   /// Starts a new session if this one was idle for too long.
   void FreshenSession();
-  /// Asks this node only, until the timeout expires. `repeat` false: the call is sent at most once.
-  Result<api::ReplyBody> Ask(NodeId node, const api::CallBody& body, bool repeat);
-  /// Sends the call once, to a node that answers. Returns the words of its reply.
-  Result<std::string> Command(NodeId node, const api::CallBody& call);
-  /// Usage if another node answers.
-  Status Hello(NodeId node);
   void CollectStatus(std::vector<NodeReport>* reports, Micros until);
-  Result<NodeId> FirstThatAnswers();
 
   config::Cluster cluster_;
   Options options_;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "client/admin.h"
 #include "client/client.h"
 #include "client/fake_cluster.h"
 #include "load/load.h"
@@ -157,8 +158,9 @@ TEST(ClientExtremesTest, AChainWhoseEndIsFarAwayIsNotWaitedFor) {
     });
     client::Client client(fake.cluster, client::Options{}, fake.MakeEnvironment());
     for (const Slot from : kNumbers) {
-      EXPECT_FALSE(client.Chain(1, from, std::nullopt, [](const Block&, Slot) {}).ok());
-      EXPECT_FALSE(client.Chain(1, from, kMost, [](const Block&, Slot) {}).ok());
+      EXPECT_FALSE(
+          client::ReadChain(client, 1, from, std::nullopt, [](const Block&, Slot) {}).ok());
+      EXPECT_FALSE(client::ReadChain(client, 1, from, kMost, [](const Block&, Slot) {}).ok());
     }
   }
 }

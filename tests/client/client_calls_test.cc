@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "chain/block_format.h"
+#include "client/admin.h"
 #include "client/client.h"
 #include "client/fake_cluster.h"
 
@@ -49,8 +50,8 @@ class ClientCallsTest : public ::testing::Test {
     };
   }
   Status Visit(NodeId node, Slot from, std::optional<Slot> to, std::vector<Slot>* slots) {
-    return client_.Chain(node, from, to,
-                         [slots](const Block& block, Slot) { slots->push_back(block.slot()); });
+    return ReadChain(client_, node, from, to,
+                     [slots](const Block& block, Slot) { slots->push_back(block.slot()); });
   }
 
   FakeCluster fake_{5};
@@ -183,19 +184,19 @@ TEST_F(ClientCallsTest, TellsEitherEndOfALinkToCutIt) {
     const auto& call = std::get<api::FaultCall>(body);
     return api::FaultDone{std::to_string(call.a) + "-" + std::to_string(call.b)};
   });
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFailLink, 1, 3).value(), "1-3");
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 1, 3).value(), "1-3");
   fake_.nodes[1].up = false;
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFixLink, 1, 3).value(), "3-1");
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFixLink, 3, 3).status().code(), Code::kUsage);
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFixLink, 3, 9).status().code(), Code::kUsage);
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 1, 3).value(), "3-1");
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 3, 3).status().code(), Code::kUsage);
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 3, 9).status().code(), Code::kUsage);
 }
 
 TEST_F(ClientCallsTest, PassesOnThatFaultsAreNotAllowed) {
   fake_.SetAnswers([](const api::CallBody&) {
     return FakeCluster::Failed(Code::kDenied, "the cluster file does not allow faults");
   });
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFailLink, 1, 3).status().code(), Code::kDenied);
-  EXPECT_EQ(client_.FailProcess(1).status().code(), Code::kDenied);
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 1, 3).status().code(), Code::kDenied);
+  EXPECT_EQ(FailProcess(client_, 1).status().code(), Code::kDenied);
 }
 
 TEST_F(ClientCallsTest, ADyingNodeNeedNotAnswer) {
@@ -203,13 +204,13 @@ TEST_F(ClientCallsTest, ADyingNodeNeedNotAnswer) {
     fake_.nodes[2].up = false;
     return std::nullopt;
   };
-  EXPECT_TRUE(client_.FailProcess(2).ok());
+  EXPECT_TRUE(FailProcess(client_, 2).ok());
   EXPECT_EQ(fake_.nodes[2].calls.size(), 1U);
 }
 
 TEST_F(ClientCallsTest, NoFaultIsLeftWaitingForADeadNode) {
   fake_.nodes[2].up = false;
-  EXPECT_EQ(client_.FailProcess(2).status().code(), Code::kUnavailable);
+  EXPECT_EQ(FailProcess(client_, 2).status().code(), Code::kUnavailable);
   fake_.nodes[2].up = true;
   EXPECT_TRUE(client_.Reconnect(2).ok());
   EXPECT_TRUE(fake_.nodes[2].calls.empty());
@@ -217,8 +218,8 @@ TEST_F(ClientCallsTest, NoFaultIsLeftWaitingForADeadNode) {
 
 TEST_F(ClientCallsTest, NobodyElseIsToldToFail) {
   fake_.nodes[2].welcome.node = 3;
-  EXPECT_EQ(client_.FailProcess(2).status().code(), Code::kUsage);
-  EXPECT_EQ(client_.FaultLink(FaultKind::kFailLink, 2, 1).status().code(), Code::kUsage);
+  EXPECT_EQ(FailProcess(client_, 2).status().code(), Code::kUsage);
+  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 2, 1).status().code(), Code::kUsage);
   EXPECT_EQ(client_.Reconnect(2).code(), Code::kUsage);
   EXPECT_TRUE(fake_.nodes[2].calls.empty());
 }

@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "cli/verbs.h"
+#include "cli/invocation.h"
 #include "common/limits.h"
 #include "load/report.h"
 #include "render/summary.h"

@@ -6,6 +6,7 @@
 
 #include "chain/sha256.h"
 #include "cli/verb.h"
+#include "client/admin.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
 #include "keys/key_file.h"
@@ -110,6 +111,23 @@ Status Show(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
+/// Has all nodes read the keys and clients of their cluster files again.
+int ReloadKeys(const Invocation& verb) {
+  Code worst = Code::kOk;
+  for (const config::NodeAddress& node : verb.client->cluster().nodes) {
+    const Result<std::string> done = client::Reload(*verb.client, node.id);
+    worst = done.ok() ? worst : done.status().code();
+    const std::string words = done.ok() ? done.value() : done.status().message();
+    if (verb.json) {
+      *verb.streams.out << text::Dump({{"node", node.id}, {"ok", done.ok()}, {"message", words}})
+                        << "\n";
+    } else {
+      *verb.streams.err << "node " << node.id << ": " << words << "\n";
+    }
+  }
+  return Written(verb.streams, worst);
+}
+
 }  // namespace
 
 void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams) {
@@ -143,7 +161,8 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
       ->required();
   AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
           "Have all nodes read the keys and clients of their cluster files again",
-          std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.ReloadKeys(); });
+          std::make_shared<Words>(),
+          [](const Invocation& verb, const Words&) { return ReloadKeys(verb); });
 }
 
 }  // namespace cairn::cli

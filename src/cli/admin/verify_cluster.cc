@@ -6,6 +6,7 @@
 
 #include "api/situation.h"
 #include "chain/block_format.h"
+#include "client/admin.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -75,8 +76,8 @@ class Comparison {
     }
     std::optional<Hash> hash;
     const Status status =
-        client_->Chain(node->node, slot, slot,
-                       [&hash](const Block& block, Slot /*decided*/) { hash = block.hash; });
+        client::ReadChain(*client_, node->node, slot, slot,
+                          [&hash](const Block& block, Slot /*decided*/) { hash = block.hash; });
     if (!status.ok()) {
       Note(node, status);
       return std::nullopt;
@@ -168,8 +169,8 @@ class Comparison {
     const BlockPtr genesis = chain::MakeGenesis(config::ParametersOf(client_->cluster()));
     std::uint64_t requests = 0;
     Hash last;
-    const Status status =
-        client_->Chain(node->node, 0, node->decided, [&](const Block& block, Slot /*decided*/) {
+    const Status status = client::ReadChain(
+        *client_, node->node, 0, node->decided, [&](const Block& block, Slot /*decided*/) {
           if (block.slot() == 0 && block.hash != genesis->hash) {
             node->problem = Status::Integrity(
                 Name(node->node) + " begins with another genesis block than the cluster file " +

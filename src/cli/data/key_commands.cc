@@ -1,7 +1,13 @@
 #include "cli/data/key_commands.h"
 
+#include <unistd.h>
+
+#include <iostream>
 #include <utility>
 
+#include "cli/data/batch.h"
+#include "cli/data/key_verbs.h"
+#include "cli/proofs/proof_commands.h"
 #include "json/lease_id.h"
 #include "text/text.h"
 
@@ -20,21 +26,21 @@ CLI::Validator NotNegative() {
       "");
 }
 
-int Get(Verbs& verbs, const Words& words) {
+int Get(const Invocation& verb, const Words& words) {
   const NodeId node = words.stale ? words.node : 0;
   const api::RangeCall& wanted = words.range;
   if (!words.is_range() &&
       (wanted.limit != 0 || wanted.keys_only || wanted.count_only || words.descending)) {
-    return verbs.Reject("get",
-                        Status::Usage("--limit, --keys-only, --count and --descending are of "
-                                      "ranges: add --prefix, --to END or --from-key"));
+    return Reject(verb, "get",
+                  Status::Usage("--limit, --keys-only, --count and --descending are of "
+                                "ranges: add --prefix, --to END or --from-key"));
   }
   if (words.is_range() && words.raw) {
-    return verbs.Reject(
-        "get", Status::Usage("--raw prints one value, and a range has many: leave it out"));
+    return Reject(verb, "get",
+                  Status::Usage("--raw prints one value, and a range has many: leave it out"));
   }
   if (!words.is_range() && !words.at) {
-    return verbs.Get(words.key, words.raw, node);
+    return RunGet(verb, words.key, words.raw, node);
   }
   api::RangeCall range = words.range;
   range.from = words.key;
@@ -44,46 +50,47 @@ int Get(Verbs& verbs, const Words& words) {
     range.revision = *words.at;
   }
   if (!words.is_range()) {
-    return verbs.GetAt(range, words.raw, node);
+    return RunGetAt(verb, range, words.raw, node);
   }
-  return verbs.Range(range, node, words.descending);
+  return RunRange(verb, range, node, words.descending);
 }
 
-int PutAlone(Verbs& verbs, const Words& words) {
+int PutAlone(const Invocation& verb, const Words& words) {
   if (!words.condition.any() && !words.previous && words.lease.empty() && words.ttl == 0) {
-    return verbs.Put(words.key, words.value);
+    return RunPut(verb, words.key, words.value);
   }
   const std::optional<api::LeaseId> lease = json::ParseLease(words.lease);
   if (!words.lease.empty() && !lease) {
-    return verbs.Reject("put", Status::Usage(text::Quote(words.lease) +
-                                             " is no lease; `cairn lease list` prints them"));
+    return Reject(
+        verb, "put",
+        Status::Usage(text::Quote(words.lease) + " is no lease; `cairn lease list` prints them"));
   }
-  const Result<std::string> value = words.value == "-" ? verbs.ReadInput("the value") : words.value;
+  const Result<std::string> value = words.value == "-" ? ReadInput(verb, "the value") : words.value;
   if (!value.ok()) {
-    return verbs.Reject("put", value.status());
+    return Reject(verb, "put", value.status());
   }
-  return words.ttl == 0
-             ? verbs.PutIf(words.key, value.value(), words.condition, words.previous,
-                           lease.value_or(0))
-             : verbs.PutFor(words.key, value.value(), words.condition, words.previous, words.ttl);
+  return words.ttl == 0 ? RunPutIf(verb, words.key, value.value(), words.condition, words.previous,
+                                   lease.value_or(0))
+                        : RunPutFor(verb, words.key, value.value(), words.condition, words.previous,
+                                    words.ttl);
 }
 
-int Put(Verbs& verbs, const Words& words) {
-  const int done = PutAlone(verbs, words);
-  return done != 0 || words.receipt.empty() ? done : verbs.SaveReceipt(words.receipt);
+int Put(const Invocation& verb, const Words& words) {
+  const int done = PutAlone(verb, words);
+  return done != 0 || words.receipt.empty() ? done : SaveReceipt(verb, words.receipt);
 }
 
-int Del(Verbs& verbs, const Words& words) {
+int Del(const Invocation& verb, const Words& words) {
   if (words.is_range()) {
     return words.condition.any()
-               ? verbs.Reject("del",
-                              Status::Usage("a condition is of one key: leave it out, or write a "
-                                            "transaction (cairn txn --help)"))
-               : verbs.DelRange(words.key, words.range_end(), words.previous);
+               ? Reject(verb, "del",
+                        Status::Usage("a condition is of one key: leave it out, or write a "
+                                      "transaction (cairn txn --help)"))
+               : RunDelRange(verb, words.key, words.range_end(), words.previous);
   }
   return words.condition.any() || words.previous
-             ? verbs.DelIf(words.key, words.condition, words.previous)
-             : verbs.Del(words.key);
+             ? RunDelIf(verb, words.key, words.condition, words.previous)
+             : RunDel(verb, words.key);
 }
 
 /// Adds the options that say what to print of a range.
@@ -159,8 +166,8 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* cas =
       AddVerb(app, context, "cas", "Write NEW under KEY if it has the value OLD; else exit code 3",
-              words, [](Verbs& verbs, const Words& given) {
-                return verbs.Cas(given.key, given.old, given.value);
+              words, [](const Invocation& verb, const Words& given) {
+                return RunCas(verb, given.key, given.old, given.value);
               });
   AddBytes(cas, "KEY", &words->key, "the key to write");
   AddBytes(cas, "OLD", &words->old, "the value that it must have");
@@ -169,9 +176,9 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
 
   CLI::App* txn =
       AddVerb(app, context, "txn", "Run the transaction on standard input",
-              std::make_shared<Words>(), [](Verbs& verbs, const Words&) {
-                const Result<std::string> text = verbs.ReadInput("the transaction");
-                return text.ok() ? verbs.Txn(text.value()) : verbs.Reject("txn", text.status());
+              std::make_shared<Words>(), [](const Invocation& verb, const Words&) {
+                const Result<std::string> text = ReadInput(verb, "the transaction");
+                return text.ok() ? RunTxn(verb, text.value()) : Reject(verb, "txn", text.status());
               });
   txn->footer(
       "Comparisons, an empty line, operations, an empty line, operations for the other case:\n"
@@ -181,7 +188,10 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
 
   CLI::App* batch =
       AddVerb(app, context, "batch", "Execute the lines of standard input, many at once",
-              std::make_shared<Words>(), [](Verbs& verbs, const Words&) { return verbs.Batch(); });
+              std::make_shared<Words>(), [](const Invocation& verb, const Words&) {
+                return RunBatch(verb.client, verb.streams, verb.json,
+                                verb.streams.err == &std::cerr && ::isatty(STDERR_FILENO) == 1);
+              });
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
       "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
@@ -190,8 +200,9 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
-  CLI::App* get = AddVerb(app, context, "get", "Print the value of KEY, or a range of keys", words,
-                          [](Verbs& verbs, const Words& given) { return Get(verbs, given); });
+  CLI::App* get =
+      AddVerb(app, context, "get", "Print the value of KEY, or a range of keys", words,
+              [](const Invocation& verb, const Words& given) { return Get(verb, given); });
   AddBytes(get, "KEY", &words->key, "the key to read; exit code 3 if there is none");
   get->add_flag("--raw", words->raw, "print the bytes alone, without a newline");
   AddShownRange(get, words);
@@ -204,9 +215,10 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
-  CLI::App* history = AddVerb(
-      app, context, "history", "Print the versions of KEY, newest first", words,
-      [](Verbs& verbs, const Words& given) { return verbs.History(given.key, given.range.limit); });
+  CLI::App* history = AddVerb(app, context, "history", "Print the versions of KEY, newest first",
+                              words, [](const Invocation& verb, const Words& given) {
+                                return RunHistory(verb, given.key, given.range.limit);
+                              });
   AddBytes(history, "KEY", &words->key, "exit code 3 if it has no versions");
   history->add_option("--limit", words->range.limit, "at most so many")
       ->check(NotNegative())
@@ -215,18 +227,21 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   history->footer(kDashes);
 
   auto compacted = std::make_shared<Words>();
-  CLI::App* compact = AddVerb(
-      app, context, "compact", "End reads of the store as it was before REVISION", compacted,
-      [](Verbs& verbs, const Words& given) { return verbs.Compact(given.at.value_or(0)); });
+  CLI::App* compact =
+      AddVerb(app, context, "compact", "End reads of the store as it was before REVISION",
+              compacted, [](const Invocation& verb, const Words& given) {
+                return RunCompact(verb, given.at.value_or(0));
+              });
   AddAt(compact, compacted, "REVISION", "the first one that can still be read");
   compact->get_option("REVISION")->required();
 
   auto watched = std::make_shared<Words>();
-  CLI::App* watch = AddVerb(
-      app, context, "watch", "Print each change of KEY as it comes, until Ctrl-C", watched,
-      [](Verbs& verbs, const Words& given) {
-        return verbs.Watch({.from = given.key, .to = given.span_end()}, given.at, given.previous);
-      });
+  CLI::App* watch =
+      AddVerb(app, context, "watch", "Print each change of KEY as it comes, until Ctrl-C", watched,
+              [](const Invocation& verb, const Words& given) {
+                return RunWatch(verb, {.from = given.key, .to = given.span_end()}, given.at,
+                                given.previous);
+              });
   AddBytes(watch, "KEY", &watched->key, "the key, or the beginning of the range");
   AddRange(watch, watched);
   AddAt(watch, watched, "--from",

@@ -1,4 +1,4 @@
-// The verbs that need a transaction: put and del under a condition, del of a range, cas, txn.
+#include "cli/data/transaction_verbs.h"
 
 #include <algorithm>
 #include <ostream>
@@ -6,7 +6,6 @@
 
 #include "api/transaction_format.h"
 #include "cli/data/transaction_input.h"
-#include "cli/verbs.h"
 #include "common/limits.h"
 #include "json/entry_json.h"
 #include "json/transaction_json.h"
@@ -74,14 +73,19 @@ std::string EffectText(const api::Transaction& transaction, bool held,
   return deleted > 1 ? text::CountText(deleted) + " keys deleted, " : "";
 }
 
-}  // namespace
+/// The result of a transaction. `lost`: it is decided, but what it read is no longer remembered.
+struct Done {
+  client::OperationResult result;
+  api::TxnResult returned;
+  bool lost = false;
+};
 
-Verbs::Done Verbs::Transact(const api::Transaction& transaction) {
-  const cairn::Status status = api::CheckTransaction(transaction);
+Done Transact(const Invocation& verb, const api::Transaction& transaction) {
+  const Status status = api::CheckTransaction(transaction);
   if (!status.ok()) {
-    return {client::ResultOf(cairn::Status::Usage(status.message() + "; nothing was sent")), {}};
+    return {client::ResultOf(Status::Usage(status.message() + "; nothing was sent")), {}};
   }
-  Done done{client_->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}), {}};
+  Done done{verb.client->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}), {}};
   if (client::IsDecided(done.result.code)) {
     Result<api::TxnResult> returned = api::DecodeResult(done.result.value);
     if (returned.ok()) {
@@ -93,8 +97,9 @@ Verbs::Done Verbs::Transact(const api::Transaction& transaction) {
   return done;
 }
 
-int Verbs::SayChange(const std::string& op, const std::string& key, bool is_delete, Done done,
-                     api::LeaseId lease) {
+/// `lease`: that was made for the key; 0: none.
+int SayChange(const Invocation& verb, const std::string& op, const std::string& key, bool is_delete,
+              Done done, api::LeaseId lease = 0) {
   client::OperationResult& result = done.result;
   const api::TxnPart part =
       done.returned.parts.empty() ? api::TxnPart{} : std::move(done.returned.parts.front());
@@ -105,7 +110,7 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
     result.message = "nothing was changed: " +
                      (done.lost ? "the condition did not hold" : CurrentText(key, part));
   }
-  if (json_) {
+  if (verb.json) {
     text::Json json = OperationJson({op, key, {}}, result, false);
     if (is_delete) {
       json["deleted"] = !result.ok() ? text::Json(0)
@@ -117,105 +122,24 @@ int Verbs::SayChange(const std::string& op, const std::string& key, bool is_dele
     if (result.ok() && lease != 0) {
       json["lease"] = text::ClientText(lease);
     }
-    *streams_.out << text::Dump(json) << "\n";
+    *verb.streams.out << text::Dump(json) << "\n";
   } else if (!result.ok()) {
-    *streams_.err << "cairn " << op << ": " << result.message << "\n";
+    *verb.streams.err << "cairn " << op << ": " << result.message << "\n";
   } else {
     for (const api::Entry& entry : part.entries) {
-      *streams_.out << EntryText(entry, true);
+      *verb.streams.out << EntryText(entry, true);
     }
-    *streams_.err << (is_delete && part.count > 1 ? std::to_string(part.count) + " keys deleted, "
-                                                  : "")
-                  << DecidedText(result) << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
-                  << (done.lost ? kLost : "") << "\n";
+    *verb.streams.err << (is_delete && part.count > 1
+                              ? std::to_string(part.count) + " keys deleted, "
+                              : "")
+                      << DecidedText(result)
+                      << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
+                      << (done.lost ? kLost : "") << "\n";
   }
-  return Written(streams_, result.code);
+  return Written(verb.streams, result.code);
 }
 
-int Verbs::PutIf(const std::string& key, const std::string& value, const Condition& condition,
-                 bool previous, api::LeaseId lease) {
-  return SayChange(
-      "put", key, false,
-      Transact(Conditional(
-          key, api::TxnPut{.key = key, .value = value, .lease = lease, .previous = previous},
-          condition)));
-}
-
-int Verbs::PutFor(const std::string& key, const std::string& value, const Condition& condition,
-                  bool previous, std::uint32_t seconds) {
-  const api::LeaseId lease = client_->NewLeaseId();
-  const auto end = [&] { (void)client_->Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}); };
-  const client::OperationResult granted =
-      client_->Do({Op::kLease, {}, api::EncodeGrant({lease, seconds})});
-  if (!granted.ok()) {
-    if (granted.code == Code::kUnknownOutcome) {
-      end();
-    }
-    return Reject(
-        "put",
-        cairn::Status(granted.code == Code::kUnknownOutcome ? Code::kUnavailable : granted.code,
-                      "this put was not applied, for want of a lease: " + granted.message));
-  }
-  Done done = Transact(Conditional(
-      key, api::TxnPut{.key = key, .value = value, .lease = lease, .previous = previous},
-      condition));
-  if (!done.result.ok() && done.result.code != Code::kUnknownOutcome) {
-    end();
-  }
-  return SayChange("put", key, false, std::move(done), lease);
-}
-
-int Verbs::Cas(const std::string& key, const std::string& old, const std::string& value) {
-  return SayChange(
-      "cas", key, false,
-      Transact(Conditional(key, api::TxnPut{.key = key, .value = value}, {.value = old})));
-}
-
-int Verbs::DelIf(const std::string& key, const Condition& condition, bool previous) {
-  return SayChange("del", key, true,
-                   Transact(Conditional(
-                       key, api::TxnDelete{.keys = {key, {}}, .previous = previous}, condition)));
-}
-
-int Verbs::DelRange(const std::string& from, const std::string& to, bool previous) {
-  client::RangeRead left;
-  const cairn::Status status = client_->Range(
-      {.from = from, .to = to, .limit = kMaxTxnKeys + 1, .count_only = true}, 0,
-      [](const api::Entry&) {}, &left);
-  if (!status.ok()) {
-    return Refuse(streams_, json_, "del", status);
-  }
-  Done done{client::Failed(Code::kTooLarge, ""), {}};
-  if (left.count <= kMaxTxnKeys) {
-    done = Transact({.then = {api::TxnDelete{.keys = {from, to}, .previous = previous}}});
-  }
-  if (!done.returned.parts.empty() && done.returned.parts.front().more) {
-    // The answer had no room for all that was deleted.
-    std::vector<api::Entry>& entries = done.returned.parts.front().entries;
-    entries.clear();
-    const Revision before = done.result.revision - 1;
-    const cairn::Status read = client_->Range(
-        {.from = from, .to = to, .view = api::View::kAt, .revision = before, .goes_on = true}, 0,
-        [&entries](const api::Entry& entry) { entries.push_back(entry); });
-    if (!read.ok()) {
-      return Refuse(
-          streams_, json_, "del",
-          cairn::Status::Other(
-              "the keys were deleted, but their values can't be read now: " + read.message() +
-              "; `cairn get --at " + std::to_string(before) + "` reads them"));
-    }
-  }
-  if (done.result.code != Code::kTooLarge) {
-    return SayChange("del", from, true, std::move(done));
-  }
-  return previous ? Refuse(streams_, json_, "del",
-                           cairn::Status::Usage(
-                               "one transaction can't take so large a range: leave out --prev, or "
-                               "take a smaller one"))
-                  : DelLargeRange(from, to);
-}
-
-int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
+int DelLargeRange(const Invocation& verb, const std::string& first, const std::string& to) {
   std::string from = first;
   std::uint64_t deleted = 0;
   std::uint64_t steps = 0;
@@ -223,7 +147,7 @@ int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
   Done done;
   for (bool more = true; more;) {
     client::RangeRead keys;
-    const cairn::Status status = client_->Range(
+    const Status status = verb.client->Range(
         {.from = from, .to = to, .limit = step, .keys_only = true}, 0, [](const api::Entry&) {},
         &keys);
     if (!status.ok()) {
@@ -232,7 +156,7 @@ int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
     }
     more = keys.next.has_value();
     const std::string end = keys.next.value_or(to);
-    done = Transact({.then = {api::TxnDelete{.keys = {from, end}}}});
+    done = Transact(verb, {.then = {api::TxnDelete{.keys = {from, end}}}});
     if (done.result.code == Code::kTooLarge && step > 1) {
       step /= 2;  // the values are large
       more = true;
@@ -247,53 +171,144 @@ int Verbs::DelLargeRange(const std::string& first, const std::string& to) {
   }
   const std::string what = std::to_string(deleted) + " keys deleted in " + std::to_string(steps) +
                            " steps, each of which is one transaction";
-  if (json_) {
+  if (verb.json) {
     text::Json json = OperationJson({"del", first, {}}, done.result, false);
     json["deleted"] = deleted;
     json["steps"] = steps;
-    *streams_.out << text::Dump(json) << "\n";
+    *verb.streams.out << text::Dump(json) << "\n";
   } else {
-    *streams_.err << (done.result.ok() ? what : "cairn del: " + done.result.message + "; " + what)
-                  << "\n";
+    *verb.streams.err << (done.result.ok() ? what
+                                           : "cairn del: " + done.result.message + "; " + what)
+                      << "\n";
   }
-  return Written(streams_, done.result.code);
+  return Written(verb.streams, done.result.code);
 }
 
-int Verbs::Txn(const std::string& text) {
+}  // namespace
+
+int RunPutIf(const Invocation& verb, const std::string& key, const std::string& value,
+             const Condition& condition, bool previous, api::LeaseId lease) {
+  return SayChange(
+      verb, "put", key, false,
+      Transact(
+          verb,
+          Conditional(key,
+                      api::TxnPut{.key = key, .value = value, .lease = lease, .previous = previous},
+                      condition)));
+}
+
+int RunPutFor(const Invocation& verb, const std::string& key, const std::string& value,
+              const Condition& condition, bool previous, std::uint32_t seconds) {
+  const api::LeaseId lease = verb.client->NewLeaseId();
+  const auto end = [&] { (void)verb.client->Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}); };
+  const client::OperationResult granted =
+      verb.client->Do({Op::kLease, {}, api::EncodeGrant({lease, seconds})});
+  if (!granted.ok()) {
+    if (granted.code == Code::kUnknownOutcome) {
+      end();
+    }
+    return Reject(verb, "put",
+                  Status(granted.code == Code::kUnknownOutcome ? Code::kUnavailable : granted.code,
+                         "this put was not applied, for want of a lease: " + granted.message));
+  }
+  Done done = Transact(
+      verb, Conditional(
+                key, api::TxnPut{.key = key, .value = value, .lease = lease, .previous = previous},
+                condition));
+  if (!done.result.ok() && done.result.code != Code::kUnknownOutcome) {
+    end();
+  }
+  return SayChange(verb, "put", key, false, std::move(done), lease);
+}
+
+int RunCas(const Invocation& verb, const std::string& key, const std::string& old,
+           const std::string& value) {
+  return SayChange(
+      verb, "cas", key, false,
+      Transact(verb, Conditional(key, api::TxnPut{.key = key, .value = value}, {.value = old})));
+}
+
+int RunDelIf(const Invocation& verb, const std::string& key, const Condition& condition,
+             bool previous) {
+  return SayChange(
+      verb, "del", key, true,
+      Transact(verb, Conditional(key, api::TxnDelete{.keys = {key, {}}, .previous = previous},
+                                 condition)));
+}
+
+int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
+                bool previous) {
+  client::RangeRead left;
+  const Status status = verb.client->Range(
+      {.from = from, .to = to, .limit = kMaxTxnKeys + 1, .count_only = true}, 0,
+      [](const api::Entry&) {}, &left);
+  if (!status.ok()) {
+    return Reject(verb, "del", status);
+  }
+  Done done{client::Failed(Code::kTooLarge, ""), {}};
+  if (left.count <= kMaxTxnKeys) {
+    done = Transact(verb, {.then = {api::TxnDelete{.keys = {from, to}, .previous = previous}}});
+  }
+  if (!done.returned.parts.empty() && done.returned.parts.front().more) {
+    // The answer had no room for all that was deleted.
+    std::vector<api::Entry>& entries = done.returned.parts.front().entries;
+    entries.clear();
+    const Revision before = done.result.revision - 1;
+    const Status read = verb.client->Range(
+        {.from = from, .to = to, .view = api::View::kAt, .revision = before, .goes_on = true}, 0,
+        [&entries](const api::Entry& entry) { entries.push_back(entry); });
+    if (!read.ok()) {
+      return Reject(verb, "del",
+                    Status::Other("the keys were deleted, but their values can't be read now: " +
+                                  read.message() + "; `cairn get --at " + std::to_string(before) +
+                                  "` reads them"));
+    }
+  }
+  if (done.result.code != Code::kTooLarge) {
+    return SayChange(verb, "del", from, true, std::move(done));
+  }
+  return previous ? Reject(verb, "del",
+                           Status::Usage(
+                               "one transaction can't take so large a range: leave out --prev, or "
+                               "take a smaller one"))
+                  : DelLargeRange(verb, from, to);
+}
+
+int RunTxn(const Invocation& verb, const std::string& text) {
   const Result<api::Transaction> transaction = ParseTransaction(text);
   if (!transaction.ok()) {
-    return Refuse(
-        streams_, json_, "txn",
-        text::WithClause(cairn::Status::Usage(transaction.status().message()), "nothing was sent"));
+    return Reject(
+        verb, "txn",
+        text::WithClause(Status::Usage(transaction.status().message()), "nothing was sent"));
   }
-  const Done done = Transact(transaction.value());
+  const Done done = Transact(verb, transaction.value());
   const client::OperationResult& result = done.result;
   const bool decided = client::IsDecided(result.code);
-  if (json_) {
+  if (verb.json) {
     text::Json json = OperationJson({"txn", {}, {}}, result, false);
     if (decided && !done.lost) {
       json.update(json::ResultJson(done.returned));
     }
-    *streams_.out << text::Dump(json) << "\n";
-    return Written(streams_, result.code);
+    *verb.streams.out << text::Dump(json) << "\n";
+    return Written(verb.streams, result.code);
   }
-  VisitParts(transaction.value(), done.returned, [this](const auto& operation, const auto& part) {
-    *streams_.out << PartText(operation, part);
+  VisitParts(transaction.value(), done.returned, [&verb](const auto& operation, const auto& part) {
+    *verb.streams.out << PartText(operation, part);
     if (IsCut(operation, part)) {
-      *streams_.err << "cairn txn: " << CutText(operation) << "\n";
+      *verb.streams.err << "cairn txn: " << CutText(operation) << "\n";
     }
   });
   if (!result.ok() && result.code != Code::kConditionFailed) {
-    *streams_.err << "cairn txn: " << result.message
-                  << (result.code == Code::kNotFound ? "; nothing was applied" : "") << "\n";
+    *verb.streams.err << "cairn txn: " << result.message
+                      << (result.code == Code::kNotFound ? "; nothing was applied" : "") << "\n";
   } else {
-    *streams_.err << (!result.ok()                    ? "the condition does not hold; "
-                      : transaction->compares.empty() ? ""
-                                                      : "the condition holds; ")
-                  << EffectText(transaction.value(), result.ok(), done.returned)
-                  << DecidedText(result) << (done.lost ? kLost : "") << "\n";
+    *verb.streams.err << (!result.ok()                    ? "the condition does not hold; "
+                          : transaction->compares.empty() ? ""
+                                                          : "the condition holds; ")
+                      << EffectText(transaction.value(), result.ok(), done.returned)
+                      << DecidedText(result) << (done.lost ? kLost : "") << "\n";
   }
-  return Written(streams_, result.code);
+  return Written(verb.streams, result.code);
 }
 
 }  // namespace cairn::cli

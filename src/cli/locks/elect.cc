@@ -50,32 +50,13 @@ int RunCandidate(const Election& election, client::Client* client, const Streams
 
 int RunObserver(const std::string& name, client::Client* client, const Streams& streams,
                 bool json) {
-  const std::string prefix = name + "/";
-  std::optional<Revision> last;
-  while (streams.out->good()) {
-    // Whatever changes after this moment ends the wait below.
-    const client::OperationResult now = client->ReadRevision(prefix);
-    const Result<std::optional<api::Entry>> first =
-        now.ok() ? client::FirstIn(name, client) : Status(now.code, now.message);
-    if (first.status().code() == Code::kUnavailable) {
-      continue;
-    }
-    if (!first.ok()) {
-      return Refuse(streams, json, "elect", first.status());
-    }
-    const std::optional<api::Entry>& holder = first.value();
-    const Revision revision = holder ? holder->created : 0;
-    if (last != revision) {
-      last = revision;
-      Say(streams, json, holder ? std::optional(holder->value) : std::nullopt, revision);
-    }
-    api::RangeCall next{.from = prefix,
-                        .to = api::EndOfPrefix(prefix),
-                        .keys_only = true,
-                        .revision = now.revision};
-    (void)client->NextChanges(&next);
-  }
-  return Written(streams, Code::kOther);
+  const Status status = client::Observe(
+      name, client, [&streams] { return streams.out->good(); },
+      [&](const api::Entry* first) {
+        Say(streams, json, first != nullptr ? std::optional(first->value) : std::nullopt,
+            first != nullptr ? first->created : 0);
+      });
+  return status.ok() ? Written(streams, Code::kOther) : Refuse(streams, json, "elect", status);
 }
 
 }  // namespace cairn::cli

@@ -1,30 +1,225 @@
 #include "cli/proofs/proof_commands.h"
 
+#include <charconv>
+#include <ostream>
+#include <set>
+#include <utility>
+
+#include "chain/checkpoint.h"
 #include "cli/proofs/kept_heads.h"
+#include "cli/proofs/proof_file.h"
+#include "client/proof_client.h"
+#include "storage/files/files.h"
+#include "text/text.h"
 
 namespace cairn::cli {
 namespace {
 
-int Receipt(Verbs& verbs, const Words& words) {
+/// SLOT or SLOT:INDEX.
+Result<api::ReceiptCall> ParsePlace(const std::string& what) {
+  api::ReceiptCall call;
+  const char* const end = what.data() + what.size();
+  auto parsed = std::from_chars(what.data(), end, call.slot);
+  if (parsed.ec == std::errc() && parsed.ptr != end && *parsed.ptr == ':') {
+    parsed = std::from_chars(parsed.ptr + 1, end, call.index);
+  }
+  return parsed.ec == std::errc() && parsed.ptr == end
+             ? Result<api::ReceiptCall>(call)
+             : Status::Usage(text::Quote(what) +
+                             " is no place in the chain: write SLOT or SLOT:INDEX");
+}
+
+std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
+  std::string text;
+  std::string names;
+  for (const auto& [node, signer] : signers) {
+    const chain::Verifier log{cluster_key, chain::SignatureType::kPlain, signer.key};
+    text += "log " + log.Text() + "\n";
+  }
+  for (const auto& [node, signer] : signers) {
+    const std::string name = "node" + std::to_string(node);
+    text +=
+        "witness " + name + " " + chain::VerifierOf(cluster_key, node, signer.key).Text() + "\n";
+    names += " " + name;
+  }
+  return text + "group majority " + std::to_string(QuorumOf(signers.size())) + names +
+         "\nquorum majority\n";
+}
+
+int WriteProof(const Invocation& verb, const std::string& op,
+               const Result<client::HeadMemory::Met>& met, const std::string& file) {
+  const std::string bytes = met.ok() ? chain::FormatProof(met->proof) : "";
+  const Status written = met.ok() && !file.empty()
+                             ? storage::ReplaceFile(storage::AbsolutePath(file), bytes)
+                             : met.status();
+  if (!written.ok()) {
+    return Reject(verb, op, written);
+  }
+  const std::string& key = met->proven.head.head.origin;
+  if (verb.json) {
+    text::Json json{{"op", op}, {"ok", true}, {"cluster_key", key}};
+    json[file.empty() ? "proof" : "file"] = file.empty() ? bytes : file;
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else if (file.empty()) {
+    *verb.streams.out << bytes;
+  } else {
+    *verb.streams.err << "the proof is in " << file << "; who checks it needs the cluster key "
+                      << key << "\n";
+  }
+  if (met->first_use && !verb.json) {
+    *verb.streams.err << "you meet this cluster for the first time: compare its key, " << key
+                      << ", with what others know\n";
+  }
+  return Written(verb.streams, Code::kOk);
+}
+
+/// `what`: SLOT or SLOT:INDEX; empty: the last write of `key`. `file`: empty: standard output.
+int RunReceipt(const Invocation& verb, const std::string& what, const std::string& key,
+               const std::string& file, bool hash_only, const chain::Trusted& trusted) {
+  client::ProofClient proofs(verb.client, trusted);
+  if (!key.empty()) {
+    return WriteProof(verb, "receipt", proofs.ReceiptOf(key, hash_only), file);
+  }
+  const Result<api::ReceiptCall> call = ParsePlace(what);
+  if (!call.ok()) {
+    return Reject(verb, "receipt", call.status());
+  }
+  api::ReceiptCall wanted = call.value();
+  wanted.hash_only = hash_only;
+  return WriteProof(verb, "receipt", proofs.Receipt(wanted), file);
+}
+
+/// Replaces the file by a proof of the same under a newer head.
+int RefreshReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted) {
+  const Result<chain::Proof> proof = ReadProof(file);
+  if (!proof.ok()) {
+    return Reject(verb, "receipt", proof.status());
+  }
+  if (!proof->request) {
+    return Reject(verb, "receipt",
+                  Status::Usage(file + " is the proof of a head: `cairn head` "
+                                       "makes a newer one"));
+  }
+  const api::ReceiptCall call{
+      .slot = proof->slot, .index = proof->request->index, .hash_only = !proof->request->shown};
+  const auto renewed = client::ProofClient(verb.client, trusted).Receipt(call);
+  if (renewed.ok() && renewed->proof.header != proof->header) {
+    return Reject(verb, "receipt",
+                  Status::Integrity("the cluster has another block at slot " +
+                                    std::to_string(proof->slot) + " than " + file +
+                                    ": the file is of another cluster, or somebody rewrote the "
+                                    "history; it stays as it is"));
+  }
+  return WriteProof(verb, "receipt", renewed, file);
+}
+
+/// Prints, or writes into the file, a signed head that covers at least the slot. `older`: it shows
+/// the root at this size; nothing: at that of the remembered head, and it is remembered instead.
+int RunHead(const Invocation& verb, Slot slot, const std::optional<std::uint64_t>& older,
+            const std::string& file, const chain::Trusted& trusted) {
+  client::ProofClient proofs(verb.client, trusted);
+  return WriteProof(verb, "head", older ? proofs.HeadSince(slot, *older) : proofs.Head(slot), file);
+}
+
+/// Has a cluster that has lost its proofs give them again, and prints what verifiers must accept.
+int RecoverKeys(const Invocation& verb) {
+  const client::OperationResult result = verb.client->Prove(api::HeadCall{.recover = true});
+  const Result<chain::Proof> proof =
+      result.ok() ? chain::ParseProof(result.value) : Status(result.code, result.message);
+  if (!proof.ok()) {
+    return Reject(verb, "key", proof.status());
+  }
+  // Nothing is remembered: to accept a recovery is left to each user.
+  const chain::Trusted claimed = chain::ClaimedBy(proof.value());
+  if (const Result<chain::Proven> proven = chain::CheckProof(proof.value(), claimed);
+      !proven.ok()) {
+    return Reject(verb, "key", proven.status());
+  }
+  std::vector<std::string> words;
+  words.reserve(claimed.recoveries.size());
+  for (const auto& [slot, hash] : claimed.recoveries) {
+    words.push_back(std::to_string(slot) + ":" + hash.Hex());
+  }
+  if (verb.json) {
+    const text::Json json{
+        {"op", "key"}, {"ok", true}, {"cluster_key", claimed.cluster_key}, {"recoveries", words}};
+    *verb.streams.out << text::Dump(json) << "\n";
+    return Written(verb.streams, Code::kOk);
+  }
+  *verb.streams.err << (words.empty()
+                            ? "the cluster gives proofs, and needs no recovery\n"
+                            : "the cluster gives proofs; tell all who check new ones to add:\n");
+  for (const std::string& word : words) {
+    *verb.streams.out << "--accept-recovery " << word << "\n";
+  }
+  return Written(verb.streams, Code::kOk);
+}
+
+enum class KeyForm : std::uint8_t { kKey, kSigners, kPolicy };
+
+int PrintClusterKey(const Invocation& verb, KeyForm form) {
+  std::set<std::string> keys;
+  Signers signers;
+  Slot newest = 0;
+  for (const client::NodeReport& node : verb.client->StatusOfAll()) {
+    if (node.report && !node.report->cluster_key.empty()) {
+      keys.insert(node.report->cluster_key);
+      if (node.report->replica.applied >= newest) {
+        newest = node.report->replica.applied;
+        signers = node.report->signers;
+      }
+    }
+  }
+  if (keys.size() != 1) {
+    return Reject(
+        verb, "key",
+        keys.empty()
+            ? Status::Unavailable("no node that answers knows a cluster key: all nodes must be up "
+                                  "once with a program that can prove things")
+            : Status::Integrity("the nodes name different cluster keys: " + text::JoinWords(keys)));
+  }
+  const std::string& key = *keys.begin();
+  std::vector<std::string> lines;
+  for (const auto& [node, signer] : signers) {
+    lines.push_back(chain::VerifierOf(key, node, signer.key).Text());
+  }
+  if (verb.json) {
+    *verb.streams.out << text::Dump({{"cluster_key", key},
+                                     {"vkeys", lines},
+                                     {"policy", PolicyText(key, signers)}})
+                      << "\n";
+  } else if (form == KeyForm::kKey) {
+    *verb.streams.out << key << "\n";
+  } else if (form == KeyForm::kPolicy) {
+    *verb.streams.out << PolicyText(key, signers);
+  } else {
+    for (const std::string& line : lines) {
+      *verb.streams.out << line << "\n";
+    }
+  }
+  return Written(verb.streams, Code::kOk);
+}
+
+int Receipt(const Invocation& verb, const Words& words) {
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
   if (!trusted.ok()) {
-    return verbs.Reject("receipt", trusted.status());
+    return Reject(verb, "receipt", trusted.status());
   }
   if (words.what == "refresh") {
     return words.key.empty() && !words.file.empty()
-               ? verbs.RefreshReceipt(words.file, trusted.value())
-               : verbs.Reject("receipt", Status::Usage("write `cairn receipt refresh FILE`"));
+               ? RefreshReceipt(verb, words.file, trusted.value())
+               : Reject(verb, "receipt", Status::Usage("write `cairn receipt refresh FILE`"));
   }
   if (words.what.empty() == words.key.empty()) {
-    return verbs.Reject("receipt", Status::Usage("write SLOT, SLOT:INDEX or --of KEY"));
+    return Reject(verb, "receipt", Status::Usage("write SLOT, SLOT:INDEX or --of KEY"));
   }
-  return verbs.Receipt(words.what, words.key, words.file, words.hash_only, trusted.value());
+  return RunReceipt(verb, words.what, words.key, words.file, words.hash_only, trusted.value());
 }
 
-int Head(Verbs& verbs, const Words& words) {
+int Head(const Invocation& verb, const Words& words) {
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  return trusted.ok() ? verbs.Head(words.from, words.older, words.file, trusted.value())
-                      : verbs.Reject("head", trusted.status());
+  return trusted.ok() ? RunHead(verb, words.from, words.older, words.file, trusted.value())
+                      : Reject(verb, "head", trusted.status());
 }
 
 void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -56,24 +251,29 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
 }
 
 void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto form = std::make_shared<Verbs::KeyForm>(Verbs::KeyForm::kKey);
-  CLI::App* key =
-      AddVerb(app, context, "key", "Print the cluster key, with which proofs are checked",
-              std::make_shared<Words>(),
-              [form](Verbs& verbs, const Words&) { return verbs.ClusterKey(*form); });
+  auto form = std::make_shared<KeyForm>(KeyForm::kKey);
+  CLI::App* key = AddVerb(
+      app, context, "key", "Print the cluster key, with which proofs are checked",
+      std::make_shared<Words>(),
+      [form](const Invocation& verb, const Words&) { return PrintClusterKey(verb, *form); });
   CLI::Option* signers = key->add_flag_callback(
-      "--vkeys", [form] { *form = Verbs::KeyForm::kSigners; }, "the keys of the members");
+      "--vkeys", [form] { *form = KeyForm::kSigners; }, "the keys of the members");
   key->add_flag_callback(
-         "--policy", [form] { *form = Verbs::KeyForm::kPolicy; },
+         "--policy", [form] { *form = KeyForm::kPolicy; },
          "a policy that makes other programs demand a majority (C2SP, tlog-policy)")
       ->excludes(signers);
   AddVerb(key, context, "recover",
           "Give proofs again after a majority of the signing keys is lost, marked as a recovery",
           std::make_shared<Words>(),
-          [](Verbs& verbs, const Words&) { return verbs.RecoverKeys(); });
+          [](const Invocation& verb, const Words&) { return RecoverKeys(verb); });
 }
 
 }  // namespace
+
+int SaveReceipt(const Invocation& verb, const std::string& file) {
+  return WriteProof(verb, "receipt",
+                    client::ProofClient(verb.client, {}).Receipt(verb.client->last_write()), file);
+}
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddReceipt(app, context);

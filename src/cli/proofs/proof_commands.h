@@ -9,5 +9,7 @@
 namespace cairn::cli {
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
+/// Writes the receipt of the last write of this invocation into the file.
+int SaveReceipt(const Invocation& verb, const std::string& file);
 
 }  // namespace cairn::cli

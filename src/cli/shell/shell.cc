@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "client/admin.h"
 #include "json/entry_json.h"
 #include "render/entry_text.h"
 #include "render/transaction_text.h"
@@ -278,14 +279,15 @@ Shell::Reply Shell::RunChain(const Arguments& arguments) {
   Reply reply;
   reply.asked.op = "chain";
   text::Json blocks = text::Json::array();
-  const Status status = client_->Chain(options.node, options.from.value_or(0), options.to,
-                                       [&](const Block& block, Slot /*decided*/) {
-                                         if (json_) {
-                                           blocks.push_back(BlockJson(block, client_->cluster()));
-                                         } else {
-                                           print_(BlockText(block, client_->cluster()));
-                                         }
-                                       });
+  const Status status =
+      client::ReadChain(*client_, options.node, options.from.value_or(0), options.to,
+                        [&](const Block& block, Slot /*decided*/) {
+                          if (json_) {
+                            blocks.push_back(BlockJson(block, client_->cluster()));
+                          } else {
+                            print_(BlockText(block, client_->cluster()));
+                          }
+                        });
   reply.result = client::ResultOf(status);
   reply.more["blocks"] = std::move(blocks);
   return reply;
@@ -360,8 +362,8 @@ Shell::Reply Shell::RunStop(const StopVerb& verb, const Arguments& arguments) {
   }
   const Result<api::FaultCall> call =
       ParseStop(verb, Arguments(arguments.begin() + 1, arguments.end()));
-  return FaultReply(verb.name,
-                    call.ok() ? client_->Fault(node->front(), call.value()) : call.status());
+  return FaultReply(verb.name, call.ok() ? client::Command(*client_, node->front(), call.value())
+                                         : call.status());
 }
 
 Shell::Reply Shell::FaultReply(const char* op, const Result<std::string>& done) {
@@ -389,7 +391,7 @@ Shell::Reply Shell::ChangeLink(const char* op, api::FaultCall::Kind kind,
   if (!ids.ok() || ids->size() != 2) {
     return WrongForm(op);
   }
-  return FaultReply(op, client_->FaultLink(kind, ids.value()[0], ids.value()[1]));
+  return FaultReply(op, client::FaultLink(*client_, kind, ids.value()[0], ids.value()[1]));
 }
 
 Shell::Reply Shell::RunFailProcess(const Arguments& arguments) {
@@ -397,7 +399,7 @@ Shell::Reply Shell::RunFailProcess(const Arguments& arguments) {
   if (!ids.ok() || ids->size() != 1) {
     return WrongForm("failProcess");
   }
-  return FaultReply("failProcess", client_->FailProcess(ids.value()[0]));
+  return FaultReply("failProcess", client::FailProcess(*client_, ids.value()[0]));
 }
 
 Shell::Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal)

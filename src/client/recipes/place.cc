@@ -1,6 +1,7 @@
 #include "client/recipes/place.h"
 
 #include <charconv>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -98,16 +99,37 @@ Result<bool> Place::IsFirst() {
   return false;
 }
 
-Result<std::optional<api::Entry>> FirstIn(const std::string& queue, Client* client) {
+Status Observe(const std::string& queue, Client* client, const std::function<bool()>& goes_on,
+               const std::function<void(const api::Entry*)>& see) {
   const std::string prefix = queue + "/";
-  std::optional<api::Entry> first;
-  const Status status = client->Range(
-      {.from = prefix, .to = api::EndOfPrefix(prefix)}, 0, [&](const api::Entry& entry) {
-        if (IsPlace(entry, prefix) && (!first || entry.created < first->created)) {
-          first = entry;
-        }
-      });
-  return status.ok() ? Result<std::optional<api::Entry>>(std::move(first)) : status;
+  std::optional<Revision> last;
+  while (goes_on()) {
+    api::RangeCall range{.from = prefix, .to = api::EndOfPrefix(prefix)};
+    std::optional<api::Entry> first;
+    RangeRead read;
+    Status status = client->Range(
+        range, 0,
+        [&](const api::Entry& entry) {
+          if (IsPlace(entry, prefix) && (!first || entry.created < first->created)) {
+            first = entry;
+          }
+        },
+        &read);
+    if (status.code() == Code::kUnavailable) {
+      continue;
+    }
+    if (!status.ok()) {
+      return status;
+    }
+    if (const Revision created = first ? first->created : 0; last != created) {
+      last = created;
+      see(first ? &*first : nullptr);
+    }
+    range.keys_only = true;
+    range.revision = read.revision;
+    (void)client->NextChanges(&range);
+  }
+  return Status::Ok();
 }
 
 }  // namespace cairn::client

@@ -8,7 +8,6 @@
 // yet know that it has lost the lock (Kleppmann 2016). The place is lost with its lease, or if somebody deletes its key.
 
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "client/recipes/kept_lease.h"
@@ -39,7 +38,9 @@ class Place {
   Revision revision_ = 0;
 };
 
-/// The first place of the queue, with its value; nothing if the queue is empty.
-[[nodiscard]] Result<std::optional<api::Entry>> FirstIn(const std::string& queue, Client* client);
+/// Calls `see` with the first place of the queue (null: the queue is empty), now and whenever it changes.
+/// It waits for a cluster that is unavailable. `goes_on` is asked about every second; false ends it.
+Status Observe(const std::string& queue, Client* client, const std::function<bool()>& goes_on,
+               const std::function<void(const api::Entry* first)>& see);
 
 }  // namespace cairn::client

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "client/library.h"
+#include "client/library/library.h"
 #include "tests/chain/proof_stage.h"
 #include "tests/client/fake_cluster.h"
 

@@ -1,5 +1,5 @@
 #pragma once
-// The implementation of cairn/client.h: one thread owns the client and executes the queued jobs, as
+// The thread of a cairn::Client. It owns the client and executes the queued jobs, as
 // many at once as fit into a batch.
 
 #include <condition_variable>
@@ -11,32 +11,32 @@
 #include "client/cairn/client.h"
 #include "client/client.h"
 
-namespace cairn {
+namespace cairn::client {
 
-class Client::Impl {
+class Worker {
  public:
-  Impl(config::Cluster cluster, client::Options options, client::Environment environment,
-       bool spread_ranges = false);
-  /// As ~Client.
-  ~Impl();
-  Impl(const Impl&) = delete;
-  Impl& operator=(const Impl&) = delete;
+  Worker(config::Cluster cluster, Options options, Environment environment,
+         bool spread_ranges = false);
+  /// As ~cairn::Client.
+  ~Worker();
+  Worker(const Worker&) = delete;
+  Worker& operator=(const Worker&) = delete;
 
   /// `done` is called once.
-  void Add(client::Operation operation, std::function<void(Reply)> done);
+  void Add(Operation operation, std::function<void(cairn::Client::Reply)> done);
   /// Runs the task on the client's thread and waits until it ends. False if the client is closed.
-  bool Do(const std::function<void(client::Client&)>& task);
+  bool Do(const std::function<void(Client&)>& task);
   /// The same for a range, which any node can serve.
-  bool Read(const std::function<void(client::Client&)>& task);
+  bool Read(const std::function<void(Client&)>& task);
   /// Another client of the same cluster, with connections of its own.
-  [[nodiscard]] std::unique_ptr<client::Client> Another() const {
-    return std::make_unique<client::Client>(client_.cluster(), options_, environment_);
+  [[nodiscard]] std::unique_ptr<Client> Another() const {
+    return std::make_unique<Client>(client_.cluster(), options_, environment_);
   }
 
  private:
   struct Job {
-    client::Operation operation;
-    std::function<void(Reply)> done;
+    Operation operation;
+    std::function<void(cairn::Client::Reply)> done;
     std::function<void()> task;  // instead of an operation
     std::function<void()> skip;  // called if the task is not run
   };
@@ -45,11 +45,11 @@ class Client::Impl {
   std::deque<Job> Take();
   void RunAll(std::deque<Job> jobs);
 
-  const client::Options options_;
+  const Options options_;
   const bool spread_ranges_;
-  std::size_t reads_ = 0;                  // the thread's own
-  const client::Environment environment_;  // as it was before the client used it
-  client::Client client_;
+  std::size_t reads_ = 0;          // the thread's own
+  const Environment environment_;  // as it was before the client used it
+  Client client_;
   std::mutex mutex_;
   std::condition_variable news_;
   std::deque<Job> jobs_;
@@ -58,4 +58,4 @@ class Client::Impl {
   std::thread thread_;  // Last: it uses the rest.
 };
 
-}  // namespace cairn
+}  // namespace cairn::client

@@ -1,4 +1,4 @@
-#include "client/library.h"
+#include "client/library/library.h"
 
 #include <gtest/gtest.h>
 

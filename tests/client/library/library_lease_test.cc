@@ -5,7 +5,7 @@
 #include <atomic>
 
 #include "client/fake_cluster.h"
-#include "client/library.h"
+#include "client/library/library.h"
 
 namespace cairn {
 namespace {

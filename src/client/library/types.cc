@@ -1,4 +1,4 @@
-#include "client/library_types.h"
+#include "client/library/types.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,0 +1,202 @@
+#include "cli/data/key_verbs.h"
+
+#include <algorithm>
+#include <ostream>
+#include <utility>
+
+#include "api/compaction.h"
+#include "common/limits.h"
+#include "json/entry_json.h"
+#include "render/entry_text.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+std::string ChangeText(const api::Entry& change) {
+  return "revision " + std::to_string(change.revision) + (change.deleted() ? "  del " : "  put ") +
+         EntryText(change, !change.deleted());
+}
+
+void SayThatItWaits(std::ostream& err, const std::string& why) {
+  err << "cairn watch: " << why << "; it goes on as soon as a node answers\n";
+}
+
+std::optional<api::RangePart> ReadBefore(const Invocation& verb, const api::Entry& change) {
+  client::OperationResult result = verb.client->ReadBefore(change);
+  if (result.code == Code::kUnavailable) {
+    SayThatItWaits(*verb.streams.err, result.message);
+  }
+  while (result.code == Code::kUnavailable) {
+    result = verb.client->ReadBefore(change);
+  }
+  return result.ok() ? std::optional(result.range) : std::nullopt;
+}
+
+void SayWatched(const Invocation& verb, const api::Entry& change, bool previous) {
+  const std::optional<api::RangePart> before = previous ? ReadBefore(verb, change) : std::nullopt;
+  const api::Entry* const replaced =
+      before && !before->entries.empty() ? &before->entries.front() : nullptr;
+  if (!verb.json && verb.streams.to_terminal) {
+    std::string text = ChangeText(change);
+    if (replaced != nullptr) {
+      text.insert(text.size() - 1, ", was " + text::Quote(replaced->value, kMaxValueBytes));
+    }
+    *verb.streams.out << text;
+    return;
+  }
+  text::Json json = ChangeJson(change, config::AuthorText(verb.client->cluster(), change.author));
+  if (before) {
+    json["previous"] = replaced == nullptr ? text::Json(nullptr) : json::EntryJson(*replaced, true);
+  }
+  *verb.streams.out << text::Dump(json) << "\n";
+}
+
+}  // namespace
+
+int RunPut(const Invocation& verb, const std::string& key, const std::string& value) {
+  const Result<std::string> bytes = value == "-" ? ReadInput(verb, "the value") : value;
+  const client::OperationResult result =
+      bytes.ok() ? verb.client->Put(key, bytes.value()) : client::ResultOf(bytes.status());
+  return Finish(verb, {"put", key, {}}, result, "decided at slot " + std::to_string(result.slot));
+}
+
+int RunGet(const Invocation& verb, const std::string& key, bool raw, NodeId stale_node) {
+  client::OperationResult result = verb.json         ? verb.client->GetEntry(key, stale_node)
+                                   : stale_node == 0 ? verb.client->Get(key)
+                                                     : verb.client->GetStale(stale_node, key);
+  Asked asked{"get", key, {}};
+  if (verb.json) {
+    if (result.ok()) {
+      asked.value = result.value;
+    }
+    if (result.node != 0 && (stale_node != 0 || result.leader == 0)) {
+      result.leader = verb.client->LeaderAt(result.node);  // the reply with an entry names none
+    }
+    text::Json json = OperationJson(asked, result, true);
+    json["entry"] = result.range.entries.empty()
+                        ? text::Json(nullptr)
+                        : json::EntryJson(result.range.entries.front(), false);
+    *verb.streams.out << text::Dump(json) << "\n";
+    return Written(verb.streams, result.code);
+  }
+  if (result.ok()) {
+    *verb.streams.out << (raw ? result.value : ShownValue(verb.streams, result.value) + "\n");
+  }
+  return Finish(verb, asked, result, "");
+}
+
+int RunRange(const Invocation& verb, const api::RangeCall& range, NodeId stale_node,
+             bool descending) {
+  client::RangeRead read;
+  text::Json last;  // an entry that is not yet printed
+  const auto print_last = [&] {
+    if (!last.is_null()) {
+      *verb.streams.out << text::Dump(last) << "\n";
+    }
+  };
+  const auto print = [&](const api::Entry& entry) {
+    if (verb.json) {
+      print_last();
+      last = json::EntryJson(entry, !range.keys_only);
+    } else {
+      *verb.streams.out << EntryText(entry, !range.keys_only);
+    }
+  };
+  const Status status = descending ? verb.client->RangeDescending(range, stale_node, print, &read)
+                                   : verb.client->Range(range, stale_node, print, &read);
+  const text::Json at{{"slot", read.slot}, {"revision", read.revision}};
+  if (read.next && verb.json) {
+    last["more"] = at;
+    last["more"]["next"] = text::BytesJson(*read.next);
+  }
+  print_last();
+  if (!status.ok()) {
+    Reject(verb, "get", status);
+  } else if (range.count_only && verb.json) {
+    text::Json json{{"count", read.count}};
+    json.update(at);
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else if (range.count_only) {
+    *verb.streams.out << read.count << "\n";
+  } else if (read.next && !verb.json) {
+    *verb.streams.err << "there are more keys, the next one is " << text::Quote(*read.next)
+                      << "; --at " << read.revision << " shows them as they were now\n";
+  }
+  return Written(verb.streams, status.code());
+}
+
+int RunDel(const Invocation& verb, const std::string& key) {
+  const client::OperationResult result = verb.client->Del(key);
+  return Finish(verb, {"del", key, {}}, result, "decided at slot " + std::to_string(result.slot));
+}
+
+int RunGetAt(const Invocation& verb, const api::RangeCall& call, bool raw, NodeId stale_node) {
+  api::RangeCall range = call;
+  range.stale = stale_node != 0;
+  client::OperationResult result = verb.client->ReadPart(range, stale_node);
+  if (result.ok() && result.range.entries.empty()) {
+    result.code = Code::kNotFound;
+    result.message = "there was no key " + text::Quote(call.from) + " at revision " +
+                     std::to_string(call.revision);
+  }
+  if (!result.ok()) {
+    return Finish(verb, {"get", call.from, {}}, result, "");
+  }
+  const api::Entry& entry = result.range.entries.front();
+  *verb.streams.out << (verb.json ? text::Dump(json::EntryJson(entry, true)) + "\n"
+                        : raw     ? entry.value
+                                  : ShownValue(verb.streams, entry.value) + "\n");
+  return Written(verb.streams, Code::kOk);
+}
+
+int RunHistory(const Invocation& verb, const std::string& key, std::uint64_t limit) {
+  const client::OperationResult result =
+      verb.client->History(key, limit, [&verb](const api::Entry& version) {
+        const std::string author = config::AuthorText(verb.client->cluster(), version.author);
+        *verb.streams.out << (verb.json ? text::Dump(ChangeJson(version, author)) + "\n"
+                                        : VersionText(version, author));
+      });
+  return result.ok() ? Written(verb.streams, Code::kOk)
+                     : Finish(verb, {"history", key, {}}, result, "");
+}
+
+int RunCompact(const Invocation& verb, Revision first) {
+  return Finish(verb, {"compact", {}, {}},
+                verb.client->Do({Op::kCompact, {}, api::EncodeCompaction(first)}),
+                "reads begin at revision " + std::to_string(first) + " from now on");
+}
+
+int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<Revision>& first,
+             bool previous) {
+  if (first) {
+    range.revision = std::max(*first, Revision{1}) - 1;
+  } else {
+    const client::OperationResult now = verb.client->ReadRevision(range.from);
+    if (!now.ok()) {
+      return Finish(verb, {"watch", range.from, {}}, now, "");
+    }
+    range.revision = now.revision;
+    range.goes_on = true;
+  }
+  *verb.streams.err << "watches from revision " << range.revision + 1 << " on; Ctrl-C ends it\n";
+  range.reads_previous = previous;
+  bool reached = true;
+  while (verb.streams.out->good()) {
+    const client::OperationResult result = verb.client->NextChanges(&range);
+    if (result.ok()) {
+      for (const api::Entry& change : result.range.entries) {
+        SayWatched(verb, change, previous);
+      }
+      verb.streams.out->flush();
+    } else if (result.code != Code::kUnavailable) {
+      return Finish(verb, {"watch", range.from, {}}, result, "");
+    } else if (reached) {
+      SayThatItWaits(*verb.streams.err, result.message);
+    }
+    reached = result.ok();
+  }
+  return Written(verb.streams, Code::kOther);
+}
+
+}  // namespace cairn::cli

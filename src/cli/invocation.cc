@@ -1,0 +1,36 @@
+#include "cli/invocation.h"
+
+#include <ostream>
+#include <utility>
+
+#include "common/limits.h"
+
+namespace cairn::cli {
+
+Result<std::string> ReadInput(const Invocation& verb, const std::string& what) {
+  // Of an input that is too long, only enough to detect that.
+  Result<std::string> value = verb.streams.read(kMaxValueBytes + 1);
+  if (!value.ok()) {
+    return Status::Other("can't read " + what + " from standard input: " +
+                         value.status().message() + "; nothing was sent");
+  }
+  return value->size() <= kMaxValueBytes
+             ? std::move(value)
+             : Status::Usage(what + " on standard input has more than " +
+                             std::to_string(kMaxValueBytes) +
+                             " bytes (1 MiB), the limit; nothing was sent");
+}
+
+int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
+           const std::string& note) {
+  if (verb.json) {
+    *verb.streams.out << text::Dump(OperationJson(asked, result, false)) << "\n";
+  } else if (!result.ok()) {
+    *verb.streams.err << "cairn " << asked.op << ": " << result.message << "\n";
+  } else if (!note.empty()) {
+    *verb.streams.err << note << "\n";
+  }
+  return Written(verb.streams, result.code);
+}
+
+}  // namespace cairn::cli

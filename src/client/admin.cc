@@ -1,0 +1,170 @@
+#include "client/admin.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chain/block_format.h"
+
+namespace cairn::client {
+namespace {
+
+/// Checks that the part continues the chain after `previous`, from slot `next` on.
+Status CheckPart(const api::ChainPart& part, const BlockPtr& previous, Slot next) {
+  BlockPtr before = previous;
+  for (const BlockPtr& block : part.blocks) {
+    if (block->slot() != next) {
+      return Status::Integrity("the node sent block " + std::to_string(block->slot()) +
+                               " where block " + std::to_string(next) +
+                               " belongs; run `cairn verify` on its directory");
+    }
+    if (before != nullptr) {
+      if (Status status = chain::VerifyLink(*before, *block); !status.ok()) {
+        return status;
+      }
+    }
+    before = block;
+    ++next;
+  }
+  return Status::Ok();
+}
+
+Result<NodeId> FirstThatAnswers(Client& client) {
+  const std::vector<NodeReport> reports = client.StatusOfAll();
+  const auto answers = [&reports](NodeId node) {
+    return std::any_of(reports.begin(), reports.end(), [node](const NodeReport& report) {
+      return report.node == node && report.report;
+    });
+  };
+  if (answers(client.preferred())) {
+    return client.preferred();
+  }
+  for (const NodeReport& report : reports) {
+    if (report.report) {
+      return report.node;
+    }
+  }
+  return Status::Unavailable("no node of " + client.cluster().path +
+                             " answers; start them with `cairn server ID`");
+}
+
+}  // namespace
+
+Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
+                 const std::function<void(const Block&, Slot)>& visit) {
+  const bool any_node = node == 0;
+  if (any_node) {
+    const Result<NodeId> first = FirstThatAnswers(client);
+    if (!first.ok()) {
+      return first.status();
+    }
+    node = first.value();
+  }
+  if (to && *to < from) {
+    return Status::Usage("--from " + std::to_string(from) + " is after --to " +
+                         std::to_string(*to) + "; write the smaller slot first");
+  }
+  Slot next = from;
+  Slot last = from;  // The first part says how far the chain reaches.
+  BlockPtr previous;
+  const auto ask = [&] {
+    Result<api::ReplyBody> reply = client.Ask(node, api::ChainCall{next, last}, true);
+    const std::vector<config::NodeAddress>& nodes = client.cluster().nodes;
+    for (auto other = nodes.begin(); any_node && IsNotReady(reply) && other != nodes.end();
+         ++other) {
+      Result<api::ReplyBody> its = client.Ask(other->id, api::ChainCall{next, last}, true);
+      const auto* part = its.ok() ? std::get_if<api::ChainPart>(&its.value()) : nullptr;
+      if (part != nullptr && part->tip >= last) {
+        node = other->id;
+        reply = std::move(its);
+      }
+    }
+    return reply;
+  };
+  while (next <= last) {
+    const Result<api::ChainPart> part = Expect<api::ChainPart>(client.AskUntilReady(ask));
+    if (!part.ok()) {
+      return part.status();
+    }
+    if (next == from && previous == nullptr) {
+      last = std::min(to.value_or(part->tip), part->tip);
+      if (part->tip < from) {
+        return Status::NotFound("node " + std::to_string(node) + " has no block " +
+                                std::to_string(from) + "; its newest one is " +
+                                std::to_string(part->tip));
+      }
+    }
+    if (Status status = CheckPart(part.value(), previous, next); !status.ok()) {
+      return status;
+    }
+    if (part->blocks.empty()) {
+      return Status::Other("node " + std::to_string(node) + " gave no block at slot " +
+                           std::to_string(next) + "; its chain may have changed meanwhile");
+    }
+    for (const BlockPtr& block : part->blocks) {
+      visit(*block, part->decided);
+    }
+    previous = part->blocks.back();
+    next = previous->slot() + 1;
+  }
+  return Status::Ok();
+}
+
+Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call) {
+  // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
+  // life.
+  if (Status status = client.Hello(node); !status.ok()) {
+    return status;
+  }
+  const Result<api::FaultDone> done = Expect<api::FaultDone>(client.Ask(node, call, false));
+  if (!done.ok()) {
+    return done.status();
+  }
+  return done->words;
+}
+
+Result<std::string> Reload(Client& client, NodeId node) {
+  Result<std::string> done = Command(client, node, api::ReloadCall{});
+  // What changes this client's own table ends its connection, and the answer is lost.
+  if (done.status().code() == Code::kUnavailable && client.Hello(node).ok()) {
+    done = Command(client, node, api::ReloadCall{});
+  }
+  return done;
+}
+
+Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
+  for (const NodeId node : {a, b}) {
+    if (Status status = client.CheckNode(node); !status.ok()) {
+      return status;
+    }
+  }
+  if (a == b) {
+    return Status::Usage("a link has two ends; name two different nodes");
+  }
+  Result<std::string> done = Command(client, a, api::FaultCall{kind, a, b, 0});
+  if (done.status().code() == Code::kUnavailable) {
+    done = Command(client, b, api::FaultCall{kind, b, a, 0});
+  }
+  return done;
+}
+
+Result<std::string> FailProcess(Client& client, NodeId node) {
+  if (Status status = client.Hello(node); !status.ok()) {
+    return status;
+  }
+  const Result<api::FaultDone> done = Expect<api::FaultDone>(
+      client.Ask(node, api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0}, false));
+  Link& link = client.link(node);
+  if (done.ok()) {
+    return done->words;
+  }
+  if (done.status().code() != Code::kUnavailable) {
+    return done.status();
+  }
+  if (link.Connected()) {
+    return Status::Unknown(config::NodeText(link.address()) +
+                           " was told to fail, still stands and did not answer");
+  }
+  return "node " + std::to_string(node) + " was told to fail, and its connection is gone";
+}
+
+}  // namespace cairn::client

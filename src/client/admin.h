@@ -1,0 +1,27 @@
+#pragma once
+// What an operator asks of a single node: its chain, a fault, or a reload of its keys.
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "client/client.h"
+
+namespace cairn::client {
+
+/// Visits the blocks from..to of one node (0: the first that answers) in order; without `to`, up
+/// to the node's tip. `decided` is the last slot that the node knows as decided. Each part must
+/// arrive within the timeout. Integrity if the blocks that the node sends are no chain.
+Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
+                 const std::function<void(const Block& block, Slot decided)>& visit);
+
+/// Sends a call, such as a fault (node/faults/stops.h), at most once. Returns the text of the reply.
+Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call);
+/// Has the node read the keys and clients of its cluster file again.
+Result<std::string> Reload(Client& client, NodeId node);
+/// Sends failLink or fixLink to either end of the link.
+Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b);
+/// Ends the node's process at once. The node can't answer, so a missing answer means success.
+Result<std::string> FailProcess(Client& client, NodeId node);
+
+}  // namespace cairn::client

@@ -1,0 +1,383 @@
+#include "client/library/library.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "api/operation.h"
+#include "api/range.h"
+#include "api/transaction_format.h"
+#include "chain/checkpoint.h"
+#include "chain/proof_check.h"
+#include "client/admin.h"
+#include "client/library/types.h"
+#include "client/link/acquaintance.h"
+#include "client/proof_client.h"
+#include "common/limits.h"
+#include "config/own_key.h"
+#include "keys/key.h"
+#include "text/lines.h"
+
+namespace cairn {
+namespace {
+
+api::RangeCall RangeOf(const Client::Keys& keys) {
+  return {.from = keys.key, .to = keys.end.value_or(api::KeyAfter(keys.key))};
+}
+
+Client::Reply RangeReply(const cairn::Status& status, const client::RangeRead& read) {
+  Client::Reply reply = ReplyOf(status);
+  reply.slot = read.slot;
+  reply.revision = read.revision;
+  return reply;
+}
+
+cairn::Status CheckLife(std::chrono::seconds life) {
+  return life.count() < api::kMinLeaseSeconds || life.count() > api::kMaxLeaseSeconds
+             ? cairn::Status::Usage("a lease lives for 1 s to 365 days")
+             : cairn::Status::Ok();
+}
+
+/// Makes a lease with connections of its own, and sets `lease` if `take` succeeds.
+Client::Reply Hold(const Client::Impl& impl, const Client::LeaseOptions& options,
+                   std::unique_ptr<Lease>* lease, const std::function<Status(Lease::Impl&)>& take) {
+  if (const Status wrong = CheckLife(options.life); !wrong.ok()) {
+    return ReplyOf(wrong);
+  }
+  auto held = std::make_unique<Lease::Impl>(impl.Another(), options.life, options.lost);
+  const Status status = take(*held);
+  if (status.ok()) {
+    *lease = std::make_unique<Lease>(std::move(held));
+  }
+  return ReplyOf(status);
+}
+
+}  // namespace
+std::unique_ptr<Client> Client::Open(const Options& options, std::string* error) {
+  keys::InitSodium();
+  const auto fail = [error](const cairn::Status& status) {
+    if (error != nullptr) {
+      *error = status.message();
+    }
+    return nullptr;
+  };
+  const Result<std::string> path = config::FindClusterFile(options.cluster_file);
+  if (!path.ok()) {
+    return fail(path.status());
+  }
+  Result<config::Cluster> cluster = config::LoadCluster(path.value());
+  if (!cluster.ok()) {
+    return fail(cluster.status());
+  }
+  cluster = config::WithClientKey(std::move(cluster).value(), options.key_file);
+  if (!cluster.ok()) {
+    return fail(cluster.status());
+  }
+  if (options.timeout.count() <= 0) {
+    return fail(cairn::Status::Usage("the time-out must be more than 0"));
+  }
+  if (options.preferred_node != 0 && cluster->Find(options.preferred_node) == nullptr) {
+    return fail(cairn::Status::Usage("there is no node " + std::to_string(options.preferred_node) +
+                                     " in " + cluster->path));
+  }
+  client::Options inner;
+  inner.timeout = static_cast<Micros>(options.timeout.count());
+  inner.preferred = options.preferred_node;
+  client::Environment environment = client::RememberingEnvironment(cluster.value());
+  return std::make_unique<Client>(std::make_unique<Impl>(
+      std::move(cluster).value(), inner, std::move(environment), options.spread_ranges));
+}
+
+Client::Client(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Client::~Client() = default;
+
+Client::Reply Client::Put(const std::string& key, const std::string& value) {
+  return RunAsync({Operation::Kind::kPut, key, value}).get();
+}
+
+Client::Reply Client::Del(const std::string& key) {
+  return RunAsync({Operation::Kind::kDel, key, {}}).get();
+}
+
+Client::Reply Client::Get(const std::string& key) {
+  return RunAsync({Operation::Kind::kGet, key, {}}).get();
+}
+
+Client::TransactionReply Client::Transact(const Transaction& transaction) {
+  return TransactAsync(transaction).get();
+}
+
+std::future<Client::TransactionReply> Client::TransactAsync(const Transaction& transaction) {
+  auto promise = std::make_shared<std::promise<TransactionReply>>();
+  std::future<TransactionReply> future = promise->get_future();
+  impl_->Add({Op::kTxn, {}, api::EncodeTransaction(TransactionOf(transaction))},
+             [promise](Reply reply) {
+               const auto returned = api::DecodeResult(std::exchange(reply.value, {}));
+               TransactionReply done{std::move(reply), {}};
+               if (returned.ok()) {
+                 for (const api::TxnPart& part : returned->parts) {
+                   done.results.push_back({part.count, part.more, {}});
+                   std::ranges::transform(part.entries,
+                                          std::back_inserter(done.results.back().entries), EntryOf);
+                 }
+               }
+               promise->set_value(std::move(done));
+             });
+  return future;
+}
+
+std::string Client::EndOfPrefix(const std::string& prefix) { return api::EndOfPrefix(prefix); }
+
+std::vector<Client::Reply> Client::Run(const std::vector<Operation>& operations) {
+  std::vector<Reply> replies;
+  replies.reserve(operations.size());
+  impl_->Do([&](client::Client& client) {
+    std::vector<client::Operation> inner;
+    inner.reserve(operations.size());
+    for (const Operation& operation : operations) {
+      inner.push_back(OperationOf(operation));
+    }
+    for (client::OperationResult& result : client.Run(inner)) {
+      replies.push_back(ReplyOf(std::move(result)));
+    }
+  });
+  replies.resize(operations.size(), Closed());
+  return replies;
+}
+
+std::future<Client::Reply> Client::RunAsync(Operation operation) {
+  auto promise = std::make_shared<std::promise<Reply>>();
+  std::future<Reply> future = promise->get_future();
+  RunAsync(std::move(operation), [promise](Reply reply) { promise->set_value(std::move(reply)); });
+  return future;
+}
+
+void Client::RunAsync(Operation operation, std::function<void(Reply)> done) {
+  impl_->Add(OperationOf(std::move(operation)), std::move(done));
+}
+
+std::vector<Client::NodeStatus> Client::Status() {
+  std::vector<NodeStatus> all;
+  impl_->Do([&all](client::Client& client) {
+    for (const client::NodeReport& report : client.StatusOfAll()) {
+      all.push_back(StatusOf(report));
+    }
+  });
+  return all;
+}
+
+Client::Reply Client::Chain(unsigned node, std::uint64_t first, std::uint64_t last,
+                            const std::function<void(const Block&)>& visit) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    cairn::Status status = node == 0 ? cairn::Status::Ok() : client.CheckNode(node);
+    if (status.ok()) {
+      status = client::ReadChain(
+          client, node, first, last,
+          [&](const cairn::Block& block, Slot decided) { visit(BlockOf(block, decided)); });
+    }
+    reply = ReplyOf(status);
+  });
+  return reply;
+}
+
+Client::Reply Client::Range(const std::string& first, const std::string& end,
+                            const std::function<void(const Entry&)>& visit) {
+  return Range(Keys{first, end}, {}, visit);
+}
+
+Client::Reply Client::Range(const Keys& keys, const RangeOptions& options,
+                            const std::function<void(const Entry&)>& visit) {
+  api::RangeCall range = RangeOf(keys);
+  range.limit = options.limit;
+  range.keys_only = options.keys_only;
+  if (options.revision != 0) {
+    range.view = api::View::kAt;
+    range.revision = options.revision;
+  }
+  const auto show = [&visit](const api::Entry& entry) { visit(EntryOf(entry)); };
+  Reply reply = Closed();
+  impl_->Read([&](client::Client& client) {
+    client::RangeRead read;
+    const cairn::Status status = options.descending ? client.RangeDescending(range, 0, show, &read)
+                                                    : client.Range(range, 0, show, &read);
+    reply = RangeReply(status, read);
+  });
+  return reply;
+}
+
+Client::Reply Client::Count(const Keys& keys, std::uint64_t* count) {
+  api::RangeCall range = RangeOf(keys);
+  range.count_only = true;
+  Reply reply = Closed();
+  impl_->Read([&](client::Client& client) {
+    client::RangeRead read;
+    const cairn::Status status = client.Range(range, 0, [](const api::Entry&) {}, &read);
+    *count = read.count;
+    reply = RangeReply(status, read);
+  });
+  return reply;
+}
+
+Client::Reply Client::History(const std::string& key, std::uint64_t limit,
+                              const std::function<void(const Entry&)>& visit) {
+  Reply reply = Closed();
+  impl_->Read([&](client::Client& client) {
+    reply = ReplyOf(client.History(
+        key, limit, [&visit](const api::Entry& version) { visit(EntryOf(version)); }));
+  });
+  return reply;
+}
+
+Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
+                           std::vector<std::optional<Entry>>* previous) {
+  changes->clear();
+  std::vector<std::optional<Entry>> replaced;
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    api::RangeCall range = RangeOf(watch->keys);
+    range.revision = watch->revision;
+    range.place = watch->skip;
+    range.goes_on = watch->begun;
+    range.reads_previous = previous != nullptr;
+    const client::OperationResult result = client.NextChanges(&range);
+    const std::vector<api::Entry>& found = result.range.entries;
+    for (std::size_t i = 0; previous != nullptr && i < found.size(); ++i) {
+      const client::OperationResult before = client.ReadBefore(found[i]);
+      if (!before.ok()) {
+        replaced.clear();
+        reply = ReplyOf(before);
+        return;  // The watch stays where it was.
+      }
+      const std::vector<api::Entry>& entries = before.range.entries;
+      replaced.push_back(entries.empty() ? std::nullopt : std::optional(EntryOf(entries.front())));
+    }
+    watch->revision = range.revision;
+    watch->skip = range.place;
+    watch->begun = range.goes_on;
+    std::ranges::transform(found, std::back_inserter(*changes), EntryOf);
+    reply = ReplyOf(result);
+  });
+  if (previous != nullptr) {
+    *previous = std::move(replaced);
+  }
+  return reply;
+}
+
+Lease::Lease(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Lease::~Lease() = default;
+std::uint64_t Lease::id() const { return impl_->id(); }
+bool Lease::held() const { return impl_->held(); }
+std::uint64_t Lease::token() const { return impl_->token(); }
+
+Client::Reply Client::HoldLease(const LeaseOptions& options, std::unique_ptr<Lease>* lease) {
+  return Hold(*impl_, options, lease, [](Lease::Impl& held) { return held.Grant(); });
+}
+
+Client::Reply Client::Lock(const std::string& name, std::chrono::microseconds patience,
+                           const LeaseOptions& options, std::unique_ptr<Lease>* lock) {
+  return Hold(*impl_, options, lock, [&](Lease::Impl& held) {
+    return held.Lock(name, static_cast<Micros>(std::max<std::int64_t>(patience.count(), 1)));
+  });
+}
+
+Client::Reply Client::GrantLease(std::chrono::seconds life, std::uint64_t* lease) {
+  if (const cairn::Status wrong = CheckLife(life); !wrong.ok()) {
+    return ReplyOf(wrong);
+  }
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    *lease = client.NewLeaseId();
+    reply = ReplyOf(client.Do(
+        {Op::kLease, {}, api::EncodeGrant({*lease, static_cast<std::uint32_t>(life.count())})}));
+  });
+  return reply;
+}
+
+Client::Reply Client::KeepAlive(std::uint64_t lease) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client.AskLease({lease, true}));
+    const std::string answer = std::exchange(reply.value, {});
+    if (reply.ok() && api::DecodeLeases(answer).empty()) {
+      reply.outcome = Outcome::kNoLease;
+      reply.message = api::DescribeOutcome(Code::kNoLease);
+    }
+  });
+  return reply;
+}
+
+Client::Reply Client::Leases(std::vector<LeaseState>* leases) {
+  leases->clear();
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client.AskLease({}));
+    for (const api::LeaseState& lease : api::DecodeLeases(std::exchange(reply.value, {}))) {
+      leases->push_back(
+          {lease.id, std::chrono::seconds(lease.seconds), std::chrono::microseconds(lease.left)});
+    }
+  });
+  return reply;
+}
+
+Client::Reply Client::EndLease(std::uint64_t lease) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
+  });
+  return reply;
+}
+
+Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
+  receipt->clear();
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client.Put(key, value));
+    if (reply.ok()) {
+      const auto met = client::ProofClient(&client, {}).Receipt(client.last_write());
+      *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
+      reply.message = met.status().message();
+    }
+  });
+  return reply;
+}
+
+Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
+  receipt->clear();
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    const auto met = client::ProofClient(&client, {}).ReceiptOf(key, false);
+    *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
+    reply = ReplyOf(met.status());
+  });
+  return reply;
+}
+
+Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
+                                   Proven* proven) {
+  keys::InitSodium();
+  if (!chain::IsOrigin(cluster_key)) {
+    return ReplyOf(cairn::Status::Usage(
+        "this is no cluster key: it is the line that `cairn key` prints, cairn/…"));
+  }
+  const Result<std::string> bare = text::BareText(receipt);
+  const Result<chain::Proof> proof = bare.ok() ? chain::ParseProof(bare.value())
+                                               : cairn::Status::Integrity(bare.status().message());
+  const Result<chain::Proven> checked = proof.ok()
+                                            ? chain::CheckProof(proof.value(), {cluster_key, {}})
+                                            : Result<chain::Proven>(proof.status());
+  if (!checked.ok()) {
+    return ReplyOf(checked.status());
+  }
+  if (!checked->request) {
+    return ReplyOf(cairn::Status::Usage("this is the proof of a head, and not a receipt"));
+  }
+  *proven = {.request = RequestOf(checked->request->request),
+             .value_hash = checked->request->digest.Hex(),
+             .slot = checked->block.slot,
+             .time = checked->block.time,
+             .signed_at = checked->head.Time() * kSecond};
+  return {};
+}
+
+}  // namespace cairn

@@ -1,0 +1,126 @@
+#include "client/library/worker.h"
+
+#include <future>
+#include <utility>
+
+#include "client/library/types.h"
+#include "common/limits.h"
+
+namespace cairn::client {
+namespace {
+
+constexpr std::size_t kMostInRun = 4096;
+
+}  // namespace
+
+Worker::Worker(config::Cluster cluster, Options options, Environment environment,
+               bool spread_ranges)
+    : options_(options),
+      spread_ranges_(spread_ranges),
+      environment_(std::move(environment)),
+      client_(std::move(cluster), options_, environment_),
+      thread_([this] { Work(); }) {}
+
+Worker::~Worker() {
+  std::deque<Job> left;
+  {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+    left = std::exchange(jobs_, {});
+  }
+  news_.notify_all();
+  thread_.join();
+  for (Job& job : left) {
+    job.task ? job.skip() : job.done(Closed());
+  }
+}
+
+void Worker::Add(Operation operation, std::function<void(cairn::Client::Reply)> done) {
+  const std::size_t bytes = operation.key.size() + operation.value.size();
+  std::unique_lock lock(mutex_);
+  if (closed_ || jobs_.size() >= kMaxQueuedRequests || bytes_ + bytes > kMaxQueuedBytes) {
+    const bool closed = closed_;
+    lock.unlock();
+    done(closed ? Closed()
+                : ReplyOf(Status::Unavailable(
+                      "too many operations of this client are queued; nothing was sent")));
+    return;
+  }
+  bytes_ += bytes;
+  jobs_.push_back({std::move(operation), std::move(done), nullptr, nullptr});
+  lock.unlock();
+  news_.notify_one();
+}
+
+bool Worker::Do(const std::function<void(Client&)>& task) {
+  std::promise<bool> done;
+  {
+    const std::lock_guard lock(mutex_);
+    if (closed_) {
+      return false;
+    }
+    jobs_.push_back({{},
+                     nullptr,
+                     [&] {
+                       task(client_);
+                       done.set_value(true);
+                     },
+                     [&] { done.set_value(false); }});
+  }
+  news_.notify_one();
+  return done.get_future().get();
+}
+
+bool Worker::Read(const std::function<void(Client&)>& task) {
+  return Do([&](Client& client) {
+    if (!spread_ranges_) {
+      return task(client);
+    }
+    const std::vector<config::NodeAddress>& nodes = client.cluster().nodes;
+    client.Prefer(nodes[reads_++ % nodes.size()].id);
+    task(client);
+    client.Prefer(options_.preferred);
+  });
+}
+
+void Worker::Work() {
+  for (;;) {
+    std::deque<Job> jobs = Take();
+    if (jobs.empty()) {
+      return;
+    }
+    if (jobs.front().task) {
+      jobs.front().task();
+    } else {
+      RunAll(std::move(jobs));
+    }
+  }
+}
+
+std::deque<Worker::Job> Worker::Take() {
+  std::unique_lock lock(mutex_);
+  news_.wait(lock, [this] { return closed_ || !jobs_.empty(); });
+  std::deque<Job> taken;
+  while (!jobs_.empty() && taken.size() < kMostInRun && (taken.empty() || !taken.back().task) &&
+         (taken.empty() || !jobs_.front().task)) {
+    const Operation& operation = jobs_.front().operation;
+    bytes_ -= operation.key.size() + operation.value.size();
+    taken.push_back(std::move(jobs_.front()));
+    jobs_.pop_front();
+  }
+  return taken;
+}
+
+void Worker::RunAll(std::deque<Job> jobs) {
+  std::vector<Operation> operations;
+  operations.reserve(jobs.size());
+  for (Job& job : jobs) {
+    operations.push_back(std::move(job.operation));
+  }
+  std::vector<OperationResult> results = client_.Run(operations);
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    jobs[i].done(ReplyOf(std::move(results[i])));
+  }
+}
+
+}  // namespace cairn::client
