@@ -77,7 +77,7 @@ int FinishFault(const Invocation& verb, const std::string& name, const Result<st
 }
 
 void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
-  AddVerb(app, context, "status", "Say how the nodes are; exit code 4 without a majority",
+  AddVerb(app, context, "status", "Show the state of the nodes; exit code 4 without a majority",
           std::make_shared<Words>(),
           [](const Invocation& verb, const Words&) { return RunStatus(verb); });
 
@@ -112,7 +112,7 @@ void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const Sto
   auto words = std::make_shared<Words>();
   auto arguments = std::make_shared<std::vector<std::string>>();
   CLI::App* command = AddVerb(
-      fault, context, stop.name, std::string("Stop: ") + stop.what, words,
+      fault, context, stop.name, std::string("Fault: ") + stop.what, words,
       [&stop, arguments](const Invocation& verb, const Words& given) {
         const Result<api::FaultCall> call = ParseStop(stop, *arguments);
         return FinishFault(
@@ -127,12 +127,12 @@ void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const Sto
 
 void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context) {
   CLI::App* fault = app->add_subcommand(
-      "fault", "Make or mend a fault, if the cluster file says allow_faults = true");
+      "fault", "Inject or repair a fault, if the cluster file says allow_faults = true");
   fault->require_subcommand(1);
   AddLinkFault(fault, context, "failLink", api::FaultCall::Kind::kFailLink,
                "Cut the link between two nodes, in both directions");
   AddLinkFault(fault, context, "fixLink", api::FaultCall::Kind::kFixLink,
-               "Mend the link between two nodes");
+               "Restore the link between two nodes");
   auto words = std::make_shared<Words>();
   CLI::App* process = AddVerb(fault, context, "failProcess", "Kill the process of a node", words,
                               [](const Invocation& verb, const Words& given) {

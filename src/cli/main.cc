@@ -136,7 +136,7 @@ void AddVerify(CLI::App* app, VerifyWords* words, cairn::cli::GlobalOptions* glo
 void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exit_code) {
   CLI::App* recover = app->add_subcommand(
       "recover",
-      "Make a cluster whose majority has lost its disks anew, from what stopped nodes still have");
+      "Rebuild a cluster that has lost a majority of its disks, from the data of stopped nodes");
   recover
       ->add_option("DIR", command->directories,
                    "The data directories that are left; the best of them is taken")

@@ -35,7 +35,7 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
   }
   if (!(seconds > 0) || seconds > kLongestTimeout) {
     return Status::Usage(std::string(name) +
-                         " is no such time; write seconds, more than 0 and up to 86400");
+                         " is not a valid timeout; write seconds, more than 0 and up to 86400");
   }
   return std::max<Micros>(1, static_cast<Micros>(seconds * 1e6));
 }

@@ -162,7 +162,7 @@ Result<std::string> FailProcess(Client& client, NodeId node) {
   }
   if (link.Connected()) {
     return Status::Unknown(config::NodeText(link.address()) +
-                           " was told to fail, still stands and did not answer");
+                           " was told to fail, but is still connected and did not answer");
   }
   return "node " + std::to_string(node) + " was told to fail, and its connection is gone";
 }

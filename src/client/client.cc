@@ -279,12 +279,12 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
 }
 
 OperationResult Client::AskLease(const api::LeaseCall& lease) {
-  Exchange exchange("question about a lease", false, options_, &environment_, &links_, &view_);
+  Exchange exchange("lease request", false, options_, &environment_, &links_, &view_);
   return exchange.Run([&lease]() -> api::CallBody { return lease; });
 }
 
 OperationResult Client::Prove(const api::CallBody& call) {
-  Exchange exchange("question for a proof", false, options_, &environment_, &links_, &view_);
+  Exchange exchange("proof request", false, options_, &environment_, &links_, &view_);
   return exchange.Run([&call]() -> api::CallBody { return call; });
 }
 

@@ -108,8 +108,8 @@ Status Load::NobodyToTrust() const {
       return connection.refusal();
     }
   }
-  return Status::Unavailable("no answer from " + text::NodesText(options_.nodes) +
-                             "; `cairn status` shows the nodes");
+  return Status::Unavailable(text::NodesText(options_.nodes) +
+                             " did not answer; `cairn status` shows the nodes");
 }
 
 Status Load::Open(NodeId node) {

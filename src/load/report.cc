@@ -94,11 +94,11 @@ std::string BenchRemarks(const BenchRun& run) {
   }
   if (result.late > 0) {
     text += Count(result.late, "operation was", "operations were") +
-            " due and not even begun: this rate is more than the cluster, or these clients, bear\n";
+            " due but never begun: the rate is too high for the cluster or for these clients\n";
   }
   if (result.connections < run.options.connections) {
     text += "only " + std::to_string(result.connections) + " of " +
-            std::to_string(run.options.connections) + " connections stood at the beginning\n";
+            std::to_string(run.options.connections) + " connections were up at the start\n";
   }
   return text;
 }

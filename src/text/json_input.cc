@@ -70,7 +70,7 @@ Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at) {
     *wrong_at = 0;
     why = "a number in it is too large";
   }
-  return Status::Usage("this begins as JSON does, but is none: " + why);
+  return Status::Usage("invalid JSON: " + why);
 }
 
 }  // namespace cairn::text

@@ -110,7 +110,8 @@ TEST_F(CommandsTest, ExchangedNodesAreNeverShownAsEachOther) {
     return client::FakeCluster::Ok(4, "a value");
   });
   const std::string words =
-      "who answers as node 1 (127.0.0.1:5001) is node 2; compare the addresses of nodes 1 and 2 in "
+      "node 2 answers in place of node 1 (127.0.0.1:5001); compare the addresses of nodes 1 and 2 "
+      "in "
       "the cluster file with those of the nodes";
   EXPECT_EQ(RunHere({"status"}), 2);
   EXPECT_NE(out_.find(words), std::string::npos) << out_;
@@ -245,7 +246,7 @@ TEST_F(CommandsTest, TheTimeoutBoundsAVerb) {
   setenv("CAIRN_TIMEOUT", "soon", 1);
   EXPECT_EQ(RunHere({"get", "k"}), 2);
   EXPECT_EQ(err_,
-            "cairn get: CAIRN_TIMEOUT is no such time; write seconds, more than 0 and up to "
+            "cairn get: CAIRN_TIMEOUT is not a valid timeout; write seconds, more than 0 and up to "
             "86400\n");
   unsetenv("CAIRN_TIMEOUT");
   for (const char* wrong : {"0", "-1", "x", "nan", "1e9"}) {

@@ -38,10 +38,10 @@ TEST_F(TimeoutTest, ItIsMoreThanNothingAndADayAtMost) {
   for (const double wrong : {0.0, -1.0, 86'401.0, std::nan("")}) {
     const Status status = Of(wrong).status();
     EXPECT_EQ(status.code(), Code::kUsage) << wrong;
-    EXPECT_TRUE(Contains(status, "--timeout is no such time")) << status.message();
+    EXPECT_TRUE(Contains(status, "--timeout is not a valid timeout")) << status.message();
   }
   ::setenv("CAIRN_TIMEOUT", "soon", 1);
-  EXPECT_TRUE(Contains(Of(std::nullopt).status(), "CAIRN_TIMEOUT is no such time"));
+  EXPECT_TRUE(Contains(Of(std::nullopt).status(), "CAIRN_TIMEOUT is not a valid timeout"));
   EXPECT_TRUE(Of(1).ok()) << "the flag is there, so nobody reads the variable";
 }
 

@@ -110,7 +110,7 @@ TEST_F(ClientTest, SaysUnavailableWhenEveryTransmissionWasRefused) {
   EXPECT_EQ(ExitCode(result.code), 4);
   EXPECT_NE(result.message.find("says: no majority: 2 of 5 nodes answer"), std::string::npos)
       << result.message;
-  EXPECT_NE(result.message.find("no answer from nodes 4 and 5"), std::string::npos)
+  EXPECT_NE(result.message.find("nodes 4 and 5 did not answer within"), std::string::npos)
       << result.message;
   EXPECT_NE(result.message.find("was not applied"), std::string::npos);
   EXPECT_LE(fake_.now - before, 5 * kSecond);
@@ -140,8 +140,8 @@ TEST_F(ClientTest, SaysUnavailableWhenNoConnectionEverStood) {
   const OperationResult result = client_.Put("k", "v");
   EXPECT_EQ(result.code, Code::kUnavailable);
   EXPECT_EQ(result.message,
-            "this put was not applied: no answer from nodes 1, 2, 3, 4 and 5; asked nodes 1, 2, 3, "
-            "4 and 5 for 5.0 s; `cairn status` shows the nodes");
+            "put was not applied: nodes 1, 2, 3, 4 and 5 did not answer within 5.0 s; `cairn "
+            "status` shows the nodes");
   EXPECT_EQ(fake_.now - before, 5 * kSecond);
 }
 

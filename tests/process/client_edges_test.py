@@ -98,7 +98,7 @@ class ClientEdges(SharedClusterTest):
             done = run_cairn(*verb, "--config", str(config))
             self.assertNotIn(done.code, (0, 4), done)
             said = done.out.decode() + done.err
-            self.assertRegex(said, r"who answers as node ([12]) .* is node (?!\1)[12];", done)
+            self.assertRegex(said, r"node ([12]) answers in place of node (?!\1)[12] ", done)
             self.assertIn("compare the addresses of nodes", said, done)
         self.assertEqual(run_cairn("get", "k", "--config", str(config)).code, 0)
 
@@ -155,7 +155,7 @@ class KnownCluster(ProcessTest):
             self.assertEqual(done.code, 6, done)
             said = done.out.decode() + done.err
             self.assertIn("belongs to another cluster", said, done)
-            self.assertIn(f"if the cluster was made anew, remove {known}", said, done)
+            self.assertIn(f"if the cluster was recreated, remove {known}", said, done)
         known.unlink()
         self.assertEqual(cairn("get", "k").code, 3, "the other one has no such key")
         self.assertEqual(cairn("put", "k", "w").code, 0)

@@ -37,7 +37,7 @@ class Heads(ProcessTest):
         cluster.put("before", "the backup")
         first = head("-o", old)
         self.assertEqual(first.code, 0, first)
-        self.assertIn("you meet this cluster for the first time", first.err)
+        self.assertIn("this is the first contact with this cluster", first.err)
         key = re.search("cairn/[0-9a-f]{64}", first.err)[0]
         size = size_of(old.read_text(encoding="utf-8"))
 

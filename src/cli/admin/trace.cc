@@ -99,8 +99,8 @@ Status Watching::Run() {
       SayWhoAnswers();
     }
     if (!said_ && passed >= timeout_) {
-      return Status::Unavailable("no answer from " + text::NodesText(nodes_) + " of " +
-                                 cluster_.path + "; start them with `cairn server ID`");
+      return Status::Unavailable(text::NodesText(nodes_) + " of " + cluster_.path +
+                                 " did not answer; start them with `cairn server ID`");
     }
     Print(merge_.Take(now_()));
   }

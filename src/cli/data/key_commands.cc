@@ -32,7 +32,7 @@ int Get(const Invocation& verb, const Words& words) {
   if (!words.is_range() &&
       (wanted.limit != 0 || wanted.keys_only || wanted.count_only || words.descending)) {
     return Reject(verb, "get",
-                  Status::Usage("--limit, --keys-only, --count and --descending are of "
+                  Status::Usage("--limit, --keys-only, --count and --descending apply only to "
                                 "ranges: add --prefix, --to END or --from-key"));
   }
   if (words.is_range() && words.raw) {
@@ -61,9 +61,9 @@ int PutAlone(const Invocation& verb, const Words& words) {
   }
   const std::optional<api::LeaseId> lease = json::ParseLease(words.lease);
   if (!words.lease.empty() && !lease) {
-    return Reject(
-        verb, "put",
-        Status::Usage(text::Quote(words.lease) + " is no lease; `cairn lease list` prints them"));
+    return Reject(verb, "put",
+                  Status::Usage(text::Quote(words.lease) +
+                                " is not a lease id; `cairn lease list` prints them"));
   }
   const Result<std::string> value = words.value == "-" ? ReadInput(verb, "the value") : words.value;
   if (!value.ok()) {
@@ -84,7 +84,7 @@ int Del(const Invocation& verb, const Words& words) {
   if (words.is_range()) {
     return words.condition.any()
                ? Reject(verb, "del",
-                        Status::Usage("a condition is of one key: leave it out, or write a "
+                        Status::Usage("a condition applies to one key: leave it out, or write a "
                                       "transaction (cairn txn --help)"))
                : RunDelRange(verb, words.key, words.range_end(), words.previous);
   }
@@ -96,15 +96,15 @@ int Del(const Invocation& verb, const Words& words) {
 /// Adds the options that say what to print of a range.
 void AddShownRange(CLI::App* get, const std::shared_ptr<Words>& words) {
   AddRange(get, words);
-  get->add_option("--limit", words->range.limit, "of a range: at most so many")
+  get->add_option("--limit", words->range.limit, "print at most N keys of a range")
       ->check(NotNegative())
       ->type_name("N");
   CLI::Option* keys =
-      get->add_flag("--keys-only", words->range.keys_only, "of a range: without the values");
+      get->add_flag("--keys-only", words->range.keys_only, "print a range without its values");
   CLI::Option* count =
-      get->add_flag("--count", words->range.count_only, "of a range: how many keys it has")
+      get->add_flag("--count", words->range.count_only, "print the number of keys in a range")
           ->excludes(keys);
-  get->add_flag("--descending", words->descending, "of a range: the last key first")
+  get->add_flag("--descending", words->descending, "print a range in descending order")
       ->excludes(count);
 }
 
@@ -220,7 +220,7 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
                                 return RunHistory(verb, given.key, given.range.limit);
                               });
   AddBytes(history, "KEY", &words->key, "exit code 3 if it has no versions");
-  history->add_option("--limit", words->range.limit, "at most so many")
+  history->add_option("--limit", words->range.limit, "print at most N versions")
       ->check(NotNegative())
       ->type_name("N");
   AddNode(history, "--node", &words->node, "ask this node first");

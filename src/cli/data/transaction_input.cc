@@ -49,7 +49,7 @@ Result<std::string> OneWord(const Line& line, std::size_t begin, std::size_t end
     return words->arguments.empty()
                ? Wrong(line, end, kCompareForm)
                : Wrong(line, begin + words->places[1],
-                       "here is a word too many; what has spaces in it goes between quotes");
+                       "unexpected extra word; put text with spaces between quotes");
   }
   return words->arguments[0];
 }

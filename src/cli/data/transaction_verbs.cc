@@ -209,7 +209,7 @@ int RunPutFor(const Invocation& verb, const std::string& key, const std::string&
     }
     return Reject(verb, "put",
                   Status(granted.code == Code::kUnknownOutcome ? Code::kUnavailable : granted.code,
-                         "this put was not applied, for want of a lease: " + granted.message));
+                         "put was not applied, because no lease was granted: " + granted.message));
   }
   Done done = Transact(
       verb, Conditional(

@@ -12,7 +12,7 @@
 namespace cairn::cli {
 namespace {
 
-/// `value`: nothing if nobody holds the office.
+/// `value`: nothing if nobody leads.
 void Say(const Streams& streams, bool json, const std::optional<std::string>& value,
          Revision revision) {
   if (json) {
@@ -41,7 +41,7 @@ int RunCandidate(const Election& election, client::Client* client, const Streams
     Say(streams, json, election.value, place.revision());
     while (status.ok() && goes_on()) {
       ::usleep(client::KeptLease::kKeepEvery);
-      status = lease.Keep() ? Status::Ok() : Status::Unavailable("the office is lost");
+      status = lease.Keep() ? Status::Ok() : Status::Unavailable("the leadership is lost");
     }
   }
   lease.End();

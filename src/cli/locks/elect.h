@@ -1,5 +1,5 @@
 #pragma once
-// `cairn elect`: candidates for one office. The first one in the queue (client/recipes/place.h) holds it until
+// `cairn elect`: the candidates of one election. The first one in the queue (client/recipes/place.h) leads until
 // it ends or loses its lease.
 
 #include <cstdint>
@@ -16,11 +16,11 @@ struct Election {
   std::uint32_t seconds = 10;
 };
 
-/// Prints a line when this candidate is elected, and holds the office until the process is told to end.
-/// Returns 4 if the office was lost.
+/// Prints a line when this candidate is elected, and leads until the process is told to end.
+/// Returns 4 if the leadership was lost.
 [[nodiscard]] int RunCandidate(const Election& election, client::Client* client,
                                const Streams& streams, bool json);
-/// Prints who holds the office, now and after each change, until the process is ended.
+/// Prints the leader, now and after each change, until the process is ended.
 [[nodiscard]] int RunObserver(const std::string& name, client::Client* client,
                               const Streams& streams, bool json);
 

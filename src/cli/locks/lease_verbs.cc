@@ -50,7 +50,7 @@ int Say(const Context& context, const std::string& op, const client::OperationRe
 
 Status WrongId(const std::string& id) {
   return Status::Usage(text::Quote(id) +
-                       " is no lease: write the 16 digits that `cairn lease grant` "
+                       " is not a lease id: write the 16 digits that `cairn lease grant` "
                        "or `cairn lease list` printed");
 }
 
@@ -142,15 +142,17 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Election>();
   auto observes = std::make_shared<bool>(false);
   CLI::App* elect =
-      Add(app, context, "elect", "Stand for the office NAME, and hold it until Ctrl-C", nullptr,
+      Add(app, context, "elect", "Campaign in the election NAME, and lead until Ctrl-C", nullptr,
           [words, observes](const Context& c, client::Client& client, const LeaseWords&) {
             return *observes ? RunObserver(words->name, &client, c.streams, c.global->json)
                              : RunCandidate(*words, &client, c.streams, c.global->json);
           });
-  AddBytes(elect, "NAME", &words->name, "the office; one candidate at a time holds it");
+  AddBytes(elect, "NAME", &words->name, "the election; one candidate leads at a time");
   CLI::Option* value =
       elect->add_option("VALUE", words->value, "what others read of this candidate")->type_name("");
-  elect->add_flag("--observe", *observes, "do not stand: print who holds it, now and later")
+  elect
+      ->add_flag("--observe", *observes,
+                 "do not campaign: print the leader, now and after each change")
       ->excludes(value);
   AddTtl(elect, &words->seconds);
 }
@@ -178,7 +180,7 @@ void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
       [](const Context& c, client::Client& client, const LeaseWords& words) {
         return Ask(c, client, words, true);
       });
-  add("ttl", "Say how long a lease still lives",
+  add("ttl", "Show the remaining time of a lease",
       [](const Context& c, client::Client& client, const LeaseWords& words) {
         return Ask(c, client, words, false);
       });

@@ -237,8 +237,8 @@ void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
     verb->callback([=] { *exit_code = Say(streams, *words, name, run(*words)); });
     return verb;
   };
-  CLI::App* check =
-      add("check", "Say whether one kept head continues another; exit code 6 if not", CheckHeads);
+  CLI::App* check = add(
+      "check", "Check whether one saved head continues another; exit code 6 if not", CheckHeads);
   check->add_option("OLD", words->file, "a proof file")->required()->type_name("FILE");
   check->add_option("NEW", words->other, "another one")->required()->type_name("FILE");
   check->add_option("-o,--out", words->out, "where to write the evidence of a fork")

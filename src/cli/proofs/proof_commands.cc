@@ -26,7 +26,7 @@ Result<api::ReceiptCall> ParsePlace(const std::string& what) {
   return parsed.ec == std::errc() && parsed.ptr == end
              ? Result<api::ReceiptCall>(call)
              : Status::Usage(text::Quote(what) +
-                             " is no place in the chain: write SLOT or SLOT:INDEX");
+                             " is not a position in the chain: write SLOT or SLOT:INDEX");
 }
 
 std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
@@ -63,12 +63,12 @@ int WriteProof(const Invocation& verb, const std::string& op,
   } else if (file.empty()) {
     *verb.streams.out << bytes;
   } else {
-    *verb.streams.err << "the proof is in " << file << "; who checks it needs the cluster key "
+    *verb.streams.err << "the proof is in " << file << "; to verify it, you need the cluster key "
                       << key << "\n";
   }
   if (met->first_use && !verb.json) {
-    *verb.streams.err << "you meet this cluster for the first time: compare its key, " << key
-                      << ", with what others know\n";
+    *verb.streams.err << "this is the first contact with this cluster: compare its key, " << key
+                      << ", with a copy from a source that you trust\n";
   }
   return Written(verb.streams, Code::kOk);
 }
@@ -146,9 +146,8 @@ int RecoverKeys(const Invocation& verb) {
     *verb.streams.out << text::Dump(json) << "\n";
     return Written(verb.streams, Code::kOk);
   }
-  *verb.streams.err << (words.empty()
-                            ? "the cluster gives proofs, and needs no recovery\n"
-                            : "the cluster gives proofs; tell all who check new ones to add:\n");
+  *verb.streams.err << (words.empty() ? "the cluster gives proofs, and needs no recovery\n"
+                                      : "the cluster gives proofs; to verify new ones, add:\n");
   for (const std::string& word : words) {
     *verb.streams.out << "--accept-recovery " << word << "\n";
   }

@@ -58,7 +58,7 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
   const std::string key = BareWord(words.cluster_key);
   if (!key.empty() && !chain::IsOrigin(key)) {
     return Status::Usage(text::Quote(words.cluster_key, 80) +
-                         " is no cluster key: it is the line that `cairn key` prints");
+                         " is not a cluster key: use the line that `cairn key` prints");
   }
   chain::Trusted trusted{key, {}};
   for (const std::string& word : words.recoveries) {

@@ -87,7 +87,7 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
        &Shell::RunChain},
       {"fault", "fault failLink A B, fault fixLink A B, fault failProcess N or fault STOP N",
-       "makes a fault, if the cluster file allows it; `cairn fault --help` has the stops",
+       "makes a fault, if the cluster file allows it; `cairn fault --help` lists the faults",
        &Shell::RunFault},
       {"failLink", "failLink(A, B)", "cuts the link between two nodes", &Shell::RunFailLink},
       {"fixLink", "fixLink(A, B)", "mends it", &Shell::RunFixLink},
@@ -125,7 +125,7 @@ Shell::Reply Shell::WrongForm(const std::string& op) {
   for (const Command& command : Commands()) {
     if (terminal::SameWord(op, command.name)) {
       return Wrong(op, std::string("write ") + command.form +
-                           "; what has commas, spaces or quotes in it goes between quotes");
+                           "; put text with commas, spaces or quotes between quotes");
     }
   }
   return Wrong(op, "help lists the commands");

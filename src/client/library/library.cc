@@ -358,7 +358,7 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
   keys::InitSodium();
   if (!chain::IsOrigin(cluster_key)) {
     return ReplyOf(cairn::Status::Usage(
-        "this is no cluster key: it is the line that `cairn key` prints, cairn/…"));
+        "this is not a cluster key: use the line that `cairn key` prints, cairn/…"));
   }
   const Result<std::string> bare = text::BareText(receipt);
   const Result<chain::Proof> proof = bare.ok() ? chain::ParseProof(bare.value())

@@ -69,7 +69,7 @@ void Acquaintance::Keep(const Hash& formed) const {
     return;
   }
   const std::string text = formed.Hex() + "\nblock 1 of the cluster that " + cluster_file_ +
-                           " leads to; remove this file if that cluster was made anew\n";
+                           " leads to; remove this file if that cluster was recreated\n";
   const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   ::close(file);
   if (whole) {

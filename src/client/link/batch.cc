@@ -234,7 +234,7 @@ void Batch::GiveUp() {
   for (const std::size_t index : waiting_) {
     Item& item = items_[index];
     const std::string why = (item.said.empty() ? "" : item.said + "; ") + route_.Refusals() +
-                            "nothing was settled for " + text::SecondsText(options_.timeout);
+                            "no operation finished within " + text::SecondsText(options_.timeout);
     item.result = hopeless != nullptr && !item.tracker.Doubtful()
                       ? ResultOf(*hopeless)
                       : item.tracker.GiveUp(NameOf(*item.operation), why);

@@ -46,7 +46,7 @@ api::Answer RefusalAnswer(net::RefusalWatch::Refusal refusal, const std::string&
                      "; it must be in a [[client]] table of the nodes' cluster file";
   } else if (refusal == Refusal::kServerKey) {
     answer.code = Code::kIntegrity;
-    answer.message = "who answers at " + endpoint +
+    answer.message = "the server at " + endpoint +
                      " does not have the key that the cluster file has for that node; compare the "
                      "file with that of the nodes, and if it is right, do not trust that address";
   } else {

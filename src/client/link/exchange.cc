@@ -131,10 +131,9 @@ const Status* Exchange::Hopeless() const {
 
 OperationResult Exchange::GiveUp() const {
   std::string why = (said_.empty() ? "" : said_ + "; ") + route_.Refusals();
-  if (!silent_.empty()) {
-    why += "no answer from " + text::NodesText(silent_) + "; ";
-  }
-  why += "asked " + text::NodesText(route_.asked()) + " for " + text::SecondsText(Now() - began_);
+  why += silent_.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
+                         : text::NodesText(silent_) + " did not answer within ";
+  why += text::SecondsText(Now() - began_);
   return tracker_.GiveUp(verb_, why);
 }
 

@@ -5,12 +5,11 @@
 namespace cairn::client {
 
 OperationResult OutcomeTracker::GiveUp(const std::string& verb, const std::string& why) const {
-  return Failed(
-      Unsettled(),
-      Doubtful() ? "the outcome of this " + verb + " is unknown, it may be applied now or later: " +
-                       why + "; read the key before you decide what to do"
-                 : "this " + verb + (is_write() ? " was not applied: " : " got no answer: ") + why +
-                       "; `cairn status` shows the nodes");
+  return Failed(Unsettled(), Doubtful()
+                                 ? "the outcome of this " + verb + " is unknown: " + why +
+                                       "; it may still be applied, so read the key before you retry"
+                                 : verb + (is_write() ? " was not applied: " : " failed: ") + why +
+                                       "; `cairn status` shows the nodes");
 }
 
 namespace {
@@ -21,7 +20,7 @@ Status CheckNode(const config::NodeAddress& asked, NodeId answers) {
   const std::string id = std::to_string(answers);
   return answers == asked.id
              ? Status::Ok()
-             : Status::Usage("who answers as " + config::NodeText(asked) + " is node " + id +
+             : Status::Usage("node " + id + " answers in place of " + config::NodeText(asked) +
                              "; compare the addresses of nodes " + std::to_string(asked.id) +
                              " and " + id + " in the cluster file with those of the nodes");
 }
@@ -41,7 +40,7 @@ Status CheckSender(const config::NodeAddress& asked, const ClusterView& view,
         reply.formed->Hex().substr(0, kShortHash) + ", and " +
         view.formed->Hex().substr(0, kShortHash) +
         " is known; compare the addresses in the cluster file with those of the nodes" +
-        (view.kept_at.empty() ? "" : ", or, if the cluster was made anew, remove " + view.kept_at));
+        (view.kept_at.empty() ? "" : ", or, if the cluster was recreated, remove " + view.kept_at));
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (reply.id == 0 && answer != nullptr && !answer->message.empty()) {

@@ -57,7 +57,7 @@ TEST_F(BenchTest, NodesThatRefuseTheClientAreNamedAndNotCountedAsSilent) {
     node.speaks_as = id % 3 + 1;
   }
   EXPECT_EQ(RunHere({}), ExitCode(Code::kUsage));
-  EXPECT_NE(err_.find("who answers as node 1 (127.0.0.1:5001) is node 2"), std::string::npos)
+  EXPECT_NE(err_.find("node 2 answers in place of node 1 (127.0.0.1:5001)"), std::string::npos)
       << err_;
 }
 

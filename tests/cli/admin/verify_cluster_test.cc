@@ -196,7 +196,7 @@ TEST_F(VerifyClusterTest, ANodeThatIsAnotherOneIsNotCompared) {
   const ClusterVerdict verdict = Run();
   EXPECT_EQ(verdict.status.code(), Code::kIntegrity);
   EXPECT_EQ(verdict.status.message(),
-            "node 1: who answers as node 1 (127.0.0.1:5001) is node 2; compare the addresses of "
+            "node 1: node 2 answers in place of node 1 (127.0.0.1:5001); compare the addresses of "
             "nodes 1 and 2 in the cluster file with those of the nodes");
   EXPECT_NE(VerdictText(verdict).find("node 2: NOT COMPARED"), std::string::npos)
       << VerdictText(verdict);

@@ -80,7 +80,7 @@ TEST(TransactionTextTest, WhatItCannotReadIsNamedByItsLine) {
            {"\nput a 1 --lease=x", "line 2, column 9: put has no option"},
            {"\n\n\nget a", "line 4, column 1: a transaction has three parts"},
            {"\nput a 1\nput a 2", "puts one key twice"},
-           {"{", "begins as JSON does"}}) {
+           {"{", "invalid JSON"}}) {
     const auto parsed = ParseTransaction(text);
     ASSERT_FALSE(parsed.ok()) << text;
     EXPECT_EQ(parsed.status().code(), Code::kUsage);

@@ -108,9 +108,9 @@ TEST_F(ShellTest, AnswersOperationsInBothForms) {
 TEST_F(ShellTest, ABadLineGetsTheRightFormAndLosesNothing) {
   EXPECT_EQ(Say("Operation(put, k)"),
             "usage: write Operation(put, key, value), Operation(get, key) or Operation(del, key); "
-            "what has commas, spaces or quotes in it goes between quotes\n");
+            "put text with commas, spaces or quotes between quotes\n");
   EXPECT_EQ(Say("put k v w"),
-            "usage: write put KEY VALUE; what has commas, spaces or quotes in it goes between "
+            "usage: write put KEY VALUE; put text with commas, spaces or quotes between "
             "quotes\n");
   EXPECT_EQ(Say("stauts"),
             "usage: there is no command \"stauts\"; did you mean status? help lists the "

@@ -80,7 +80,7 @@ TEST_F(ExchangeTest, WhoUsesOneNodeOnlyIsAnsweredByThatOneAlone) {
   fake_.nodes[3].answer = [](const api::CallBody&) { return FakeCluster::Ok(11); };
   const OperationResult refused = client_.Put("k", "v");
   EXPECT_EQ(refused.code, Code::kUnavailable);
-  EXPECT_NE(refused.message.find("asked node 2 for"), std::string::npos) << refused.message;
+  EXPECT_NE(refused.message.find("tried node 2 for"), std::string::npos) << refused.message;
   for (const OperationResult& result : client_.Run({{Op::kPut, "k", "v"}})) {
     EXPECT_EQ(result.code, Code::kUnavailable);
   }
@@ -115,7 +115,7 @@ TEST_F(ExchangeTest, NoticesThatAnotherNodeListensAtAnAddress) {
   EXPECT_EQ(result.code, Code::kUsage);
   EXPECT_EQ(
       result.message,
-      "who answers as node 1 (127.0.0.1:5001) is node 2; compare the addresses of nodes 1 and "
+      "node 2 answers in place of node 1 (127.0.0.1:5001); compare the addresses of nodes 1 and "
       "2 in the cluster file with those of the nodes");
   EXPECT_TRUE(fake_.order.empty());
 }
@@ -169,8 +169,8 @@ TEST_F(ExchangeTest, RefusesAClusterThatIsNotTheOneThatTheFileHasLedTo) {
   EXPECT_EQ(result.message,
             "node 1 (127.0.0.1:5001) belongs to another cluster than the one that this cluster "
             "file has led to: its block 1 is bb0000000000, and aa0000000000 is known; compare the "
-            "addresses in the cluster file with those of the nodes, or, if the cluster was made "
-            "anew, remove /state/cairn/clusters/x");
+            "addresses in the cluster file with those of the nodes, or, if the cluster was "
+            "recreated, remove /state/cairn/clusters/x");
   EXPECT_TRUE(fake_.order.empty());
   EXPECT_EQ(client.GetStale(2, "k").code, Code::kIntegrity);
 }

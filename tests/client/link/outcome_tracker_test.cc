@@ -42,7 +42,7 @@ TEST(OutcomeTrackerTest, WhatWasNeverSentIsInNoDoubt) {
   EXPECT_FALSE(tracker.Doubtful());
   EXPECT_FALSE(tracker.SurelyRefused());
   EXPECT_EQ(tracker.GiveUp("put", "no time").message,
-            "this put was not applied: no time; `cairn status` shows the nodes");
+            "put was not applied: no time; `cairn status` shows the nodes");
 }
 
 TEST(OutcomeTrackerTest, AReadIsInNoDoubtEver) {
@@ -50,7 +50,7 @@ TEST(OutcomeTrackerTest, AReadIsInNoDoubtEver) {
   EXPECT_FALSE(tracker.Settles(With(Code::kUnknownOutcome)));
   EXPECT_FALSE(tracker.Doubtful());
   EXPECT_EQ(tracker.GiveUp("get", "no time").message,
-            "this get got no answer: no time; `cairn status` shows the nodes");
+            "get failed: no time; `cairn status` shows the nodes");
 }
 
 TEST(OutcomeTrackerTest, AnotherNodeIsNotWelcome) {
