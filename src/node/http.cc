@@ -49,8 +49,8 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
 
 }  // namespace
 
-door::NodeFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16_t dev_port) {
-  door::NodeFacts facts;
+door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16_t dev_port) {
+  door::HttpFacts facts;
   facts.self = self;
   facts.cluster_name = cluster.name;
   facts.allow_faults = cluster.allow_faults;
@@ -74,7 +74,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   std::vector<std::unique_ptr<door::Door>> doors;
   doors.push_back(std::move(door));
   if (address.http_port != 0) {
-    door::NodeFacts facts = FactsOf(cluster, self, surroundings.dev_port);
+    door::HttpFacts facts = FactsOf(cluster, self, surroundings.dev_port);
     facts.metrics = [metrics] { return metrics->Text(); };
     facts.log = surroundings.log;
     facts.tls = address.tls;

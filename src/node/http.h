@@ -27,7 +27,7 @@ struct Surroundings {
 };
 
 /// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.
-[[nodiscard]] door::NodeFacts FactsOf(const config::Cluster& cluster, NodeId self,
+[[nodiscard]] door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self,
                                       std::uint16_t dev_port);
 
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.

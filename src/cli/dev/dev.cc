@@ -116,7 +116,7 @@ constexpr char kHelp[] =
     "N COMMAND\n    types a command at the console of node N, such as 3 printQueue; 3 help lists "
     "them\n";
 
-door::HttpReply ServePage(const door::HttpRequest& request, const door::NodeFacts& facts,
+door::HttpReply ServePage(const door::HttpRequest& request, const door::HttpFacts& facts,
                           DevNodes* nodes) {
   if (request.method == "POST") {
     const std::string words = request.path.substr(1) + " " + request.Parameter("node").value_or("");
@@ -209,7 +209,7 @@ int RunDev(const DevCommand& command) {
   DevNodes nodes(cluster.value(), command.port,
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
   EndAtSignal(signals, &nodes, &keeper);
-  const door::NodeFacts facts = node::FactsOf(cluster.value(), 0, command.port);
+  const door::HttpFacts facts = node::FactsOf(cluster.value(), 0, command.port);
   const door::HttpServer server(
       {.host = "127.0.0.1",
        .port = command.port,

@@ -38,7 +38,7 @@ Json EventJson(const api::TraceEvent& event) {
 
 }  // namespace
 
-Feed::Feed(NodeFacts facts, Ask ask)
+Feed::Feed(HttpFacts facts, Ask ask)
     : facts_(std::move(facts)), ask_(std::move(ask)), thread_([this] { Run(); }) {}
 
 Feed::~Feed() {

@@ -21,7 +21,7 @@ namespace cairn::door {
 
 class Feed {
  public:
-  Feed(NodeFacts facts, Ask ask);
+  Feed(HttpFacts facts, Ask ask);
   /// The answers that it waits for must come, or be refused.
   ~Feed();
   Feed(const Feed&) = delete;
@@ -42,7 +42,7 @@ class Feed {
   text::Json NewTrace();
   text::Json NewLog();
 
-  NodeFacts facts_;
+  HttpFacts facts_;
   Ask ask_;
   Viewers viewers_;
   // What the viewers have been told.

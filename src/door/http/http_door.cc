@@ -15,7 +15,7 @@ bool IsOpen(const HttpRequest& request) {
 
 }  // namespace
 
-HttpDoor::HttpDoor(const NodeFacts& facts, const std::function<void(const std::string&)>& warn)
+HttpDoor::HttpDoor(const HttpFacts& facts, const std::function<void(const std::string&)>& warn)
     : ThreadDoor(facts.has_keys),
       routes_(
           facts, [this](api::CallBody call, Micros within) { return Ask(std::move(call), within); },
@@ -35,7 +35,7 @@ HttpDoor::HttpDoor(const NodeFacts& facts, const std::function<void(const std::s
 
 HttpDoor::~HttpDoor() { Close(); }
 
-std::function<HttpReply(const HttpRequest&)> HttpDoor::Served(const NodeFacts& facts) {
+std::function<HttpReply(const HttpRequest&)> HttpDoor::Served(const HttpFacts& facts) {
   const auto serve = [this](const HttpRequest& request) { return Serve(request); };
   if (!facts.has_keys) {
     return serve;

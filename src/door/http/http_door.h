@@ -14,7 +14,7 @@ namespace cairn::door {
 class HttpDoor final : public ThreadDoor {
  public:
   /// Listens at facts.sites[facts.self]. `warn` writes a line to the log.
-  HttpDoor(const NodeFacts& facts, const std::function<void(const std::string&)>& warn);
+  HttpDoor(const HttpFacts& facts, const std::function<void(const std::string&)>& warn);
   ~HttpDoor() override;
   HttpDoor(const HttpDoor&) = delete;
   HttpDoor& operator=(const HttpDoor&) = delete;
@@ -30,7 +30,7 @@ class HttpDoor final : public ThreadDoor {
 
  private:
   /// Asks for tokens if the cluster has keys.
-  std::function<HttpReply(const HttpRequest&)> Served(const NodeFacts& facts);
+  std::function<HttpReply(const HttpRequest&)> Served(const HttpFacts& facts);
   HttpReply Serve(const HttpRequest& request);
 
   Routes routes_;

@@ -6,7 +6,7 @@ text::Json LogJson(const LogLine& line) {
   return {{"number", line.number}, {"time", line.time}, {"level", line.level}, {"text", line.text}};
 }
 
-text::Json ClusterJson(const NodeFacts& facts) {
+text::Json ClusterJson(const HttpFacts& facts) {
   text::Json json{{"name", facts.cluster_name},
                   {"self", facts.self},
                   {"allow_faults", facts.allow_faults},

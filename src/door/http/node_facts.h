@@ -21,7 +21,7 @@ struct LogLine {
   std::string text;
 };
 
-struct NodeFacts {
+struct HttpFacts {
   NodeId self = 0;
   std::string cluster_name;
   bool allow_faults = false;
@@ -44,6 +44,6 @@ struct NodeFacts {
 [[nodiscard]] text::Json LogJson(const LogLine& line);
 /// Fields: name self allow_faults dev nodes. `dev` is the address of the page of `cairn dev`, or
 /// null. Each node has id, url (null if it serves no HTTP) and proxy_urls.
-[[nodiscard]] text::Json ClusterJson(const NodeFacts& facts);
+[[nodiscard]] text::Json ClusterJson(const HttpFacts& facts);
 
 }  // namespace cairn::door

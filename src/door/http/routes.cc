@@ -102,7 +102,7 @@ constexpr std::array<std::pair<std::string_view, Kind>, 10> kFaults = {
 
 }  // namespace
 
-Routes::Routes(NodeFacts facts, Ask ask, std::function<Micros()> since_last_turn, HttpStream events)
+Routes::Routes(HttpFacts facts, Ask ask, std::function<Micros()> since_last_turn, HttpStream events)
     : facts_(std::move(facts)),
       ask_(std::move(ask)),
       since_last_turn_(std::move(since_last_turn)),

@@ -16,7 +16,7 @@ class Routes {
  public:
   /// `since_last_turn`: how long ago the node's loop has last come by. `events` receives the viewers of
   /// /events.
-  Routes(NodeFacts facts, Ask ask, std::function<Micros()> since_last_turn, HttpStream events);
+  Routes(HttpFacts facts, Ask ask, std::function<Micros()> since_last_turn, HttpStream events);
 
   /// Any thread may call it.
   [[nodiscard]] HttpReply Serve(const HttpRequest& request);
@@ -48,7 +48,7 @@ class Routes {
   HttpReply Write(const HttpRequest& request, Op op);
   HttpReply Range(api::RangeCall call);
 
-  NodeFacts facts_;
+  HttpFacts facts_;
   Ask ask_;
   std::function<Micros()> since_last_turn_;
   HttpStream events_;
