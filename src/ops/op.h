@@ -30,6 +30,11 @@ struct Terms {
   Micros patience = 5 * kSecond;
   /// The same for a read at a past revision, for which a node may have to build an index first.
   Micros past_patience = 600 * kSecond;
+
+  /// When a span that begins `now` ends, or the deadline if that is earlier.
+  [[nodiscard]] Micros Limit(Micros now, Micros span) const {
+    return now >= deadline || span >= deadline - now ? deadline : now + span;
+  }
 };
 
 struct Step {

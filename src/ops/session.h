@@ -10,7 +10,7 @@
 
 #include <functional>
 #include <optional>
-#include <set>
+#include <vector>
 
 #include "api/answer.h"
 #include "common/block.h"
@@ -23,6 +23,9 @@ namespace cairn::ops {
 /// cluster can't tell whether a request is a retry, and must not apply it. A shorter time would
 /// fill the cluster's table with unused sessions.
 inline constexpr Micros kSessionIdle = 15'000'000;
+
+/// Whether a block has run the request, whatever came of it, and its session remembers that.
+[[nodiscard]] bool WasRecorded(const api::Answer& outcome);
 
 class Session {
  public:
@@ -53,7 +56,7 @@ class Session {
   void End(const Request& request, const api::Answer& outcome, Micros now);
 
   [[nodiscard]] ClientId id() const { return id_; }
-  /// No write is open or abandoned, and the next one would begin a new session: the object may be dropped.
+  /// No write is open or abandoned, and the next one would begin a new session: the object may be dropped, once no op points to it.
   [[nodiscard]] bool IsSpent(Micros now) const { return IsDue(now) && abandoned_ == 0; }
 
  private:
@@ -66,9 +69,9 @@ class Session {
   Sequence next_ = 1;
   std::optional<Slot> base_;
   Micros last_use_ = 0;
-  bool refused_ = false;    // the cluster had no room for a request
-  Sequence abandoned_ = 0;  // the last write that may still be applied; 0: none
-  std::set<Sequence> open_;
+  bool refused_ = false;        // the cluster had no room for a request
+  Sequence abandoned_ = 0;      // the last write that may still be applied; 0: none
+  std::vector<Sequence> open_;  // ascending
 };
 
 }  // namespace cairn::ops

@@ -5,6 +5,9 @@
 // The output follows the operations that ran, in order; a transaction within comes before its own operations.
 // Each has one output or more, and the last of them has Piece::last. The op ends with ok whether or not the
 // comparisons held. After the commit it tries for Terms::past_patience, and never ends with kUnavailable.
+//
+// A node forgets old results (kv/recent_results.h). The op then reads the whole answer from the past. That is
+// impossible if a transaction within ran, or a delete without any put: the op ends with kUnknownOutcome.
 
 #include <memory>
 #include <optional>
@@ -67,18 +70,20 @@ class Transact final : public Compound {
   [[nodiscard]] bool List(const std::vector<api::TxnOperation>& branch, std::size_t depth,
                           std::vector<api::TxnPart>* parts);
   void Begin(const Ran& ran);
-  void TakeRead(const Ran& ran);
+  void TakeRead(Ran& ran);
+  void Put(std::vector<api::Entry> entries, bool last);
   [[nodiscard]] Shape ShapeOf(const api::TxnGet& get) const;
   [[nodiscard]] Query QueryOf(const Ran& ran) const;
 
   Session* session_;
   api::Transaction transaction_;
   std::vector<Shape> shapes_;
-  std::vector<const api::TxnGet*> gets_;  // as shapes_
+  std::vector<api::TxnGet*> gets_;  // as shapes_
   std::optional<Write> write_;
   api::Answer answer_;
   bool applied_ = false;
   bool forgotten_ = false;  // the node no longer had the result
+  bool is_lost_ = false;    // and the past does not tell it
   std::vector<Ran> ran_;
   std::size_t next_ = 0;  // in ran_
   std::unique_ptr<Scan> scan_;

@@ -64,11 +64,12 @@ class Watch final : public Compound {
   void TakeChanges();
   void Deliver();
 
-  WatchQuery query_;
+  WatchQuery query_;  // `after` is where the present part begins
   Position position_;
   Revision compacted_ = 0;
   Phase phase_ = Phase::kIdle;
   bool hurries_ = false;
+  bool reads_previous_ = false;  // the node does not send them
   std::optional<Call> call_;
   api::RangePart part_;    // its `previous` grows while the watch reads them itself
   std::size_t done_ = 0;   // entries of the part that were put out

@@ -42,6 +42,8 @@ class Write final : public Op {
   enum class Phase : std::uint8_t { kNew, kPreparing, kOpen, kRefused, kPausing };
 
   [[nodiscard]] Step Prepare(Micros now);
+  /// Ends the write before its first transmission.
+  Step Refuse(const Status& why);
   void Finish();
 
   Session* session_;

@@ -1,0 +1,141 @@
+#include "ops/watch.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "common/limits.h"
+#include "ops/query.h"
+
+namespace cairn::ops {
+namespace {
+
+std::vector<api::Entry> MoveOut(std::vector<api::Entry>* all, std::size_t first, std::size_t end) {
+  return {std::make_move_iterator(all->begin() + static_cast<std::ptrdiff_t>(first)),
+          std::make_move_iterator(all->begin() + static_cast<std::ptrdiff_t>(end))};
+}
+
+}  // namespace
+
+Watch::Watch(WatchQuery query, const Terms& terms)
+    : Compound(terms), query_(std::move(query)), position_(query_.after.value_or(Position{})) {}
+
+void Watch::Restart(Position position) {
+  Reset();
+  query_.after = position_ = position;
+  phase_ = Phase::kIdle;
+  part_ = {};
+}
+
+void Watch::Hurry() {
+  if (phase_ == Phase::kChanges && !call_->ended() && !hurries_) {
+    Await(nullptr);
+    phase_ = Phase::kIdle;
+  }
+  hurries_ = true;
+}
+
+bool Watch::Survives(const Status& failure) const { return failure.code() == Code::kCompacted; }
+
+void Watch::Advance() {
+  previous_.clear();
+  if (phase_ == Phase::kIdle) {
+    return query_.after ? AskChanges() : Ask(Phase::kNow, RevisionCall(query_.from, query_.stale));
+  }
+  if (phase_ == Phase::kPart) {
+    return Deliver();
+  }
+  if (!call_->status().ok()) {
+    compacted_ = std::get<api::Answer>(call_->reply()).revision;
+    return End(call_->status());
+  }
+  api::RangePart& part = call_->part();
+  if (phase_ == Phase::kPrevious) {
+    bytes_ += BytesOf(part_.previous.emplace_back(
+        part.entries.empty() ? api::Entry{} : std::move(part.entries[0])));
+    return Deliver();
+  }
+  compacted_ = part.compacted;
+  query_.goes_on = true;
+  if (phase_ == Phase::kChanges) {
+    return TakeChanges();
+  }
+  query_.after = position_ = {.revision = part.revision};
+  phase_ = Phase::kIdle;
+  hurries_ = false;
+  Emit({});
+}
+
+void Watch::Ask(Phase phase, api::RangeCall call) {
+  phase_ = phase;
+  Await(&call_.emplace(std::move(call), terms()));
+}
+
+void Watch::AskChanges() {
+  Ask(Phase::kChanges, {.from = query_.from,
+                        .to = query_.to,
+                        .keys_only = query_.keys_only,
+                        .stale = query_.stale,
+                        .view = api::View::kChanges,
+                        .revision = position_.revision,
+                        .place = position_.place,
+                        .wait_ms = hurries_ ? 0 : query_.wait_ms,
+                        .goes_on = query_.goes_on,
+                        .reads_previous = reads_previous_,
+                        .with_previous = query_.previous});
+}
+
+void Watch::TakeChanges() {
+  part_ = std::move(call_->part());
+  query_.after = position_;
+  done_ = std::min<std::size_t>(position_.skip, part_.entries.size());
+  bytes_ = 0;
+  if (query_.previous && !part_.entries.empty()) {
+    reads_previous_ = part_.previous.size() != part_.entries.size();
+    if (reads_previous_) {
+      part_.previous.assign(done_, {});
+    }
+  }
+  Deliver();
+}
+
+void Watch::Deliver() {
+  const std::vector<api::Entry>& changes = part_.entries;
+  while (query_.previous && part_.previous.size() < changes.size() && bytes_ < kMaxRangeBytes) {
+    const api::Entry& change = changes[part_.previous.size()];
+    if (change.version != 1) {
+      return Ask(Phase::kPrevious, {.from = change.key,
+                                    .to = api::KeyAfter(change.key),
+                                    .keys_only = query_.keys_only,
+                                    .stale = query_.stale,
+                                    .view = api::View::kAt,
+                                    .revision = change.revision - 1,
+                                    .goes_on = true});
+    }
+    part_.previous.emplace_back();
+  }
+  const std::size_t end =
+      query_.previous ? std::min(part_.previous.size(), changes.size()) : changes.size();
+  const Position& start = *query_.after;  // of this part
+  if (end == changes.size()) {
+    position_ = {part_.revision, part_.place,
+                 start.skip - static_cast<std::uint32_t>(std::min<std::size_t>(start.skip, end))};
+    phase_ = Phase::kIdle;
+  } else {
+    // The node's place of a change is unknown, because it also counts changes outside the range.
+    const Revision next = changes[end].revision;
+    const auto first = std::ranges::lower_bound(changes, next, {}, &api::Entry::revision);
+    position_ = {
+        next - 1, next - 1 == start.revision ? start.place : 0,
+        static_cast<std::uint32_t>(end - static_cast<std::size_t>(first - changes.begin()))};
+    phase_ = Phase::kPart;
+  }
+  if (query_.previous) {
+    previous_ = MoveOut(&part_.previous, done_, end);
+  }
+  Emit(MoveOut(&part_.entries, done_, end));
+  done_ = end;
+  bytes_ = 0;
+  hurries_ = false;
+}
+
+}  // namespace cairn::ops
