@@ -7,7 +7,7 @@ namespace {
 
 class Twice final : public Compound {
  public:
-  Twice() : Compound({}) {}
+  Twice() : Compound(Terms()) {}
 
  private:
   void Advance() override {
