@@ -64,8 +64,10 @@ class Bridge : public Door {
   [[nodiscard]] Micros SinceLastTurn() const;
 
   // For the thread of loop().
-  /// The node serves the call with the rights that the caller has then.
-  [[nodiscard]] Ticket Send(const CallerPtr& caller, const api::CallBody& call, Receiver* receiver);
+  /// The node serves the call with the rights that the caller has then. `has_room`: the receiver has made
+  /// room for the reply, so the call does not wait for other receivers, which may be waiting for that room.
+  [[nodiscard]] Ticket Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
+                            Receiver* receiver);
   /// The receiver gets no reply. The node skips the call unless it has begun to serve it.
   void Withdraw(Ticket ticket);
   /// A watch waits no longer for changes.
@@ -73,6 +75,8 @@ class Bridge : public Door {
   void Release(std::size_t bytes);
   /// The replies that are not released have reached their bound, so that reads wait.
   [[nodiscard]] bool crowded() const { return reply_bytes_ >= options_.most_reply_bytes; }
+  /// Calls may be waiting for that reason.
+  [[nodiscard]] bool delays() const { return crowded() || parks_; }
 
   // For the node's thread.
   [[nodiscard]] int descriptor() const override { return event_; }
@@ -88,7 +92,7 @@ class Bridge : public Door {
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
   void ListHurried(std::vector<ReturnAddress>* calls) override;
-  [[nodiscard]] bool HasRoom(const ReturnAddress& /*to*/) const override { return !crowded(); }
+  [[nodiscard]] bool HasRoom(const ReturnAddress& /*to*/) const override;
   void Await(ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
   void Owe(InboundCall call) override { node_.owed.push_back(std::move(call)); }
   void Pay(const std::function<std::size_t(InboundCall&)>& serve,
@@ -99,7 +103,8 @@ class Bridge : public Door {
   [[nodiscard]] std::uint64_t unsent() const override { return unsent_; }
 
  private:
-  // In a ReturnAddress, `connection` is the ticket, and `call_id` tells the uses of one ticket apart.
+  // In a ReturnAddress, `connection` is the ticket, `call_id` tells the uses of one ticket apart, `bytes`
+  // is the size of a write, and `awaited` is not 0 if the receiver has room.
   struct Notice {
     ReturnAddress call;
     bool withdraws = false;  // otherwise it hurries
@@ -132,6 +137,7 @@ class Bridge : public Door {
     struct Open {
       std::uint64_t id = 0;  // 0: answered
       bool withdrawn = false;
+      bool hurried = false;
     };
     std::vector<Open> open;  // by ticket
     Mail mail;
@@ -147,8 +153,10 @@ class Bridge : public Door {
   void DispatchSoon();
   void Dispatch();
   void Deliver();
+  void WakeNode() const;
 
   void Collect();
+  [[nodiscard]] bool IsAhead() const;
   /// Gives the call the present rights of its caller. False: nobody waits for it, and it is answered.
   [[nodiscard]] bool Admit(InboundCall* call);
   void Return(const ReturnAddress& to, api::ReplyBody&& reply);
@@ -158,6 +166,8 @@ class Bridge : public Door {
   LoopSide loop_side_;
   NodeSide node_;
   std::atomic<std::size_t> reply_bytes_ = 0;
+  std::atomic<std::size_t> crossing_bytes_ = 0;  // the part of them that no receiver has yet
+  std::atomic<bool> parks_ = false;
   std::atomic<std::uint64_t> unsent_ = 0;
   std::atomic<Micros> last_turn_;
   std::atomic<bool> has_mail_ = false;

@@ -48,7 +48,8 @@ class Task final : private Bridge::Receiver {
   /// Goes on after an output, or after the op was restarted, hurried or cancelled. It may come at any time.
   ///
   /// The reply behind an output counts as memory of the bridge until Resume, Run or Stop. While other calls
-  /// wait for that memory, an op that has written nothing and rests for seconds is cancelled, and ends.
+  /// wait for that memory, an op that rests for seconds is cancelled, and ends. Only a task that has never
+  /// had an output waits so; until then its consumer must not keep room that other consumers wait for.
   void Resume();
   /// The node answers the open call of a watch now, as if its time to wait were over.
   void Hurry();
@@ -64,19 +65,22 @@ class Task final : private Bridge::Receiver {
   static constexpr std::size_t kNowhere = ~std::size_t{0};
 
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
-  void Step(Micros now);
-  /// The time that the runner was given is over. False: the task is to be asked again.
-  [[nodiscard]] bool Expire(bool excused);
+  [[nodiscard]] std::optional<Event> Step(Micros now);
+  /// The time that the task gave to the runner has come. `excused`: calls have waited for room.
+  void Wake(Micros now, bool excused);
+  void Abort();
   void Withdraw();
-  void Tell(Event event);
+  void Release();
 
   Runner* const runner_;
   const CallerPtr caller_;
   ops::Op* op_ = nullptr;
   Then then_;
   std::optional<Bridge::Ticket> ticket_;
-  std::size_t held_ = 0;  // bytes to release
-  bool rests_ = false;
+  std::size_t held_ = 0;       // bytes to release
+  std::optional<Event> told_;  // and not yet resumed
+  Micros rests_since_ = 0;
+  bool is_paced_ = false;               // it has had an output, so its consumer sets the pace
   std::size_t place_;                   // among the runner's tasks
   std::size_t ready_place_ = kNowhere;  // among those that are ready
 };
@@ -84,7 +88,7 @@ class Task final : private Bridge::Receiver {
 class Runner {
  public:
   /// The bridge must outlive the runner. Stop its loop before the runner is destroyed. `rest`: how long an
-  /// op may keep memory for which others wait (Task::Resume).
+  /// op may keep memory for which others wait (Task::Resume); six times as long if it has written.
   explicit Runner(Bridge* bridge, Micros rest = 5 * kSecond) : bridge_(bridge), rest_(rest) {}
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
@@ -111,7 +115,7 @@ class Runner {
   std::map<Author, ops::Session> sessions_;
   std::vector<Entry> tasks_;
   std::vector<Task*> ready_;  // null: stopped meanwhile
-  Task* telling_ = nullptr;   // whose callback runs; null once it has dropped that callback
+  Task* current_ = nullptr;   // in its step; null once it is stopped
   bool works_ = false;        // Work is running or due
   Micros excused_until_ = 0;  // calls have waited for room, so their time does not run out
   Micros sweep_at_ = ops::kNever;
