@@ -40,6 +40,7 @@ find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json REQUIRED)
+find_package(Boost 1.74 CONFIG REQUIRED)  # headers only: Asio and Beast
 find_package(GTest REQUIRED)
 find_package(PkgConfig REQUIRED)
 # Libraries are shared, so that the distribution's security updates arrive without a new build.
@@ -123,6 +124,10 @@ cairn_messages(proto proto)
 cairn_messages(etcd_proto proto/etcd)
 cairn_library(codec src/codec cairn_chain cairn_proto)
 cairn_library(wire src/net/wire cairn_codec cairn_keys PkgConfig::ZMQ)
+cairn_library(http src/net/http cairn_wire Boost::headers PkgConfig::NGHTTP2 OpenSSL::SSL)
+# Boost compiles slowly, so a change of another source must not compile it again.
+set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIES
+                            SKIP_UNITY_BUILD_INCLUSION ON)
 cairn_library(peers src/net/peers cairn_wire cairn_replica)
 cairn_library(door src/door cairn_ops cairn_wire cairn_json cairn_etcd_proto PkgConfig::NGHTTP2 OpenSSL::SSL)
 # The page is part of the program.

@@ -8,7 +8,7 @@ cairn_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev libzmq3-dev
   cppzmq-dev libsodium-dev libprotobuf-dev protobuf-compiler libssl-dev libgtest-dev libcli11-dev
   libtomlplusplus-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libedit-dev libmimalloc-dev
-  libnghttp2-dev libxxhash-dev)
+  libnghttp2-dev libxxhash-dev libboost-dev)
 # Also needed to check it. The sanitizers' builds use clang++, which compiles them in half of the time
 # that g++ takes.
 # clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because
@@ -24,6 +24,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [libcli11-dev]=CLI/CLI.hpp [libtomlplusplus-dev]=toml++/toml.h [libspdlog-dev]=spdlog/spdlog.h
   [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
   [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
+  [libboost-dev]=boost/beast.hpp
   [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace

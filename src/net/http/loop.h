@@ -60,4 +60,24 @@ class Loop {
   std::unique_ptr<State> state_;
 };
 
+/// Owns a non-blocking descriptor, and tells the loop's thread when it is ready.
+class Watcher {
+ public:
+  enum class For { kRead, kWrite, kError };
+
+  Watcher(Loop* loop, int fd);
+  ~Watcher();
+  Watcher(const Watcher&) = delete;
+  Watcher& operator=(const Watcher&) = delete;
+
+  /// Runs the job once, unless this object is destroyed first. No effect if a job waits for the same.
+  void Wait(For what, Loop::Job job);
+  [[nodiscard]] int fd() const { return fd_; }
+
+ private:
+  struct State;
+  const int fd_;
+  std::shared_ptr<State> state_;
+};
+
 }  // namespace cairn::net::http

@@ -1,0 +1,314 @@
+#include "net/http/http1.h"
+
+// Beast 1.74 asserts on valid input: a body without chunks whose end arrives in two packets.
+#define BOOST_DISABLE_ASSERTS
+#include <algorithm>
+#include <array>
+#include <boost/beast/http/basic_parser.hpp>
+#include <boost/beast/http/status.hpp>
+#include <charconv>
+#include <limits>
+#include <optional>
+#include <utility>
+
+namespace cairn::net::http {
+namespace {
+
+namespace beast = boost::beast;
+
+constexpr std::string_view kStatusLine = "HTTP/1.1 ";
+constexpr std::string_view kLineEnd = "\r\n";
+constexpr std::string_view kHeadEnd = "\r\n\r\n";
+// A client that has ended its sending may still wait for the reply: work goes on for this time.
+constexpr Micros kHalfClosedFor = 10 * kSecond;
+
+std::string_view ViewOf(beast::string_view text) { return {text.data(), text.size()}; }
+
+void AppendFields(const Headers& fields, std::string* out) {
+  for (const auto& [name, value] : fields) {
+    out->append(name).append(": ").append(value).append(kLineEnd);
+  }
+}
+
+/// Hands the parts of one request to its stream.
+class Parser final : public beast::http::basic_parser<true> {
+ public:
+  explicit Parser(Stream* stream) : stream_(stream) {
+    header_limit(kMostHeadBytes);
+    body_limit(std::numeric_limits<std::uint64_t>::max());  // the stream has the limit
+  }
+
+ private:
+  using Error = beast::error_code;
+  using Text = beast::string_view;
+
+  void on_request_impl(beast::http::verb /*verb*/, Text method, Text target, int version,
+                       Error& /*error*/) override {
+    stream_->head().request.version = version;
+    stream_->head().Add(":method", ViewOf(method));
+    stream_->head().Add(":path", ViewOf(target));
+  }
+  void on_field_impl(beast::http::field /*field*/, Text name, Text value,
+                     Error& /*error*/) override {
+    if (!is_header_done()) {  // trailers are dropped
+      stream_->head().Add(ViewOf(name), ViewOf(value));
+    }
+  }
+  std::size_t on_body_impl(Text body, Error& /*error*/) override {
+    stream_->TakeBody(ViewOf(body), false);
+    return body.size();
+  }
+  std::size_t on_chunk_body_impl(std::uint64_t /*left*/, Text body, Error& error) override {
+    return on_body_impl(body, error);
+  }
+  void on_chunk_header_impl(std::uint64_t size, Text /*extensions*/, Error& /*error*/) override {
+    stream_->Announce(size);
+  }
+  void on_response_impl(int /*code*/, Text /*reason*/, int /*version*/, Error& /*error*/) override {
+  }
+  void on_header_impl(Error& /*error*/) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>& /*length*/,
+                         Error& /*error*/) override {}
+  void on_finish_impl(Error& /*error*/) override {}
+
+  Stream* const stream_;
+};
+
+class Http1 final : public Protocol {
+ public:
+  explicit Http1(Client* client)
+      : client_(client), buffered_(&client->small_requests), waits_since_(Loop::now()) {}
+  ~Http1() override { EndRequest(); }
+
+  void Receive(std::string_view bytes) override {
+    if (in_.empty() && stream_ == nullptr) {
+      waits_since_ = Loop::now();
+    }
+    in_ += bytes;
+    Parse();
+  }
+
+  void ReceiveEnd() override { ended_at_ = Loop::now(); }
+
+  [[nodiscard]] bool wants_bytes() const override {
+    // Reading goes on while a handler works, because that shows when the client has gone.
+    return stream_ == nullptr || stream_->room() > 0 ||
+           (stream_->has_body() && in_.size() < kMostHeadBytes && !client_->small_requests.full());
+  }
+
+  void Produce(std::size_t enough, std::string* out) override {
+    while (!over_ && out->size() < enough) {
+      Parse();
+      if (stream_ == nullptr) {
+        over_ = last_ || ended_at_ != 0;
+        return;
+      }
+      if (!ProduceReply(enough, out)) {
+        return;
+      }
+      over_ = over_ || last_;
+      EndRequest();
+    }
+  }
+
+  [[nodiscard]] bool over() const override { return over_; }
+
+  void CheckTimes(Micros now) override {
+    const ServerOptions& options = client_->site->options;
+    if (stream_ != nullptr) {
+      stream_->CheckBody(now);
+      if (ended_at_ != 0 && stream_->open() && now > ended_at_ + kHalfClosedFor) {
+        stream_->Break();
+      }
+    } else if (client_->is_surplus) {
+      BeginRequest();
+      stream_->TakeHead(true);
+    } else if (!in_.empty() && now > waits_since_ + options.head_patience) {
+      RefuseHead(408, "the request did not come to its end in time");
+    } else if (in_.empty() && now > waits_since_ + options.patience) {
+      Drain();
+    }
+  }
+
+  void DropUnread(Micros since, std::size_t keep) override {
+    if (stream_ != nullptr && stream_->IsUnreadSince(since) &&
+        client_->site->replies.used() > keep) {
+      stream_->Break();
+    }
+  }
+
+  void Drain() override {
+    last_ = true;
+    client_->wake();
+  }
+
+ private:
+  void BeginRequest() {
+    stream_ = std::make_shared<Stream>(client_, 11, [this] { client_->wake(); });
+    parser_ = std::make_unique<Parser>(stream_.get());
+  }
+
+  void EndRequest() {
+    if (stream_ != nullptr) {
+      std::exchange(stream_, nullptr)->Detach();
+    }
+    parser_.reset();
+    chunked_ = probed_ = false;
+    searched_ = 0;
+    waits_since_ = Loop::now();
+  }
+
+  void RefuseHead(int status, const char* why) {
+    BeginRequest();
+    stream_->head().Refuse(status, why);
+    stream_->TakeHead(true);
+  }
+
+  void Parse() {
+    std::string_view rest = std::string_view(in_).substr(parsed_);
+    if (stream_ == nullptr && !last_) {
+      ParseHead(&rest);
+    }
+    while (stream_ != nullptr && stream_->room() > 0 && !rest.empty() && ParseBody(&rest)) {
+    }
+    parsed_ = in_.size() - rest.size();
+    if (parsed_ >= rest.size() && parsed_ > 0) {
+      std::string(rest).swap(in_);
+      parsed_ = 0;
+    }
+    buffered_.Set(in_.size());
+    if (!in_.empty() && client_->small_requests.full() && !last_) {
+      if (stream_ == nullptr) {
+        RefuseHead(503, kNoRoom);
+      } else if (stream_->open() && !stream_->has_body()) {
+        stream_->Refuse(503, kNoRoom);
+      }
+    }
+  }
+
+  void ParseHead(std::string_view* rest) {
+    while (rest->starts_with(kLineEnd)) {  // RFC 9112, section 2.2
+      rest->remove_prefix(kLineEnd.size());
+      searched_ = 0;
+    }
+    const std::size_t end = rest->substr(0, kMostHeadBytes).find(kHeadEnd, searched_);
+    if (end == std::string_view::npos) {
+      searched_ = rest->size() - std::min(rest->size(), kHeadEnd.size());
+      if (rest->size() >= kMostHeadBytes) {
+        RefuseHead(431, kHeadTooLarge);
+      }
+      return;
+    }
+    const std::string_view head = rest->substr(0, end + kHeadEnd.size());
+    rest->remove_prefix(head.size());
+    BeginRequest();
+    beast::error_code error;
+    parser_->put(boost::asio::const_buffer(head.data(), head.size()), error);
+    const std::string_view line = head.substr(0, head.find(kLineEnd));
+    const std::string_view version = line.substr(line.rfind(' ') + 1);
+    if (version.starts_with("HTTP/") && version != "HTTP/1.1" && version != "HTTP/1.0") {
+      stream_->head().Refuse(505, "a request line names HTTP/1.1 or HTTP/1.0");
+    } else if (error || head.find("\r\n ") != std::string_view::npos ||
+               head.find("\r\n\t") != std::string_view::npos) {  // Beast would unfold such lines
+      stream_->head().Refuse(400,
+                             "the request line or a header is malformed, or the length of the "
+                             "body is stated in two ways");
+    }
+    last_ = error || !parser_->keep_alive();
+    stream_->TakeHead(parser_->is_done());
+  }
+
+  /// False: more bytes must come.
+  bool ParseBody(std::string_view* rest) {
+    beast::error_code error;
+    const std::size_t used =
+        parser_->put(boost::asio::const_buffer(rest->data(), rest->size()), error);
+    rest->remove_prefix(used);
+    if (error == beast::http::error::need_more && rest->size() <= kMostHeadBytes) {
+      return false;
+    }
+    if (error && stream_->open()) {
+      stream_->Refuse(400, "a chunk or a trailer of the body is malformed or too long");
+    } else if (parser_->is_done()) {
+      stream_->TakeBody({}, true);
+    }
+    return true;
+  }
+
+  /// True: the request is over.
+  bool ProduceReply(std::size_t enough, std::string* out) {
+    Stream::Output& output = stream_->output();
+    if (output.aborted || (ended_at_ != 0 && stream_->room() > 0)) {
+      over_ = true;
+      return true;
+    }
+    if (std::exchange(output.wants_continue, false) && !output.began) {
+      out->append(kStatusLine).append("100 Continue").append(kHeadEnd);
+    }
+    if (output.head) {
+      ProduceHead(*std::exchange(output.head, std::nullopt), out);
+    }
+    if (const std::string_view piece = stream_->unsent().substr(0, enough); !piece.empty()) {
+      if (chunked_) {
+        std::array<char, 16> size{};
+        out->append(size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr);
+        out->append(kLineEnd);
+      }
+      out->append(piece).append(chunked_ ? kLineEnd : "");
+      stream_->Sent(piece.size());
+    }
+    if (output.ended && stream_->unsent().empty()) {
+      if (chunked_) {
+        out->append("0").append(kLineEnd);
+        AppendFields(output.trailers, out);
+        out->append(kLineEnd);
+      }
+      return true;
+    }
+    // A client that has closed its socket and one that has only ended its sending look the same
+    // until they get a byte, which the first answers with a reset. So the server sends what comes
+    // next in any case: the start of the status line, or a leading zero of a chunk's size.
+    if (ended_at_ != 0 && !std::exchange(probed_, true)) {
+      out->append(!output.began ? kStatusLine : chunked_ ? "0" : "");
+    }
+    return false;
+  }
+
+  void ProduceHead(const Reply& reply, std::string* out) {
+    const Stream::Output& output = stream_->output();
+    const bool is_old = stream_->request().version == 10;
+    chunked_ = !output.has_length && !is_old;
+    // After a refusal the connection may still hold bytes of the refused request.
+    last_ = last_ || output.refused || (!output.has_length && is_old);
+    out->append(std::exchange(probed_, false) ? "" : kStatusLine);
+    out->append(std::to_string(reply.status)).append(" ");
+    out->append(
+        ViewOf(beast::http::obsolete_reason(static_cast<beast::http::status>(reply.status))));
+    out->append("\r\nContent-Type: ").append(reply.type).append(kLineEnd);
+    AppendFields(reply.headers, out);
+    out->append(chunked_ ? "Transfer-Encoding: chunked\r\n" : "");
+    out->append(is_old && !last_ ? "Connection: keep-alive\r\n" : "");
+    // The server waits a little longer than it promises.
+    out->append(last_ ? "Connection: close\r\n\r\n" : "Keep-Alive: timeout=25\r\n\r\n");
+  }
+
+  Client* const client_;
+  std::string in_;
+  std::size_t parsed_ = 0;    // of `in_`
+  std::size_t searched_ = 0;  // of the rest, for the end of a head
+  Pool::Claim buffered_;
+  std::shared_ptr<Stream> stream_;  // null: between two requests
+  std::unique_ptr<Parser> parser_;
+  Micros waits_since_;   // for the next head, or for its rest
+  Micros ended_at_ = 0;  // the client sends no more
+  bool chunked_ = false;
+  bool probed_ = false;
+  bool last_ = false;  // no further request is read
+  bool over_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> NewHttp1(Client* client) { return std::make_unique<Http1>(client); }
+
+}  // namespace cairn::net::http

@@ -1,0 +1,14 @@
+#pragma once
+// HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served in turn.
+
+#include <memory>
+
+#include "net/http/protocol.h"
+#include "net/http/stream.h"
+
+namespace cairn::net::http {
+
+/// The client must outlive the protocol.
+[[nodiscard]] std::unique_ptr<Protocol> NewHttp1(Client* client);
+
+}  // namespace cairn::net::http

@@ -1,0 +1,387 @@
+#include "net/http/http2.h"
+
+#include <nghttp2/nghttp2.h>
+
+#include <algorithm>
+#include <array>
+#include <exception>
+#include <map>
+#include <new>
+#include <utility>
+#include <vector>
+
+namespace cairn::net::http {
+namespace {
+
+constexpr std::uint32_t kStreamsOfOne = 1000;
+// The connection's window opens again as soon as bytes arrive, so no stream holds up another. The
+// windows of the streams bound the memory.
+constexpr std::int32_t kConnectionWindow = 4 << 20;
+// Clients written in Go send a ping with almost each request. Its answer goes out with the next
+// frames, which saves both sides a packet, but no later than this.
+constexpr Micros kPongWithin = 10'000;
+constexpr std::size_t kMostPings = 1000;
+
+nghttp2_nv FieldOf(std::string_view name, std::string_view value) {
+  // The library only reads them, and puts its copy of the name in lower case.
+  const auto bytes = [](std::string_view text) {
+    return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+std::string_view TextOf(const std::uint8_t* bytes, std::size_t size) {
+  return {reinterpret_cast<const char*>(bytes), size};
+}
+
+class Http2 final : public Protocol {
+ public:
+  explicit Http2(Client* client) : client_(client), head_since_(Loop::now()) {
+    nghttp2_session_callbacks* callbacks = nullptr;
+    nghttp2_option* option = nullptr;
+    if (nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&option) == 0) {
+      SetCallbacks(callbacks);
+      nghttp2_option_set_no_closed_streams(option, 1);
+      nghttp2_option_set_no_auto_ping_ack(option, 1);
+      nghttp2_option_set_no_auto_window_update(option, 1);
+      // RequestHead checks the fields. The library would refuse etcdctl, whose :authority is a URL.
+      nghttp2_option_set_no_http_messaging(option, 1);
+      (void)nghttp2_session_server_new2(&session_, callbacks, this, option);
+    }
+    nghttp2_option_del(option);
+    nghttp2_session_callbacks_del(callbacks);
+    if (session_ == nullptr) {
+      throw std::bad_alloc();
+    }
+    const std::array<nghttp2_settings_entry, 2> settings = {
+        {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsOfOne},
+         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kSmallBodyBytes}}};
+    (void)nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
+    (void)nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindow);
+  }
+
+  ~Http2() override {
+    while (!streams_.empty()) {
+      Forget(streams_.begin()->first);
+    }
+    nghttp2_session_del(session_);
+  }
+
+  void Receive(std::string_view bytes) override {
+    if (nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                 bytes.size()) < 0) {
+      broken_ = true;
+    }
+  }
+
+  void ReceiveEnd() override { broken_ = true; }
+  [[nodiscard]] bool wants_bytes() const override { return !broken_; }
+
+  void Produce(std::size_t enough, std::string* out) override {
+    if (broken_) {
+      return;
+    }
+    for (const Id id : changed_) {
+      Submit(id);
+    }
+    changed_.clear();
+    if (nghttp2_session_want_write(session_) != 0) {
+      AnswerPings();
+    }
+    const std::uint8_t* frames = nullptr;
+    ssize_t bytes = 0;
+    while (out->size() < enough && (bytes = nghttp2_session_mem_send(session_, &frames)) > 0) {
+      out->append(TextOf(frames, static_cast<std::size_t>(bytes)));
+    }
+    broken_ = bytes < 0;
+  }
+
+  [[nodiscard]] bool over() const override {
+    return broken_ ||
+           (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+  }
+
+  void CheckTimes(Micros now) override {
+    // An unfinished head holds up the whole connection.
+    if (head_since_ != 0 && now > head_since_ + client_->site->options.head_patience) {
+      (void)nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM);
+      client_->wake();
+    } else if (client_->is_surplus) {
+      Drain();
+    }
+    for (auto& [id, entry] : streams_) {
+      entry.stream->CheckBody(now);
+    }
+  }
+
+  void DropUnread(Micros since, std::size_t keep) override {
+    for (auto& [id, entry] : streams_) {
+      // A stream whose window is open only waits for its turn while the client reads others.
+      if (entry.stream->IsUnreadSince(since) && client_->site->replies.used() > keep &&
+          (progress_.at <= since ||
+           nghttp2_session_get_stream_remote_window_size(session_, id) <= 0)) {
+        entry.stream->Break();
+      }
+    }
+  }
+
+  void Drain() override {
+    if (!std::exchange(drains_, true)) {
+      (void)nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
+                                  nghttp2_session_get_last_proc_stream_id(session_),
+                                  NGHTTP2_NO_ERROR, nullptr, 0);
+      client_->wake();
+    }
+  }
+
+ private:
+  using Id = std::int32_t;
+  struct Entry {
+    std::shared_ptr<Stream> stream;
+    bool changed = false;
+    bool reset = false;
+  };
+
+  /// A member function as a callback of the library, through which no exception may pass.
+  template <auto kMember, typename Result, typename... Arguments>
+  static Result Call(void* self, Arguments... arguments) {
+    try {
+      return (static_cast<Http2*>(self)->*kMember)(arguments...);
+    } catch (const std::exception&) {
+      return NGHTTP2_ERR_CALLBACK_FAILURE;
+    }
+  }
+  template <auto kMember>
+  static int OnAFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* self) {
+    return Call<kMember, int>(self, frame);
+  }
+
+  static void SetCallbacks(nghttp2_session_callbacks* callbacks) {
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, &OnAFrame<&Http2::OnBegin>);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, &OnAFrame<&Http2::OnFrame>);
+    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, &OnAFrame<&Http2::OnSent>);
+    nghttp2_session_callbacks_set_on_header_callback(
+        callbacks, [](nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                      std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                      std::uint8_t, void* self) {
+          return Call<&Http2::OnField, int>(self, frame, TextOf(name, name_size),
+                                            TextOf(value, value_size));
+        });
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
+        callbacks,
+        [](nghttp2_session*, std::uint8_t, Id id, const std::uint8_t* data, std::size_t size,
+           void* self) { return Call<&Http2::OnData, int>(self, id, TextOf(data, size)); });
+    nghttp2_session_callbacks_set_on_stream_close_callback(
+        callbacks, [](nghttp2_session*, Id id, std::uint32_t, void* self) {
+          return Call<&Http2::Forget, int>(self, id);
+        });
+  }
+
+  static bool IsRequest(const nghttp2_frame* frame) {
+    return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
+  }
+  static bool IsLast(const nghttp2_frame* frame) {
+    return (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
+           (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  }
+
+  Entry* Find(Id id) {
+    return static_cast<Entry*>(nghttp2_session_get_stream_user_data(session_, id));
+  }
+
+  int OnBegin(const nghttp2_frame* frame) {
+    Site* const site = client_->site;
+    const Id id = frame->hd.stream_id;
+    head_since_ = Loop::now();
+    if (!IsRequest(frame)) {
+      return 0;
+    }
+    if (site->streams >= site->options.most_streams ||
+        streams_.size() >= site->options.most_streams / 4) {
+      return nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
+    }
+    auto stream = std::make_shared<Stream>(client_, 20, [this, id] { Change(id); });
+    Entry& entry = streams_.emplace_hint(streams_.end(), id, Entry{std::move(stream)})->second;
+    ++site->streams;
+    return nghttp2_session_set_stream_user_data(session_, id, &entry);
+  }
+
+  int OnField(const nghttp2_frame* frame, std::string_view name, std::string_view value) {
+    if (Entry* const entry = Find(frame->hd.stream_id); entry != nullptr && IsRequest(frame)) {
+      entry->stream->head().Add(name, value);
+    }
+    return 0;
+  }
+
+  int OnData(Id id, std::string_view bytes) {
+    if (Entry* const entry = Find(id)) {
+      entry->stream->TakeBody(bytes, false);
+    }
+    return nghttp2_session_consume_connection(session_, bytes.size());
+  }
+
+  int OnFrame(const nghttp2_frame* frame) {
+    head_since_ = 0;
+    const bool is_ack = (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0;
+    if (frame->hd.type == NGHTTP2_PING && !is_ack) {
+      return OnPing(frame->ping);
+    }
+    if (frame->hd.type == NGHTTP2_SETTINGS && is_ack) {  // the windows of open streams have shrunk
+      for (const auto& [id, entry] : streams_) {
+        Change(id);
+      }
+    }
+    Entry* const entry = Find(frame->hd.stream_id);
+    if (entry == nullptr) {
+      return 0;
+    }
+    if (IsRequest(frame)) {
+      entry->stream->TakeHead(IsLast(frame));
+    } else if (IsLast(frame)) {
+      entry->stream->TakeBody({}, true);
+    } else if (frame->hd.type == NGHTTP2_DATA) {
+      Change(frame->hd.stream_id);
+    }
+    return 0;
+  }
+
+  int OnPing(const nghttp2_ping& ping) {
+    if (pings_.empty()) {
+      pong_timer_ = client_->site->loop->After(kPongWithin, [this] {
+        AnswerPings();
+        client_->wake();
+      });
+    }
+    std::ranges::copy(ping.opaque_data, pings_.emplace_back().begin());
+    return pings_.size() > kMostPings ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+  }
+
+  void AnswerPings() {
+    for (const auto& ping : pings_) {
+      (void)nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, ping.data());
+    }
+    pings_.clear();
+    pong_timer_.Cancel();
+  }
+
+  /// After the end of a reply, a client that still sends hears that nobody listens.
+  int OnSent(const nghttp2_frame* frame) {
+    const Id id = frame->hd.stream_id;
+    return IsLast(frame) && nghttp2_session_get_stream_remote_close(session_, id) == 0
+               ? nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR)
+               : 0;
+  }
+
+  int Forget(Id id) {
+    if (const auto node = streams_.extract(id)) {
+      --client_->site->streams;
+      node.mapped().stream->Detach();
+    }
+    return 0;
+  }
+
+  void Change(Id id) {
+    if (Entry* const entry = Find(id); entry != nullptr && !std::exchange(entry->changed, true)) {
+      changed_.push_back(id);
+      client_->wake();
+    }
+  }
+
+  /// Hands the stream's output to the library.
+  void Submit(Id id) {
+    Entry* const entry = Find(id);
+    if (entry == nullptr || entry->reset) {
+      return;
+    }
+    entry->changed = false;
+    Stream::Output& output = entry->stream->output();
+    if (output.aborted) {
+      // After this code, etcd's clients open a watch again; after CANCEL they would give it up.
+      (void)nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR);
+      entry->reset = true;
+      return;
+    }
+    OpenWindow(id, entry->stream->room());
+    if (std::exchange(output.wants_continue, false) && !output.began) {
+      const nghttp2_nv status = FieldOf(":status", "100");
+      (void)nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, id, nullptr, &status, 1, nullptr);
+    }
+    if (!output.head) {
+      (void)nghttp2_session_resume_data(session_, id);
+      return;
+    }
+    const Reply reply = *std::exchange(output.head, std::nullopt);
+    const std::string status = std::to_string(reply.status);
+    fields_ = {FieldOf(":status", status), FieldOf("content-type", reply.type)};
+    AddFields(reply.headers);
+    const nghttp2_data_provider body{
+        {},
+        [](nghttp2_session*, Id its_id, std::uint8_t* room, std::size_t size, std::uint32_t* flags,
+           nghttp2_data_source*, void* self) {
+          return Call<&Http2::FillData, ssize_t>(self, its_id, room, size, flags);
+        }};
+    const bool is_all = output.has_length && entry->stream->unsent().empty();
+    (void)nghttp2_submit_response(session_, id, fields_.data(), fields_.size(),
+                                  is_all ? nullptr : &body);
+  }
+
+  void OpenWindow(Id id, std::size_t room) {
+    if (room == 0) {
+      return;
+    }
+    constexpr auto kWorthAFrame = static_cast<std::int32_t>(kSmallBodyBytes / 2);
+    const std::int32_t window =
+        nghttp2_session_get_stream_effective_local_window_size(session_, id) -
+        nghttp2_session_get_stream_effective_recv_data_length(session_, id);
+    const std::int32_t more = static_cast<std::int32_t>(room) - window;
+    if (more >= kWorthAFrame || (more > 0 && window < kWorthAFrame)) {
+      (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, id, more);
+    }
+  }
+
+  void AddFields(const Headers& headers) {
+    for (const auto& [name, value] : headers) {
+      fields_.push_back(FieldOf(name, value));
+    }
+  }
+
+  ssize_t FillData(Id id, std::uint8_t* room, std::size_t size, std::uint32_t* flags) {
+    Entry* const entry = Find(id);
+    if (entry == nullptr || entry->stream->output().aborted) {
+      return NGHTTP2_ERR_DEFERRED;  // until the reset
+    }
+    Stream& stream = *entry->stream;
+    const std::size_t bytes = stream.unsent().copy(reinterpret_cast<char*>(room), size);
+    stream.Sent(bytes);
+    progress_.Add(bytes);
+    if (!stream.output().ended || !stream.unsent().empty()) {
+      return bytes == 0 ? ssize_t{NGHTTP2_ERR_DEFERRED} : static_cast<ssize_t>(bytes);
+    }
+    *flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (!stream.output().trailers.empty()) {
+      *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+      fields_.clear();
+      AddFields(stream.output().trailers);
+      (void)nghttp2_submit_trailer(session_, id, fields_.data(), fields_.size());
+    }
+    return static_cast<ssize_t>(bytes);
+  }
+
+  Client* const client_;
+  nghttp2_session* session_ = nullptr;
+  std::map<Id, Entry> streams_;
+  std::vector<Id> changed_;
+  std::vector<nghttp2_nv> fields_;                  // kept for its memory
+  std::vector<std::array<std::uint8_t, 8>> pings_;  // without an answer
+  Loop::Timer pong_timer_;
+  Progress progress_;
+  Micros head_since_;  // the preface or a head has begun; 0: neither
+  bool drains_ = false;
+  bool broken_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> NewHttp2(Client* client) { return std::make_unique<Http2>(client); }
+
+}  // namespace cairn::net::http

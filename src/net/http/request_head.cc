@@ -1,0 +1,195 @@
+#include "net/http/request_head.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace cairn::net::http {
+namespace {
+
+constexpr std::size_t kMostFields = 100;
+constexpr std::size_t kUsualFields = 8;
+
+bool IsPrintable(char c) { return static_cast<unsigned char>(c) > 0x20 && c != 0x7F; }
+
+// RFC 9110, section 5.6.2.
+bool IsToken(std::string_view text) {
+  constexpr std::string_view kOthers = "-!#$%&'*+.^_`|~";
+  return !text.empty() && std::ranges::all_of(text, [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           kOthers.find(c) != std::string_view::npos;
+  });
+}
+
+std::string Lower(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return lower;
+}
+
+/// Removes a lower-case prefix, which the text may have in any case.
+bool Strip(std::string_view prefix, std::string_view* text) {
+  const bool found = Lower(text->substr(0, prefix.size())) == prefix;
+  text->remove_prefix(found ? prefix.size() : 0);
+  return found;
+}
+
+// Nothing if a % is not followed by two hexadecimal digits. In a query, a + is a space.
+std::optional<std::string> Decode(std::string_view text, bool in_query) {
+  std::string decoded;
+  decoded.reserve(text.size());
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      decoded += in_query && text[i] == '+' ? ' ' : text[i];
+      continue;
+    }
+    unsigned char byte = 0;
+    const char* const digits = text.data() + i + 1;
+    if (text.size() - i <= 2 || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
+      return std::nullopt;
+    }
+    decoded += static_cast<char>(byte);
+    i += 2;
+  }
+  return decoded;
+}
+
+// False if it can't be decoded.
+bool ReadPathAndQuery(std::string_view target, Request* request) {
+  const std::size_t end = std::min(target.find('?'), target.size());
+  std::optional<std::string> path = Decode(end == 0 ? "/" : target.substr(0, end), false);
+  if (!path) {
+    return false;
+  }
+  request->path = std::move(*path);
+  target.remove_prefix(std::min(end + 1, target.size()));
+  while (!target.empty()) {
+    const std::string_view pair = target.substr(0, target.find('&'));
+    const std::size_t equals = std::min(pair.find('='), pair.size());
+    const auto name = Decode(pair.substr(0, equals), true);
+    const auto value = Decode(pair.substr(std::min(equals + 1, pair.size())), true);
+    if (!name || !value) {
+      return false;
+    }
+    request->parameters.emplace(*name, *value);
+    target.remove_prefix(std::min(pair.size() + 1, target.size()));
+  }
+  return true;
+}
+
+}  // namespace
+
+void RequestHead::Refuse(int status, const char* text) {
+  if (refusal == 0) {
+    refusal = status;
+    why = text;
+  }
+}
+
+void RequestHead::Add(std::string_view name, std::string_view value) {
+  const bool is_pseudo = name.starts_with(':');
+  if (bytes + name.size() + value.size() > kMostHeadBytes) {
+    return Refuse(431, kHeadTooLarge);
+  }
+  if ((!is_pseudo && !IsToken(name)) || request.headers.size() == kMostFields) {
+    return Refuse(400, "a header has another form than `Name: value`, or there are too many");
+  }
+  if (!std::ranges::all_of(value, [](char c) { return IsPrintable(c) || c == ' ' || c == '\t'; })) {
+    return Refuse(400, "a header has a control character in its value");
+  }
+  bytes += name.size() + value.size();
+  if (is_pseudo) {
+    return AddPseudoField(name, value);
+  }
+  std::string lower = Lower(name);
+  AddField(lower, value);
+  request.headers.reserve(kUsualFields);
+  request.headers.emplace_back(std::move(lower), value);
+}
+
+void RequestHead::AddPseudoField(std::string_view name, std::string_view value) {
+  if (name == ":method" && request.method.empty()) {
+    request.method = value;
+  } else if (name == ":path" && target_.empty()) {
+    target_ = value;
+  } else if (name == ":authority" && !std::exchange(has_authority_, true)) {
+    request.host = value;  // in any form: etcdctl sends a URL
+  } else if (name != ":scheme") {
+    Refuse(400, "a pseudo-header is unknown or repeated");
+  }
+  if (!request.headers.empty()) {
+    Refuse(400, "pseudo-headers come before all others");
+  }
+}
+
+void RequestHead::AddField(const std::string& name, std::string_view value) {
+  const std::string_view key = name;
+  if (key == "host") {
+    if (request.Header(key) || (has_authority_ && request.host != value)) {
+      Refuse(400, "a request has one Host header");
+    }
+    request.host = value;
+  } else if (key == "origin" && request.Header(key)) {
+    Refuse(400, "a request has one Origin at most");
+  } else if (key == "authorization") {
+    (void)Strip("bearer ", &value);  // clients of etcd leave it out
+    request.token = value.substr(std::min(value.find_first_not_of(' '), value.size()));
+  } else if (key == "transfer-encoding") {
+    if (request.version != 11) {
+      Refuse(400, "only HTTP/1.1 has a transfer encoding");
+    } else if (Lower(value) != "chunked") {
+      Refuse(501, "the only transfer encoding that is read is chunked");
+    }
+  } else if (key == "content-encoding" && Lower(value) != "identity") {
+    Refuse(415, "send the body as it is, without compression");
+  } else if (key == "expect") {
+    wants_continue = request.version != 10;
+    if (Lower(value) != "100-continue") {
+      Refuse(417, "the only expectation that is met is 100-continue");
+    }
+  } else if (key == "content-length") {
+    std::size_t number = 0;
+    const char* const end = value.data() + value.size();
+    const auto [at, error] = std::from_chars(value.data(), end, number);
+    if (std::exchange(length, number) || at != end || error != std::errc()) {
+      Refuse(400, "a request has one Content-Length, a number");
+    }
+  }
+}
+
+void RequestHead::Finish() {
+  if (!IsToken(request.method)) {
+    Refuse(400, "a request names a method");
+  }
+  if (request.version != 10 && !has_authority_ && !request.Header("host")) {
+    Refuse(400, "a request has one Host header");
+  }
+  ReadTarget();
+  // A parameter costs far more memory than its bytes.
+  bytes += request.headers.capacity() * sizeof(Headers::value_type) +
+           request.parameters.size() * 2 * sizeof(Headers::value_type);
+}
+
+// RFC 9112, section 3.2.
+void RequestHead::ReadTarget() {
+  const std::string whole = std::move(target_);
+  std::string_view target = whole;
+  const bool is_absolute = request.version != 20 && !target.starts_with('/') &&
+                           (Strip("http://", &target) || Strip("https://", &target));
+  if (is_absolute) {
+    request.host = target.substr(0, target.find_first_of("/?"));
+    target.remove_prefix(request.host.size());
+  }
+  const bool has_form =
+      is_absolute ? !request.host.empty()
+                  : target.starts_with('/') || (target == "*" && request.method == "OPTIONS");
+  if (!has_form || !std::ranges::all_of(whole, IsPrintable)) {
+    Refuse(400, "a request names a path that begins with /");
+  } else if (!ReadPathAndQuery(target, &request)) {
+    Refuse(400, "a % in a path is followed by two hexadecimal digits: write %25");
+  }
+}
+
+}  // namespace cairn::net::http

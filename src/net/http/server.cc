@@ -1,0 +1,293 @@
+#include "net/http/server.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <future>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "net/http/connection.h"
+#include "net/wire/tcp.h"
+
+namespace cairn::net::http {
+namespace {
+
+constexpr Micros kListenAgain = 5 * kSecond;
+// While the process has no descriptor left. The connections stay in the kernel's queue.
+constexpr Micros kAcceptAgain = 100'000;
+constexpr int kAcceptsATurn = 16;
+// Connections beyond the limit that are kept for a moment, to tell them so.
+constexpr std::size_t kMostSurplus = 8;
+// For open exchanges and GOAWAY when the server stops.
+constexpr Micros kStopTime = 250'000;
+// The patience with an unread reply is so many times shorter while others wait for its memory.
+constexpr Micros kHasteUnderPressure = 15;
+
+}  // namespace
+
+class Server::Listener {
+ public:
+  Listener(Loop* loop, ServerOptions options) : site_(loop, std::move(options)) {
+    shared_.flushed = [this] { Shed(); };
+    shared_.closed = [this](Connection* connection) { Forget(connection); };
+  }
+
+  Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) {
+    const Result<TlsIdentity> identity = LoadTlsIdentity(files);
+    if (!identity.ok()) {
+      return identity.status();
+    }
+    if (const TlsIdentity old = tls(); old && !HasExpired(old) && HasExpired(identity.value())) {
+      return Status::Usage("can't use " + files.certificate + ": it has expired");
+    }
+    return std::function<void()>([this, tested = identity.value()] {
+      const std::lock_guard lock(mutex_);
+      tls_ = tested;
+    });
+  }
+
+  void Warn(const std::string& line) const {
+    if (options().warn) {
+      options().warn("no " + options().service + line);
+    }
+  }
+
+  void Listen(bool is_first) {
+    const Result<int> fd = ListenAt(options().host, options().port, options().setting);
+    if (fd.ok()) {
+      socket_.emplace(loop(), fd.value());
+      listening = true;
+      return AwaitClients();
+    }
+    if (is_first) {
+      Warn(" for now: " + fd.status().message() +
+           ". Everything else works, and the port is tried again until it is free");
+    }
+    retry_ = loop()->After(kListenAgain, [this] { Listen(false); });
+  }
+
+  void Start() {
+    started_ = true;
+    AwaitClients();
+  }
+
+  /// Calls `done` when nothing on the loop refers to this object any more.
+  void Stop(Loop::Job done) {
+    listening = false;
+    socket_.reset();
+    stopped_ = std::move(done);
+    ForEach([](Connection& connection) { connection.Drain(); });
+    retry_ = loop()->After(open_.empty() ? 0 : kStopTime, [this] { Finish(); });
+  }
+
+  [[nodiscard]] Loop* loop() const { return site_.loop; }
+  [[nodiscard]] const ServerOptions& options() const { return site_.options; }
+  [[nodiscard]] Traffic traffic() const { return {shared_.received, shared_.sent, count_}; }
+
+  std::atomic<bool> listening = false;
+  std::atomic<std::uint64_t> refused = 0;
+  std::once_flag stop_once;
+
+ private:
+  TlsIdentity tls() {
+    const std::lock_guard lock(mutex_);
+    return tls_;
+  }
+
+  void AwaitClients() {
+    if (started_ && socket_) {
+      socket_->Wait(Watcher::For::kRead, [this] { Accept(); });
+    }
+  }
+
+  void Accept() {
+    retry_ = loop()->After(kAcceptAgain, [this] { AwaitClients(); });  // also if Admit throws
+    for (int i = 0; i < kAcceptsATurn; ++i) {
+      const int fd = ::accept4(socket_->fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      if (fd >= 0) {
+        Admit(fd);
+        continue;
+      }
+      // Only the first attempt is sure to have a client behind it.
+      const bool lacks = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
+      if (lacks && i == 0 && !MakeRoom()) {
+        return;
+      }
+      break;
+    }
+    retry_.Cancel();
+    AwaitClients();
+  }
+
+  void Admit(int fd) {
+    const TlsIdentity identity = tls();
+    if (options().tls.any() && identity == nullptr) {
+      ::close(fd);  // never in the clear instead
+      return;
+    }
+    const bool is_surplus = open_.size() - surplus_ >= options().most_connections && !MakeRoom();
+    refused += is_surplus ? 1 : 0;
+    if (is_surplus && surplus_ == kMostSurplus) {
+      ::close(fd);
+      return;
+    }
+    TuneConnection(fd);
+    QueueLittle(fd);
+    const auto connection =
+        std::make_shared<Connection>(&site_, &shared_, fd, identity, is_surplus);
+    open_.emplace(connection.get(), connection);
+    surplus_ += is_surplus ? 1 : 0;
+    count_ = open_.size();
+    connection->Wake();
+    if (open_.size() == 1) {
+      SweepLater();
+    }
+  }
+
+  /// Closes the connection whose client has kept the server waiting for longest. False: none does.
+  bool MakeRoom() {
+    Connection* oldest = nullptr;
+    for (const auto& [connection, owner] : open_) {
+      const Client& client = connection->client();
+      if (client.working == 0 && !client.is_surplus &&
+          (oldest == nullptr || client.idle_since < oldest->client().idle_since)) {
+        oldest = connection;
+      }
+    }
+    if (oldest != nullptr) {
+      oldest->Close();
+    }
+    return oldest != nullptr;
+  }
+
+  void Forget(Connection* connection) {
+    surplus_ -= connection->client().is_surplus ? 1 : 0;
+    open_.erase(connection);
+    count_ = open_.size();
+    if (open_.empty() && stopped_) {
+      retry_ = loop()->After(0, [this] { Finish(); });
+    }
+  }
+
+  void Finish() {
+    Loop::Job done = std::exchange(stopped_, nullptr);
+    ForEach([](Connection& connection) { connection.Close(); });
+    sweep_.Cancel();
+    retry_.Cancel();
+    loop()->Defer(std::move(done));  // after the handlers have heard of it
+  }
+
+  /// The action may close its connection.
+  void ForEach(const std::function<void(Connection&)>& action) {
+    for (auto next = open_.begin(); next != open_.end();) {
+      const std::shared_ptr<Connection> connection = (next++)->second;
+      action(*connection);
+    }
+  }
+
+  /// One timer enforces the time limits of all connections and streams.
+  void SweepLater() {
+    const Micros shortest = std::min(options().head_patience, options().patience);
+    sweep_ = loop()->After(std::min(kSecond, shortest / 4), [this] {
+      if (!open_.empty()) {
+        SweepLater();
+        Sweep();
+      }
+    });
+  }
+
+  void Sweep() {
+    const Micros now = Loop::now();
+    const auto ago = [now](Micros time) { return now - std::min(now, time); };
+    const bool pressed = site_.replies.has_waiters();
+    ForEach([&](Connection& connection) {
+      connection.CheckTimes(now);
+      connection.DropUnread(ago(options().patience), 0, true);
+      if (pressed) {
+        connection.DropUnread(ago(options().patience / kHasteUnderPressure), 0, false);
+      }
+    });
+  }
+
+  /// Keeps the unread replies within their limit. Those that have been unread for longest go first.
+  void Shed() {
+    const std::size_t most = options().most_reply_bytes;
+    if (site_.replies.used() <= most || std::exchange(sheds_, true)) {
+      return;
+    }
+    loop()->Defer([this, most] {  // after the other connections have written what they can
+      sheds_ = false;
+      const Micros now = Loop::now();
+      for (const Micros age : {kSecond, kSecond / 10, kSecond / 100, Micros{0}}) {
+        if (site_.replies.used() > most) {
+          ForEach([&](Connection& connection) {
+            connection.DropUnread(now - std::min(now, age), most - most / 8, true);
+          });
+        }
+      }
+    });
+  }
+
+  Site site_;
+  Connection::Shared shared_;
+  std::mutex mutex_;  // for the identity
+  TlsIdentity tls_;
+  std::optional<Watcher> socket_;
+  std::map<Connection*, std::shared_ptr<Connection>> open_;
+  std::atomic<std::size_t> count_ = 0;  // of those
+  std::size_t surplus_ = 0;             // among those
+  bool started_ = false;
+  bool sheds_ = false;
+  Loop::Job stopped_;
+  Loop::Timer retry_;  // to listen, to accept, or to end a stop
+  Loop::Timer sweep_;
+};
+
+Server::Server(Loop* loop, ServerOptions options)
+    : listener_(std::make_unique<Listener>(loop, std::move(options))) {
+  if (const keys::TlsFiles& files = listener_->options().tls; files.any()) {
+    if (const auto use = TryCertificate(files); use.ok()) {
+      use.value()();
+    } else {
+      listener_->Warn(": " + use.status().message() +
+                      "; correct it, and run `cairn keys reload`: the servers read it again");
+    }
+  }
+  loop->Call([this] { listener_->Listen(true); });
+  if (!listener_->options().waits_for_start) {
+    Start();
+  }
+}
+
+Server::~Server() { Stop(); }
+
+void Server::Start() {
+  listener_->loop()->Call([this] { listener_->Start(); });
+}
+
+void Server::Stop() {
+  std::call_once(listener_->stop_once, [this] {
+    const auto stopped = std::make_shared<std::promise<void>>();
+    const std::future<void> done = stopped->get_future();
+    listener_->loop()->Post(
+        [this, stopped] { listener_->Stop([stopped] { stopped->set_value(); }); });
+    done.wait();
+  });
+}
+
+Result<std::function<void()>> Server::TryCertificate(const keys::TlsFiles& files) {
+  return listener_->TryCertificate(files);
+}
+
+bool Server::listening() const { return listener_->listening; }
+Traffic Server::traffic() const { return listener_->traffic(); }
+std::uint64_t Server::refused() const { return listener_->refused; }
+
+}  // namespace cairn::net::http
