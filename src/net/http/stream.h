@@ -14,7 +14,7 @@
 #include "net/http/exchange.h"
 #include "net/http/pool.h"
 #include "net/http/request_head.h"
-#include "net/http/server.h"
+#include "net/http/server_options.h"
 
 namespace cairn::net::http {
 

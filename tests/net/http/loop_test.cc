@@ -1,0 +1,61 @@
+#include "net/http/loop.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string>
+
+namespace cairn::net::http {
+namespace {
+
+TEST(HttpLoopTest, TimersRunInTheOrderOfTheirTimesUnlessTheyAreCancelled) {
+  Loop loop;
+  std::string order;
+  std::promise<void> done;
+  std::array<Loop::Timer, 4> timers;
+  loop.Call([&] { timers[0] = loop.After(3600 * kSecond, [&] { order += "never"; }); });
+  loop.Call([&] {
+    timers[1] = loop.After(1'000, [&] { order += "replaced"; });
+    timers[1] = loop.After(2'000, [&] {
+      order += "first ";
+      timers[2].Cancel();
+    });
+    timers[2] = loop.After(2'000, [&] { order += "cancelled"; });
+    timers[3] = loop.After(3'000, [&] {
+      timers[3] = {};
+      order += "last";
+      done.set_value();
+    });
+    loop.Defer([&] { order += "deferred "; });
+  });
+  done.get_future().wait();
+  loop.Stop();
+  EXPECT_EQ(order, "deferred first last");
+}
+
+TEST(HttpLoopTest, AJobThatKeepsDeferringItselfHoldsUpNoOther) {
+  Loop loop;
+  bool ends = false;
+  std::promise<void> done;
+  Loop::Job again = [&] { ends ? done.set_value() : loop.Defer(again); };
+  loop.Call(again);
+  loop.Call([&] { ends = true; });
+  EXPECT_EQ(done.get_future().wait_for(std::chrono::minutes(1)), std::future_status::ready);
+  loop.Stop();
+}
+
+TEST(HttpLoopTest, AStoppedLoopDropsItsJobs) {
+  Loop loop;
+  const auto owned = std::make_shared<int>();
+  Loop::Timer timer;
+  loop.Call([&] { timer = loop.After(3600 * kSecond, [owned] {}); });
+  loop.Stop();
+  loop.Post([owned] {});
+  EXPECT_EQ(owned.use_count(), 1);
+}
+
+}  // namespace
+}  // namespace cairn::net::http
