@@ -5,6 +5,7 @@
 #   scripts/bench.sh              only cairn, about five minutes
 #   scripts/bench.sh --peers      also etcd and ZooKeeper from Debian, in turns, with ratios;
 #                                 failover, recovery and a long chain too
+#   scripts/bench.sh --etcd PATH  the same beside this etcd program, without ZooKeeper
 #   scripts/bench.sh --peers --only failover --results FILE     one part again, into an old file
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
@@ -13,8 +14,6 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-peer_packages=(etcd-server golang-go golang-etcd-server-dev zookeeper default-jre-headless
-  libzookeeper-mt-dev)
 generators=tests/bench/peers
 out=build/bench
 
@@ -22,12 +21,12 @@ out=build/bench
 build_generators() {
   local log=$out/generators.log
   mkdir -p "$out"
-  echo "Building the load generators of etcd and ZooKeeper" >&2
+  echo "Building the load generators" >&2
   (cd "$generators/etcd_load" &&
     GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$cairn_root/$out/gocache \
       go build -o "$cairn_root/$out/etcd-load" .) >"$log" 2>&1 ||
     { cat "$log" >&2; fail "etcd-load can't be built; the compiler's words are above"; }
-  if [[ -n $(find "$generators/zookeeper_load" -newer "$out/zookeeper-load" 2>&1) ]]; then
+  if [[ -n $peers && -n $(find "$generators/zookeeper_load" -newer "$out/zookeeper-load" 2>&1) ]]; then
     g++ -std=c++20 -O2 -Wall -Wextra -Werror -DTHREADED "$generators"/zookeeper_load/*.cc \
       -o "$out/zookeeper-load" -lzookeeper_mt -lpthread >"$log" 2>&1 ||
       { cat "$log" >&2; fail "zookeeper-load can't be built; the compiler's words are above"; }
@@ -46,10 +45,12 @@ export PYTHONDONTWRITEBYTECODE=1
 export TMPDIR=${TMPDIR:-/var/tmp}
 prepare=yes
 peers=
+etcd=
 for word in "$@"; do
   case $word in
     -h | --help | --report | --report=*) prepare= ;;
     --peers) peers=yes ;;
+    --etcd | --etcd=*) etcd=yes ;;
   esac
 done
 if [[ -n $prepare ]]; then
@@ -57,7 +58,10 @@ if [[ -n $prepare ]]; then
     ensure_packages "${build_packages[@]}"
     build_quietly cairn cairn-model-bench
   fi
-  if [[ -n $peers ]]; then
+  if [[ -n $peers$etcd ]]; then
+    peer_packages=(golang-go golang-etcd-server-dev)
+    [[ -n $etcd ]] || peer_packages+=(etcd-server)
+    [[ -z $peers ]] || peer_packages+=(zookeeper default-jre-headless libzookeeper-mt-dev)
     mask_services "${peer_packages[@]}"
     ensure_packages "${peer_packages[@]}"
     build_generators

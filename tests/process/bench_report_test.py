@@ -44,6 +44,18 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(goal.ratios(results), [5, 10])
         self.assertTrue(goal.met(5) and not goal.met(4.9))
 
+    def test_a_ratio_needs_no_peer_that_was_not_measured(self):
+        results = self.results(load("cairn", 1, 100), load("etcd", 1, 20))
+        (goal,) = goals.load_goals(results)
+        self.assertEqual(goal.ratios(results), [5])
+        self.assertEqual(goal.ratios(self.results(load("cairn", 1, 100))), [])
+
+    def test_the_path_of_etcd_must_be_a_program(self):
+        self.assertEqual(bench.parse(["--etcd", sys.executable]).etcd, sys.executable)
+        with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
+            bench.parse(["--etcd", str(self.directory)])
+        self.assertIn("not an executable", said.getvalue())
+
     def test_the_better_latency_is_the_smaller(self):
         results = self.results(
             *(load(name, 1, 1, clients=256, p99_us=p99) for name, p99 in
@@ -100,3 +112,4 @@ class BenchReport(unittest.TestCase):
             self.assertEqual(results.systems(kind), ["cairn"], kind)
         for op in ("put", "get"):
             self.assertGreater(results.median("throughput", "load", "cairn", 3, op, 2), 0)
+            self.assertIsNotNone(results.median("nodes_us_per_op", "load", "cairn", 3, op, 2))

@@ -6,6 +6,7 @@ needs. What it finds goes to a file, a JSON object a line; report.py makes table
 import argparse
 import json
 import pathlib
+import shutil
 import signal
 import sys
 import tempfile
@@ -36,10 +37,10 @@ class Bench:
     """What was asked for, and where the findings go."""
 
     def __init__(self, options):
-        self.classes = [Cairn, Etcd, ZooKeeper] if options.peers else [Cairn]
-        self.only = options.only or (
-            ["put", "get", *OTHERS] if options.peers else ["put", "get"]
-        )
+        peers = [Etcd, ZooKeeper] if options.peers else [Etcd] if options.etcd else []
+        Etcd.program = options.etcd or Etcd.program
+        self.classes = [Cairn, *peers]
+        self.only = options.only or ["put", "get", *(OTHERS if peers else ())]
         self.ops = [parts.OPS[name] for name in self.only if name in parts.OPS]
         self.nodes, self.clients = options.nodes, options.clients
         self.seconds, self.runs, self.trials = options.seconds, options.runs, options.trials
@@ -122,6 +123,13 @@ def _results_file(text):
     return pathlib.Path(text)
 
 
+def _program(text):
+    found = shutil.which(text)
+    if not found:
+        raise argparse.ArgumentTypeError(f"'{text}' is not an executable file")
+    return str(pathlib.Path(found).absolute())
+
+
 def parse(words):
     parser = argparse.ArgumentParser(
         prog="scripts/bench.sh",
@@ -132,8 +140,10 @@ def parse(words):
     )
     add = parser.add_argument
     add("--peers", action="store_true", help="etcd and ZooKeeper too, in turns, and the ratios")
+    add("--etcd", type=_program, metavar="PATH",
+        help="compare with this etcd program; with ZooKeeper only if --peers is given")  # fmt: skip
     add("--only", type=_names, metavar="PART[,PART...]",
-        help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers all)")  # fmt: skip
+        help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all)")  # fmt: skip
     add("--seconds", type=float, help="that a run is measured (5)")
     add("--runs", type=int, help="of each case (3)")
     add("--trials", type=int, help="of failover (5)")

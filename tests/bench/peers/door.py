@@ -11,7 +11,6 @@ from parts import THROUGHPUT_KEYS, WARMUP_SECONDS, Turns, load_of
 from system import Generated, Running, System
 
 NODES = 3
-CLIENTS = (16, 64, 256)
 WATCHERS = 1000
 
 
@@ -28,7 +27,7 @@ class CairnByDoor(Generated, Cairn):
 
 
 def door_seconds(bench):
-    return 40 + 2 * bench.runs * (2 * len(CLIENTS) + 1) * (WARMUP_SECONDS + bench.seconds + 2)
+    return 40 + 2 * bench.runs * (2 * len(bench.clients) + 1) * (WARMUP_SECONDS + bench.seconds + 2)
 
 
 def door(bench):
@@ -36,7 +35,7 @@ def door(bench):
         turns.each("filling", lambda system: system.fill(THROUGHPUT_KEYS))
         for run in range(1, bench.runs + 1):
             for op in ("put", "get"):
-                for clients in CLIENTS:
+                for clients in bench.clients:
                     turns.each(
                         f"{op}, {clients} clients, run {run}",
                         lambda system, op=op, clients=clients, run=run: bench.record(

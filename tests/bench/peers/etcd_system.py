@@ -1,4 +1,4 @@
-"""etcd from Debian's package."""
+"""etcd: that of Debian's package, unless the bench is given another program."""
 
 import json
 import urllib.error
@@ -6,23 +6,22 @@ import urllib.request
 
 from system import Peer, Running, run
 
-PROGRAM = "/usr/bin/etcd"
-
 
 class Etcd(Peer):
     name = "etcd"
     title = "etcd"
     generator = "etcd-load"
+    program = "/usr/bin/etcd"
 
     @classmethod
     def version(cls):
-        return run([PROGRAM, "--version"], "etcd").splitlines()[0].removeprefix("etcd Version: ")
+        return run([cls.program, "--version"], "etcd").splitlines()[0].removeprefix("etcd Version: ")
 
     def command_of(self, node_id):
         client = f"http://{self.endpoint(node_id)}"
         members = ",".join(f"node{i}={self._peer(i)}" for i in self.ids)
         return [
-            PROGRAM,
+            self.program,
             *("--name", f"node{node_id}"),
             *("--data-dir", str(self.directory_of(node_id))),
             *("--listen-client-urls", client, "--advertise-client-urls", client),

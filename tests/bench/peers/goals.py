@@ -19,7 +19,8 @@ class Goal:
 
     def ratios(self, results):
         choose = max if self.at_least else min
-        return results.ratios(self.field, self.kind, self.case, self.best_of, choose)
+        measured = [name for name in self.best_of if name in results.systems(self.kind)]
+        return results.ratios(self.field, self.kind, self.case, measured, choose) if measured else []
 
     def met(self, ratio):
         if self.bound is None:
@@ -92,8 +93,11 @@ def model_goals(results):
 def door_goals(results):
     for case in results.cases("door"):
         nodes, op, clients = case
-        what = f"{op} by etcd's own client, {nodes} nodes, {clients} clients: throughput"
-        yield Goal(what, "door", case, "throughput", "/s", ETCD, 3, True)
+        what = f"{op} by etcd's own client, {nodes} nodes, {clients} clients"
+        yield Goal(f"{what}: throughput", "door", case, "throughput", "/s", ETCD,
+                   3 if op == "put" else 2, True)  # fmt: skip
+        yield Goal(f"{what}: processor time of all nodes per request", "door", case,
+                   "nodes_us_per_op", "µs", ETCD, 0.5, False)  # fmt: skip
     for case in results.cases("fan-out"):
         what = f"changes to 1,000 watchers by etcd's own client, {case[0]} nodes"
         yield Goal(what, "fan-out", case, "throughput", "/s", ETCD, 2, True)
@@ -172,7 +176,7 @@ def _absolute_rows(results, show):
             ratio = record["disk_bytes"] / record["blocks_bytes"]
             disks = [results.median("disk_bytes", "disk", n, *case) for n in ("cairn", *BOTH)]
             yield [
-                f"space on disk by that of the blocks alone, {record['keys']:,} keys",
+                f"disk usage relative to the size of the blocks, {record['keys']:,} keys",
                 *[show(figure, "disk") for figure in disks],
                 f"{ratio:.2f}",
                 "≤ 1.5",

@@ -48,6 +48,7 @@ def between(before, after, operations):
     written = sum(after.written[i] - before.written[i] for i in before.written)
     return {
         "nodes_cpu": round(sum(cores), 3),
+        "nodes_us_per_op": round(sum(cores) * seconds * 1e6 / operations, 1) if operations else None,
         "written_per_op_node": round(written / len(cores) / operations, 1) if operations else None,
     }
 

@@ -56,8 +56,8 @@ def _machine(facts):
 
 def _load_table(results):
     head = ["op", "nodes", "clients", "system", "ops/s", "spread", "p50 ms", "p99 ms", "spread",
-            "generator CPU", "nodes' CPU", "others' CPU", "MB a node", "B written/op, node",
-            "errors"]  # fmt: skip
+            "generator CPU", "nodes' CPU", "others' CPU", "nodes' CPU/op", "MB a node",
+            "B written/op, node", "errors"]  # fmt: skip
     rows = []
     for nodes, op, clients in results.cases("load"):
         for system in results.systems("load"):
@@ -76,11 +76,12 @@ def _load_table(results):
                 f"{results.median('p99_us', *case) / 1000:.1f}",
                 _spread([us / 1000 for us in results.values("p99_us", *case)], "{:.1f}"),
                 *(f"{results.median(f, *case):.2f}" for f in ("cpu", "nodes_cpu", "others_cpu")),
+                _show(results.median("nodes_us_per_op", *case), "µs"),
                 f"{results.median('memory_mb', *case):.0f}",
                 _written(results.median("written_per_op_node", *case), op),
                 str(sum(sum(each.values()) for each in errors)),
             ])  # fmt: skip
-    return _table(head, rows, "<>><" + ">" * 11)
+    return _table(head, rows, "<>><" + ">" * 12)
 
 
 def _written(figure, op):
