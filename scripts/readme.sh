@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Types the session of README.md into a real cluster on free ports, and compares the program's
-# output with the README. Part of scripts/test.sh as process.Readme.
+# Tests the manual: types its sessions into real clusters on free ports, compares the output, and checks
+# its lists and links. Part of scripts/test.sh as process.Readme, process.Exercises and process.Manual.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -8,4 +8,4 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 cd "$cairn_root"
 scripts/build.sh
 cd tests/process
-exec python3 -B -m unittest -v readme_test.Readme
+exec python3 -B -m unittest -v readme_test manual_test

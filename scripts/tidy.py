@@ -324,7 +324,7 @@ def check_manners(root):
                 yield path, number, f"{match.group(1)} gives away processor time that messages wait for"
 
 
-# Words that were given up for better ones (src/README.md): one word, one meaning.
+# Words that were given up for better ones (docs/internals/glossary.md): one word, one meaning.
 RETIRED = re.compile(
     r"\b(ServerSockets|ClientPort|Gathering|Doorbell|Witness|Mailbox|OpenOrRecover|Mender|Filler|Remains"
     r"|Pulse|TurnAway|HandBack|Remembered|Restless|OnSync|paxos::Sync)\b")
@@ -335,7 +335,7 @@ def check_names(root):
         for number, line in enumerate(lines_of(root, path), 1):
             match = RETIRED.search(line)
             if match:
-                yield path, number, f"{match.group(1)} is a retired name: src/README.md has the words"
+                yield path, number, f"{match.group(1)} is a retired name: see docs/internals/glossary.md"
 
 
 # A decision, or the words of a person, that belong to a row of src/api/operation.cc.
@@ -386,7 +386,7 @@ def check_named_tests(root):
             match = TEST.match(line) or re.match(r"class (\w+)", line)
             if match:
                 known.add(("process." if path.endswith(".py") else "") + match.group(1))
-    for path in files_below(root, ("data", "tests"), (".md",)):
+    for path in files_below(root, ("docs", "tests"), (".md",)):
         for number, line in enumerate(lines_of(root, path), 1):
             for name in set(NAMED_TEST.findall(line)) - known:
                 yield path, number, f"there is no test {name}"

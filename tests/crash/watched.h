@@ -6,8 +6,8 @@
 //   W3  every lease ended
 //   W4  each compare-and-set ran the branch that its client was told, and read what the chain had
 //
-// The checker replays the chain by the rules that src/cli/README.md has for users, and not with the
-// program's own code.
+// The checker replays the chain by the rules that docs/use/data-model.md has for users, and not with
+// the program's own code.
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-"""The session in README.md, and the exercises in src/cli/README.md, typed as they stand there."""
+"""The first session and the exercises of the manual, typed as they stand there."""
 
 import pathlib
 import re
@@ -7,8 +7,8 @@ import subprocess
 from case import ProcessTest, steady_leader
 from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
 
-README = pathlib.Path(__file__).resolve().parents[2] / "README.md"
-EXERCISES = README.parent / "src" / "cli" / "README.md"
+SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
+EXERCISES = SESSION.parent / "classroom.md"
 SERVER = re.compile(r"(?:build/)?cairn server (\d)( +# … and server 2, 3, 4, 5)?$")
 VERIFY = re.compile(r"build/cairn verify data/node(\d)$")
 # What differs between two runs of the same session, and what stands for it.
@@ -16,7 +16,8 @@ VARIES = (
     (re.compile(r"(?m)^node \d: (the longest turn of its loop|the disk .* is slow).*"), ""),
     (re.compile(r"\b[0-9a-f]{12,}\b|\b[0-9a-f]{4,}…|\b[0-9a-f]{64}\b"), "HASH"),
     (re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} UTC"), "TIME"),
-    (re.compile(r"(no answer from nodes? [^;\n]*; )?asked nodes? [^;\n]*"), "asked NODES"),
+    (re.compile(r"(nodes? [\d, and]+ did not answer within|tried nodes? [\d, and]+ for) [\d.]+ s"),
+     "tried NODES"),
     (re.compile(r"nonce +\d+"), "nonce N"),
     (re.compile(r"\b(leader|follower)\b( +\d+\.\d\b)?"), "ROLE"),
     (re.compile(r"signed by nodes .* of"), "signed by NODES of"),
@@ -54,7 +55,7 @@ class Readme(ProcessTest):
 
     def setUp(self):
         self.cluster = self.make_cluster(5)
-        # The paths of the README lead to this cluster.
+        # The paths of the session lead to this cluster.
         (self.cluster.directory / "build").mkdir()
         (self.cluster.directory / "build" / "cairn").symlink_to(PROGRAM)
         (self.cluster.directory / "data").symlink_to(self.cluster.directory)
@@ -78,8 +79,8 @@ class Readme(ProcessTest):
             self.cluster.start(int(server[1]))
             self.cluster.leader()
 
-    def test_the_session_of_the_readme_is_what_the_program_says(self):
-        steps = steps_of(README.read_text("utf-8"))
+    def test_the_first_session_is_what_the_program_says(self):
+        steps = steps_of(SESSION.read_text("utf-8"))
         self.assertGreater(len(steps), 10)
         for command, expected in steps:
             server = SERVER.match(command)
@@ -179,6 +180,6 @@ class Exercises(ProcessTest):
 
 def words_alone(text):
     """Without hashes, numbers, and whom a client asked in vain, which differ from run to run."""
-    text = re.sub(r"no answer from nodes? [^;\n]*(; )?|asked nodes? [^;\n]*", "", text)
+    text = re.sub(r"no answer from nodes? [^;\n]*(; )?", "", text)
     text = text.replace("1 message leaves now", "2 messages leave now")
     return [re.sub(r"\d+(\.\d+)?", "N", line) for line in what_matters(text)]

@@ -1,6 +1,6 @@
 """What a cluster did, as `cairn trace --json` tells it, and a judge of the order in which it did it.
 
-An event is a line of the stream: see src/cli/README.md.
+An event is a line of the stream: see docs/use/data-model.md.
 """
 
 import json

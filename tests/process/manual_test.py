@@ -1,0 +1,123 @@
+"""The manual names all that the program offers, and nothing in it leads nowhere."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+import urllib.request
+
+from case import ProcessTest
+from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FOLDERS = ("docs", "src", "storage", "proto", "tests", "scripts")
+LINK = re.compile(r"\]\((?![a-z]+://)([^)#]*)(?:#([^)]*))?\)")
+SOURCE = re.compile(r"`((?:src|storage|proto|tests|scripts)/[\w/.-]+)[ `]")
+
+
+def page(name):
+    return (ROOT / "docs" / name).read_text("utf-8")
+
+
+def pages():
+    below = [path for folder in FOLDERS for path in (ROOT / folder).rglob("*.md")]
+    return [ROOT / "README.md", *(path for path in below if "node_modules" not in path.parts)]
+
+
+def section(text, heading):
+    return text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+
+
+def anchors(path):
+    headings = re.findall(r"(?m)^#+ (.*)", path.read_text("utf-8"))
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def commands(*words):
+    """Yields the words and the help of each command below `words`."""
+    text = run_cairn(*words, "--help").text
+    if words:
+        yield " ".join(words), text
+    listed = re.split("(?i)subcommands:\n", text)[1:]
+    for name in re.findall(r"(?m)^  (\w[\w-]*)  ", "".join(listed)):
+        yield from commands(*words, name)
+
+
+class Manual(ProcessTest):
+    maxDiff = None
+
+    def test_every_link_and_every_path_of_a_source_exists(self):
+        broken = []
+        for path in pages():
+            text = re.sub(r"(?s)```.*?```", "", path.read_text("utf-8"))
+            for name, anchor in LINK.findall(text):
+                target = path.parent / name if name else path
+                if not target.exists() or anchor and anchor not in anchors(target):
+                    broken.append(f"{path.relative_to(ROOT)}: {name}#{anchor}")
+            broken += [f"{path.relative_to(ROOT)}: {name}"
+                       for name in SOURCE.findall(text) if not (ROOT / name).exists()]
+        self.assertEqual(broken, [])
+
+    def test_the_readme_lists_every_page(self):
+        linked = {name for name, _ in LINK.findall((ROOT / "README.md").read_text("utf-8"))}
+        all_pages = {str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")}
+        self.assertEqual(all_pages - linked, set())
+
+    def test_every_command_is_in_a_table(self):
+        text = page("use/commands.md") + section(page("use/classroom.md"), "Fault injection")
+        tables = "".join(re.findall(r"(?m)^\|.*", text))
+        helps = dict(commands())
+        self.assertIn("keys reload", helps)
+        missing = [name for name in helps if not re.search(f"`cairn {name}[ `]", tables)]
+        self.assertEqual(missing, [])
+
+        without_json = [name for name, text in helps.items()
+                        if "--json" not in text and "subcommands:" not in text.lower()]
+        exceptions = re.search(r"`--json` \| every command except (.*)", text)[1]
+        self.assertEqual(without_json, re.findall(r"`(\w+)`", exceptions))
+
+        variables = set(re.findall(r"Env:(\w+)", "".join(helps.values())))
+        self.assertLessEqual(
+            variables, set(re.findall(r"CAIRN_\w+", page("operate/configuration.md")))
+        )
+
+    def test_the_keys_of_the_cluster_file_are_those_of_the_program(self):
+        cluster = self.make_cluster(1)
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        text = cluster.config.read_text("utf-8")
+        for table in ("[cluster]", "[[node]]", "[[client]]"):
+            cluster.config.write_text(text.replace(f"{table}\n", f"{table}\nzzzzzz = 1\n"), "utf-8")
+            known = re.search("known here: (.*)", cluster.cairn("status").err)[1]
+            rows = section(page("operate/configuration.md"), f"`{table}`")
+            self.assertCountEqual(re.findall(r"(?m)^\| `(\w+)`", rows), re.findall(r"\w+", known))
+
+    def test_the_metrics_and_alerts_are_those_of_the_program(self):
+        cluster = self.make_cluster(2, http=True).form()
+        url = f"http://127.0.0.1:{cluster.http_port(1)}/metrics"
+        with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
+            served = re.findall(r"# TYPE (\w+) (\w+)", reply.read().decode())
+        row = re.compile(r"(?m)^\| `(\w+)` \| (\w+) \|")
+        text = page("operate/monitoring.md")
+        self.assertCountEqual(row.findall(section(text, "Metrics")), served)
+        rules = (ROOT / "data" / "monitoring" / "alerts.yaml").read_text("utf-8")
+        alerts = re.findall(r"(?s)alert: (\w+).*?severity: (\w+)", rules)
+        self.assertCountEqual(row.findall(section(text, "Alerts")), alerts)
+
+    def test_a_backup_that_is_made_as_the_manual_says_rebuilds_a_cluster(self):
+        cluster = self.make_cluster(3).form()
+        cluster.put("color", "green")
+        cluster.settle()
+        cluster.stop()
+        (cluster.directory / "data").symlink_to(cluster.directory)
+        lines = re.findall(r"(?m)^ {4,}(\S.*)", page("operate/backup.md"))
+        path = f"{pathlib.Path(PROGRAM).parent}:{clean_environment()['PATH']}"
+        done = subprocess.run(["bash", "-ec", "\n".join(lines)], cwd=cluster.directory,
+                              env=clean_environment(PATH=path), input=f"{cluster.name}\n",
+                              capture_output=True, text=True, timeout=PATIENCE, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+            (cluster.directory / "recovered" / node.data.name).rename(node.data)
+        cluster.start()
+        cluster.leader()
+        self.assertEqual(cluster.get("color"), b"green")
