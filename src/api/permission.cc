@@ -80,6 +80,9 @@ class Judge {
   Status operator()(const Read& call) const { return CheckKey("get", call.key); }
   Status operator()(const StaleRead& call) const { return CheckKey("get", call.key); }
   Status operator()(const RangeCall& call) const {
+    if (call.lease != 0 && (call.view == View::kPresent || call.view == View::kAt)) {
+      return Status::Ok();  // The node reads only within the caller's prefixes.
+    }
     return CheckKeys(caller_, "reading", call.from,
                      call.view == View::kVersions ? KeyAfter(call.from) : call.to);
   }

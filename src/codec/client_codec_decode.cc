@@ -100,7 +100,12 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
           .place = from->place(),
           .wait_ms = from->wait_ms(),
           .goes_on = from->goes_on(),
-          .reads_previous = from->reads_previous()};
+          .reads_previous = from->reads_previous(),
+          .with_previous = from->with_previous(),
+          .filter = {from->least_revision(), from->most_revision(), from->least_created(),
+                     from->most_created()},
+          .counts_rest = from->counts_rest(),
+          .lease = from->lease()};
 }
 
 Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
@@ -243,34 +248,44 @@ api::TracePart Take(const wire::TracePart& from, FieldCheck& check) {
   return part;
 }
 
+std::vector<api::Entry> TakeEntries(std::string_view bytes, FieldCheck& check) {
+  std::vector<api::Entry> entries;
+  Reader reader(bytes);
+  while (check.ok() && reader.ok() && !reader.AtEnd() && entries.size() < kMaxRangeEntries) {
+    api::Entry& entry = entries.emplace_back();
+    entry.key = reader.String();
+    entry.value = reader.String();
+    entry.slot = CheckedSlot(reader.U64(), check);
+    entry.revision = reader.U64();
+    entry.created = reader.U64();
+    entry.version = reader.U64();
+    entry.lease = reader.U64();
+    entry.time = reader.U64();
+    check.Require(entry.key.size() <= kMaxKeyBytes && entry.value.size() <= kMaxValueBytes,
+                  "it has an entry that no state can hold");
+  }
+  check.Require(reader.ok() && reader.AtEnd(), "its entries do not add up");
+  return entries;
+}
+
 api::RangePart Take(wire::RangePart* from, FieldCheck& check) {
-  api::RangePart part{.count = from->count(),
+  api::RangePart part{.entries = TakeEntries(from->entries(), check),
+                      .count = from->count(),
                       .next = CheckedBound(from->mutable_next(), check),
                       .slot = CheckedSlot(from->slot(), check),
                       .revision = from->revision(),
                       .place = from->place(),
-                      .compacted = from->compacted()};
-  Reader entries(from->entries());
+                      .compacted = from->compacted(),
+                      .previous = TakeEntries(from->previous(), check)};
   Reader authors(from->authors());
-  while (check.ok() && entries.ok() && !entries.AtEnd()) {
-    api::Entry entry;
-    entry.key = entries.String();
-    entry.value = entries.String();
-    entry.slot = CheckedSlot(entries.U64(), check);
-    entry.revision = entries.U64();
-    entry.created = entries.U64();
-    entry.version = entries.U64();
-    entry.lease = entries.U64();
-    entry.time = entries.U64();
+  for (api::Entry& entry : part.entries) {
     if (authors.left() > 0) {
       std::ranges::copy(authors.Raw(entry.author.bytes.size()), entry.author.bytes.begin());
     }
-    check.Require(entry.key.size() <= kMaxKeyBytes && entry.value.size() <= kMaxValueBytes,
-                  "it has an entry that no state can hold");
-    part.entries.push_back(std::move(entry));
   }
-  check.Require(entries.ok() && authors.AtEnd() && part.entries.size() <= kMaxRangeEntries,
-                "its entries do not add up");
+  check.Require(
+      authors.AtEnd() && (part.previous.empty() || part.previous.size() == part.entries.size()),
+      "its entries do not add up");
   return part;
 }
 

@@ -53,6 +53,13 @@ void Put(const api::RangeCall& from, wire::Call& call) {
   to->set_wait_ms(from.wait_ms);
   to->set_goes_on(from.goes_on);
   to->set_reads_previous(from.reads_previous);
+  to->set_with_previous(from.with_previous);
+  to->set_least_revision(from.filter.least);
+  to->set_most_revision(from.filter.most);
+  to->set_least_created(from.filter.least_created);
+  to->set_most_created(from.filter.most_created);
+  to->set_counts_rest(from.counts_rest);
+  to->set_lease(from.lease);
 }
 void Put(const api::LeaseCall& from, wire::Call& call) {
   call.mutable_lease()->set_id(from.id);
@@ -161,19 +168,24 @@ void Put(const api::ChainPart& from, wire::Reply& reply, BlockLoan& loan) {
   to->set_decided(from.decided);
 }
 
+std::string EntryBytes(const std::vector<api::Entry>& entries) {
+  Writer bytes;
+  for (const api::Entry& entry : entries) {
+    bytes.String(entry.key).String(entry.value).U64(entry.slot).U64(entry.revision);
+    bytes.U64(entry.created).U64(entry.version).U64(entry.lease).U64(entry.time);
+  }
+  return bytes.Take();
+}
+
 void Put(const api::RangePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   wire::RangePart* to = reply.mutable_range();
-  Writer entries;
-  const bool authored = std::ranges::any_of(
-      from.entries, [](const api::Entry& entry) { return !entry.author.IsNone(); });
-  for (const api::Entry& entry : from.entries) {
-    if (authored) {
+  if (std::ranges::any_of(from.entries, [](const auto& entry) { return !entry.author.IsNone(); })) {
+    for (const api::Entry& entry : from.entries) {
       to->mutable_authors()->append(entry.author.bytes.begin(), entry.author.bytes.end());
     }
-    entries.String(entry.key).String(entry.value).U64(entry.slot).U64(entry.revision);
-    entries.U64(entry.created).U64(entry.version).U64(entry.lease).U64(entry.time);
   }
-  to->set_entries(entries.Take());
+  to->set_entries(EntryBytes(from.entries));
+  to->set_previous(EntryBytes(from.previous));
   to->set_count(from.count);
   to->set_next(from.next);
   to->set_slot(from.slot);

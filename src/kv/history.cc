@@ -30,13 +30,6 @@ Entry Shown(const api::RangeCall& call, Entry entry) {
   return entry;
 }
 
-/// Ends the part before this one of its entries.
-void CutBefore(std::size_t place, api::RangePart* part) {
-  part->next = std::move(part->entries[place].key);
-  part->entries.resize(place);
-  part->count = place;
-}
-
 }  // namespace
 
 bool IsIn(const api::RangeCall& range, std::string_view key) {
@@ -137,69 +130,82 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
   // The index alone says which keys there were. The state would have to step over all that were deleted.
   const bool with_values = !call.keys_only && !call.count_only;
   std::vector<std::size_t> unchanged;  // places of entries whose values the state has
+  std::vector<std::uint64_t> counted;  // for each entry, the keys before it
+  std::uint64_t admitted = 0;
   std::size_t bytes = 0;
   Status status;
-  const auto is_complete = [&] { return call.limit != 0 && part.count == call.limit; };
+  const auto is_full = [&] { return call.limit != 0 && admitted == call.limit; };
   const auto add = [&](std::string_view key, const Version& version, bool is_newest) {
-    if (is_complete() || part.entries.size() >= limits_.entries || bytes >= limits_.bytes ||
-        HasToldEnough()) {
+    if (is_full()
+            ? !call.counts_rest
+            : part.entries.size() >= limits_.entries || bytes >= limits_.bytes || HasToldEnough()) {
       return false;
     }
-    ++part.count;
-    bytes += key.size();
-    if (with_values && !is_newest) {
-      Result<Entry> then = EntryOf(key, version);
-      if (!then.ok()) {
-        status = then.status();
-        return false;
-      }
-      bytes += then->value.size();
-      part.entries.push_back(std::move(then).value());
-    } else if (!call.count_only) {
-      if (with_values) {
-        unchanged.push_back(part.entries.size());
-      }
-      part.entries.push_back(WithoutValue(key, version));
+    if (call.lease != 0 && version.lease != call.lease) {
+      return true;
     }
+    ++part.count;
+    if (is_full() || !call.filter.Admits(version.revision, version.created)) {
+      return true;
+    }
+    ++admitted;
+    bytes += key.size();
+    if (call.count_only) {
+      return true;
+    }
+    Result<Entry> then =
+        with_values && !is_newest ? EntryOf(key, version) : WithoutValue(key, version);
+    if (!then.ok()) {
+      status = then.status();
+      return false;
+    }
+    if (with_values && is_newest) {
+      unchanged.push_back(part.entries.size());
+    }
+    bytes += then->value.size();
+    counted.push_back(part.count - 1);
+    part.entries.push_back(std::move(then).value());
     return true;
   };
   part.next = index_->VisitAt(call.from, call.to, call.revision, limits_.versions, add);
   if (!status.ok()) {
     return status;
   }
-  TakePresentValues(unchanged, &part);
-  if (is_complete()) {
+  if (const std::size_t fitting = TakePresentValues(unchanged, &part.entries);
+      fitting < part.entries.size()) {
+    part.next = std::move(part.entries[fitting].key);
+    part.entries.resize(fitting);
+    part.count = counted[fitting];
+  } else if (is_full() && !call.counts_rest) {
     part.next.clear();
   }
   return part;
 }
 
-void History::TakePresentValues(const std::vector<std::size_t>& places,
-                                api::RangePart* part) const {
+std::size_t History::TakePresentValues(const std::vector<std::size_t>& places,
+                                       std::vector<Entry>* entries) const {
+  std::vector<Entry>& all = *entries;
   if (places.empty()) {
-    return;
+    return all.size();
   }
-  std::vector<Entry>& entries = part->entries;
   const Store& store = machine_->store();
   auto place = places.begin();
   std::size_t bytes = 0;
-  store.ScanHeads({entries[*place].key, api::KeyAfter(entries[places.back()].key)},
+  store.ScanHeads({all[*place].key, api::KeyAfter(all[places.back()].key)},
                   [&](const EntryView& present) {
                     bytes += present.bytes();  // It may have been read, wanted or not.
-                    if (present.key == entries[*place].key) {
-                      entries[*place++].value = store.Load(present).value;
+                    if (present.key == all[*place].key) {
+                      all[*place++].value = store.Load(present).value;
                     }
                     return place != places.end() && bytes < limits_.bytes;
                   });
   CAIRN_CHECK(place != places.begin(), "the state has the newest version of a key");
-  const std::size_t known = place == places.end() ? entries.size() : *place;
+  const std::size_t known = place == places.end() ? all.size() : *place;
   std::size_t fitting = 0;
   for (bytes = 0; fitting < known && bytes < limits_.bytes; ++fitting) {
-    bytes += SizeOf(entries[fitting]);
+    bytes += SizeOf(all[fitting]);
   }
-  if (fitting < entries.size()) {
-    CutBefore(fitting, part);
-  }
+  return fitting;
 }
 
 Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
@@ -280,8 +286,138 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
                                         change.revision, told.ages[i].created, told.ages[i].version,
                                         change.lease, told.block->header.time, change.author}));
   }
+  if (call.with_previous && !part.entries.empty()) {
+    if (Status added = AddPrevious(call, places.value(), &part); !added.ok()) {
+      return added;
+    }
+  }
   part.count = part.entries.size();
   return part;
+}
+
+Status History::AddPrevious(const api::RangeCall& call, const std::vector<Place>& places,
+                            api::RangePart* part) {
+  read_blocks_ = read_bytes_ = 0;  // One large block must not leave nothing for these.
+  std::vector<Replaced> replaced(places.size());
+  const Result<Slot> searched = SearchReplaced(places, &replaced);
+  if (!searched.ok()) {
+    return searched.status();
+  }
+  std::size_t bytes = 0;
+  std::size_t n = 0;
+  for (; n < places.size() && bytes < limits_.bytes; ++n) {
+    if (n > 0 && replaced[n].exists && !replaced[n].place && HasToldEnough()) {
+      break;
+    }
+    Result<Entry> previous = PreviousOf(places[n], replaced[n], searched.value());
+    if (!previous.ok() && n == 0) {
+      return previous.status();
+    }
+    if (!previous.ok()) {
+      break;
+    }
+    Entry shown = Shown(call, std::move(previous).value());
+    bytes += SizeOf(part->entries[n]) + SizeOf(shown);
+    if (n > 0 && bytes > limits_.bytes + kMaxValueBytes) {
+      break;  // Two large values fit a frame only alone.
+    }
+    shown.time = 0;
+    shown.author = {};
+    part->previous.push_back(std::move(shown));
+  }
+  if (n < places.size()) {
+    const std::vector<Change>& changes = told_.at(places[n].first).changes.all();
+    const Revision revision = part->entries[n].revision;
+    const auto first = std::ranges::lower_bound(changes, revision, {}, &Change::revision);
+    part->revision = revision - 1;
+    part->place = static_cast<std::uint32_t>(places[n].second -
+                                             static_cast<std::size_t>(first - changes.begin()));
+    part->entries.resize(n);
+  }
+  return Status::Ok();
+}
+
+Result<Slot> History::SearchReplaced(const std::vector<Place>& places,
+                                     std::vector<Replaced>* replaced) {
+  std::unordered_map<std::string_view, Replaced*> sought;
+  std::size_t n = places.size();    // The search has not yet passed so many.
+  std::size_t of_unknown_slot = 0;  // Of the sought ones, those that have not created their keys.
+  const auto needs_search = [&](Slot slot) {
+    return of_unknown_slot > 0 && slot > index_->slot() &&
+           (told_.contains(slot) || !HasToldEnough());
+  };
+  Slot slot = places.back().first;
+  for (; n > 0 || needs_search(slot); --slot) {
+    const Result<Told*> told = Tell(slot);
+    if (!told.ok()) {
+      return told.status();
+    }
+    const std::vector<Change>& changes = told.value()->changes.all();
+    const std::span<const Age> deleted = machine_->deletions().Find(slot);
+    std::size_t deletes = 0;  // from this change to the end of the block
+    for (std::size_t i = changes.size(); i-- > 0 && (n > 0 || !sought.empty());) {
+      deletes += changes[i].is_delete ? 1 : 0;
+      if (const auto key = sought.find(changes[i].key); key != sought.end()) {
+        key->second->place = {slot, i};
+        of_unknown_slot -= key->second->age.version != 1 ? 1 : 0;
+        sought.erase(key);
+      }
+      if (n == 0 || places[n - 1] != Place(slot, i)) {
+        continue;
+      }
+      Replaced& one = (*replaced)[--n];
+      if (!changes[i].is_delete) {
+        one.age = {told.value()->ages[i].created, told.value()->ages[i].version - 1};
+        one.exists = one.age.version > 0;
+      } else if (!deleted.empty()) {
+        one.age = deleted[deleted.size() - deletes];
+      }
+      if (one.exists) {
+        sought.emplace(changes[i].key, &one);
+        of_unknown_slot += one.age.version != 1 ? 1 : 0;
+      }
+    }
+  }
+  return slot + 1;
+}
+
+Result<Entry> History::PreviousOf(const Place& change, Replaced replaced, Slot searched) {
+  if (!replaced.exists) {
+    return Entry{};
+  }
+  const Changes& changes = told_.at(change.first).changes;
+  const std::string_view key = changes.all()[change.second].key;
+  if (!replaced.place && searched <= index_->slot() + 1) {
+    const std::optional<Version> version = index_->Find(key, changes.before());
+    CAIRN_CHECK(version && !version->deleted(), "the index has what a change has replaced");
+    return EntryOf(key, *version);
+  }
+  if (!replaced.place && replaced.age.version != 1) {
+    return IndexLags();
+  }
+  const Slot slot = replaced.place ? replaced.place->first : SlotAfter(replaced.age.created - 1);
+  const Result<Told*> told = Tell(slot);
+  if (!told.ok()) {
+    return told.status();
+  }
+  const std::vector<Change>& all = told.value()->changes.all();
+  if (!replaced.place) {  // The put that created the key.
+    ++read_blocks_;       // for the search of its slot
+    const auto put = std::find_if(
+        std::ranges::lower_bound(all, replaced.age.created, {}, &Change::revision), all.end(),
+        [key](const Change& one) { return one.key == key && !one.is_delete; });
+    CAIRN_CHECK(put != all.end(), "a key was put at the revision of its creation");
+    replaced.place = {slot, put - all.begin()};
+  }
+  const std::size_t i = replaced.place->second;
+  if (replaced.age.created == 0) {
+    if (Status found = FindAges({*replaced.place}); !found.ok()) {
+      return found;
+    }
+    replaced.age = told.value()->ages[i];
+  }
+  return EntryOf(key, {all[i].revision, slot, static_cast<std::uint32_t>(i), replaced.age.created,
+                       replaced.age.version, all[i].lease});
 }
 
 Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& call,
@@ -296,8 +432,9 @@ Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& c
       return told.status();
     }
     const Changes& changes = told.value()->changes;
-    const std::size_t most =
-        slot <= index_->slot() ? limits_.entries : std::min(limits_.entries, limits_.counted_back);
+    const std::size_t most = slot <= index_->slot() && !call.with_previous
+                                 ? limits_.entries
+                                 : std::min(limits_.entries, limits_.counted_back);
     Revision last = 0;
     std::uint32_t place = 0;  // among the changes of the revision
     for (std::size_t i = 0; i < changes.all().size(); ++i) {

@@ -5,10 +5,12 @@
 //
 // Recent changes need no index, so that a watch costs the puts of other keys almost nothing. A block has
 // all of a change but the age of its key (record.h). That is counted back from the state: from what the
-// key has now, or had when it was next deleted, less the puts since.
+// key has now, or had when it was next deleted, less the puts since. What a change has
+// replaced needs no index either if a recent block has put it, or if that put created the key.
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -50,15 +52,31 @@ class History {
   };
   /// Of a change: its slot, and its place in that block.
   using Place = std::pair<Slot, std::size_t>;
+  /// What is known of the version that a change has replaced.
+  struct Replaced {
+    bool exists = true;
+    Age age = {};  // created at 0: not known
+    std::optional<Place> place = {};
+  };
 
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
-  /// Gives the entries at these places the values that the state has. Ends the part where it is too large.
-  void TakePresentValues(const std::vector<std::size_t>& places, api::RangePart* part) const;
+  /// Gives the entries at these places the values that the state has. Returns how many entries fit a part.
+  [[nodiscard]] std::size_t TakePresentValues(const std::vector<std::size_t>& places,
+                                              std::vector<Entry>* entries) const;
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
   /// Finds the changes of the first part, and sets where the part ends.
   [[nodiscard]] Result<std::vector<Place>> FindChanges(const api::RangeCall& call,
                                                        api::RangePart* part);
+  /// Gives the entries of these changes their previous ones, and ends the part where that is too much.
+  [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Place>& places,
+                                   api::RangePart* part);
+  /// Looks for what the changes have replaced, in their blocks and then back towards the end of the
+  /// index. Returns the earliest block that it has searched.
+  [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<Place>& places,
+                                            std::vector<Replaced>* replaced);
+  /// Unavailable if only the index can tell, and it ends before `searched`.
+  [[nodiscard]] Result<Entry> PreviousOf(const Place& change, Replaced replaced, Slot searched);
   /// Makes the ages of these changes known, by the index or by the state.
   [[nodiscard]] Status FindAges(const std::vector<Place>& places);
   /// Counts the ages of these keys back from the state, as far as the block at `first`.

@@ -8,11 +8,12 @@ namespace cairn::kv {
 namespace {
 
 std::string LeaseKey(api::LeaseId id) { return "l" + OrderedU64(id); }
-std::string MemberKey(api::LeaseId id, std::string_view key) {
-  return "m" + OrderedU64(id) + std::string(key);
-}
 
 }  // namespace
+
+std::string Leases::MemberKey(api::LeaseId id, std::string_view key) {
+  return "m" + OrderedU64(id) + std::string(key);
+}
 
 Leases::Leases(Table* table) : table_(table) {
   table->Scan("l", "m", [this](std::string_view key, std::string_view value) {

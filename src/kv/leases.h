@@ -32,6 +32,9 @@ class Leases {
   /// The table is not owned and must outlive this object.
   explicit Leases(Table* table);
 
+  /// The key of an "m" record.
+  [[nodiscard]] static std::string MemberKey(api::LeaseId id, std::string_view key);
+
   /// False if there are too many leases, or if the owner has its part of them.
   [[nodiscard]] bool HasRoomFor(const Author& owner) const;
   /// False if there is one with this id.

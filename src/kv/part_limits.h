@@ -21,7 +21,8 @@ struct PartLimits {
   std::size_t block_bytes = 512 * 1024;
   /// Versions that are looked at in the index.
   std::size_t versions = 4096;
-  /// Changes that the index does not have: each may take a read of the state.
+  /// Changes that the index does not have, changes with previous values, and keys of a lease: each may
+  /// take a read of a table.
   std::size_t counted_back = 512;
   /// Bytes of blocks that are kept between calls: the newest ones, for those who watch.
   std::size_t kept_bytes = std::size_t{4} << 20;

@@ -1,75 +1,220 @@
 #include "kv/range.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace cairn::kv {
+namespace {
+
+/// A part passes over so many times as much as it returns: counting costs less than sending.
+constexpr std::size_t kCountedPerSent = 4;
+
+/// Whether the call has only what older releases know.
+bool IsPlain(const api::RangeCall& range) {
+  return range.filter == api::RevisionFilter{} && !range.counts_rest && range.lease == 0;
+}
+
+/// Makes one part. It chooses the entries by their heads, and only then loads the values that are placed.
+class PartReader {
+ public:
+  PartReader(const TableView& table, const api::RangeCall& range, const PartLimits& limits)
+      : table_(table), range_(range), limits_(limits), is_plain_(IsPlain(range)) {}
+
+  /// `present`, if not null, is the store in the table.
+  api::RangePart Read(const ReadPoint& at, const Store* present) && {
+    part_ = {.slot = at.slot, .revision = at.revision, .compacted = at.compacted};
+    if (range_.to.empty() || range_.from < range_.to) {
+      std::string rest = range_.lease == 0 ? ScanKeys() : ScanLease();
+      if (!rest.empty() && (!IsFull() || range_.counts_rest)) {
+        EndAt(std::move(rest), present);
+      }
+      LoadValues();
+    }
+    return std::move(part_);
+  }
+
+ private:
+  [[nodiscard]] bool IsFull() const { return range_.limit != 0 && admitted_ >= range_.limit; }
+
+  /// These two return where they gave up, if they did.
+  std::string ScanKeys() {
+    const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
+    return ScanSomeEntries(table_, range_.from, range_.to,
+                           [this](const EntryView& entry) { return Add(entry); },
+                           {.heads_only = true,
+                            .take = range_.count_only || range_.counts_rest ? take : nullptr,
+                            .most_erased = limits_.erased});
+  }
+
+  std::string ScanLease() {
+    const std::string prefix = Leases::MemberKey(range_.lease, "");
+    std::vector<std::string> members;
+    std::string rest;
+    const auto note = [&](std::string_view member, std::string_view /*value*/) {
+      const bool has_room = members.size() < limits_.counted_back;
+      (has_room ? members.emplace_back() : rest) = member.substr(prefix.size());
+      return has_room;
+    };
+    const std::string gave_up = table_.ScanSome(
+        prefix + range_.from, range_.to.empty() ? api::EndOfPrefix(prefix) : prefix + range_.to,
+        note, {.most_erased = limits_.erased});
+    bool goes_on = true;
+    const auto add = [&](const EntryView& entry) {
+      adjoins_ = false;
+      // A member may belong to another lease by now.
+      goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
+      return false;
+    };
+    for (const std::string& key : members) {
+      ScanEntries(table_, key, api::KeyAfter(key), add, /*heads_only=*/true);
+      if (!goes_on) {
+        return {};
+      }
+    }
+    return gave_up.empty() ? rest : gave_up.substr(prefix.size());
+  }
+
+  static RecordHead HeadOf(const EntryView& entry) {
+    std::string_view value;
+    return DecodeRecord(entry.record, &value);
+  }
+
+  [[nodiscard]] bool Admits(const EntryView& entry) const {
+    if (is_plain_) {
+      return true;
+    }
+    const RecordHead head = HeadOf(entry);
+    return range_.filter.Admits(head.revision, head.created);
+  }
+
+  bool Add(const EntryView& entry) {
+    if (IsFull() && !range_.counts_rest) {
+      return false;
+    }
+    const bool is_admitted = !IsFull() && Admits(entry);
+    const bool is_sent = is_admitted && !range_.count_only;
+    if (part_.count >= kCountedPerSent * limits_.entries ||
+        passed_bytes_ >= kCountedPerSent * limits_.bytes ||
+        (is_sent && (sent_bytes_ >= limits_.bytes || part_.entries.size() == limits_.entries))) {
+      part_.next = entry.key;
+      return false;
+    }
+    ++part_.count;
+    admitted_ += is_admitted ? 1 : 0;
+    // Values count even if they are not read: callers cut their reads and deletes where parts end.
+    (is_sent ? sent_bytes_ : passed_bytes_) +=
+        is_sent || is_plain_ ? entry.bytes() : entry.key.size() + entry.record.size();
+    if (is_sent) {
+      Send(entry);
+    } else {
+      adjoins_ = false;
+    }
+    return true;
+  }
+
+  void Send(const EntryView& entry) {
+    const bool is_placed = !range_.keys_only && IsPlaced(entry.record);
+    if (is_placed) {
+      if (!adjoins_) {
+        runs_.push_back({.first = part_.entries.size()});
+      }
+      runs_.back().end = part_.entries.size() + 1;
+      adjoins_ = true;
+    }
+    part_.entries.push_back(range_.keys_only || is_placed ? entry.WithoutValue() : entry.Copy());
+  }
+
+  /// A plain part ends at the same key, with or without tallies.
+  bool Take(const Tally& tally) {
+    const std::uint64_t count = part_.count + tally.entries;
+    const bool needs_no_heads =
+        range_.counts_rest ? range_.count_only || IsFull()
+                           : range_.limit == 0 ||
+                                 (range_.filter == api::RevisionFilter{} && count <= range_.limit);
+    if (!needs_no_heads || count > kCountedPerSent * limits_.entries ||
+        passed_bytes_ + tally.bytes > kCountedPerSent * limits_.bytes) {
+      return false;
+    }
+    part_.count = count;
+    admitted_ += tally.entries;
+    passed_bytes_ += tally.bytes;
+    return true;
+  }
+
+  /// The scan has given up at `rest`, which may be no entry's key.
+  void EndAt(std::string rest, const Store* present) {
+    // A client that asks for one more entry than it wants takes `next` for that one, so it must exist.
+    const bool tells_of_more = is_plain_ && range_.view == api::View::kPresent &&
+                               !part_.entries.empty() && part_.count + 1 == range_.limit;
+    const auto add = [this](const EntryView& entry) { return Add(entry) && !IsFull(); };
+    adjoins_ = false;
+    if (!tells_of_more) {
+      part_.next = std::move(rest);
+    } else if (part_.entries.back().key > range_.from) {
+      part_.next = std::move(part_.entries.back().key);
+      part_.entries.pop_back();
+      --part_.count;
+    } else if (present != nullptr) {
+      present->ScanHeads({rest, range_.to}, add);
+    } else {
+      ScanEntries(table_, rest, range_.to, add, /*heads_only=*/true);
+    }
+  }
+
+  void LoadValues() {
+    std::vector<Entry>& entries = part_.entries;
+    for (const Run& run : runs_) {
+      std::size_t at = run.first;
+      const std::size_t end = std::min(run.end, entries.size());
+      if (at < end) {
+        ScanEntries(table_, entries[at].key, api::KeyAfter(entries[end - 1].key),
+                    [&](const EntryView& entry) {
+                      entries[at].value = entry.Copy().value;
+                      return ++at < end;
+                    });
+      }
+    }
+  }
+
+  /// Entries of the part between which the table has no others.
+  struct Run {
+    std::size_t first = 0;
+    std::size_t end = 0;
+  };
+
+  const TableView& table_;
+  const api::RangeCall& range_;
+  const PartLimits& limits_;
+  const bool is_plain_;
+  api::RangePart part_;
+  std::uint64_t admitted_ = 0;  // what counts towards the limit
+  std::size_t sent_bytes_ = 0;
+  std::size_t passed_bytes_ = 0;
+  std::vector<Run> runs_;  // whose values are still to be loaded
+  bool adjoins_ = false;   // the next entry may join the last run
+};
+
+}  // namespace
+
+bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
+                  const PartLimits& limits) {
+  // Only a part with one entry, at `from`, can't end before that entry (PartReader::EndAt).
+  const bool may_look_far =
+      range.view == api::View::kPresent && range.limit == 2 && !range.count_only && IsPlain(range);
+  return !may_look_far ||
+         machine.store().PassErased(api::KeyAfter(range.from), range.to, limits.erased);
+}
 
 api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
                          const PartLimits& limits) {
-  return ReadRange(machine.store().table(),
-                   {machine.applied(), machine.revision(), machine.compacted()}, range, limits);
+  return PartReader(machine.store().table(), range, limits)
+      .Read({machine.applied(), machine.revision(), machine.compacted()}, &machine.store());
 }
 
 api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api::RangeCall& range,
                          const PartLimits& limits) {
-  api::RangePart part;
-  part.slot = at.slot;
-  part.revision = at.revision;
-  part.compacted = at.compacted;
-  if (!range.to.empty() && range.to <= range.from) {
-    return part;
-  }
-  // Counting costs less than sending.
-  const std::size_t size = range.count_only ? 4 : 1;
-  std::size_t bytes = 0;
-  const auto add = [&](const EntryView& entry) {
-    if (range.limit != 0 && part.count == range.limit) {
-      return false;
-    }
-    if (bytes >= size * limits.bytes || part.count == size * limits.entries) {
-      part.next = entry.key;
-      return false;
-    }
-    // Values count even if they are not read: callers cut their reads and deletes where parts end.
-    bytes += entry.bytes();
-    ++part.count;
-    if (!range.count_only) {
-      part.entries.push_back(range.keys_only ? entry.WithoutValue() : entry.Copy());
-    }
-    return true;
-  };
-  // A part ends at the same key, with or without tallies.
-  const auto take = [&](const Tally& tally) {
-    const std::uint64_t count = part.count + tally.entries;
-    if ((range.limit != 0 && count > range.limit) || count > size * limits.entries ||
-        bytes + tally.bytes > size * limits.bytes) {
-      return false;
-    }
-    part.count = count;
-    bytes += tally.bytes;
-    return true;
-  };
-  TableView::Some how{.heads_only = range.count_only || range.keys_only,
-                      .take = range.count_only ? TableView::Take(take) : nullptr,
-                      .most_erased = limits.erased};
-  std::string rest = ScanSomeEntries(table, range.from, range.to, add, how);
-  if (rest.empty() || (range.limit != 0 && part.count == range.limit)) {
-    return part;
-  }
-  // A client that asks for one more entry than it wants takes `next` for that one, so it must exist.
-  const bool tells_of_more =
-      range.view == api::View::kPresent && !part.entries.empty() && part.count + 1 == range.limit;
-  if (!tells_of_more) {
-    part.next = std::move(rest);
-  } else if (part.entries.back().key > range.from) {
-    part.next = std::move(part.entries.back().key);
-    part.entries.pop_back();
-    --part.count;
-  } else {
-    how.most_erased = 0;
-    (void)ScanSomeEntries(table, rest, range.to, add, how);
-  }
-  return part;
+  return PartReader(table, range, limits).Read(at, nullptr);
 }
 
 }  // namespace cairn::kv

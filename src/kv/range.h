@@ -17,7 +17,11 @@ struct ReadPoint {
 /// Reads the first part of the range, within the limits.
 [[nodiscard]] api::RangePart ReadRange(const TableView& table, const ReadPoint& at,
                                        const api::RangeCall& range, const PartLimits& limits = {});
-/// As above, from the present state.
+/// Steps over the deleted keys that ReadRange would have to pass in one go, within the limits. False if
+/// there are more of them: call it again, in this turn or a later one.
+[[nodiscard]] bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
+                                const PartLimits& limits = {});
+/// Reads the first part from the present state.
 [[nodiscard]] api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
                                        const PartLimits& limits = {});
 

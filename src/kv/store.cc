@@ -103,8 +103,14 @@ void Store::ScanHeads(const api::KeySpan& keys,
   }
 }
 
-void Store::ScanBetweenGaps(std::string_view from, std::string_view to,
-                            const std::function<bool(const EntryView&)>& visit) const {
+bool Store::PassErased(std::string_view from, std::string_view to, std::size_t most) const {
+  return ScanBetweenGaps(
+      from, to, [](const EntryView&) { return false; }, 1 + most / kErasedOfAGap);
+}
+
+bool Store::ScanBetweenGaps(std::string_view from, std::string_view to,
+                            const std::function<bool(const EntryView&)>& visit,
+                            std::size_t most_scans) const {
   bool goes_on = true;
   std::string at(from);
   std::string empty_from;  // no entry was seen from here on
@@ -113,23 +119,24 @@ void Store::ScanBetweenGaps(std::string_view from, std::string_view to,
     goes_on = visit(entry);
     return goes_on;
   };
-  while (true) {
+  for (; most_scans > 0; --most_scans) {
     const Gaps::Stretch stretch = gaps_.From(at);
     if (!to.empty() && stretch.from >= to) {
-      return;
+      return true;
     }
     const bool last = stretch.to.empty() || (!to.empty() && to <= stretch.to);
     empty_from = stretch.from;
     const std::string rest = ScanSomeEntries(*table_, stretch.from, last ? to : stretch.to, see,
                                              {.heads_only = true, .most_erased = kErasedOfAGap});
     if (!goes_on || (last && rest.empty())) {
-      return;
+      return true;
     }
     at = rest.empty() ? stretch.to : std::max(rest, empty_from);
     if (empty_from < at) {
       gaps_.Add(empty_from, at);
     }
   }
+  return false;
 }
 
 Entry Store::Load(const EntryView& entry) const {

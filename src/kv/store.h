@@ -78,13 +78,18 @@ class Store {
   /// Like Scan, but it loads no placed values. `visit` may call Load.
   void ScanHeads(const api::KeySpan& keys,
                  const std::function<bool(const EntryView& entry)>& visit) const;
+  /// Steps over about `most` erased entries before the first entry of the span, and remembers them, so that
+  /// ScanHeads need not. False if there are more.
+  [[nodiscard]] bool PassErased(std::string_view from, std::string_view to, std::size_t most) const;
   /// The entry that ScanHeads is visiting, with its value.
   [[nodiscard]] Entry Load(const EntryView& entry) const;
 
  private:
   std::string_view TableKey(std::string_view key);
-  void ScanBetweenGaps(std::string_view from, std::string_view to,
-                       const std::function<bool(const EntryView& entry)>& visit) const;
+  /// False if it has stopped after `most_scans` scans of the table.
+  bool ScanBetweenGaps(std::string_view from, std::string_view to,
+                       const std::function<bool(const EntryView& entry)>& visit,
+                       std::size_t most_scans = ~std::size_t{0}) const;
 
   Table* table_;
   mutable Gaps gaps_;

@@ -134,7 +134,7 @@ int Node::WaitMs() const {
   if (replica_.IsBatching()) {
     return kShortWaitMs;
   }
-  if (!replica_.IsIdle() || service_.IsProving() || driver_.stops().late()) {
+  if (!replica_.IsIdle() || service_.AwaitsTicks() || driver_.stops().late()) {
     return kWaitMs;
   }
   const Micros due = replica_.NextHeartbeat();

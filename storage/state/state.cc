@@ -82,6 +82,7 @@ void State::Impl::Freeze() {
   CAIRN_CHECK(writer != nullptr, "a state that was opened read-only is not written");
   frozen = std::move(active);
   placed_bytes = 0;
+  ++generation;
   active = std::make_shared<Overlay>(options.is_scanned || frozen->was_walked());
   writer->Start(frozen);
 }
@@ -247,6 +248,8 @@ std::optional<Slot> State::FirstLostValue() const {
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
+
+std::uint64_t State::generation() const { return impl_->generation; }
 
 void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
   const std::optional<std::string> place = impl_->placed.Place(value);

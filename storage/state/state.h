@@ -93,6 +93,8 @@ class State final : public kv::Table {
   /// is. It keeps both overlays in memory, and what RocksDB would otherwise delete on the disk.
   /// Requires: not read-only; no block is half applied.
   [[nodiscard]] std::unique_ptr<const kv::TableView> Snapshot();
+  /// Counts the overlays that were frozen. Snapshots of one generation share their overlays.
+  [[nodiscard]] std::uint64_t generation() const;
 
   /// While the state is rebuilt and serves no reads, it uses larger overlays: fewer files, less
   /// merging. The end of the rebuild starts to write the active overlay. Requires: no block is half

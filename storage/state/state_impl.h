@@ -33,6 +33,7 @@ struct State::Impl {
   std::string encoded;           // The last record that was merged; the next one reuses its memory.
   Tallies tallies;
   std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
+  std::uint64_t generation = 0;
   bool rebuilding = false;
   std::uint64_t loaded_bytes = 0;
 

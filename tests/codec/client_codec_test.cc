@@ -274,5 +274,30 @@ TEST(ClientCodecTest, AReplyOfAnotherVersionNamesBoth) {
   EXPECT_NE(refused.message().find("version " + std::to_string(kWireVersion)), std::string::npos);
 }
 
+TEST(ClientCodecTest, FiltersCountsLeasesAndPreviousValuesArrive) {
+  RandomMessages random(1);
+  CallDecoder decoder;
+  const api::RangeCall sent{
+      .with_previous = true, .filter = {1, 2, 3, 4}, .counts_rest = true, .lease = kId};
+  const auto got = std::get<api::RangeCall>(
+      DecodeCall(decoder, CallFrame(Header(random), 1, {sent}).value()).value());
+  EXPECT_TRUE(got.with_previous && got.counts_rest);
+  EXPECT_EQ(got.filter, sent.filter);
+  EXPECT_EQ(got.lease, kId);
+}
+
+TEST(ClientCodecTest, TheLargestChangeFitsIntoOneReplyWithItsPreviousValue) {
+  RandomMessages random(1);
+  ReplyDecoder decoder;
+  const api::Entry largest{std::string(kMaxKeyBytes, 'k'), std::string(kMaxValueBytes, 'v'), 1, 2};
+  api::RangePart part{.entries = {largest, {.key = "new"}}, .previous = {largest, {}}};
+  const auto arrive = [&] {
+    return DecodeReply(decoder, ReplyFrame(Header(random), 1, {part}).value());
+  };
+  EXPECT_TRUE(std::get<api::RangePart>(arrive()->body).previous == part.previous);
+  part.previous.pop_back();
+  EXPECT_FALSE(arrive().ok()) << "each change has its previous entry, or none has";
+}
+
 }  // namespace
 }  // namespace cairn::net

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "chain/block_format.h"
+#include "kv/range.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"
 
@@ -80,6 +81,52 @@ class HistoryTest : public ::testing::Test {
         return all;
       }
     }
+  }
+
+  /// Reads all changes with their previous entries, and compares those with the changes before them.
+  /// Adds to the index only when a part asks for it.
+  void ExpectPrevious() {
+    api::RangeCall call{.view = api::View::kChanges, .revision = 1, .with_previous = true};
+    std::map<std::string, Entry> store;
+    while (call.revision < machine_.revision()) {
+      const Result<api::RangePart> part = history_.Read(call, limits_);
+      if (!part.ok()) {
+        ASSERT_EQ(part.status().code(), Code::kUnavailable);
+        const Block& block = *chain_.at(index_.slot());
+        index_.Add(block, Changes(block, machine_.EffectsOf(block.slot())));
+        continue;
+      }
+      ASSERT_EQ(part->previous.size(), part->entries.size());
+      for (std::size_t i = 0; i < part->entries.size(); ++i) {
+        Entry change = part->entries[i];
+        ASSERT_EQ(part->previous[i], store[change.key]) << change.revision;
+        change.time = 0;
+        store[change.key] = change.deleted() ? Entry{} : change;
+      }
+      ASSERT_GT(std::pair(part->revision, part->place), std::pair(call.revision, call.place));
+      call.revision = part->revision;
+      call.place = part->place;
+    }
+    std::erase_if(store, [](const auto& one) { return one.second.key.empty(); });
+    EXPECT_EQ(store, model_.entries());
+  }
+
+  /// The entries and the count of a whole range of the present or the past.
+  std::pair<Entries, std::uint64_t> ReadAndCount(api::RangeCall call) {
+    std::pair<Entries, std::uint64_t> all;
+    do {
+      const api::RangePart part = call.view == api::View::kAt ? history_.Read(call, limits_).value()
+                                                              : ReadRange(machine_, call, limits_);
+      for (Entry entry : part.entries) {
+        entry.time = 0;
+        all.first.push_back(std::move(entry));
+      }
+      all.second += part.count;
+      call.count_only |= call.limit != 0 && part.entries.size() == call.limit;
+      call.limit -= call.limit == 0 ? 0 : part.entries.size();
+      call.from = part.next;
+    } while (!call.from.empty());
+    return all;
   }
 
   MemoryTable table_;
@@ -300,6 +347,94 @@ TEST_F(HistoryTest, APutBeforeAForgottenDeletionWaitsForTheIndex) {
   EXPECT_EQ(history.Read({.view = api::View::kChanges}).status().code(), Code::kUnavailable);
   index_.Add(*chain_[0], Changes(*chain_[0], machine_.EffectsOf(1)));
   EXPECT_EQ(history.Read({.view = api::View::kChanges})->entries.at(0).version, 1U);
+}
+
+TEST_F(HistoryTest, EachChangeHasWhatItReplacedWhicheverLimitEndsItsPart) {
+  Build(11, 300);
+  ExpectPrevious();
+  for (const auto limit :
+       {&PartLimits::entries, &PartLimits::bytes, &PartLimits::blocks, &PartLimits::block_bytes}) {
+    limits_ = {.kept_bytes = 0};
+    limits_.*limit = 3;
+    ExpectPrevious();
+  }
+}
+
+TEST_F(HistoryTest, PreviousValuesInRecentBlocksNeedNoIndex) {
+  indexed_ = 0;
+  Build(12, 100);
+  ExpectPrevious();
+  limits_.entries = 2;
+  ExpectPrevious();
+  EXPECT_EQ(index_.slot(), 0U);
+}
+
+TEST_F(HistoryTest, PreviousValuesBeyondTheRecentBlocksComeFromAnIndexThatLags) {
+  indexed_ = 0;
+  Build(13, 300);
+  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .kept_bytes = 0};
+  ExpectPrevious();
+  EXPECT_GT(index_.slot(), 0U);
+}
+
+TEST_F(HistoryTest, TheValueWithWhichAKeyWasCreatedNeedsNoIndexHoweverOldItIs) {
+  indexed_ = 0;
+  Sequence sequence = 0;
+  const auto write = [&](Op op, const std::string& key, const std::string& value) {
+    ++sequence;
+    Add({{1, sequence, sequence, 0, op, key, value}});
+  };
+  write(Op::kPut, "a", "first of a");
+  write(Op::kPut, "b", "first of b");
+  for (int i = 0; i < 1'000; ++i) {
+    write(Op::kPut, "other", "");
+  }
+  const Revision before = machine_.revision();
+  write(Op::kPut, "a", "second");
+  write(Op::kDel, "b", "");
+  const Result<api::RangePart> part =
+      history_.Read({.view = api::View::kChanges, .revision = before, .with_previous = true});
+  EXPECT_EQ(part.value().previous,
+            (Entries{{"a", "first of a", 1, 2, 2, 1}, {"b", "first of b", 2, 3, 3, 1}}));
+}
+
+TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
+  RandomRequests random(14);
+  for (Sequence sequence = 1; sequence < 2'000; ++sequence) {
+    random.compactions = false;
+    Request request = random.Next();
+    request.client = 1;
+    request.sequence = request.first_open = sequence;
+    model_.Apply(request, Add({request})->slot());
+    past_[model_.revision()] = model_.entries();
+    const Revision at = std::max<Revision>(model_.revision() - random.Below(2), 1);
+    if (!past_.contains(at)) {
+      continue;
+    }
+    const auto bound = [&] { return random.Below(3) == 0 && at > 9 ? at - random.Below(9) : 0; };
+    const api::RangeCall call{
+        .limit = random.Below(3),
+        .view = at == model_.revision() ? api::View::kPresent : api::View::kAt,
+        .revision = at,
+        .filter = {bound(), bound(), bound(), bound()},
+        .counts_rest = true,
+        .lease = random.Below(2) * random.Below(4)};
+    limits_ = {.entries = 1 + random.Below(3), .bytes = 1 + random.Below(20), .counted_back = 2};
+    std::pair<Entries, std::uint64_t> expected;
+    for (const auto& [key, entry] : past_.at(at)) {
+      const api::RevisionFilter& filter = call.filter;
+      const bool is_out = entry.revision < filter.least || entry.created < filter.least_created ||
+                          (filter.most != 0 && entry.revision > filter.most) ||
+                          (filter.most_created != 0 && entry.created > filter.most_created);
+      if (call.lease == 0 || call.lease == entry.lease) {
+        ++expected.second;
+        if (!is_out && (call.limit == 0 || expected.first.size() < call.limit)) {
+          expected.first.push_back(entry);
+        }
+      }
+    }
+    ASSERT_EQ(ReadAndCount(call), expected) << sequence;
+  }
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/fatal.h"
 #include "common/limits.h"
+#include "node/service/access.h"
 #include "storage/files/quarantine.h"
 #include "text/text.h"
 
@@ -44,10 +45,16 @@ storage::State::Options TableOptions(const DurableState* durable) {
 
 std::size_t BytesOf(const api::RangePart& part) {
   std::size_t bytes = kSmallReply;
-  for (const api::Entry& entry : part.entries) {
-    bytes += kSmallReply + entry.key.size() + entry.value.size();
+  for (const auto* entries : {&part.entries, &part.previous}) {
+    for (const api::Entry& entry : *entries) {
+      bytes += kSmallReply + entry.key.size() + entry.value.size();
+    }
   }
   return bytes;
+}
+
+auto IdOf(const door::ReturnAddress& call) {
+  return std::tuple(call.door, call.connection, call.call_id);
 }
 
 }  // namespace
@@ -156,11 +163,16 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   api::RangeCall& range = RangeOf(call);
   const bool is_watch = range.view == api::View::kChanges;
   follows_until_ = is_watch ? now + kFollowFor : follows_until_;
-  indexes_until_ = range.reads_previous ? now + kFollowFor : indexes_until_;
-  Result<api::RangePart> part = history_->Read(range);
+  const VisibleRange visible(call);
+  Result<api::RangePart> part = history_->Read(visible.range());
+  // Previous values that have needed the index once will probably need it again.
+  if (range.reads_previous ||
+      (range.with_previous && (Lags(part.status()) || now < indexes_until_))) {
+    indexes_until_ = now + kFollowFor;
+  }
   // While others wait, the index grows once a turn (Work), however many calls there are.
   if (Lags(part.status()) && waiting_.empty() && CatchUp(time_is_up)) {
-    part = history_->Read(range);
+    part = history_->Read(visible.range());
   }
   const bool is_up_to_date = is_watch && part.ok() && part->entries.empty() &&
                              part->revision >= durable_->machine->revision();
@@ -182,7 +194,7 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
                                "learn what changes: ask another one"));
   } else {
     const std::size_t bytes = BytesOf(part.value());
-    door_->Reply(call.address, std::move(part).value());
+    door_->HandOver(call.address, visible.Continued(std::move(part).value()));
     return bytes;
   }
   return kSmallReply;
@@ -265,9 +277,19 @@ void Past::EndOverdue(Micros now) {
     }
   }
   for (const Id id : over) {
-    RangeOf(watches_.at(id).call).wait_ms = 0;  // it is told how far the changes are
-    Wake(id, followed_revision_);
+    EndWait(id);
   }
+}
+
+void Past::Hurry(const door::ReturnAddress& call) {
+  if (const auto watch = watch_of_call_.find(IdOf(call)); watch != watch_of_call_.end()) {
+    EndWait(watch->second);
+  }
+}
+
+void Past::EndWait(Id id) {
+  RangeOf(watches_.at(id).call).wait_ms = 0;  // it is told how far the changes are
+  Wake(id, followed_revision_);
 }
 
 void Past::Keep(door::InboundCall call, Micros until) {
@@ -278,6 +300,7 @@ void Past::Keep(door::InboundCall call, Micros until) {
   } else {
     watched_ranges_.emplace(id, range);
   }
+  watch_of_call_[IdOf(call.address)] = id;
   watches_.emplace(id, Watch{std::move(call), until});
 }
 
@@ -289,6 +312,7 @@ void Past::Wake(Id id, Revision from) {
   }
   door::InboundCall call = std::move(watch->second.call);
   watches_.erase(watch);
+  watch_of_call_.erase(IdOf(call.address));
   watched_ranges_.erase(id);
   api::RangeCall& range = RangeOf(call);
   const auto [first, last] = watches_of_key_.equal_range(range.from);

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "door/door.h"
@@ -36,6 +37,8 @@ class Past {
   std::size_t Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up);
   /// Wakes the watches of what was applied, and works on the index if calls wait for it. Call it each turn.
   void Work(Micros now, const TimeIsUp& time_is_up);
+  /// Ends the wait of the call, if it is a watch that waits for changes.
+  void Hurry(const door::ReturnAddress& call);
   /// Adds to the index without a need, for a moment.
   void WorkAhead(const TimeIsUp& time_is_up);
   /// Whether a call waits for Work, and Work can go on.
@@ -48,6 +51,7 @@ class Past {
 
  private:
   using Id = std::uint64_t;
+  using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // door, connection, call
   struct Watch {
     door::InboundCall call;
     Micros until = 0;
@@ -65,6 +69,7 @@ class Past {
   void Refuse(const door::ReturnAddress& to, const Status& why);
   void Keep(door::InboundCall call, Micros until);
   void Wake(Id id, Revision from);
+  void EndWait(Id id);
   void WakeWatchersOf(const kv::Changes& changes);
   void ServeWaiting(bool watches_only);
   /// Whether a watch that waits for the index can do without it by now. Each try loads more blocks.
@@ -81,6 +86,7 @@ class Past {
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
   std::map<Id, Watch> watches_;
+  std::map<CallId, Id> watch_of_call_;
   std::multimap<std::string, Id, std::less<>> watches_of_key_;  // those of a single key
   std::map<Id, api::RangeCall> watched_ranges_;                 // all others
   Slot followed_ = 0;                                           // the watches have seen this block,

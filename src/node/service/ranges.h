@@ -31,6 +31,7 @@ class Ranges {
 
   /// True if a further part of a long range has to wait: it comes back as one that is owed.
   bool Postpone(door::InboundCall& part, Micros now);
+  [[nodiscard]] bool has_postponed() const { return !postponed_.empty(); }
   /// A part took this much processor time. If blocks were applied since the last one, the next one
   /// waits for a multiple of it.
   void Took(Micros time, Slot applied, Micros now);

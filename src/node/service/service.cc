@@ -17,6 +17,9 @@ namespace {
 
 // Bytes of an answer without its value, rounded up.
 constexpr std::size_t kAnswerBytes = 256;
+// After a write that awaits its application, the leader tells this node at once what is decided, for so
+// long. Without that a follower learns it from the next block or heartbeat.
+constexpr Micros kExpectWritesFor = 60 * kSecond;
 
 api::Answer ErrorAnswer(const Status& status) {
   return {status.code(), status.message(), 0, {}, 0};
@@ -45,6 +48,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
       durable_(durable),
       cluster_name_(std::move(cluster_name)),
       hooks_(std::move(hooks)),
+      held_(door),
       access_([](const std::string& line) { spdlog::warn(line); }),
       ranges_(door),
       snapshots_(durable),
@@ -94,7 +98,7 @@ void Service::Handle(door::InboundCall&& call) {
     return;
   }
   if (auto* write = std::get_if<api::Write>(&call.body)) {
-    replica_->Submit(Begin(call.address, Asked::kWrite), std::move(write->request));
+    replica_->Submit(Begin(call, Asked::kWrite), std::move(write->request));
   } else if (std::holds_alternative<api::Read>(call.body) && door_->HasRoom(call.address)) {
     BeginRead(call);
   } else {
@@ -103,21 +107,44 @@ void Service::Handle(door::InboundCall&& call) {
   }
 }
 
-replica::Token Service::Begin(const door::ReturnAddress& from, Asked what) {
+replica::Token Service::Begin(const door::InboundCall& call, Asked what) {
   const replica::Token token = next_token_++;
-  calls_.emplace(token, Open{from, what, system::MonotonicNow()});
+  const Micros now = system::MonotonicNow();
+  const bool awaits_apply = call.awaits_apply && what == Asked::kWrite;
+  applies_until_ = awaits_apply ? now + kExpectWritesFor : applies_until_;
+  calls_.emplace(token, Open{call.address, what, now, awaits_apply});
   return token;
+}
+
+void Service::TellFacts() {
+  const door::NodeFacts facts{.term = replica_->acceptor().promised().round,
+                              .leader = replica_->LeaderHint(),
+                              .applied = machine().applied(),
+                              .revision = machine().revision(),
+                              .compacted = machine().compacted()};
+  if (facts != facts_) {
+    facts_ = facts;
+    door_->SetFacts(facts);
+  }
 }
 
 void Service::BeginRead(door::InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
   // The current value shows how much room the answer will need.
   door_->Await(&call.address, kAnswerBytes + machine().store().SizeOf(key));
-  replica_->Read(Begin(call.address, Asked::kRead), std::move(key), AuthorOf(call));
+  replica_->Read(Begin(call, Asked::kRead), std::move(key), AuthorOf(call));
 }
 
 void Service::AnswerQuestions() {
   const Micros now = system::MonotonicNow();
+  TellFacts();
+  if (now < applies_until_) {
+    replica_->NoteWatched();
+  }
+  if (!held_.empty()) {
+    const bool is_disk_full = facts_.leader != 0 && !replica_->Learns();
+    held_.Release(is_disk_full ? ~Slot{0} : machine().applied(), now);
+  }
   ranges_.Serve(machine().applied(), now);
   snapshots_.Forget(now);
   const auto time_limit = [](Micros limit) {
@@ -125,6 +152,13 @@ void Service::AnswerQuestions() {
   };
   // The index may need minutes, and questions that need no index don't wait for it.
   past_.Work(now, time_limit(kQuestionsTime / 2));
+  if (past_.watches() > 0) {
+    std::vector<door::ReturnAddress> hurried;
+    door_->ListHurried(&hurried);
+    for (const door::ReturnAddress& call : hurried) {
+      past_.Hurry(call);
+    }
+  }
   proofs_.Serve(now, time_limit(kQuestionsTime / 2));
   if (door_->OwesNow()) {
     const Past::TimeIsUp time_is_up = time_limit(kQuestionsTime / 2);
@@ -160,14 +194,21 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
   // As long as nothing has changed, the revision of a range's first part is the present one.
   const bool is_present = range.view == api::View::kPresent ||
                           (range.view == api::View::kAt && range.revision == machine().revision());
+  if (is_present && !kv::PrepareRange(machine(), range)) {
+    door_->Owe(std::move(call));
+    return kMaxRangeBytes;
+  }
+  const VisibleRange visible(call);
+  std::optional<api::RangePart> part;
   if (is_present) {
-    door_->Reply(call.address, snapshots_.ReadPresent(range, now));
-  } else if (auto part =
-                 range.view == api::View::kAt ? snapshots_.ReadKept(range, now) : std::nullopt) {
-    door_->Reply(call.address, *std::move(part));
-  } else {
+    part = snapshots_.ReadPresent(visible.range(), now);
+  } else if (range.view == api::View::kAt) {
+    part = snapshots_.ReadKept(visible.range(), now);
+  }
+  if (!part) {
     return past_.Serve(call, now, time_is_up);
   }
+  door_->HandOver(call.address, visible.Continued(*std::move(part)));
   if (is_further_part) {
     ranges_.Took(system::ThreadTime() - began, machine().applied(), now);
   }
@@ -185,7 +226,7 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
           BeginRead(call);
           return kAnswerBytes;
         } else if constexpr (std::is_same_v<Body, api::LeaseCall>) {
-          replica_->AskLease(Begin(call.address, Asked::kLease), body, AuthorOf(call));
+          replica_->AskLease(Begin(call, Asked::kLease), body, AuthorOf(call));
           return kAnswerBytes;
         } else if constexpr (std::is_same_v<Body, api::HeadCall>) {
           const replica::Token token = next_token_++;
@@ -210,17 +251,23 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
 }
 
 void Service::Answer(replica::LocalAnswer answer) {
-  if (const Micros now = system::MonotonicNow();
-      ranges_.Take(answer, now) || proofs_.Take(answer, now)) {
+  TellFacts();
+  const Micros now = system::MonotonicNow();
+  if (ranges_.Take(answer, now) || proofs_.Take(answer, now)) {
     return;
   }
   const auto call = calls_.find(answer.token);
-  if (call != calls_.end()) {
-    const Open& open = call->second;
-    hooks_.answered(open.what, answer.answer.code, system::MonotonicNow() - open.since);
-    door_->Reply(open.from, std::move(answer.answer));
-    calls_.erase(call);
+  if (call == calls_.end()) {
+    return;
   }
+  const Open& open = call->second;
+  hooks_.answered(open.what, answer.answer.code, now - open.since);
+  if (open.awaits_apply && answer.answer.slot > machine().applied()) {
+    held_.Hold(open.from, std::move(answer.answer), now);
+  } else {
+    door_->Reply(open.from, std::move(answer.answer));
+  }
+  calls_.erase(call);
 }
 
 api::ReplyBody Service::Serve(const api::Hello& /*call*/) const {

@@ -13,6 +13,7 @@
 #include "node/durable_state.h"
 #include "node/observe/metrics.h"
 #include "node/service/access.h"
+#include "node/service/held_writes.h"
 #include "node/service/past.h"
 #include "node/service/proofs.h"
 #include "node/service/ranges.h"
@@ -51,8 +52,8 @@ class Service {
   void WorkAhead();
   /// Whether a call waits for something that needs no further event.
   [[nodiscard]] bool HasWork() const { return past_.HasWork(); }
-  /// Whether a call waits for heads, which the next ticks bring.
-  [[nodiscard]] bool IsProving() const { return proofs_.waiting(); }
+  /// Whether a call waits for what the next ticks bring: heads, or time for a part of a long range.
+  [[nodiscard]] bool AwaitsTicks() const { return proofs_.waiting() || ranges_.has_postponed(); }
   /// Passes an answer of the replica on to its client.
   void Answer(replica::LocalAnswer answer);
   /// Requests that wait for an answer of the replica; watches that wait for a change.
@@ -67,9 +68,12 @@ class Service {
     door::ReturnAddress from;
     Asked what;
     Micros since;
+    bool awaits_apply;
   };
   /// Notes a request that the replica will answer, and returns its token.
-  replica::Token Begin(const door::ReturnAddress& from, Asked what);
+  replica::Token Begin(const door::InboundCall& call, Asked what);
+  /// Tells the door what has changed since the last call.
+  void TellFacts();
   void Handle(door::InboundCall&& call);
   /// Reserves room for the answer.
   void BeginRead(door::InboundCall& call);
@@ -94,6 +98,9 @@ class Service {
   std::unordered_map<replica::Token, Open> calls_;
   /// Calls kept while paused. The door limits how many a client may have open.
   std::vector<door::InboundCall> kept_;
+  door::NodeFacts facts_;
+  HeldWrites held_;
+  Micros applies_until_ = 0;  // Writes that await their application here are expected until then.
   Access access_;
   Ranges ranges_;
   Snapshots snapshots_;

@@ -1,14 +1,16 @@
 #include "node/service/snapshots.h"
 
 #include <algorithm>
+#include <set>
 
 #include "kv/range.h"
 
 namespace cairn::node {
 namespace {
 
-/// Each keeps up to two overlays of the state in memory (storage/state/state.h).
-constexpr std::size_t kMostStates = 4;
+/// The states of one generation keep the same two overlays in memory (storage/state/state.h).
+constexpr std::size_t kMostGenerations = 4;
+constexpr std::size_t kMostStates = 256;
 constexpr Micros kUnreadFor = 10 * kSecond;
 
 }  // namespace
@@ -25,21 +27,38 @@ api::RangePart Snapshots::ReadPresent(const api::RangeCall& range, Micros now) {
   if (kept != nullptr) {
     kept->used = now;
     kept->is_spare = part.next.empty();
-  } else if (!part.next.empty() || range.goes_on) {
-    Keep(now, part.next.empty());
+  } else if ((!part.next.empty() || range.goes_on) && MakeRoom()) {
+    kept_.push_back({machine.revision(), durable_->state->generation(), durable_->state->Snapshot(),
+                     now, part.next.empty()});
   }
   return part;
 }
 
-void Snapshots::Keep(Micros now, bool is_spare) {
+bool Snapshots::MakeRoom() {
+  std::set<std::uint64_t> all = {durable_->state->generation()};
+  std::set<std::uint64_t> in_use = all;
+  for (const Kept& kept : kept_) {
+    all.insert(kept.generation);
+    if (!kept.is_spare) {
+      in_use.insert(kept.generation);
+    }
+  }
+  if (all.size() > kMostGenerations) {
+    const auto spare =
+        std::ranges::find_if(all, [&](std::uint64_t one) { return !in_use.contains(one); });
+    return spare != all.end() &&
+           std::erase_if(kept_, [&](const Kept& one) { return one.generation == *spare; }) > 0;
+  }
   if (kept_.size() == kMostStates) {
-    const auto spare = std::ranges::find(kept_, true, &Kept::is_spare);
-    if (spare == kept_.end()) {
-      return;
+    // The longest unused one: a caller may read a range again that it has just finished.
+    const auto spare = std::ranges::min_element(
+        kept_, {}, [](const Kept& one) { return std::pair(!one.is_spare, one.used); });
+    if (!spare->is_spare) {
+      return false;
     }
     kept_.erase(spare);
   }
-  kept_.push_back({durable_->machine->revision(), durable_->state->Snapshot(), now, is_spare});
+  return true;
 }
 
 std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, Micros now) {

@@ -18,8 +18,8 @@ class Snapshots {
   /// `durable` is not owned.
   explicit Snapshots(const DurableState* durable) : durable_(durable) {}
 
-  /// Reads a part of the present state, and keeps that state if there are more parts or the call goes on. A
-  /// few states are kept at a time.
+  /// Reads a part of the present state, and keeps that state if there are more parts or the call goes on.
+  /// The memory that the kept states hold is bounded.
   api::RangePart ReadPresent(const api::RangeCall& range, Micros now);
   /// Reads a further part of a range that began at a kept state. Nothing if its state is not kept.
   std::optional<api::RangePart> ReadKept(const api::RangeCall& range, Micros now);
@@ -29,12 +29,14 @@ class Snapshots {
  private:
   struct Kept {
     Revision revision = 0;
+    std::uint64_t generation = 0;
     std::unique_ptr<const kv::TableView> state;
     Micros used = 0;
     bool is_spare = false;  // the last to read it has reached the end of its range
   };
   [[nodiscard]] Kept* Find(Revision revision);
-  void Keep(Micros now, bool is_spare);
+  /// Drops spare states if need be. False if the present state can't be kept.
+  [[nodiscard]] bool MakeRoom();
 
   const DurableState* durable_;
   std::vector<Kept> kept_;

@@ -66,6 +66,7 @@ TEST_F(SnapshotsTest, MoreRangesThanStatesAreKeptAreReadFromTheIndex) {
   for (char letter = '1'; letter <= '6'; ++letter) {
     PutAll(letter);
     begun.push_back(Read({}));
+    ASSERT_TRUE(nodes_.memory(leader_).state->Flush().ok());  // The next state has other overlays.
   }
   PutAll('x');
   for (std::size_t i = 0; i < begun.size(); ++i) {
@@ -96,6 +97,7 @@ TEST_F(SnapshotsTest, OneRangeAfterTheOtherNeedsNoIndex) {
     const api::RangePart first = Read({});
     PutAll('x');
     ExpectRest(first, letter);
+    ASSERT_TRUE(nodes_.memory(leader_).state->Flush().ok());
   }
   EXPECT_FALSE(HasIndex());
 }

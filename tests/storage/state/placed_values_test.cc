@@ -212,5 +212,21 @@ TEST_F(PlacedValuesTest, AWrongPlaceInASoundBlockIsDamageOfTheState) {
   }
 }
 
+TEST_F(PlacedValuesTest, ARangeLoadsOnlyTheValuesThatItReturns) {
+  Apply({Of(Op::kPut, "b", Value(50'000))});
+  FlipBit(dir_.Sub("ledger/000001.blocks"), 25'000);  // A load of b is noticed.
+  Apply({Of(Op::kPut, "a", Value(50'000)), Of(Op::kPut, "c", Value(50'000)),
+         Of(Op::kPut, "d", "small"), Of(Op::kPut, "e", Value(50'000))});
+  const auto snapshot = state_->Snapshot();
+  for (const api::RangeCall& call :
+       {api::RangeCall{.limit = 1}, {.limit = 1, .counts_rest = true}, {.filter = {.least = 3}}}) {
+    const api::RangePart expected = kv::ReadRange(model_, call);
+    EXPECT_TRUE(kv::ReadRange(*machine_, call).entries == expected.entries);
+    EXPECT_TRUE(kv::ReadRange(*snapshot, {}, call).entries == expected.entries);
+    EXPECT_EQ(kv::ReadRange(*machine_, call).count, expected.count);
+  }
+  EXPECT_THROW((void)kv::ReadRange(*machine_, {.limit = 2}), Damaged);
+}
+
 }  // namespace
 }  // namespace cairn::storage

@@ -7,6 +7,7 @@
 #include <random>
 
 #include "kv/range.h"
+#include "rocksdb/perf_context.h"
 #include "storage/state/state.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
@@ -178,6 +179,31 @@ TEST_F(TalliesTest, ARottenTallyIsDamage) {
     }
   }
   EXPECT_EQ(State::Open(dir_.path(), {.ledger = ledger_.get()}).status().code(), Code::kIntegrity);
+}
+
+TEST_F(TalliesTest, TheKeyBehindManyDeletedOnesIsFoundInBoundedSteps) {
+  Write(0, 20'000, 1);
+  Write(1, 19'998, std::nullopt);
+  const kv::StateMachine machine(state_.get(), 10);
+  const api::RangeCall one_more{.from = Key(0), .limit = 2};
+  const kv::PartLimits few{.erased = 1'000};
+  int steps = 1;
+  while (!kv::PrepareRange(machine, one_more, few)) {
+    ASSERT_LT(++steps, 30);
+  }
+  EXPECT_GE(steps, 8);
+  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
+  const std::uint64_t before = counters.internal_delete_skipped_count;
+  EXPECT_EQ(kv::ReadRange(machine, one_more, few).entries.at(1).key, Key(19'999));
+  EXPECT_LT(counters.internal_delete_skipped_count - before, 3'000U);
+}
+
+TEST_F(TalliesTest, TheRestIsCountedAlikeWithTallies) {
+  Write(0, 20'000, 1);
+  const api::RangePart part = kv::ReadRange(*state_, {}, {.limit = 30, .counts_rest = true});
+  EXPECT_EQ(part.entries, kv::ReadRange(model_, {}, {.limit = 30}).entries);
+  EXPECT_EQ(part.next, Key(part.count));
+  EXPECT_GT(part.count, kMaxRangeEntries);
 }
 
 }  // namespace
