@@ -14,6 +14,7 @@ namespace {
 
 using testing::GenesisOf;
 using testing::Nodes;
+using Kind = api::FaultCall::Kind;
 
 TEST(NodeTest, AClusterOfOneFormsByItself) {
   Nodes nodes;
@@ -156,7 +157,6 @@ TEST(NodeTest, AChainCallBeyondTheTipGetsNoBlocks) {
 }
 
 TEST(NodeTest, FaultsAreDeniedUnlessTheClusterFileAllowsThem) {
-  using Kind = api::FaultCall::Kind;
   Nodes nodes(2, false);
   nodes.Start();
   for (const Kind kind : {Kind::kFailLink, Kind::kFixLink, Kind::kFailProcess, Kind::kWipe}) {
@@ -170,7 +170,6 @@ TEST(NodeTest, FaultsAreDeniedUnlessTheClusterFileAllowsThem) {
 }
 
 TEST(NodeTest, ALinkIsCutAndMendedAtBothEnds) {
-  using Kind = api::FaultCall::Kind;
   Nodes nodes(2);
   nodes.Start();
   nodes.AwaitLeader();
