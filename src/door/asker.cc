@@ -24,10 +24,4 @@ Audience::~Audience() { audience_has_gone = std::move(before_); }
 
 bool Audience::HasGone() { return audience_has_gone && audience_has_gone(); }
 
-const std::shared_ptr<const api::Caller>& ThisProgram() {
-  // It has no token: ThreadDoor knows it by that.
-  static const auto program = std::make_shared<const api::Caller>(api::Caller{.name = "this node"});
-  return program;
-}
-
 }  // namespace cairn::door

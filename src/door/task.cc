@@ -53,10 +53,11 @@ void Task::Resume() {
   }
 }
 
-void Task::Hurry() {
+bool Task::Hurry() {
   if (ticket_) {
     runner_->bridge_->Hurry(*ticket_);
   }
+  return ticket_.has_value();
 }
 
 void Task::Stop() {
@@ -102,23 +103,22 @@ void Task::Receive(api::ReplyBody&& reply, std::size_t bytes) {
 }
 
 std::optional<Task::Event> Task::Step(Micros now) {
-  using Kind = ops::Step::Kind;
   const ops::Step step = op_->Next(now);
-  if (step.kind == Kind::kOutput) {
+  if (step.kind == ops::Step::Kind::kOutput) {
     is_paced_ = true;
     rests_since_ = now;
     runner_->WakeAt(this, held_ == 0 ? ops::kNever : now + runner_->rest_);
     return told_ = Event::kOutput;
   }
   Release();
-  if (step.kind != Kind::kWait) {
+  if (step.kind != ops::Step::Kind::kWait) {
     Withdraw();
   }
-  if (step.kind == Kind::kEnd) {
+  if (step.kind == ops::Step::Kind::kEnd) {
     runner_->WakeAt(this, ops::kNever);
     return told_ = Event::kEnd;
   }
-  if (step.kind == Kind::kCall) {
+  if (step.kind == ops::Step::Kind::kCall) {
     ticket_ = runner_->bridge_->Send(caller_, *step.call, is_paced_, this);
   }
   runner_->WakeAt(this, step.until);

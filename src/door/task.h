@@ -52,7 +52,8 @@ class Task final : private Bridge::Receiver {
   /// had an output waits so; until then its consumer must not keep room that other consumers wait for.
   void Resume();
   /// The node answers the open call of a watch now, as if its time to wait were over.
-  void Hurry();
+  /// False: no call is open.
+  bool Hurry();
   /// Withdraws the open call and forgets the op. No callback follows.
   void Stop();
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <future>
 
 #include "api/transaction_format.h"
 #include "chain/fork.h"
@@ -13,10 +14,11 @@
 #include "common/check.h"
 #include "config/cluster.h"
 #include "door/etcd/message_json.h"
-#include "door/grpc/grpc_session.h"
 #include "door/http/request_head.h"
 #include "door/native/zmtp/zmtp.h"
 #include "keys/key_file.h"
+#include "net/grpc/call.h"
+#include "net/http/http2.h"
 #include "proto/etcd/etcd.pb.h"
 #include "storage/directory/identity.h"
 #include "storage/ledger/schema.h"
@@ -265,34 +267,47 @@ std::vector<std::string> FileSamples(std::uint64_t seed) {
           "\"\nrole = \"reader\"\nprefixes = [\"a/\"]\n"};
 }
 
+/// Sends each message back.
+class Mirror final : public net::grpc::Receiver {
+ public:
+  explicit Mirror(std::shared_ptr<net::grpc::Call> call) : call_(std::move(call)) {}
+  void Receive(net::grpc::Message message) override { call_->Send(message.bytes); }
+  void ReceiveEnd() override { call_->End({5, "it ended"}); }
+  void Cancel() override {}
+
+ private:
+  std::shared_ptr<net::grpc::Call> call_;
+};
+
 /// An HTTP/2 connection with calls, which are answered.
 void Grpc(std::string_view bytes) {
-  const auto limits = std::make_shared<door::GrpcLimits>();
-  limits->most_message_bytes = 1000;
-  limits->most_streams = 10;
-  limits->most_received_bytes = 10'000;
-  limits->most_unread_bytes = 10'000;
-  {
-    door::GrpcSession session(limits);
-    std::string out;
-    bool goes_on = true;
-    while (goes_on && !bytes.empty()) {
-      const std::string_view some = bytes.substr(0, 1000);
-      bytes.remove_prefix(some.size());
-      goes_on = session.Receive(some, 1);
-      for (const door::GrpcSession::Event& event : session.TakeEvents()) {
-        if (session.IsOpen(event.call) && event.kind == door::GrpcSession::Event::Kind::kMessage) {
-          session.Write(event.call, event.message.bytes, 1);
-        } else if (session.IsOpen(event.call) &&
-                   event.kind == door::GrpcSession::Event::Kind::kEnd) {
-          session.End(event.call, {5, "it ended"});
-        }
-      }
-      out.clear();
-      goes_on = goes_on && session.Send(100'000, 1, &out);
+  net::http::Loop loop;
+  const auto serve = [&loop](const net::http::ExchangePtr& exchange) {
+    if (!net::grpc::IsCall(exchange->request())) {
+      return exchange->Send({.body = exchange->request().body});
     }
-  }
-  CAIRN_CHECK(limits->streams == 0 && limits->received == 0 && limits->unread == 0,
+    net::grpc::Call::Serve(&loop, exchange, 1000,
+                           [](const auto& call) { return std::make_shared<Mirror>(call); });
+  };
+  net::http::Site site(&loop, {.serve = serve, .streams = net::grpc::IsCall, .most_streams = 40});
+  net::http::Client client(&site, [] {});
+  std::unique_ptr<net::http::Protocol> session = net::http::NewHttp2(&client);
+  std::promise<void> done;
+  const std::future<void> ended = done.get_future();
+  loop.Post([&] {
+    session->Receive("PRI * HTTP/2.0\r\n\r\n");
+    for (std::size_t at = 0; at < bytes.size() && !session->over(); at += 1000) {
+      std::string out;
+      session->Receive(bytes.substr(at, 1000));
+      session->Produce(100'000, &out);
+    }
+    session.reset();
+    loop.Defer([&done] { done.set_value(); });  // after the calls have heard of their end
+  });
+  ended.wait();
+  loop.Stop();
+  CAIRN_CHECK(site.streams == 0 && site.small_requests.used() == 0 &&
+                  site.large_requests.used() == 0 && site.replies.used() == 0,
               "a session that ends releases what it held");
 }
 std::vector<std::string> GrpcSamples(std::uint64_t seed) {
@@ -301,11 +316,12 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
                        '\0', stream} +
            body;
   };
-  // HPACK (RFC 7541): POST, http, and two fields as plain text.
+  // HPACK (RFC 7541): POST, http, and three fields as plain text.
   const std::string head =
       "\x83\x86\x44\x02/a\x5f\x10"
-      "application/grpc";
-  const std::string message = door::GrpcFrame(std::string(seed % 100, 'a'));
+      "application/grpc\x40\x0cgrpc-timeout\x02"
+      "5S";
+  const std::string message = net::grpc::Frame(std::string(seed % 100, 'a'));
   return {"SM\r\n\r\n" + frame(4, 0, 0, "") + frame(1, 4, 1, head) + frame(0, 0, 1, message) +
           frame(0, 1, 1, message) + frame(6, 0, 0, "12345678") + frame(1, 5, 3, head)};
 }

@@ -5,40 +5,25 @@
 #include <memory>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "door/etcd/admission.h"
+#include "door/etcd/json_channel.h"
 #include "door/etcd/members.h"
-#include "door/etcd/message_json.h"
 #include "door/etcd/methods.h"
-#include "door/etcd/watch.h"
-#include "door/http/http_connection.h"
+#include "door/etcd/watch_stream.h"
+#include "ops/call.h"
 #include "text/json.h"
 
 namespace cairn::door::etcd {
 namespace {
 
+using net::http::ExchangePtr;
+
 // Requests of a stream in one body: each costs a round to the leader.
 constexpr std::size_t kMostDocuments = 128;
-// For a client that reads slowly.
-constexpr Micros kWriteTime = 30 * kSecond;
-
-HttpReply JsonReply(int status, const text::Json& json) {
-  return {.status = status, .body = text::Dump(json)};
-}
-
-/// An error within a stream.
-std::string StreamError(const Refusal& refusal) {
-  return text::Dump({{"error",
-                      {{"grpc_code", static_cast<int>(refusal.code)},
-                       {"http_code", HttpStatusOf(refusal.code)},
-                       {"message", refusal.text}}}}) +
-         "\n";
-}
-
-/// A message of a stream. Some clients take each chunk for one document.
-std::string StreamResult(const google::protobuf::Message& message) {
-  return HttpChunk("{\"result\":" + ToJson(message) + "}\n");
-}
+constexpr char kPlainText[] = "text/plain; charset=utf-8";
 
 /// The part of the path that names the procedure; empty: the path is none of the API.
 std::string ProcedureOf(const std::string& path) {
@@ -51,117 +36,96 @@ std::string ProcedureOf(const std::string& path) {
 }
 
 /// For what etcd has and cairn has not.
-HttpReply MissingReply(const std::string& procedure) {
+net::http::Reply MissingReply(const std::string& procedure) {
   constexpr std::array<std::string_view, 7> kServices = {
       "kv/", "lease/", "cluster/", "maintenance/", "auth/", "lock/", "election/"};
-  if (procedure == "auth/authenticate") {
-    return ErrorReply(Refuse(GrpcCode::kFailedPrecondition, "authentication is not enabled"));
-  }
   if (std::ranges::any_of(kServices,
                           [&](auto service) { return procedure.starts_with(service); })) {
     return ErrorReply(Refuse(GrpcCode::kUnimplemented, procedure + " is not served by cairn"));
   }
-  return {.status = 404, .type = "text/plain; charset=utf-8", .body = "Not Found\n"};
+  return {.status = 404, .type = kPlainText, .body = "Not Found\n"};
 }
 
-void Send(Backend* backend, etcdserverpb::WatchCreateRequest request, HttpConnection* client) {
-  Watch watch(backend, std::move(request));
-  etcdserverpb::WatchResponse created;
-  Refusal refusal = watch.Begin(&created);
-  bool goes_on =
-      refusal.ok() && client->Write(StreamResult(created), kWriteTime) && !created.canceled();
-  while (goes_on && !client->ended()) {
-    etcdserverpb::WatchResponse message;
-    refusal = watch.Next(&message);
-    goes_on = refusal.ok() && !message.canceled() &&
-              (!message.has_header() || client->Write(StreamResult(message), kWriteTime));
-    if (message.canceled()) {
-      (void)client->Write(StreamResult(message), kWriteTime);
-    }
+/// A node is healthy if it knows a leader with a majority.
+void TellHealth(Port* port, const ExchangePtr& exchange) {
+  struct Probe {
+    explicit Probe(Runner* runner) : task(runner, ThisProgram()) {}
+    ops::Call call{api::StatusCall{}};
+    Task task;
+  };
+  const auto probe = std::make_shared<Probe>(port->runner);
+  exchange->OnGone(
+      [probe] { probe->task.Stop(); });  // The exchange owns the probe while it is open.
+  probe->task.Run(&probe->call, [call = &probe->call, exchange](Task::Event /*end*/) {
+    const auto* const report = std::get_if<api::StatusReport>(&call->reply());
+    const bool healthy = report != nullptr && report->replica.quorum;
+    exchange->Send({.status = healthy ? 200 : HttpStatusOf(GrpcCode::kUnavailable),
+                    .body = text::Dump({{"health", healthy ? "true" : "false"}})});
+  });
+}
+
+Refusal CheckWatch(const std::vector<std::string_view>& documents) {
+  etcdserverpb::WatchRequest request;
+  Refusal refusal = FromJson(documents.front(), &request);
+  return !refusal.ok() || (request.has_create_request() && documents.size() == 1)
+             ? refusal
+             : Refuse(GrpcCode::kUnimplemented,
+                      "over HTTP, cairn serves one watch a connection: send one create_request");
+}
+
+/// `method` null: a watch.
+void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
+                Channel::Context context) {
+  const bool is_stream = method == nullptr || method->kind == Method::Kind::kStream;
+  std::vector<std::string_view> documents = SplitDocuments(exchange->request().body);
+  documents.resize(is_stream ? documents.size() : 1);
+  const Refusal refusal = method == nullptr                   ? CheckWatch(documents)
+                          : documents.size() > kMostDocuments ? TooLarge()
+                                                              : Refusal();
+  if (!refusal.ok()) {
+    return exchange->Send(ErrorReply(refusal));
   }
-  const std::string last = refusal.ok() ? std::string() : HttpChunk(StreamError(refusal));
-  (void)client->WriteNow(last + HttpChunk({}));
+  const auto channel = std::make_shared<JsonChannel>(std::move(context), &port->bridge().loop(),
+                                                     exchange, is_stream);
+  if (method == nullptr) {
+    channel->Flush();
+  }
+  channel->Serve(method != nullptr ? BeginCall(method, port, channel)
+                                   : std::make_shared<WatchStream>(port, channel),
+                 documents);
 }
 
 }  // namespace
 
-HttpReply ErrorReply(const Refusal& refusal) {
-  return JsonReply(HttpStatusOf(refusal.code), {{"error", refusal.text},
-                                                {"message", refusal.text},
-                                                {"code", static_cast<int>(refusal.code)}});
-}
-
-HttpReply Gateway::Serve(const HttpRequest& request) {
-  if (request.origin) {
-    // Only browsers say so, and a page of a stranger must not write.
-    return ErrorReply({GrpcCode::kPermissionDenied, "pages in a browser are not served here"});
+void ServeJson(Port* port, const ExchangePtr& exchange) {
+  const net::http::Request& request = exchange->request();
+  const std::string& path = request.path;
+  const std::string procedure = ProcedureOf(path);
+  const Method* const method = FindMethod(procedure);
+  const bool is_open = method != nullptr
+                           ? method->kind == Method::Kind::kLogIn
+                           : path == "/version" || path == "/health" || path == "/metrics";
+  Channel::Context context{.is_gateway = true};
+  if (const Refusal refusal = Admit(port->bridge(), request, is_open, &context); !refusal.ok()) {
+    exchange->Send(ErrorReply(refusal));
+  } else if (path == "/version") {
+    exchange->Send(
+        {.body = text::Dump({{"etcdserver", kVersion}, {"etcdcluster", kClusterVersion}})});
+  } else if (path == "/health") {
+    TellHealth(port, exchange);
+  } else if (path == "/metrics") {
+    exchange->Send(
+        {.type = "text/plain; version=0.0.4; charset=utf-8", .body = port->facts.metrics()});
+  } else if (!procedure.empty() && request.method != "POST") {
+    exchange->Send({.status = 405,
+                    .type = kPlainText,
+                    .body = "Method Not Allowed\n",
+                    .headers = {{"Allow", "POST"}}});
+  } else if (method == nullptr && procedure != "watch") {
+    exchange->Send(MissingReply(procedure));
+  } else {
+    CallByJson(port, exchange, method, std::move(context));
   }
-  if (request.path == "/version" || request.path == "/health") {
-    return Tell(request.path);
-  }
-  if (request.path == "/metrics") {
-    return {.type = kMetricsType, .body = backend_->facts().metrics()};
-  }
-  const std::string procedure = ProcedureOf(request.path);
-  if (!procedure.empty() && request.method != "POST") {
-    return {.status = 405, .type = "text/plain; charset=utf-8", .body = "Method Not Allowed\n"};
-  }
-  return procedure == "watch" ? Watch(request.body) : Call(procedure, request.body);
-}
-
-HttpReply Gateway::Tell(const std::string& path) {
-  if (path == "/version") {
-    return JsonReply(200, {{"etcdserver", kVersion}, {"etcdcluster", kClusterVersion}});
-  }
-  const bool healthy = IsHealthy(backend_);
-  return JsonReply(healthy ? 200 : HttpStatusOf(GrpcCode::kUnavailable),
-                   {{"health", healthy ? "true" : "false"}});
-}
-
-HttpReply Gateway::Call(const std::string& path, const std::string& body) {
-  const Method* const method = FindMethod(path);
-  if (method == nullptr) {
-    return MissingReply(path);
-  }
-  std::vector<std::string_view> documents = SplitDocuments(body);
-  documents.resize(method->stream ? documents.size() : 1);
-  if (documents.size() > kMostDocuments) {
-    return ErrorReply(TooLarge());
-  }
-  HttpReply reply{.chunked = method->stream};
-  for (const std::string_view document : documents) {
-    const auto request = method->request();
-    const auto response = method->response();
-    Refusal refusal = FromJson(document, request.get());
-    refusal = refusal.ok() ? method->serve(backend_, *request, response.get()) : refusal;
-    if (!method->stream) {
-      return refusal.ok() ? HttpReply{.body = ToJson(*response)} : ErrorReply(refusal);
-    }
-    if (!refusal.ok()) {
-      reply.status = reply.body.empty() ? HttpStatusOf(refusal.code) : reply.status;
-      reply.body += HttpChunk(StreamError(refusal));
-      break;
-    }
-    reply.body += StreamResult(*response);
-  }
-  reply.body += HttpChunk({});
-  return reply;
-}
-
-HttpReply Gateway::Watch(const std::string& body) {
-  const std::vector<std::string_view> documents = SplitDocuments(body);
-  etcdserverpb::WatchRequest request;
-  if (const Refusal refusal = FromJson(documents.front(), &request); !refusal.ok()) {
-    return ErrorReply(refusal);
-  }
-  if (!request.has_create_request() || documents.size() > 1) {
-    return ErrorReply(
-        Refuse(GrpcCode::kUnimplemented,
-               "over HTTP, cairn serves one watch a connection: send one create_request"));
-  }
-  return {.stream = [backend = backend_, create = request.create_request()](
-                        const auto& client) { Send(backend, create, client.get()); },
-          .chunked = true};
 }
 
 }  // namespace cairn::door::etcd

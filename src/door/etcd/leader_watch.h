@@ -2,8 +2,6 @@
 // Whether a node has been without a leader for so long that the streams of its clients should end, so that
 // they go to another node. etcd waits for three election times, too: an election is no reason to leave.
 
-#include <mutex>
-
 #include "api/status_report.h"
 #include "common/types.h"
 
@@ -14,12 +12,10 @@ namespace cairn::door::etcd {
   return node.quorum && !(node.full && node.tip < node.goal);
 }
 
-/// Any thread may call it.
 class LeaderWatch {
  public:
   /// What the node said of itself at `now`.
   void Note(Micros now, bool has_leader) {
-    const std::lock_guard lock(mutex_);
     if (has_leader) {
       is_away_ = false;
     } else if (!is_away_ || now > noted_ + kOld) {
@@ -29,7 +25,6 @@ class LeaderWatch {
     noted_ = now;
   }
   [[nodiscard]] bool IsGone(Micros now) const {
-    const std::lock_guard lock(mutex_);
     return is_away_ && noted_ - since_ >= kPatience && now <= noted_ + kOld;
   }
 
@@ -38,7 +33,6 @@ class LeaderWatch {
   /// What was said so long ago says nothing of the present.
   static constexpr Micros kOld = 2 * kSecond;
 
-  mutable std::mutex mutex_;
   bool is_away_ = false;
   Micros since_ = 0;
   Micros noted_ = 0;

@@ -1,146 +1,117 @@
 #include "door/etcd/leases.h"
 
 #include <algorithm>
-#include <string>
+#include <utility>
 #include <vector>
 
 #include "api/lease.h"
 #include "api/lease_id.h"
-#include "door/asker.h"
-#include "door/etcd/script.h"
+#include "ops/scan.h"
+#include "system/clock.h"
 
 namespace cairn::door::etcd {
 namespace {
 
+using etcdserverpb::LeaseTimeToLiveResponse;
+
 constexpr std::int64_t kMostSeconds = 9'000'000'000;
 
-/// Asks the leader, and fills the header.
-Refusal AskLeases(Backend* backend, const api::LeaseCall& call,
-                  etcdserverpb::ResponseHeader* header, std::vector<api::LeaseState>* leases) {
-  api::Answer answer;
-  Refusal refusal = backend->Get(call, &answer);
-  refusal = refusal.ok() ? RefusalOf(answer) : refusal;
-  if (refusal.ok()) {
-    *leases = api::DecodeLeases(answer.value);
-    backend->Head(answer.revision, header);
+/// Asks the leader for one lease, and fills the header. `found` runs if the lease exists.
+template <typename Found>
+Refusal AskLease(Job* job, std::int64_t id, bool renew, etcdserverpb::ResponseHeader* header,
+                 Found found) {
+  if (id == 0) {  // No lease has this number, which asks for all.
+    return job->HeadNow(header);
   }
-  return refusal;
+  const api::LeaseCall call{static_cast<api::LeaseId>(id), renew};
+  return job->Ask<api::Answer>(call, [=](const api::Answer& answer) {
+    job->Head(answer.revision, header);
+    const std::vector<api::LeaseState> leases = api::DecodeLeases(answer.value);
+    return leases.empty() ? Refusal() : found(leases.front());
+  });
 }
 
-Refusal AskLease(Backend* backend, std::int64_t id, bool renew,
-                 etcdserverpb::ResponseHeader* header, std::vector<api::LeaseState>* leases) {
-  // No lease has the number 0, which asks for all.
-  return id == 0 ? backend->HeadNow(header)
-                 : AskLeases(backend, {static_cast<api::LeaseId>(id), renew}, header, leases);
-}
-
-/// Of the keys that the client may read: in order, and none within another.
-std::vector<std::string> PrefixesOfAsker() {
-  const auto& caller = Asker::Now();
-  if (caller == nullptr || caller->prefixes.empty()) {
-    return {""};
-  }
-  std::vector<std::string> sorted = caller->prefixes;
-  std::ranges::sort(sorted);
-  std::vector<std::string> outer;
-  for (const std::string& prefix : sorted) {
-    if (outer.empty() || !prefix.starts_with(outer.back())) {
-      outer.push_back(prefix);
+/// Responds with `head` and the keys of the lease.
+Refusal ListKeys(Job* job, api::LeaseId lease, const LeaseTimeToLiveResponse& head) {
+  auto* const scan = job->Make<ops::Scan>(ops::Query{.shape = {.keys_only = true}, .lease = lease});
+  return job->Stream(scan, [scan, head](Job::Stage stage, Outline* outline) {
+    auto* const piece = outline->Piece<LeaseTimeToLiveResponse>();
+    if (stage == Job::Stage::kHead) {
+      *piece = head;
+    } else if (stage == Job::Stage::kOutput) {
+      for (api::Entry& entry : scan->entries()) {
+        piece->add_keys(std::move(entry.key));
+      }
     }
+  });
+}
+
+Refusal RefusalOfGrant(const Status& status) {
+  if (status.code() == Code::kConditionFailed) {
+    return Refuse(GrpcCode::kFailedPrecondition, "lease already exists");
   }
-  return outer;
+  return status.code() == Code::kTooLarge ? Refuse(GrpcCode::kResourceExhausted, "too many leases")
+                                          : RefusalOf(status);
 }
 
 }  // namespace
 
-Refusal Serve(Backend* backend, const etcdserverpb::LeaseGrantRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::LeaseGrantRequest& request,
               etcdserverpb::LeaseGrantResponse* response) {
   if (request.ttl() > kMostSeconds) {
     return Refuse(GrpcCode::kOutOfRange, "too large lease TTL");
   }
   const auto id = request.id() != 0 ? static_cast<api::LeaseId>(request.id())
-                                    : api::LeaseIdFrom(Script::RandomBits());
+                                    : api::LeaseIdFrom(system::RandomBits());
   const auto seconds = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(request.ttl(), api::kMinLeaseSeconds, api::kMaxLeaseSeconds));
-  api::Answer answer;
-  Refusal refusal = backend->Write(Op::kLease, api::EncodeGrant({id, seconds}), &answer);
-  if (answer.code == Code::kConditionFailed) {
-    return Refuse(GrpcCode::kFailedPrecondition, "lease already exists");
-  }
-  if (answer.code == Code::kTooLarge) {
-    return Refuse(GrpcCode::kResourceExhausted, "too many leases");
-  }
-  if (refusal.ok()) {
-    backend->Head(answer.revision, response->mutable_header());
-    response->set_id(static_cast<std::int64_t>(id));
-    response->set_ttl(seconds);
-  }
-  return refusal;
+  response->set_id(static_cast<std::int64_t>(id));
+  response->set_ttl(seconds);
+  return job->Write(Op::kLease, {}, api::EncodeGrant({id, seconds}), response->mutable_header(),
+                    RefusalOfGrant);
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::LeaseRevokeRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::LeaseRevokeRequest& request,
               etcdserverpb::LeaseRevokeResponse* response) {
   if (request.id() == 0) {
     return Refuse(GrpcCode::kNotFound, "requested lease not found");
   }
-  api::Answer answer;
-  Refusal refusal = backend->Write(
-      Op::kRevoke, api::EncodeRevoke({static_cast<api::LeaseId>(request.id()), 0}), &answer);
-  if (refusal.ok()) {
-    backend->Head(answer.revision, response->mutable_header());
-  }
-  return refusal;
+  return job->Write(Op::kRevoke, {},
+                    api::EncodeRevoke({static_cast<api::LeaseId>(request.id()), 0}),
+                    response->mutable_header());
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::LeaseKeepAliveRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::LeaseKeepAliveRequest& request,
               etcdserverpb::LeaseKeepAliveResponse* response) {
-  std::vector<api::LeaseState> leases;
-  Refusal refusal = AskLease(backend, request.id(), true, response->mutable_header(), &leases);
   response->set_id(request.id());
-  response->set_ttl(leases.empty() ? 0 : leases.front().seconds);
-  return refusal;
+  return AskLease(job, request.id(), true, response->mutable_header(),
+                  [response](const api::LeaseState& lease) {
+                    response->set_ttl(lease.seconds);
+                    return Refusal();
+                  });
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::LeaseTimeToLiveRequest& request,
-              etcdserverpb::LeaseTimeToLiveResponse* response) {
-  std::vector<api::LeaseState> leases;
-  Refusal refusal = AskLease(backend, request.id(), false, response->mutable_header(), &leases);
+Refusal Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
+              LeaseTimeToLiveResponse* response) {
   response->set_id(request.id());
   response->set_ttl(-1);
-  if (!refusal.ok() || leases.empty()) {
-    return refusal;
-  }
-  response->set_ttl(static_cast<std::int64_t>(leases.front().left / kSecond));
-  response->set_grantedttl(leases.front().seconds);
-  if (!request.keys()) {
-    return {};
-  }
-  const auto add = [&](const api::RangePart& part) {
-    for (const api::Entry& entry : part.entries) {
-      if (entry.lease == leases.front().id) {
-        response->add_keys(entry.key);
-      }
-    }
-    return true;
-  };
-  for (const std::string& prefix : PrefixesOfAsker()) {
-    refusal =
-        backend->Visit({.from = prefix, .to = api::EndOfPrefix(prefix), .keys_only = true}, add);
-    if (!refusal.ok()) {
-      break;
-    }
-  }
-  return refusal;
+  return AskLease(job, request.id(), false, response->mutable_header(),
+                  [job, response, keys = request.keys()](const api::LeaseState& lease) {
+                    response->set_ttl(static_cast<std::int64_t>(lease.left / kSecond));
+                    response->set_grantedttl(lease.seconds);
+                    return keys ? ListKeys(job, lease.id, *response) : Refusal();
+                  });
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::LeaseLeasesRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::LeaseLeasesRequest& /*request*/,
               etcdserverpb::LeaseLeasesResponse* response) {
-  std::vector<api::LeaseState> leases;
-  Refusal refusal = AskLeases(backend, {}, response->mutable_header(), &leases);
-  for (const api::LeaseState& lease : leases) {
-    response->add_leases()->set_id(static_cast<std::int64_t>(lease.id));
-  }
-  return refusal;
+  return job->Ask<api::Answer>(api::LeaseCall{}, [job, response](const api::Answer& answer) {
+    job->Head(answer.revision, response->mutable_header());
+    for (const api::LeaseState& lease : api::DecodeLeases(answer.value)) {
+      response->add_leases()->set_id(static_cast<std::int64_t>(lease.id));
+    }
+    return Refusal();
+  });
 }
 
 }  // namespace cairn::door::etcd

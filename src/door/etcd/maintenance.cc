@@ -1,84 +1,68 @@
 #include "door/etcd/maintenance.h"
 
-#include <algorithm>
+#include <memory>
 
 #include "api/compaction.h"
 #include "chain/sha256.h"
 #include "common/coding.h"
+#include "door/etcd/keys.h"
+#include "ops/scan.h"
 
 namespace cairn::door::etcd {
 namespace {
 
-/// Sets `now` to the store's revisions, and `hash` for the keys at `revision`; 0: at the present one.
-Refusal HashKeys(Backend* backend, std::int64_t revision, api::RangePart* now,
-                 std::uint32_t* hash) {
-  if (Refusal refusal = backend->Now(now); !refusal.ok()) {
-    return refusal;
-  }
-  Hash all;
-  const api::RangeCall call{
-      .stale = true,
-      .view = api::View::kAt,
-      .revision = revision > 0 ? static_cast<Revision>(revision) : now->revision};
-  Refusal refusal = backend->Visit(call, [&all](const api::RangePart& part) {
-    for (const api::Entry& entry : part.entries) {
+/// Sets the header, and the hash of the keys at `revision`; 0: at the present one.
+template <typename Response>
+Refusal HashKeys(Job* job, Revision revision, Response* response) {
+  auto* const scan = job->Make<ops::Scan>(ops::Query{.revision = revision, .stale = true});
+  const auto all = std::make_shared<Hash>();
+  const auto add = [scan, all] {
+    for (const api::Entry& entry : scan->entries()) {
       Writer w;
       w.String(entry.key).String(entry.value).U64(entry.revision).U64(entry.created);
       w.U64(entry.version).U64(entry.lease);
-      all = chain::Sha256({ViewOf(all.bytes), w.bytes()});
+      *all = chain::Sha256({ViewOf(all->bytes), w.bytes()});
     }
-    return true;
+  };
+  return job->Run(add, [=] {
+    response->set_hash(Reader(ViewOf(all->bytes)).U32());
+    job->Head(revision == 0 ? scan->summary().revision : job->port().bridge().facts().revision,
+              response->mutable_header());
+    return RefusalOf(scan->status());
   });
-  *hash = Reader(ViewOf(all.bytes)).U32();
-  return refusal;
 }
 
 }  // namespace
 
-Refusal Serve(Backend* backend, const etcdserverpb::CompactionRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response) {
-  const auto first = static_cast<Revision>(std::max<std::int64_t>(request.revision(), 0));
-  api::Answer answer;
-  Refusal refusal = backend->Write(Op::kCompact, api::EncodeCompaction(first), &answer);
-  if (refusal.ok()) {
-    backend->Head(answer.revision, response->mutable_header());
-  }
-  return refusal;
+  return job->Write(Op::kCompact, {}, api::EncodeCompaction(NotNegative(request.revision())),
+                    response->mutable_header());
 }
 
-Refusal Serve(Backend* /*backend*/, const etcdserverpb::AlarmRequest& request,
+Refusal Serve(Job* /*job*/, const etcdserverpb::AlarmRequest& request,
               etcdserverpb::AlarmResponse* /*response*/) {
   return request.action() == etcdserverpb::AlarmRequest::ACTIVATE
              ? Refuse(GrpcCode::kUnimplemented, "an alarm on request is not served by cairn")
              : Refusal();
 }
 
-Refusal Serve(Backend* /*backend*/, const etcdserverpb::DefragmentRequest& /*request*/,
+Refusal Serve(Job* /*job*/, const etcdserverpb::DefragmentRequest& /*request*/,
               etcdserverpb::DefragmentResponse* /*response*/) {
   return {};
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::HashRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::HashRequest& /*request*/,
               etcdserverpb::HashResponse* response) {
-  api::RangePart now;
-  std::uint32_t hash = 0;
-  Refusal refusal = HashKeys(backend, 0, &now, &hash);
-  response->set_hash(hash);
-  backend->Head(now.revision, response->mutable_header());
-  return refusal;
+  return HashKeys(job, 0, response);
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::HashKVRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::HashKVRequest& request,
               etcdserverpb::HashKVResponse* response) {
-  api::RangePart now;
-  std::uint32_t hash = 0;
-  Refusal refusal = HashKeys(backend, request.revision(), &now, &hash);
-  response->set_hash(hash);
   // etcd, too, has -1 before the first compaction.
-  response->set_compact_revision(now.compacted == 0 ? -1
-                                                    : static_cast<std::int64_t>(now.compacted));
-  backend->Head(now.revision, response->mutable_header());
-  return refusal;
+  const Revision compacted = job->port().bridge().facts().compacted;
+  response->set_compact_revision(compacted == 0 ? -1 : static_cast<std::int64_t>(compacted));
+  return HashKeys(job, NotNegative(request.revision()), response);
 }
 
 }  // namespace cairn::door::etcd

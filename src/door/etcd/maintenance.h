@@ -1,25 +1,25 @@
 #pragma once
 // Compaction, and what operators of etcd ask a member for.
 
-#include "door/etcd/backend.h"
+#include "door/etcd/job.h"
 #include "door/etcd/refusal.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::door::etcd {
 
-Refusal Serve(Backend* backend, const etcdserverpb::CompactionRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response);
 /// There are no alarms: a node with a full disk refuses writes, and takes them again by itself.
-Refusal Serve(Backend* backend, const etcdserverpb::AlarmRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::AlarmRequest& request,
               etcdserverpb::AlarmResponse* response);
 /// Does nothing: the disk is put in order all the time.
-Refusal Serve(Backend* backend, const etcdserverpb::DefragmentRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::DefragmentRequest& request,
               etcdserverpb::DefragmentResponse* response);
 /// A number for all keys as this node has them. Two nodes with equal keys have the same at the same
 /// revision.
-Refusal Serve(Backend* backend, const etcdserverpb::HashRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::HashRequest& request,
               etcdserverpb::HashResponse* response);
-Refusal Serve(Backend* backend, const etcdserverpb::HashKVRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::HashKVRequest& request,
               etcdserverpb::HashKVResponse* response);
 
 }  // namespace cairn::door::etcd

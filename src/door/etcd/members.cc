@@ -4,45 +4,51 @@
 
 namespace cairn::door::etcd {
 
-Refusal Serve(Backend* backend, const etcdserverpb::MemberListRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& /*request*/,
               etcdserverpb::MemberListResponse* response) {
-  for (const Member& member : backend->facts().members) {
+  for (const Member& member : job->port().facts.members) {
     etcdserverpb::Member* const one = response->add_members();
-    one->set_id(backend->MemberIdOf(member.id));
+    one->set_id(job->port().MemberIdOf(member.id));
     one->set_name("node" + std::to_string(member.id));
     one->add_peerurls(member.peer_url);
     if (!member.client_url.empty()) {
       one->add_clienturls(member.client_url);
     }
   }
-  return backend->HeadNow(response->mutable_header());
+  return job->HeadNow(response->mutable_header());
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::StatusRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
               etcdserverpb::StatusResponse* response) {
-  api::StatusReport report;
-  if (Refusal refusal = backend->Get(api::StatusCall{}, &report); !refusal.ok()) {
-    return refusal;
-  }
-  response->set_version(kVersion);
-  response->set_leader(backend->MemberIdOf(report.replica.leader));
-  response->set_raftindex(report.replica.decided);
-  response->set_raftappliedindex(report.replica.applied);
-  if (!report.replica.quorum) {
-    response->add_errors("etcdserver: no leader");
-  }
-  Refusal refusal = backend->HeadNow(response->mutable_header());
-  if (refusal.ok()) {  // all replies are there (script.h): the files are looked at once
+  return job->Ask<api::StatusReport>(api::StatusCall{}, [=](const api::StatusReport& report) {
+    const Port& port = job->port();
+    job->Head(port.bridge().facts().revision, response->mutable_header());
+    response->set_version(kVersion);
+    response->set_leader(port.MemberIdOf(report.replica.leader));
+    response->set_raftindex(report.replica.decided);
     response->set_raftterm(response->header().raft_term());
-    response->set_dbsize(static_cast<std::int64_t>(backend->facts().size_on_disk()));
+    response->set_raftappliedindex(report.replica.applied);
+    response->set_dbsize(static_cast<std::int64_t>(port.facts.size_on_disk()));
     response->set_dbsizeinuse(response->dbsize());
-  }
-  return refusal;
+    if (!report.replica.quorum) {
+      response->add_errors("etcdserver: no leader");
+    }
+    return Refusal();
+  });
 }
 
-bool IsHealthy(Backend* backend) {
-  api::StatusReport report;
-  return backend->Get(api::StatusCall{}, &report).ok() && report.replica.quorum;
+Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
+              etcdserverpb::AuthenticateResponse* response) {
+  const Bridge& bridge = job->port().bridge();
+  if (!bridge.has_keys()) {
+    return Refuse(GrpcCode::kFailedPrecondition, "authentication is not enabled");
+  }
+  const CallerPtr caller = bridge.WhoHas(request.password());
+  if (caller == nullptr || caller->name != request.name()) {
+    return Refuse(GrpcCode::kInvalidArgument, "authentication failed, invalid user ID or password");
+  }
+  response->set_token(request.password());
+  return job->HeadNow(response->mutable_header());
 }
 
 }  // namespace cairn::door::etcd

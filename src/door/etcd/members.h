@@ -1,7 +1,7 @@
 #pragma once
-// What etcd's API tells about the cluster and its nodes.
+// What etcd's API tells about the cluster, its nodes and its clients.
 
-#include "door/etcd/backend.h"
+#include "door/etcd/job.h"
 #include "door/etcd/refusal.h"
 #include "proto/etcd/etcd.pb.h"
 
@@ -11,11 +11,12 @@ namespace cairn::door::etcd {
 inline constexpr char kVersion[] = "3.4.23";
 inline constexpr char kClusterVersion[] = "3.4.0";
 
-Refusal Serve(Backend* backend, const etcdserverpb::MemberListRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
               etcdserverpb::MemberListResponse* response);
-Refusal Serve(Backend* backend, const etcdserverpb::StatusRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::StatusRequest& request,
               etcdserverpb::StatusResponse* response);
-/// Whether a leader with a majority is known.
-[[nodiscard]] bool IsHealthy(Backend* backend);
+/// What a client calls first if it has a name and a password. Its token is the password.
+Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
+              etcdserverpb::AuthenticateResponse* response);
 
 }  // namespace cairn::door::etcd

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 
 #include "text/json.h"
 
@@ -118,6 +119,53 @@ std::vector<std::string_view> SplitDocuments(std::string_view body) {
     body.remove_prefix(end);
   }
   return documents.empty() ? std::vector<std::string_view>{"{}"} : documents;
+}
+
+void JsonPieces::Begin(const FieldDescriptor* field) {
+  Object& object = open_.back();
+  if (object.array == field) {
+    *out_ += ',';
+    return;
+  }
+  *out_ += object.array != nullptr ? "]," : object.is_empty ? "" : ",";
+  *out_ += '"' + field->name() + (field->is_repeated() ? "\":[" : "\":");
+  object = {.is_empty = false, .array = field->is_repeated() ? field : nullptr};
+}
+
+void JsonPieces::Open(const FieldDescriptor* field) {
+  if (field != nullptr) {
+    Begin(field);
+  }
+  *out_ += '{';
+  open_.emplace_back();
+}
+
+void JsonPieces::Add(const google::protobuf::Message& piece) {
+  std::vector<const FieldDescriptor*> fields;
+  piece.GetReflection()->ListFields(piece, &fields);
+  const FieldDescriptor* const array = open_.back().array;
+  if (fields.size() > 1 && fields.front() != array && std::ranges::count(fields, array) > 0) {
+    // The open array must go on first, whatever the numbers of the fields.
+    const std::unique_ptr<google::protobuf::Message> rest(piece.New());
+    const std::unique_ptr<google::protobuf::Message> elements(piece.New());
+    rest->CopyFrom(piece);
+    piece.GetReflection()->SwapFields(rest.get(), elements.get(), {array});
+    Add(*elements);
+    Add(*rest);
+  } else if (!fields.empty()) {
+    // The library writes {"first":…,"last":…}. An array at the end stays open for the next piece.
+    const std::string json = ToJson(piece);
+    const std::size_t from = json.find(':') + (fields.front()->is_repeated() ? 2 : 1);
+    const std::size_t to = json.size() - (fields.back()->is_repeated() ? 2 : 1);
+    Begin(fields.front());
+    out_->append(json, from, to - from);
+    open_.back().array = fields.back()->is_repeated() ? fields.back() : nullptr;
+  }
+}
+
+void JsonPieces::Close() {
+  *out_ += open_.back().array != nullptr ? "]}" : "}";
+  open_.pop_back();
 }
 
 }  // namespace cairn::door::etcd

@@ -20,4 +20,29 @@ Refusal FromJson(std::string_view json, google::protobuf::Message* message);
 /// is the last one.
 [[nodiscard]] std::vector<std::string_view> SplitDocuments(std::string_view body);
 
+/// Writes one message that comes in pieces, as Channel (channel.h) describes them.
+class JsonPieces {
+ public:
+  /// Each function appends to `*out`, which its owner may empty at any time.
+  explicit JsonPieces(std::string* out) : out_(out) {}
+
+  /// Null: begins the outermost message.
+  void Open(const google::protobuf::FieldDescriptor* field);
+  void Add(const google::protobuf::Message& piece);
+  void Close();
+  [[nodiscard]] bool is_open() const { return !open_.empty(); }
+
+ private:
+  struct Object {
+    bool is_empty = true;
+    const google::protobuf::FieldDescriptor* array = nullptr;  // that is still open
+  };
+
+  /// Writes what precedes the next value of this field.
+  void Begin(const google::protobuf::FieldDescriptor* field);
+
+  std::string* const out_;
+  std::vector<Object> open_;
+};
+
 }  // namespace cairn::door::etcd

@@ -4,6 +4,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -62,6 +63,14 @@ bool ReadMessage(std::string_view bytes, google::protobuf::Message* message) {
     return false;
   }
   return message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+std::string FieldPrefix(const FieldDescriptor& field, std::size_t bytes) {
+  std::array<std::uint8_t, 16> prefix{};  // two varints, of 32 and of 64 bits
+  std::uint8_t* end = WireFormatLite::WriteTagToArray(
+      field.number(), WireFormatLite::WIRETYPE_LENGTH_DELIMITED, prefix.data());
+  end = google::protobuf::io::CodedOutputStream::WriteVarint64ToArray(bytes, end);
+  return {prefix.data(), end};
 }
 
 }  // namespace cairn::door::etcd

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <list>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "door/etcd/keys.h"
 #include "door/etcd/leases.h"
@@ -13,21 +16,20 @@
 namespace cairn::door::etcd {
 namespace {
 
-using google::protobuf::Message;
-
 template <typename Made>
 std::unique_ptr<Message> Make() {
   return std::make_unique<Made>();
 }
 
 template <typename Request, typename Response>
-Refusal Call(Backend* backend, const Message& request, Message* response) {
-  return Serve(backend, static_cast<const Request&>(request), static_cast<Response*>(response));
+Refusal Call(Job* job, Message* request, Message* response) {
+  return Serve(job, *static_cast<Request*>(request), static_cast<Response*>(response));
 }
 
 template <typename Request, typename Response>
-constexpr Method Row(std::string_view path, std::string_view rpc, bool stream = false) {
-  return {path, rpc, stream, &Make<Request>, &Make<Response>, &Call<Request, Response>};
+constexpr Method Row(std::string_view path, std::string_view rpc,
+                     Method::Kind kind = Method::Kind::kUnary) {
+  return {path, rpc, kind, &Make<Request>, &Make<Response>, &Call<Request, Response>};
 }
 
 std::span<const Method> Methods() {
@@ -40,7 +42,7 @@ std::span<const Method> Methods() {
       Row<CompactionRequest, CompactionResponse>("kv/compaction", "KV/Compact"),
       Row<LeaseGrantRequest, LeaseGrantResponse>("lease/grant", "Lease/LeaseGrant"),
       Row<LeaseKeepAliveRequest, LeaseKeepAliveResponse>("lease/keepalive", "Lease/LeaseKeepAlive",
-                                                         true),
+                                                         Method::Kind::kStream),
       Row<LeaseRevokeRequest, LeaseRevokeResponse>("lease/revoke", "Lease/LeaseRevoke"),
       Row<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("lease/timetolive",
                                                            "Lease/LeaseTimeToLive"),
@@ -56,6 +58,8 @@ std::span<const Method> Methods() {
                                                  "Maintenance/Defragment"),
       Row<HashRequest, HashResponse>("maintenance/hash", "Maintenance/Hash"),
       Row<HashKVRequest, HashKVResponse>("maintenance/hashkv", "Maintenance/HashKV"),
+      Row<AuthenticateRequest, AuthenticateResponse>("auth/authenticate", "Auth/Authenticate",
+                                                     Method::Kind::kLogIn),
   };
   return kMethods;
 }
@@ -65,7 +69,73 @@ const Method* Find(std::string_view name, std::string_view Method::* field) {
   return name.empty() || method == Methods().end() ? nullptr : &*method;
 }
 
+class MethodCall final : public Receiver {
+ public:
+  MethodCall(const Method* method, Port* port, std::shared_ptr<Channel> channel)
+      : method_(method), port_(port), channel_(std::move(channel)) {}
+
+  void Receive(Incoming request) override {
+    if (job_) {
+      waiting_.push_back(std::move(request));
+    } else {
+      Begin(std::move(request));
+    }
+  }
+  void ReceiveEnd() override {
+    has_ended_ = true;
+    if (!job_) {
+      Next();
+    }
+  }
+  void Cancel() override {
+    job_.reset();
+    room_.reset();
+    waiting_.clear();
+  }
+
+ private:
+  [[nodiscard]] bool is_stream() const { return method_->kind == Method::Kind::kStream; }
+
+  void Begin(Incoming incoming) {
+    room_ = std::move(incoming.room);
+    std::unique_ptr<Message> response = method_->response();
+    Message* const filled = response.get();
+    job_.emplace(port_, channel_.get(), std::move(response), [this] {
+      is_stream() ? channel_->AwaitRoom(0, [this] { Next(); }) : channel_->End({});
+    });
+    const std::unique_ptr<Message> request = method_->request();
+    const Refusal refusal = channel_->Parse(incoming, request.get());
+    job_->Proceed(refusal.ok() ? method_->serve(&*job_, request.get(), filled) : refusal);
+  }
+
+  void Next() {
+    job_.reset();
+    room_.reset();
+    if (!waiting_.empty()) {
+      Incoming request = std::move(waiting_.front());
+      waiting_.pop_front();
+      Begin(std::move(request));
+    } else if (has_ended_) {
+      channel_->End(is_stream() ? Refusal()
+                                : Refuse(GrpcCode::kInvalidArgument, "there is no request"));
+    }
+  }
+
+  const Method* const method_;
+  Port* const port_;
+  const std::shared_ptr<Channel> channel_;
+  std::list<Incoming> waiting_;  // Unlike a deque, an empty list allocates nothing.
+  std::shared_ptr<void> room_;   // of the request that is being served
+  std::optional<Job> job_;
+  bool has_ended_ = false;
+};
+
 }  // namespace
+
+std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
+                                    std::shared_ptr<Channel> channel) {
+  return std::make_shared<MethodCall>(method, port, std::move(channel));
+}
 
 const Method* FindMethod(std::string_view path) { return Find(path, &Method::path); }
 

@@ -10,8 +10,8 @@ Refusal Doubtful() { return Refuse(GrpcCode::kUnavailable, "request timed out");
 
 Refusal TooBusy() { return Refuse(GrpcCode::kResourceExhausted, "too many requests"); }
 
-Refusal RefusalOf(const api::Answer& answer) {
-  switch (answer.code) {
+Refusal RefusalOf(const Status& status) {
+  switch (status.code()) {
     case Code::kOk:
     case Code::kConditionFailed:
       return {};
@@ -34,12 +34,12 @@ Refusal RefusalOf(const api::Answer& answer) {
     case Code::kDenied:
       return Refuse(GrpcCode::kPermissionDenied, "permission denied");
     case Code::kUsage:
-      return Refuse(GrpcCode::kInvalidArgument, answer.message);
+      return Refuse(GrpcCode::kInvalidArgument, status.message());
     case Code::kIntegrity:
     case Code::kOther:
       break;
   }
-  return Refuse(GrpcCode::kUnknown, answer.message);
+  return Refuse(GrpcCode::kUnknown, status.message());
 }
 
 int HttpStatusOf(GrpcCode code) {
@@ -63,6 +63,8 @@ int HttpStatusOf(GrpcCode code) {
       return 501;
     case GrpcCode::kUnavailable:
       return 503;
+    case GrpcCode::kDeadlineExceeded:
+      return 504;
     case GrpcCode::kUnknown:
       break;
   }

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "api/call.h"
+#include "common/status.h"
 
 namespace cairn::door::etcd {
 
@@ -13,6 +13,7 @@ enum class GrpcCode : int {
   kOk = 0,
   kUnknown = 2,
   kInvalidArgument = 3,
+  kDeadlineExceeded = 4,
   kNotFound = 5,
   kPermissionDenied = 7,
   kResourceExhausted = 8,
@@ -36,10 +37,10 @@ Refusal Refuse(GrpcCode code, const std::string& why);
 Refusal TooLarge();
 /// Nobody can say whether the request was applied.
 Refusal Doubtful();
-/// Ok if the answer says that the request was applied, or that a transaction ran its other branch.
-Refusal RefusalOf(const api::Answer& answer);
+/// Ok if the status says that the request was applied, or that a transaction ran its other branch.
+Refusal RefusalOf(const Status& status);
 
-/// The system has no thread or no memory for the call.
+/// The port has no room for the call, and has done nothing.
 Refusal TooBusy();
 
 /// The HTTP status for the code.

@@ -1,158 +1,96 @@
 #include "door/etcd/remote_api.h"
 
-#include <atomic>
-#include <deque>
-#include <optional>
+#include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
-#include "door/asker.h"
+#include "door/etcd/admission.h"
 #include "door/etcd/message_wire.h"
 #include "door/etcd/methods.h"
 #include "door/etcd/watch_stream.h"
+#include "net/grpc/call.h"
 
 namespace cairn::door::etcd {
 namespace {
 
 constexpr std::string_view kPackage = "/etcdserverpb.";
 
-/// A call of a method that is in the table. Requests of a stream are served one after the other.
-class MethodCall final : public GrpcReceiver, public std::enable_shared_from_this<MethodCall> {
+class GrpcChannel final : public Channel {
  public:
-  MethodCall(const Method* method, Backend* backend, Dialogues* dialogues,
-             std::shared_ptr<const api::Caller> caller, std::shared_ptr<GrpcCall> call)
-      : method_(method),
-        backend_(backend),
-        dialogues_(dialogues),
-        caller_(std::move(caller)),
-        call_(std::move(call)) {}
+  GrpcChannel(Context context, std::shared_ptr<net::grpc::Call> call)
+      : Channel(std::move(context)), call_(std::move(call)) {}
 
-  void Receive(GrpcMessage message) override {
-    waiting_.push_back(std::move(message));
-    Serve();
+  Refusal Parse(const Incoming& request, Message* message) const override {
+    return ReadMessage(request.bytes, message)
+               ? Refusal()
+               : Refuse(GrpcCode::kInvalidArgument, "can't read the request");
   }
-  void ReceiveEnd() override {
-    has_ended_ = true;
-    Serve();
+  void Send(const Message& message) override { call_->Send(message.SerializeAsString()); }
+  void Open(std::size_t bytes, const google::protobuf::FieldDescriptor* field) override {
+    ++depth_;
+    if (field == nullptr) {
+      call_->Begin(bytes);
+    } else {
+      pieces_ += FieldPrefix(*field, bytes);
+    }
   }
-  void Cancel() override {
-    is_over_ = true;
-    waiting_.clear();
+  void Add(const Message& piece) override { piece.AppendToString(&pieces_); }
+  void Close() override {
+    if (--depth_ == 0) {
+      Flush();
+    }
+  }
+  void AwaitRoom(std::size_t bytes, Room then) override {
+    Flush();
+    call_->WhenRoom(std::move(then), bytes);
+  }
+  void End(const Refusal& status) override {
+    call_->End({static_cast<int>(status.code), status.text});
   }
 
  private:
-  /// Serves the next request, if it is its turn.
-  void Serve() {
-    if (is_busy_ || is_over_) {
-      return;
+  void Flush() {
+    if (!pieces_.empty()) {
+      call_->Write(std::exchange(pieces_, {}));
     }
-    if (waiting_.empty()) {
-      if (has_ended_) {
-        End(method_->stream ? Refusal()
-                            : Refuse(GrpcCode::kInvalidArgument, "there is no request"));
-      }
-      return;
-    }
-    is_busy_ = true;
-    const GrpcMessage message = std::move(waiting_.front());
-    waiting_.pop_front();
-    const std::shared_ptr<google::protobuf::Message> request = method_->request();
-    const std::shared_ptr<google::protobuf::Message> response = method_->response();
-    if (!ReadMessage(message.bytes, request.get())) {
-      return End(Refuse(GrpcCode::kInvalidArgument, "can't read the request"));
-    }
-    dialogues_->Begin(
-        caller_,
-        [self = shared_from_this(), room = message.room, request, response] {
-          const Audience audience([&self] { return self->is_over_.load(); });
-          response->Clear();
-          return self->method_->serve(self->backend_, *request, response.get());
-        },
-        [self = shared_from_this(), response](const Refusal& refusal) {
-          self->Answer(refusal, response->SerializeAsString());
-        });
   }
 
-  void Answer(const Refusal& refusal, const std::string& response) {
-    if (!refusal.ok() || !method_->stream) {
-      return End(refusal, refusal.ok() ? std::optional(response) : std::nullopt);
-    }
-    call_->Write(response, [self = shared_from_this()] {
-      self->is_busy_ = false;
-      self->Serve();
-    });
-  }
-
-  void End(const Refusal& refusal, const std::optional<std::string>& last = std::nullopt) {
-    is_over_ = true;
-    call_->End(StatusOf(refusal), last);
-  }
-
-  const Method* const method_;
-  Backend* const backend_;
-  Dialogues* const dialogues_;
-  const std::shared_ptr<const api::Caller> caller_;
-  const std::shared_ptr<GrpcCall> call_;
-  std::deque<GrpcMessage> waiting_;
-  bool is_busy_ = false;
-  bool has_ended_ = false;
-  std::atomic<bool> is_over_ = false;  // long work reads it on another thread
+  const std::shared_ptr<net::grpc::Call> call_;
+  std::string pieces_;  // that are not written yet
+  std::size_t depth_ = 0;
 };
 
-/// Auth.Authenticate: the one call that needs no token. The token is the password.
-class LogInCall final : public GrpcReceiver {
- public:
-  LogInCall(const Guard* guard, std::shared_ptr<GrpcCall> call)
-      : guard_(guard), call_(std::move(call)) {}
-
-  void Receive(GrpcMessage message) override {
-    etcdserverpb::AuthenticateRequest request;
-    const bool is_whole = ReadMessage(message.bytes, &request);
-    const Refusal refusal = is_whole ? guard_->log_in(request.name(), request.password())
-                                     : Refuse(GrpcCode::kInvalidArgument, "can't read the request");
-    etcdserverpb::AuthenticateResponse response;
-    response.mutable_header();
-    response.set_token(request.password());
-    call_->End(StatusOf(refusal),
-               refusal.ok() ? std::optional(response.SerializeAsString()) : std::nullopt);
+std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::Call>& call) {
+  const std::string_view path = call->request().path;
+  const std::string_view rpc = path.starts_with(kPackage) ? path.substr(kPackage.size()) : "";
+  const Method* const method = FindRpc(rpc);
+  Channel::Context context;
+  const Refusal refusal =
+      method == nullptr && rpc != "Watch/Watch"
+          ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
+          : Admit(port->bridge(), call->request(),
+                  method != nullptr && method->kind == Method::Kind::kLogIn, &context);
+  auto channel = std::make_shared<GrpcChannel>(std::move(context), call);
+  if (!refusal.ok()) {
+    channel->End(refusal);
+    return nullptr;
   }
-  void ReceiveEnd() override {}
-  void Cancel() override {}
-
- private:
-  const Guard* const guard_;
-  const std::shared_ptr<GrpcCall> call_;
-};
+  return method != nullptr ? BeginCall(method, port, std::move(channel))
+                           : std::make_shared<WatchStream>(port, std::move(channel));
+}
 
 }  // namespace
 
-RemoteApi::RemoteApi(Backend* backend, const AskLater& ask, const Post& post, Guard guard)
-    : backend_(backend), dialogues_(ask, post, backend->writes()), guard_(std::move(guard)) {}
+void ServeGrpc(Port* port, const net::http::ExchangePtr& exchange) {
+  net::grpc::Call::Serve(&port->bridge().loop(), exchange, kMostRequestBytes,
+                         [port](const auto& call) { return BeginRpc(port, call); });
+}
 
-std::shared_ptr<GrpcReceiver> RemoteApi::Begin(const GrpcRequest& request,
-                                               const std::shared_ptr<GrpcCall>& call) {
-  const std::string rpc =
-      request.path.starts_with(kPackage) ? request.path.substr(kPackage.size()) : std::string();
-  if (rpc == "Auth/Authenticate") {
-    return std::make_shared<LogInCall>(&guard_, call);
-  }
-  const Method* const method = FindRpc(rpc);
-  const bool is_watch = rpc == "Watch/Watch";
-  if (method == nullptr && !is_watch) {
-    call->End(
-        {static_cast<int>(GrpcCode::kUnimplemented), request.path + " is not served by cairn"},
-        std::nullopt);
-    return nullptr;
-  }
-  const auto caller = guard_.has_keys ? guard_.who_has(request.token) : nullptr;
-  if (guard_.has_keys && caller == nullptr) {
-    call->End(StatusOf(Refuse(GrpcCode::kUnauthenticated, "invalid auth token")), std::nullopt);
-    return nullptr;
-  }
-  if (is_watch) {
-    return std::make_shared<WatchStream>(backend_, &dialogues_, caller, call, request.needs_leader);
-  }
-  return std::make_shared<MethodCall>(method, backend_, &dialogues_, caller, call);
+net::http::Reply GrpcErrorReply(const Refusal& refusal) {
+  return {.type = "application/grpc",
+          .headers = {{"grpc-status", std::to_string(static_cast<int>(refusal.code))},
+                      {"grpc-message", net::grpc::EncodeText(refusal.text)}}};
 }
 
 }  // namespace cairn::door::etcd

@@ -1,16 +1,14 @@
 #pragma once
 // The results of a transaction, as the messages of etcd's response.
 
-#include "api/transaction.h"
-#include "door/etcd/backend.h"
-#include "door/etcd/refusal.h"
-#include "proto/etcd/etcd.pb.h"
+#include <vector>
+
+#include "door/etcd/outline.h"
+#include "ops/transact.h"
 
 namespace cairn::door::etcd {
 
-/// `revision`: the store's after the transaction. Reads again what the result had no room for; Doubtful if
-/// that can't be had any more, because the transaction was applied.
-Refusal FillResponse(Backend* backend, Revision revision, api::TxnResult result,
-                     const etcdserverpb::TxnRequest& request, etcdserverpb::TxnResponse* response);
+/// Adds an output of ops::Transact to the outline of a TxnResponse. It takes the entries.
+void AddResult(const ops::Piece& piece, std::vector<api::Entry>* entries, Outline* outline);
 
 }  // namespace cairn::door::etcd

@@ -1,129 +1,89 @@
 #include "door/etcd/watch.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
+#include <vector>
 
 #include "door/etcd/keys.h"
-#include "door/etcd/script.h"
-#include "system/clock.h"
 
 namespace cairn::door::etcd {
 namespace {
 
 using etcdserverpb::WatchCreateRequest;
 
-// So long it takes to find out that a client is gone.
-constexpr std::uint32_t kWaitMs = 1000;
-// So many earlier values are read without a thread.
-constexpr std::size_t kFewChanges = 8;
-// A client that has asked for it hears this often how far the watch has come.
-constexpr Micros kProgressEvery = 600 * kSecond;
-
-bool Has(const WatchCreateRequest& request, WatchCreateRequest::FilterType filter) {
-  return std::ranges::find(request.filters(), static_cast<int>(filter)) != request.filters().end();
+bool Lacks(const WatchCreateRequest& request, WatchCreateRequest::FilterType filter) {
+  return std::ranges::count(request.filters(), static_cast<int>(filter)) == 0;
 }
 
 }  // namespace
 
-Refusal Watch::Begin(etcdserverpb::WatchResponse* message) {
-  api::RangePart now;
-  if (Refusal refusal = backend_->Now(&now); !refusal.ok()) {
-    return refusal;
-  }
-  backend_->Head(now.revision, message->mutable_header());
-  message->set_created(true);
-  message->set_watch_id(request_.watch_id());
+std::string Translate(const WatchCreateRequest& request, Revision now, ops::WatchQuery* query) {
   api::KeySpan span;
-  const std::string key = request_.key().empty() ? std::string(1, '\0') : request_.key();
-  const Refusal refusal = SpanOf(key, request_.range_end(), &span);
-  const bool is_empty = span.to && !span.to->empty() && *span.to <= span.from;
-  if (!refusal.ok() || is_empty || request_.start_revision() < 0) {
-    message->set_watch_id(-1);
-    message->set_canceled(true);
-    message->set_cancel_reason(!refusal.ok() ? refusal.text
-                               : is_empty    ? "mvcc: watcher range is empty"
-                                             : "mvcc: the start revision is negative");
-    return {};
+  const std::string key = request.key().empty() ? std::string(1, '\0') : request.key();
+  if (const Refusal refusal = SpanOf(key, request.range_end(), &span); !refusal.ok()) {
+    return refusal.text;
   }
-  const auto start = static_cast<Revision>(request_.start_revision());
-  call_ = {.from = span.from,
-           .to = EndOf(span),
-           .stale = true,
-           .view = api::View::kChanges,
-           .revision = start == 0 ? now.revision : start - 1,
-           .wait_ms = kWaitMs,
-           .reads_previous = request_.prev_kv()};
-  last_message_ = system::MonotonicNow();
+  if (span.to && !span.to->empty() && *span.to <= span.from) {
+    return "mvcc: watcher range is empty";
+  }
+  if (request.start_revision() < 0) {
+    return "mvcc: the start revision is negative";
+  }
+  const auto start = static_cast<Revision>(request.start_revision());
+  *query = {.from = span.from,
+            .to = EndOf(span),
+            .after = ops::Position{.revision = start == 0 ? now : start - 1},
+            .previous = request.prev_kv(),
+            .stale = true};
   return {};
 }
 
-Refusal Watch::Lose(etcdserverpb::WatchResponse* message) {
-  api::RangePart now;
-  Refusal refusal = backend_->Now(&now);
-  backend_->Head(0, message->mutable_header());
-  message->set_watch_id(request_.watch_id());
-  message->set_canceled(true);
-  message->set_compact_revision(static_cast<std::int64_t>(now.compacted));
-  return refusal;
+Watch::Watch(Runner* runner, CallerPtr caller, const WatchCreateRequest& request,
+             const ops::WatchQuery& query)
+    : id(request.watch_id()),
+      wants_puts(Lacks(request, WatchCreateRequest::NOPUT)),
+      wants_deletes(Lacks(request, WatchCreateRequest::NODELETE)),
+      wants_progress(request.progress_notify()),
+      takes_fragments(request.fragment()),
+      revision(query.after.value_or(ops::Position{}).revision),
+      op(query),
+      task(runner, std::move(caller)) {}
+
+void Watch::Hurry() {
+  // The node knows how far an open call has come, whereas a new one must search the blocks since.
+  if (!task.Hurry()) {
+    op.Hurry();
+    task.Resume();
+  }
 }
 
-Refusal Watch::Next(etcdserverpb::WatchResponse* message) {
-  do {
-    api::RangePart part;
-    if (Refusal refusal = backend_->Get(call_, &part); !refusal.ok()) {
-      return refusal.code == GrpcCode::kOutOfRange ? Lose(message) : refusal;
-    }
-    if (request_.prev_kv() && part.entries.size() > kFewChanges && !Script::MayWait()) {
-      return TooBusy();
-    }
-    for (const api::Entry& change : part.entries) {
-      if (Refusal refusal = Add(change, message); !refusal.ok()) {
-        return refusal;
-      }
-    }
-    call_.revision = part.revision;
-    call_.place = part.place;
-    call_.wait_ms = 0;  // the rest of the revision is there
-  } while (call_.place != 0);
-  call_.wait_ms = kWaitMs;
-  call_.goes_on = true;
-  const Micros now = system::MonotonicNow();
-  const bool says_progress = request_.progress_notify() && now - last_message_ >= kProgressEvery;
-  if (message->events_size() > 0 || says_progress) {
-    message->set_watch_id(request_.watch_id());
-    backend_->Head(call_.revision, message->mutable_header());
-    last_message_ = now;
-  }
-  return {};
+bool Watch::BeginsLargeRevision() {
+  return op.position().within() &&
+         (op.entries().empty() || op.entries().front().revision > op.position().revision);
 }
 
-Refusal Watch::Add(const api::Entry& change, etcdserverpb::WatchResponse* message) {
-  if (Has(request_, change.deleted() ? WatchCreateRequest::NODELETE : WatchCreateRequest::NOPUT)) {
-    return {};
+etcdserverpb::WatchResponse Watch::TakeEvents(Revision last, Revision compacted) {
+  std::vector<api::Entry> changes = std::exchange(op.entries(), {});
+  std::vector<api::Entry> previous = std::exchange(op.previous(), {});
+  etcdserverpb::WatchResponse message;
+  for (std::size_t i = 0; i < changes.size() && changes[i].revision <= last; ++i) {
+    api::Entry& change = changes[i];
+    if (!(change.deleted() ? wants_deletes : wants_puts)) {
+      continue;
+    }
+    etcdserverpb::Event* const event = message.add_events();
+    if (i < previous.size() && !previous[i].key.empty() && change.revision > compacted) {
+      Fill(std::move(previous[i]), event->mutable_prev_kv());
+    }
+    if (change.deleted()) {
+      event->set_type(etcdserverpb::Event::DELETE);
+      event->mutable_kv()->set_key(change.key);
+      event->mutable_kv()->set_mod_revision(static_cast<std::int64_t>(change.revision));
+    } else {
+      Fill(std::move(change), event->mutable_kv());
+    }
   }
-  etcdserverpb::Event* const event = message->add_events();
-  if (change.deleted()) {
-    event->set_type(etcdserverpb::Event::DELETE);
-    event->mutable_kv()->set_key(change.key);
-    event->mutable_kv()->set_mod_revision(static_cast<std::int64_t>(change.revision));
-  } else {
-    Fill(change, event->mutable_kv());
-  }
-  if (!request_.prev_kv()) {
-    return {};
-  }
-  Picture before;
-  Refusal refusal = backend_->Read({.from = change.key,
-                                    .to = api::KeyAfter(change.key),
-                                    .stale = true,
-                                    .view = api::View::kAt,
-                                    .revision = change.revision - 1},
-                                   &before);
-  if (!before.entries.empty()) {
-    Fill(before.entries.front(), event->mutable_prev_kv());
-  }
-  return refusal.code == GrpcCode::kOutOfRange ? Refusal{} : refusal;  // it was compacted
+  return message;
 }
 
 }  // namespace cairn::door::etcd

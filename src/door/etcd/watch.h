@@ -1,38 +1,56 @@
 #pragma once
-// One watch of etcd's API: what changes in a range of keys, from a revision on, as messages. It knows
-// nothing of the connection that they go to.
+// One watch of etcd's API: its op, and the translation of the op's changes into events. The stream that
+// it belongs to (watch_stream.h) decides when it runs and what is sent.
 
-#include "door/etcd/backend.h"
-#include "door/etcd/refusal.h"
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "door/task.h"
+#include "net/http/loop.h"
+#include "ops/watch.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::door::etcd {
 
-class Watch {
- public:
-  /// The backend must outlive this object.
-  Watch(Backend* backend, etcdserverpb::WatchCreateRequest request)
-      : backend_(backend), request_(std::move(request)) {}
+/// Translates a request that arrives when the store is at `now`. Returns why no watch can be created, or
+/// an empty text.
+[[nodiscard]] std::string Translate(const etcdserverpb::WatchCreateRequest& request, Revision now,
+                                    ops::WatchQuery* query);
 
-  /// Fills the first message, which says that the watch was created, or why it was not (`canceled`).
-  Refusal Begin(etcdserverpb::WatchResponse* message);
-  /// Waits for changes, a second at most. A message without a header says that there were none. All
-  /// changes of a revision are in one message. The last one of a watch whose changes were compacted is
-  /// `canceled`. Requires: no message has canceled the watch.
-  Refusal Next(etcdserverpb::WatchResponse* message);
+struct Watch {
+  enum class State : std::uint8_t {
+    kAsking,   ///< The op runs.
+    kPausing,  ///< For its pace (pace.h).
+    kResting,  ///< Until the stream has reported progress.
+    kStalled,  ///< Until the client has room.
+  };
 
-  /// All changes up to this revision are in messages.
-  [[nodiscard]] Revision revision() const { return call_.revision; }
+  /// The query is that of Translate.
+  Watch(Runner* runner, CallerPtr caller, const etcdserverpb::WatchCreateRequest& request,
+        const ops::WatchQuery& query);
 
- private:
-  /// Fills the message that ends the watch.
-  Refusal Lose(etcdserverpb::WatchResponse* message);
-  Refusal Add(const api::Entry& change, etcdserverpb::WatchResponse* message);
+  /// Consumes the op's output, and returns the events up to revision `last` that pass the filters. As in
+  /// etcd, an event has no previous value from below the revision `compacted`.
+  [[nodiscard]] etcdserverpb::WatchResponse TakeEvents(Revision last, Revision compacted);
+  /// Whether the output is the beginning of a revision that takes several outputs, and nothing else.
+  [[nodiscard]] bool BeginsLargeRevision();
+  /// The running op waits no longer for changes.
+  void Hurry();
 
-  Backend* backend_;
-  etcdserverpb::WatchCreateRequest request_;
-  api::RangeCall call_;
-  Micros last_message_ = 0;
+  const std::int64_t id;
+  const bool wants_puts;
+  const bool wants_deletes;
+  const bool wants_progress;
+  const bool takes_fragments;
+
+  Revision revision;  ///< All events up to this revision were sent.
+  State state = State::kAsking;
+  std::size_t grant = 0;  ///< The stream has reserved so many bytes for the next message.
+  Micros last_message = net::http::Loop::now();
+  ops::Watch op;
+  Task task;
+  net::http::Loop::Timer pause;
 };
 
 }  // namespace cairn::door::etcd

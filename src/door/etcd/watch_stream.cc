@@ -1,216 +1,381 @@
 #include "door/etcd/watch_stream.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
-#include "door/etcd/message_wire.h"
+#include "common/limits.h"
 
 namespace cairn::door::etcd {
 namespace {
 
-using etcdserverpb::WatchResponse;
+using net::http::Loop;
 
-// Messages beyond this size go in parts, if the client wants that.
-constexpr std::size_t kPartBytes = std::size_t{3} << 19U;
-constexpr std::size_t kMostWatches = 5'000;
+constexpr std::size_t kMostWatchesOfAStream = 5'000;
+constexpr std::size_t kMostWatchesOfAPort = 20'000;
+// A larger message needs a reservation.
+constexpr std::size_t kSmallMessageBytes = 64 * 1024;
+// So much is written before the client must have read it.
+constexpr std::size_t kBatchBytes = 256 * 1024;
+// One read: its last change may exceed the bound by a value and a previous value.
+constexpr std::size_t kOneReadBytes = kMaxRangeBytes + 2 * kMaxValueBytes;
+// A watch with `progress_notify` hears this often how far it has come.
+constexpr Micros kProgressEvery = 600 * kSecond;
+// While a watch catches up, the barrier moves on this often, so that the others get their events.
+constexpr Micros kBarrierTime = kSecond;
 
 }  // namespace
 
-WatchStream::WatchStream(Backend* backend, Dialogues* dialogues,
-                         std::shared_ptr<const api::Caller> caller, std::shared_ptr<GrpcCall> call,
-                         bool needs_leader)
-    : backend_(backend),
-      dialogues_(dialogues),
-      caller_(std::move(caller)),
-      call_(std::move(call)),
-      needs_leader_(needs_leader) {}
+WatchStream::WatchStream(Port* port, std::shared_ptr<Channel> channel)
+    : port_(port), channel_(std::move(channel)) {}
 
-void WatchStream::Receive(GrpcMessage message) {
-  waiting_.push_back(std::move(message));
-  Serve();
+void WatchStream::Receive(Incoming request) {
+  requests_.push_back(std::move(request));
+  Advance();
 }
 
 void WatchStream::Cancel() {
-  is_over_ = true;
-  waiting_.clear();
+  if (!std::exchange(is_over_, true)) {
+    port_->watches.count -= watches_.size();
+  }
+  large_.reset();
+  barrier_.reset();
   watches_.clear();
+  requests_.clear();
+  retry_.Cancel();
+  barrier_timer_.Cancel();
 }
 
-void WatchStream::End(const Refusal& refusal) {
+void WatchStream::End(const Refusal& status) {
   Cancel();
-  call_->End(StatusOf(refusal), std::nullopt);
+  channel_->End(status);
 }
 
-void WatchStream::Serve() {
-  while (!is_busy_ && !waiting_.empty()) {
-    etcdserverpb::WatchRequest request;
-    const bool is_whole = ReadMessage(waiting_.front().bytes, &request);
-    waiting_.pop_front();
-    if (!is_whole) {
-      return End(Refuse(GrpcCode::kInvalidArgument, "can't read the request"));
-    }
-    const Id canceled = request.cancel_request().watch_id();
-    if (request.has_create_request()) {
-      Create(request.create_request());
-    } else if (request.has_progress_request()) {
-      AnswerNow(std::nullopt);
-    } else if (watches_.erase(canceled) > 0) {
-      AnswerNow(canceled);
-    }
+Revision WatchStream::StoreRevision() const { return port_->bridge().facts().revision; }
+
+void WatchStream::Send(Id id, Revision revision, Response* message) {
+  port_->Head(revision, message->mutable_header());
+  message->set_watch_id(id);
+  written_ += message->ByteSizeLong();
+  channel_->Send(*message);
+  if (message->canceled() && channel_->context().is_gateway) {
+    End({});  // It has one watch.
   }
 }
 
-void WatchStream::AnswerNow(std::optional<Id> canceled) {
-  is_busy_ = true;
-  const auto message = std::make_shared<WatchResponse>();
-  dialogues_->Begin(
-      caller_, [this, message] { return backend_->HeadNow(message->mutable_header()); },
-      [self = shared_from_this(), canceled, message](const Refusal& refusal) {
-        if (!refusal.ok() || self->is_over_) {
-          return self->End(refusal);
-        }
-        if (canceled) {
-          message->set_watch_id(*canceled);
-          message->set_canceled(true);
-          return self->Answer(*message);
-        }
-        self->wanted_ = static_cast<Revision>(message->header().revision());
-        self->is_busy_ = false;
-        self->TellProgress();
-        self->Serve();
-      });
-}
-
-void WatchStream::Answer(const WatchResponse& message) {
-  call_->Write(message.SerializeAsString(), [self = shared_from_this()] {
-    self->is_busy_ = false;
-    self->Serve();
-  });
-}
-
-void WatchStream::Create(etcdserverpb::WatchCreateRequest request) {
-  is_busy_ = true;
-  const bool is_taken = request.watch_id() != 0 && watches_.contains(request.watch_id());
-  while (request.watch_id() == 0 && watches_.contains(next_id_)) {
-    ++next_id_;
-  }
-  const Id id = request.watch_id() == 0 ? next_id_++ : request.watch_id();
-  request.set_watch_id(id);
-  const auto one = std::make_shared<One>(One{id, Watch(backend_, request), request.fragment()});
-  const auto message = std::make_shared<WatchResponse>();
-  dialogues_->Begin(
-      caller_,
-      [one, message] {
-        message->Clear();
-        return one->watch.Begin(message.get());
-      },
-      [self = shared_from_this(), one, message, is_taken](const Refusal& refusal) {
-        if (!refusal.ok() || self->is_over_) {
-          return self->End(refusal);
-        }
-        if (is_taken || self->watches_.size() >= kMostWatches) {
-          message->set_watch_id(-1);
-          message->set_canceled(true);
-          message->set_cancel_reason(is_taken
-                                         ? "mvcc: duplicate watch ID provided on the WatchStream"
-                                         : "mvcc: the stream has too many watches");
-        }
-        const bool is_on = !message->canceled();
-        if (is_on) {
-          self->watches_.emplace(one->id, one);
-        }
-        self->Answer(*message);
-        if (is_on) {
-          self->Follow(one);
-        }
-      });
-}
-
-bool WatchStream::IsOn(const std::shared_ptr<One>& one) const {
-  const auto found = watches_.find(one->id);
-  return found != watches_.end() && found->second == one;
-}
-
-void WatchStream::Follow(const std::shared_ptr<One>& one) {
-  const auto next = std::make_shared<std::optional<Watch>>();
-  const auto message = std::make_shared<WatchResponse>();
-  dialogues_->Begin(
-      caller_,
-      [one, next, message] {
-        message->Clear();
-        return next->emplace(one->watch).Next(message.get());
-      },
-      [self = shared_from_this(), one, next, message](const Refusal& refusal) {
-        if (!self->IsOn(one)) {
-          return;
-        }
-        if (refusal.code == GrpcCode::kPermissionDenied) {
-          return self->Forbid(one->id, refusal);
-        }
-        if (!refusal.ok() || (self->needs_leader_ && !self->backend_->HasLeader())) {
-          return self->End(refusal.ok() ? Refuse(GrpcCode::kUnavailable, "no leader") : refusal);
-        }
-        one->watch = **next;
-        if (message->canceled()) {
-          self->watches_.erase(one->id);
-        }
-        if (message->has_header()) {
-          self->Send(one, message.get());
-        } else {
-          self->Follow(one);
-        }
-        self->TellProgress();
-      });
-}
-
-void WatchStream::Send(const std::shared_ptr<One>& one, WatchResponse* message) {
-  if (one->in_parts && message->ByteSizeLong() > kPartBytes) {
-    auto events = std::move(*message->mutable_events());
-    message->clear_events();
-    message->set_fragment(true);
-    std::size_t bytes = 0;
-    for (etcdserverpb::Event& event : events) {
-      bytes += event.ByteSizeLong();
-      if (bytes > kPartBytes && message->events_size() > 0) {
-        call_->Write(message->SerializeAsString(), nullptr);
-        message->clear_events();
-        bytes = event.ByteSizeLong();
-      }
-      message->add_events()->Swap(&event);
+void WatchStream::Advance() {
+  const auto self = shared_from_this();
+  TellProgress();
+  while (!is_over_ && !requests_.empty() && !yields_ && MaySend(0, 0)) {
+    if (StoreRevision() == 0) {  // The node has not had its first turn.
+      retry_ = port_->bridge().loop().After(ops::kPause, [this] { Advance(); });
+      break;
     }
-    message->set_fragment(false);
+    const Incoming request = std::move(requests_.front());
+    requests_.pop_front();
+    Serve(request);
+    TellProgress();
   }
-  call_->Write(message->SerializeAsString(), [self = shared_from_this(), one] {
-    self->dialogues_->InTurn([self, one] {
-      if (self->IsOn(one)) {
-        self->Follow(one);
-      }
-    });
-  });
+  if (is_over_ || awaits_room_) {
+    return;
+  }
+  std::size_t wanted = large_ && large_->needs_room ? kOneReadBytes : 0;
+  if (!large_ && granted_ == 0) {
+    for (auto next = stalled_.begin(); next != stalled_.end() && wanted < kBatchBytes; ++next) {
+      wanted += next->bytes;
+    }
+  }
+  // A new wait also returns a reservation that was not used.
+  if (wanted > 0 || written_ > 0 || yields_ || (reserves_ && granted_ == 0 && !large_)) {
+    awaits_room_ = true;
+    channel_->AwaitRoom(wanted, [this, wanted] { UseRoom(wanted); });
+  }
 }
 
-void WatchStream::Forbid(Id id, const Refusal& why) {
+void WatchStream::UseRoom(std::size_t reserved) {
+  awaits_room_ = yields_ = false;
+  reserves_ = reserved > 0;
+  written_ = 0;
+  if (large_ && reserved >= kOneReadBytes && std::exchange(large_->needs_room, false)) {
+    Run(large_->watch);
+  }
+  while (!large_ && !stalled_.empty() && stalled_.front().bytes <= reserved) {
+    Watch* const watch = &watches_.at(stalled_.front().id);
+    watch->grant = stalled_.front().bytes;
+    stalled_.pop_front();
+    reserved -= watch->grant;
+    granted_ += watch->grant;
+    Follow(watch, /*at_once=*/true);
+  }
+  Advance();
+}
+
+void WatchStream::Serve(const Incoming& incoming) {
+  etcdserverpb::WatchRequest request;
+  if (const Refusal refusal = channel_->Parse(incoming, &request); !refusal.ok()) {
+    End(refusal);
+  } else if (request.has_create_request()) {
+    Create(request.mutable_create_request());
+  } else if (request.has_progress_request()) {
+    yields_ = true;  // A barrier takes a look at every watch.
+    asked_again_ = barrier_.has_value();
+    if (!barrier_) {
+      SetBarrier(StoreRevision());
+    }
+  } else if (const auto found = watches_.find(request.cancel_request().watch_id());
+             request.has_cancel_request() && found != watches_.end()) {
+    Response message;
+    Remove(&found->second, StoreRevision(), &message);
+  }
+}
+
+void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
+  const Revision now = StoreRevision();
+  if (request->watch_id() == 0) {
+    while (watches_.contains(next_id_)) {
+      ++next_id_;
+    }
+    request->set_watch_id(next_id_++);
+  }
+  const Id id = request->watch_id();
+  ops::WatchQuery query;
+  Response message;
+  message.set_created(true);
+  message.set_cancel_reason(
+      watches_.contains(id) ? "mvcc: duplicate watch ID provided on the WatchStream"
+      : watches_.size() >= kMostWatchesOfAStream    ? "mvcc: the stream has too many watches"
+      : port_->watches.count >= kMostWatchesOfAPort ? "mvcc: the node has too many watches"
+                                                    : Translate(*request, now, &query));
+  if (!message.cancel_reason().empty()) {
+    message.set_canceled(true);
+    return Send(-1, now, &message);
+  }
+  Send(id, now, &message);
+  if (barrier_ && *barrier_ < now) {
+    SetBarrier(now);  // A lower report would make the client resume this watch before its start.
+  }
+  ++port_->watches.count;
+  Follow(&watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
+              .first->second);
+}
+
+void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
+  const Id id = watch->id;
+  if (watch->state == Watch::State::kStalled) {
+    stalled_.erase(std::ranges::find(stalled_, id, &Stalled::id));
+  }
+  granted_ -= watch->grant;
+  behind_.erase(id);
   watches_.erase(id);
-  WatchResponse message;
-  backend_->Head(0, message.mutable_header());
-  message.set_watch_id(id);
-  message.set_canceled(true);
-  message.set_cancel_reason(why.text);
-  call_->Write(message.SerializeAsString(), nullptr);
-  TellProgress();  // It may have waited for this watch.
+  --port_->watches.count;
+  message->set_canceled(true);
+  Send(id, revision, message);
+}
+
+void WatchStream::Follow(Watch* watch, bool at_once) {
+  watch->pause.Cancel();
+  if (barrier_ && watch->revision >= *barrier_) {
+    watch->state = Watch::State::kResting;
+    granted_ -= std::exchange(watch->grant, 0);
+    return;
+  }
+  if (barrier_) {
+    behind_.insert(watch->id);
+  }
+  watch->op.Restart({.revision = watch->revision});
+  if (at_once || barrier_) {
+    watch->op.Hurry();
+  }
+  Run(watch);
+}
+
+void WatchStream::Run(Watch* watch) {
+  watch->state = Watch::State::kAsking;
+  watch->task.Run(&watch->op, [this, watch](Task::Event event) { Take(watch, event); });
+}
+
+void WatchStream::Take(Watch* watch, Task::Event event) {
+  const auto self = shared_from_this();
+  watch->task.Stop();
+  const std::size_t grant = std::exchange(watch->grant, 0);
+  granted_ -= grant;
+  if (channel_->context().needs_leader && !port_->watches.HasLeader()) {
+    End(Refuse(GrpcCode::kUnavailable, "no leader"));
+  } else if (event == Task::Event::kEnd) {
+    TakeFailure(watch, grant);
+  } else if (large_ && large_->watch == watch) {
+    TakeLarge();
+  } else {
+    TakeChanges(watch, grant);
+  }
+  Advance();
+}
+
+void WatchStream::TakeFailure(Watch* watch, std::size_t grant) {
+  const Code code = watch->op.status().code();
+  const Refusal refusal = RefusalOf(watch->op.status());
+  Response message;
+  if (code == Code::kCompacted) {
+    message.set_compact_revision(static_cast<std::int64_t>(watch->op.compacted()));
+  } else if (code == Code::kDenied && !channel_->context().is_gateway) {
+    message.set_cancel_reason(refusal.text);  // The client's other watches go on.
+  } else {
+    return End(refusal);
+  }
+  if (large_ && large_->watch == watch) {
+    End(refusal);  // Its message is incomplete.
+  } else if (const std::size_t bytes = message.ByteSizeLong() + 1; MaySend(bytes, grant)) {
+    Remove(watch, 0, &message);
+  } else {
+    Stall(watch, bytes);
+  }
+}
+
+void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
+  const Revision complete = watch->op.position().revision;
+  const bool is_large = watch->BeginsLargeRevision();
+  if (is_large && !large_ && (!barrier_ || complete < *barrier_)) {
+    return BeginLarge(watch);
+  }
+  const Revision last = std::max(watch->revision, std::min(complete, barrier_.value_or(complete)));
+  Response message = watch->TakeEvents(last, watch->op.compacted());
+  const Micros now = Loop::now();
+  if (message.events().empty() &&
+      (!watch->wants_progress || now - watch->last_message < kProgressEvery)) {
+    Reach(watch, last);
+    return is_large && large_ ? Stall(watch, kBatchBytes) : Follow(watch);
+  }
+  const std::size_t bytes = message.ByteSizeLong() + 1;
+  if (!MaySend(bytes, grant)) {
+    return Stall(watch, bytes);
+  }
+  Send(watch->id, std::min(last, StoreRevision()), &message);
+  Reach(watch, last);
+  watch->last_message = now;
+  const Micros pause = port_->watches.pace.Next(now);
+  if (bytes > kSmallMessageBytes / 2) {
+    Stall(watch, bytes);  // Its next message probably needs a reservation.
+  } else if (pause == 0 || barrier_) {
+    Follow(watch);
+  } else {
+    watch->state = Watch::State::kPausing;
+    watch->pause = port_->bridge().loop().After(pause, [this, watch] { Follow(watch); });
+  }
+}
+
+void WatchStream::BeginLarge(Watch* watch) {
+  watch->revision = watch->op.position().revision;
+  large_ = Large{.watch = watch, .compacted = watch->op.compacted()};
+  if (!watch->takes_fragments || channel_->context().is_gateway) {
+    return TakeLarge();
+  }
+  large_->phase = Large::Phase::kFragments;
+  large_->needs_room = true;
+  watch->op.previous().clear();
+  watch->op.Restart({.revision = watch->revision});
+}
+
+void WatchStream::TakeLarge() {
+  Large& large = *large_;
+  Watch* const watch = large.watch;
+  const Revision revision = watch->revision + 1;
+  const bool is_last = watch->op.position().revision >= revision;
+  Response piece = watch->TakeEvents(revision, large.compacted);
+  bool is_done = is_last;
+  switch (large.phase) {
+    case Large::Phase::kFragments:
+      large.bytes += piece.ByteSizeLong();
+      if (is_last ? large.bytes > 0 : !piece.events().empty()) {
+        piece.set_fragment(!is_last);
+        Send(watch->id, revision, &piece);
+      }
+      break;
+    case Large::Phase::kMeasuring:
+      large.bytes += piece.ByteSizeLong();
+      if (is_last && large.bytes > 0) {
+        Response head;
+        port_->Head(revision, head.mutable_header());
+        head.set_watch_id(watch->id);
+        channel_->Open(head.ByteSizeLong() + large.bytes, nullptr);
+        channel_->Add(head);
+        watch->op.Restart({.revision = watch->revision});
+        large.phase = Large::Phase::kPieces;
+        is_done = false;
+      }
+      break;
+    case Large::Phase::kPieces:
+      large.bytes -= piece.ByteSizeLong();
+      if (is_last && large.bytes != 0) {
+        return End(Refuse(GrpcCode::kUnavailable, "a revision has changed between two reads"));
+      }
+      channel_->Add(piece);
+      if (is_last) {
+        channel_->Close();
+      }
+      break;
+  }
+  if (is_done) {
+    large_.reset();
+    Reach(watch, revision);
+    watch->last_message = Loop::now();
+    Stall(watch, kSmallMessageBytes);
+  } else if (large.phase == Large::Phase::kMeasuring) {
+    Run(watch);
+  } else {
+    large.needs_room = true;
+  }
+}
+
+void WatchStream::Reach(Watch* watch, Revision revision) {
+  watch->revision = revision;
+  if (barrier_ && revision >= *barrier_) {
+    behind_.erase(watch->id);
+  }
+}
+
+bool WatchStream::MaySend(std::size_t bytes, std::size_t grant) const {
+  return !large_ &&
+         ((grant > 0 && bytes <= grant) || (bytes <= kSmallMessageBytes && written_ < kBatchBytes));
+}
+
+void WatchStream::Stall(Watch* watch, std::size_t bytes) {
+  watch->state = Watch::State::kStalled;
+  // More changes may have arrived when it reads again.
+  stalled_.push_back({watch->id, bytes + std::min(bytes, kMaxRangeBytes)});
+}
+
+void WatchStream::SetBarrier(Revision revision) {
+  barrier_ = revision;
+  barrier_timer_ =
+      port_->bridge().loop().After(kBarrierTime, [this] { SetBarrier(StoreRevision()); });
+  for (auto& [id, watch] : watches_) {
+    if (watch.revision >= revision) {
+      continue;
+    }
+    behind_.insert(id);
+    if (watch.state == Watch::State::kAsking) {
+      watch.Hurry();
+    } else if (watch.state != Watch::State::kStalled) {
+      Follow(&watch);
+    }
+  }
 }
 
 void WatchStream::TellProgress() {
-  if (!wanted_ || std::ranges::any_of(watches_, [&](const auto& one) {
-        return one.second->watch.revision() < *wanted_;
-      })) {
-    return;
+  while (barrier_ && behind_.empty() && !large_) {
+    Response message;
+    Send(-1, *std::exchange(barrier_, std::nullopt), &message);
+    barrier_timer_.Cancel();
+    if (std::exchange(asked_again_, false)) {
+      SetBarrier(StoreRevision());
+      continue;
+    }
+    for (auto& [id, watch] : watches_) {
+      if (watch.state == Watch::State::kResting) {
+        Follow(&watch);
+      }
+    }
   }
-  WatchResponse message;
-  backend_->Head(*wanted_, message.mutable_header());
-  message.set_watch_id(-1);
-  call_->Write(message.SerializeAsString(), nullptr);
-  wanted_.reset();
 }
 
 }  // namespace cairn::door::etcd

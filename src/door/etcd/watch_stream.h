@@ -1,73 +1,109 @@
 #pragma once
-// A stream of etcd's API with any number of watches. Everything runs on the thread of the gRPC server, and
-// no watch needs one of its own.
+// A stream of etcd's API with any number of watches, over gRPC or the gateway.
+//
+// Memory. The stream holds no events. A message for which the client has no room is dropped, and its watch
+// reads it again when room is reserved. A revision that takes several reads goes in fragments if the client
+// accepts them. Otherwise it is read twice: to measure it, and to send it as one message in pieces.
+//
+// Progress. A client resumes every watch after the revision of a progress report, so the report must lie
+// neither below an event that was sent nor above one that is still to come. A request for progress therefore
+// sets a barrier at the store's revision. The watches that are behind it catch up without waiting for
+// changes, and no watch sends an event beyond it until the report is out.
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
-#include "api/permission.h"
-#include "door/etcd/dialogues.h"
+#include "door/etcd/channel.h"
+#include "door/etcd/port.h"
 #include "door/etcd/watch.h"
-#include "door/grpc/grpc_call.h"
 
 namespace cairn::door::etcd {
 
-[[nodiscard]] inline GrpcStatus StatusOf(const Refusal& refusal) {
-  return {static_cast<int>(refusal.code), refusal.text};
-}
-
-class WatchStream final : public GrpcReceiver, public std::enable_shared_from_this<WatchStream> {
+class WatchStream final : public Receiver, public std::enable_shared_from_this<WatchStream> {
  public:
-  /// Backend and dialogues must outlive all calls. `needs_leader`: the stream ends when the node knows of
-  /// no leader, so that the client goes elsewhere.
-  WatchStream(Backend* backend, Dialogues* dialogues, std::shared_ptr<const api::Caller> caller,
-              std::shared_ptr<GrpcCall> call, bool needs_leader);
+  /// The port must outlive the call.
+  WatchStream(Port* port, std::shared_ptr<Channel> channel);
+  ~WatchStream() override { Cancel(); }
 
-  void Receive(GrpcMessage message) override;
+  void Receive(Incoming request) override;
   /// Watches go on.
   void ReceiveEnd() override {}
   void Cancel() override;
 
  private:
   using Id = std::int64_t;
-  struct One {
-    Id id;
-    Watch watch;
-    bool in_parts;  ///< The client takes the changes of a revision in several messages.
+  using Response = etcdserverpb::WatchResponse;
+  /// A watch that waits for room for so many bytes.
+  struct Stalled {
+    Id id = 0;
+    std::size_t bytes = 0;
   };
-  using Message = std::shared_ptr<etcdserverpb::WatchResponse>;
+  /// A revision that takes several reads. Nothing else is sent meanwhile.
+  struct Large {
+    enum class Phase : std::uint8_t { kFragments, kMeasuring, kPieces };
 
-  /// Serves the next requests, if it is their turn: clients match the answers by their order.
-  void Serve();
-  /// Says that a watch is canceled, or how far all of them are.
-  void AnswerNow(std::optional<Id> canceled);
-  void Create(etcdserverpb::WatchCreateRequest request);
-  /// Answers a request, and goes on with the next one.
-  void Answer(const etcdserverpb::WatchResponse& message);
-  [[nodiscard]] bool IsOn(const std::shared_ptr<One>& one) const;
-  /// Sends the next changes, and so on.
-  void Follow(const std::shared_ptr<One>& one);
-  void Send(const std::shared_ptr<One>& one, etcdserverpb::WatchResponse* message);
-  /// The client may not see these keys. Its other watches go on.
-  void Forbid(Id id, const Refusal& why);
-  /// Says how far all watches are, if somebody has asked and they are far enough.
+    Watch* watch = nullptr;
+    Phase phase = Phase::kMeasuring;
+    Revision compacted = 0;  // at its beginning, so that both readings give the same events
+    std::size_t bytes = 0;   // of the events that were measured, and are not yet sent
+    bool needs_room = false;
+  };
+
+  /// Does what has become possible. Every callback ends with it.
+  void Advance();
+  void UseRoom(std::size_t reserved);
+  void Serve(const Incoming& incoming);
+  void Create(etcdserverpb::WatchCreateRequest* request);
+  /// Removes the watch, and sends its last message.
+  void Remove(Watch* watch, Revision revision, Response* message);
+
+  /// Reads the changes after those that the watch has sent.
+  void Follow(Watch* watch, bool at_once = false);
+  void Run(Watch* watch);
+  void Take(Watch* watch, Task::Event event);
+  void TakeFailure(Watch* watch, std::size_t grant);
+  void TakeChanges(Watch* watch, std::size_t grant);
+  void BeginLarge(Watch* watch);
+  void TakeLarge();
+  /// The watch has sent all events up to this revision.
+  void Reach(Watch* watch, Revision revision);
+  [[nodiscard]] bool MaySend(std::size_t bytes, std::size_t grant) const;
+  /// The watch goes on when there is room for a message of about this size.
+  void Stall(Watch* watch, std::size_t bytes);
+
+  void SetBarrier(Revision revision);
+  /// Reports progress if all watches have reached the barrier.
   void TellProgress();
-  void End(const Refusal& refusal);
 
-  Backend* const backend_;
-  Dialogues* const dialogues_;
-  const std::shared_ptr<const api::Caller> caller_;
-  const std::shared_ptr<GrpcCall> call_;
-  const bool needs_leader_;
-  std::deque<GrpcMessage> waiting_;  // requests
-  bool is_busy_ = false;             // with one of them
+  [[nodiscard]] Revision StoreRevision() const;
+  void Send(Id id, Revision revision, Response* message);
+  void End(const Refusal& status);
+
+  Port* const port_;
+  const std::shared_ptr<Channel> channel_;
   bool is_over_ = false;
-  std::map<Id, std::shared_ptr<One>> watches_;
+  std::deque<Incoming> requests_;
+  bool yields_ = false;  // the next request waits for a later turn
+  net::http::Loop::Timer retry_;
+  std::map<Id, Watch> watches_;
   Id next_id_ = 0;
-  std::optional<Revision> wanted_;  // what TellProgress waits for
+
+  std::size_t written_ = 0;  // bytes since the client last had room
+  std::size_t granted_ = 0;  // the sum of Watch::grant
+  bool awaits_room_ = false;
+  bool reserves_ = false;  // the last wait has reserved memory
+  std::deque<Stalled> stalled_;
+  std::optional<Large> large_;
+
+  std::optional<Revision> barrier_;
+  std::set<Id> behind_;       // the watches that have not reached it
+  bool asked_again_ = false;  // for progress, after the barrier was set
+  net::http::Loop::Timer barrier_timer_;
 };
 
 }  // namespace cairn::door::etcd

@@ -1,22 +1,25 @@
 #include "door/etcd/writes.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "api/transaction_format.h"
+#include "api/transaction.h"
 #include "common/limits.h"
 #include "door/etcd/keys.h"
-#include "door/etcd/script.h"
 #include "door/etcd/txn_response.h"
-#include "system/clock.h"
+#include "ops/delete_range.h"
+#include "ops/transact.h"
 
 namespace cairn::door::etcd {
 namespace {
 
-using etcdserverpb::RequestOp;
-using Operations = google::protobuf::RepeatedPtrField<RequestOp>;
+/// What the lists of one transaction share, wherever they stand.
+struct Translation {
+  /// Comparisons and operations that may still come. Each of the three outermost lists has its own limit.
+  int left = 3 * static_cast<int>(kMaxTxnOperations);
+  std::vector<ops::Shape> shapes = {};  ///< Of the ranges so far.
+};
 
 Refusal Invalid(const std::string& why) { return Refuse(GrpcCode::kInvalidArgument, why); }
 Refusal TooMany() { return Invalid("too many operations in txn request"); }
@@ -63,69 +66,64 @@ Refusal TranslateCompare(const etcdserverpb::Compare& from, api::Compare* to) {
   return {};
 }
 
-Refusal TranslatePut(const etcdserverpb::PutRequest& from, api::TxnPut* to) {
+Refusal CheckPut(const etcdserverpb::PutRequest& put) {
   api::KeySpan span;
-  if (Refusal refusal = SpanOf(from.key(), {}, &span); !refusal.ok()) {
+  if (Refusal refusal = SpanOf(put.key(), {}, &span); !refusal.ok()) {
     return refusal;
   }
-  if (from.ignore_value() && !from.value().empty()) {
+  if (put.ignore_value() && !put.value().empty()) {
     return Invalid("value is provided");
   }
-  if (from.ignore_lease() && from.lease() != 0) {
+  if (put.ignore_lease() && put.lease() != 0) {
     return Invalid("lease is provided");
   }
-  if (from.value().size() > kMaxValueBytes) {
-    return TooLarge();
-  }
-  *to = {.key = span.from,
-         .value = from.value(),
-         .lease = static_cast<std::uint64_t>(from.lease()),
-         .previous = from.prev_kv(),
-         .keep_value = from.ignore_value(),
-         .keep_lease = from.ignore_lease()};
-  return {};
+  return put.value().size() > kMaxValueBytes ? TooLarge() : Refusal();
 }
 
-Refusal TranslateGet(const etcdserverpb::RangeRequest& from, api::TxnGet* to) {
-  // Sorted, filtered and cut to its limit is the answer.
-  to->keys_only = from.keys_only() && from.sort_target() != etcdserverpb::RangeRequest::VALUE;
-  to->count_only = from.count_only();
-  to->revision = static_cast<Revision>(std::max<std::int64_t>(from.revision(), 0));
-  return SpanOf(from.key(), from.range_end(), &to->keys);
+api::TxnPut PutOf(const etcdserverpb::PutRequest& put) {
+  return {.key = put.key(),
+          .value = put.value(),
+          .lease = static_cast<std::uint64_t>(put.lease()),
+          .previous = put.prev_kv(),
+          .keep_value = put.ignore_value(),
+          .keep_lease = put.ignore_lease()};
 }
 
-/// `left`: comparisons and operations that may still come, wherever they stand.
-Refusal TranslateLists(const etcdserverpb::TxnRequest& from, int* left, api::Transaction* to);
+Refusal TranslateLists(const etcdserverpb::TxnRequest& from, Translation* all,
+                       api::Transaction* to);
 
-Refusal TranslateOperation(const RequestOp& from, int* left, std::vector<api::TxnOperation>* to) {
-  Refusal refusal;
+Refusal TranslateOperation(const etcdserverpb::RequestOp& from, Translation* all,
+                           api::TxnOperation* to) {
   if (from.has_request_put()) {
-    refusal =
-        TranslatePut(from.request_put(), &std::get<api::TxnPut>(to->emplace_back(api::TxnPut())));
-  } else if (from.has_request_range()) {
-    refusal =
-        TranslateGet(from.request_range(), &std::get<api::TxnGet>(to->emplace_back(api::TxnGet())));
-  } else if (from.has_request_delete_range()) {
-    const auto& del = from.request_delete_range();
-    auto& into = std::get<api::TxnDelete>(to->emplace_back(api::TxnDelete()));
-    into.previous = del.prev_kv();
-    refusal = SpanOf(del.key(), del.range_end(), &into.keys);
-  } else if (from.has_request_txn()) {
-    refusal = TranslateLists(from.request_txn(), left,
-                             &std::get<api::Transaction>(to->emplace_back(api::Transaction())));
-  } else {
-    refusal = Invalid("key not found");
+    *to = PutOf(from.request_put());
+    return CheckPut(from.request_put());
   }
-  return refusal;
+  if (from.has_request_range()) {
+    const auto& range = from.request_range();
+    auto& get = to->emplace<api::TxnGet>();
+    get.revision = NotNegative(range.revision());
+    all->shapes.push_back(ShapeOf(range));
+    return SpanOf(range.key(), range.range_end(), &get.keys);
+  }
+  if (from.has_request_delete_range()) {
+    const auto& range = from.request_delete_range();
+    auto& del = to->emplace<api::TxnDelete>();
+    del.previous = range.prev_kv();
+    return SpanOf(range.key(), range.range_end(), &del.keys);
+  }
+  return from.has_request_txn()
+             ? TranslateLists(from.request_txn(), all, &to->emplace<api::Transaction>())
+             : Invalid("key not found");
 }
 
-Refusal TranslateLists(const etcdserverpb::TxnRequest& from, int* left, api::Transaction* to) {
+Refusal TranslateLists(const etcdserverpb::TxnRequest& from, Translation* all,
+                       api::Transaction* to) {
   constexpr int kMost = kMaxTxnOperations;
   if (from.compare_size() > kMost || from.success_size() > kMost || from.failure_size() > kMost) {
     return TooMany();
   }
-  *left -= from.compare_size() + from.success_size() + from.failure_size();
-  if (*left < 0) {
+  all->left -= from.compare_size() + from.success_size() + from.failure_size();
+  if (all->left < 0) {
     return TooMany();
   }
   for (const etcdserverpb::Compare& compare : from.compare()) {
@@ -135,8 +133,9 @@ Refusal TranslateLists(const etcdserverpb::TxnRequest& from, int* left, api::Tra
   }
   for (const auto& [operations, branch] :
        {std::pair(&from.success(), &to->then), std::pair(&from.failure(), &to->otherwise)}) {
-    for (const RequestOp& operation : *operations) {
-      if (Refusal refusal = TranslateOperation(operation, left, branch); !refusal.ok()) {
+    for (const etcdserverpb::RequestOp& operation : *operations) {
+      if (Refusal refusal = TranslateOperation(operation, all, &branch->emplace_back());
+          !refusal.ok()) {
         return refusal;
       }
     }
@@ -146,117 +145,70 @@ Refusal TranslateLists(const etcdserverpb::TxnRequest& from, int* left, api::Tra
 
 }  // namespace
 
-Refusal Translate(const etcdserverpb::TxnRequest& request, api::Transaction* transaction) {
-  int left =
-      3 * static_cast<int>(kMaxTxnOperations);  // each of the outermost lists has so many at most
-  if (Refusal refusal = TranslateLists(request, &left, transaction); !refusal.ok()) {
+Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
+              etcdserverpb::TxnResponse* /*response*/) {
+  api::Transaction transaction;
+  Translation all;
+  if (Refusal refusal = TranslateLists(request, &all, &transaction); !refusal.ok()) {
     return refusal;
   }
-  if (api::CountOf(*transaction) > kMaxTxnOperations) {
+  if (api::CountOf(transaction) > kMaxTxnOperations) {
     return TooMany();
   }
-  return api::WritesTwice(transaction->then, true) || api::WritesTwice(transaction->otherwise, true)
-             ? Invalid("duplicate key given in txn request")
-             : Refusal();
+  if (api::WritesTwice(transaction.then, true) || api::WritesTwice(transaction.otherwise, true)) {
+    return Invalid("duplicate key given in txn request");
+  }
+  auto* const op =
+      job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
+  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+    if (stage == Job::Stage::kHead) {
+      auto* const head = outline->Piece<etcdserverpb::TxnResponse>();
+      job->Head(op->answer().revision, head->mutable_header());
+      head->set_succeeded(op->succeeded());
+    } else if (stage == Job::Stage::kOutput) {
+      AddResult(op->piece(), &op->entries(), outline);
+    }
+  });
 }
 
-Refusal Serve(Backend* backend, const etcdserverpb::TxnRequest& request,
-              etcdserverpb::TxnResponse* response) {
+Refusal Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResponse* response) {
+  if (Refusal refusal = CheckPut(request); !refusal.ok()) {
+    return refusal;
+  }
+  if (request.lease() == 0 && !request.prev_kv() && !request.ignore_value() &&
+      !request.ignore_lease()) {
+    return job->Write(Op::kPut, std::move(*request.mutable_key()),
+                      std::move(*request.mutable_value()), response->mutable_header());
+  }
   api::Transaction transaction;
-  api::Answer answer;
-  Refusal refusal = Translate(request, &transaction);
-  refusal = refusal.ok() ? backend->Write(Op::kTxn, api::EncodeTransaction(transaction), &answer)
-                         : refusal;
-  if (!refusal.ok()) {
-    return refusal;
-  }
-  Result<api::TxnResult> result = api::DecodeResult(answer.value);
-  if (!result.ok()) {
-    return Doubtful();  // it was applied, and its results are forgotten
-  }
-  backend->Head(answer.revision, response->mutable_header());
-  return FillResponse(backend, answer.revision, std::move(result).value(), request, response);
-}
-
-Refusal Serve(Backend* backend, const etcdserverpb::PutRequest& request,
-              etcdserverpb::PutResponse* response) {
-  api::TxnPut put;
-  if (Refusal refusal = TranslatePut(request, &put); !refusal.ok()) {
-    return refusal;
-  }
-  if (put.lease == 0 && !put.previous && !put.keep_value && !put.keep_lease) {
-    api::Answer answer;
-    Refusal refusal = backend->Write(Op::kPut, std::move(put.value), &answer, std::move(put.key));
-    backend->Head(answer.revision, response->mutable_header());
-    return refusal;
-  }
-  etcdserverpb::TxnRequest txn;
-  *txn.add_success()->mutable_request_put() = request;
-  etcdserverpb::TxnResponse done;
-  Refusal refusal = Serve(backend, txn, &done);
-  if (refusal.ok()) {
-    *response = done.responses(0).response_put();
-    *response->mutable_header() = done.header();
-  }
-  return refusal;
-}
-
-namespace {
-
-Refusal DeleteAtOnce(Backend* backend, const etcdserverpb::DeleteRangeRequest& request,
-                     etcdserverpb::DeleteRangeResponse* response) {
-  etcdserverpb::TxnRequest txn;
-  *txn.add_success()->mutable_request_delete_range() = request;
-  etcdserverpb::TxnResponse done;
-  Refusal refusal = Serve(backend, txn, &done);
-  if (refusal.ok()) {
-    *response = done.responses(0).response_delete_range();
-    *response->mutable_header() = done.header();
-  }
-  return refusal;
-}
-
-/// Deletes more than one transaction may, in parts. Each has a revision of its own. When the client has
-/// surely given up, it ends: keys that come later are not meant.
-Refusal DeleteInParts(Backend* backend, const etcdserverpb::DeleteRangeRequest& request,
-                      etcdserverpb::DeleteRangeResponse* response) {
-  etcdserverpb::DeleteRangeRequest rest = request;
-  std::int64_t deleted = 0;
-  const Micros until = system::MonotonicNow() + kAnswerTime;
-  while (system::MonotonicNow() < until) {
-    api::KeySpan span;
-    api::RangePart part;
-    Refusal refusal = SpanOf(rest.key(), rest.range_end(), &span);
-    refusal =
-        refusal.ok()
-            ? backend->Get(api::RangeCall{.from = span.from, .to = EndOf(span), .keys_only = true},
-                           &part)
-            : refusal;
-    etcdserverpb::DeleteRangeRequest next = rest;
-    next.set_range_end(part.next.empty() ? rest.range_end() : part.next);
-    refusal = refusal.ok() ? DeleteAtOnce(backend, next, response) : refusal;
-    if (!refusal.ok()) {
-      return deleted > 0 ? Doubtful() : refusal;
+  transaction.then.emplace_back(PutOf(request));
+  auto* const op = job->Make<ops::Transact>(job->session(), std::move(transaction));
+  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+    auto* const piece = outline->Piece<etcdserverpb::PutResponse>();
+    if (stage == Job::Stage::kHead) {
+      job->Head(op->answer().revision, piece->mutable_header());
+    } else if (stage == Job::Stage::kOutput && !op->entries().empty()) {
+      Fill(std::move(op->entries().front()), piece->mutable_prev_kv());
     }
-    deleted += response->deleted();
-    if (part.next.empty()) {
-      response->set_deleted(deleted);
-      return {};
-    }
-    rest.set_key(part.next);
-  }
-  return Doubtful();
+  });
 }
 
-}  // namespace
-
-Refusal Serve(Backend* backend, const etcdserverpb::DeleteRangeRequest& request,
-              etcdserverpb::DeleteRangeResponse* response) {
-  Refusal refusal = DeleteAtOnce(backend, request, response);
-  if (refusal.text != TooLarge().text || request.range_end().empty() || request.prev_kv()) {
+Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
+              etcdserverpb::DeleteRangeResponse* /*response*/) {
+  api::TxnDelete what{.previous = request.prev_kv()};
+  if (Refusal refusal = SpanOf(request.key(), request.range_end(), &what.keys); !refusal.ok()) {
     return refusal;
   }
-  return Script::MayWait() ? DeleteInParts(backend, request, response) : TooBusy();
+  auto* const op = job->Make<ops::DeleteRange>(job->session(), std::move(what));
+  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+    auto* const piece = outline->Piece<etcdserverpb::DeleteRangeResponse>();
+    if (stage == Job::Stage::kHead) {
+      job->Head(op->answer().revision, piece->mutable_header());
+      piece->set_deleted(static_cast<std::int64_t>(op->deleted()));
+    } else if (stage == Job::Stage::kOutput) {
+      Fill(&op->entries(), piece->mutable_prev_kvs());
+    }
+  });
 }
 
 }  // namespace cairn::door::etcd

@@ -1,22 +1,17 @@
 #pragma once
-// Puts, deletes and transactions of etcd's API. Each of them is one transaction of cairn
-// (api/transaction.h).
+// Puts, deletes and transactions of etcd's API. They refuse what etcd refuses.
 
-#include "api/transaction.h"
-#include "door/etcd/backend.h"
+#include "door/etcd/job.h"
 #include "door/etcd/refusal.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::door::etcd {
 
-/// Refuses what etcd refuses.
-Refusal Translate(const etcdserverpb::TxnRequest& request, api::Transaction* transaction);
-
-Refusal Serve(Backend* backend, const etcdserverpb::TxnRequest& request,
+Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
               etcdserverpb::TxnResponse* response);
-Refusal Serve(Backend* backend, const etcdserverpb::PutRequest& request,
-              etcdserverpb::PutResponse* response);
-Refusal Serve(Backend* backend, const etcdserverpb::DeleteRangeRequest& request,
+/// Takes the key and the value out of the request.
+Refusal Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResponse* response);
+Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
               etcdserverpb::DeleteRangeResponse* response);
 
 }  // namespace cairn::door::etcd

@@ -2,74 +2,51 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
-#include <thread>
-
-#include "tests/door/etcd/memory_node.h"
-#include "tests/door/http/http_client.h"
+#include "tests/door/etcd/open_door.h"
+#include "tests/net/http/test_client.h"
 
 namespace cairn::door {
 namespace {
 
-using testing::HttpClient;
+using net::http::testing::TestClient;
 
-/// A door, and a loop that answers its calls.
 class EtcdDoorTest : public ::testing::Test {
  protected:
-  EtcdDoorTest()
-      : port_(net::testing::FreePort()),
-        door_(etcd::testing::MemoryNode::FactsForTests(), {"127.0.0.1", port_},
-              [](const std::string& line) { ADD_FAILURE() << line; }),
-        loop_([this] {
-          while (!over_) {
-            if (auto call = door_.Next()) {
-              door_.Reply(call->address, *node_.Answer(call->body));
-            }
-          }
-        }) {}
-  ~EtcdDoorTest() override {
-    over_ = true;
-    loop_.join();
-  }
-
   static std::string Request(const std::string& path, const std::string& body) {
     return "POST " + path +
            " HTTP/1.1\r\nHost: any\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
            body;
   }
 
-  std::uint16_t port_;
-  etcd::testing::MemoryNode node_;
-  EtcdDoor door_;
-  std::atomic<bool> over_ = false;
-  std::thread loop_;
+  etcd::testing::OpenDoor door_;
 };
 
 TEST_F(EtcdDoorTest, AWatchIsAStreamOfChunksWithADocumentEach) {
-  HttpClient watcher(port_);
-  watcher.Send(Request("/v3/watch", R"({"create_request":{"key":"YQ=="}})"));
-  const std::string head = watcher.ReadUntil("\"created\":true}}\n\r\n");
+  TestClient watcher(door_.port(), {});
+  watcher.SendRaw(Request("/v3/watch", R"({"create_request":{"key":"YQ=="}})"));
+  const std::string head = watcher.ReadRaw("\"created\":true}}\n\r\n");
   EXPECT_NE(head.find("Transfer-Encoding: chunked\r\n"), std::string::npos) << head;
   EXPECT_EQ(head.find("Content-Length"), std::string::npos) << head;
 
-  HttpClient writer(port_);
-  writer.Send(Request("/v3/kv/put", R"({"key":"YQ==","value":"MQ=="})")).ReadUntil("}}");
-  const std::string event = watcher.ReadUntil("}\n\r\n");
+  TestClient writer(door_.port(), {});
+  writer.SendRaw(Request("/v3/kv/put", R"({"key":"YQ==","value":"MQ=="})")).ReadRaw("}}");
+  const std::string event = watcher.ReadRaw("}\n\r\n");
   const std::size_t line = event.find("\r\n");
   EXPECT_EQ(std::stoul(event.substr(0, line), nullptr, 16), event.size() - line - 4) << event;
   EXPECT_NE(event.find(R"("events":[{"kv":{"key":"YQ==")"), std::string::npos) << event;
 }
 
 TEST_F(EtcdDoorTest, AConnectionGoesOnAfterAStreamThatEnds) {
-  HttpClient client(port_);
-  const std::string reply =
-      client.Send(Request("/v3/lease/keepalive", R"({"ID":5})")).ReadUntil("\r\n0\r\n\r\n");
-  EXPECT_NE(reply.find("{\"result\":"), std::string::npos) << reply;
+  TestClient client(door_.port(), {});
+  const std::string reply = client.SendRaw(Request("/v3/lease/keepalive", R"({"ID":5}{"ID":6})"))
+                                .ReadRaw("\r\n0\r\n\r\n");
+  EXPECT_NE(reply.find("\r\n{\"result\":"), std::string::npos) << reply;
+  EXPECT_NE(reply.find("\"5\"}}\n\r\n"), std::string::npos) << "a chunk for each document";
   // A body of unknown length, as some clients send it.
-  client.Send(
+  client.SendRaw(
       "POST /v3/kv/range HTTP/1.1\r\nHost: any\r\nTransfer-Encoding: chunked\r\n\r\n"
       "8\r\n{\"key\":\"\r\n6\r\nYQ==\"}\r\n0\r\n\r\n");
-  EXPECT_NE(client.ReadUntil("}}").find("200 OK"), std::string::npos);
+  EXPECT_NE(client.ReadRaw("}}").find("200 OK"), std::string::npos);
 }
 
 }  // namespace

@@ -1,16 +1,17 @@
-#include "door/etcd/gateway.h"
-
 #include <gtest/gtest.h>
 
 #include <vector>
 
-#include "tests/door/etcd/memory_node.h"
+#include "tests/door/etcd/open_door.h"
+#include "tests/net/http/test_client.h"
 #include "text/json.h"
 
 namespace cairn::door::etcd {
 namespace {
 
+using net::http::testing::TestClient;
 using text::Json;
+using HttpReply = TestClient::Answer;
 
 // Keys and values as base64.
 constexpr char kA[] = "YQ==";
@@ -21,10 +22,11 @@ constexpr char k1[] = "MQ==";
 constexpr char k2[] = "Mg==";
 constexpr char kToTheEnd[] = "AA==";
 
-class GatewayTest : public ::testing::Test {
+/// The parameter says whether the client speaks HTTP/2.
+class GatewayTest : public ::testing::TestWithParam<bool> {
  protected:
   HttpReply Post(const std::string& path, const std::string& body) {
-    return gateway_.Serve({.method = "POST", .path = path, .body = body});
+    return client_.Ask("POST", path, {}, body);
   }
   /// The answer to a request that is served, without its header; `revision_` has that of the header.
   Json Ask(const std::string& path, const Json& request) {
@@ -52,13 +54,15 @@ class GatewayTest : public ::testing::Test {
     Ask("kv/deleterange", {{"key", kD}});
   }
 
-  testing::MemoryNode node_;
-  Backend backend_{testing::MemoryNode::FactsForTests(), node_.AsAsk()};
-  Gateway gateway_{&backend_};
+  testing::OpenDoor door_;
+  TestClient client_{door_.port(), {.http2 = GetParam()}};
   std::string revision_;
 };
 
-TEST_F(GatewayTest, AnswersHaveTheFormThatClientsKnow) {
+INSTANTIATE_TEST_SUITE_P(Both, GatewayTest, ::testing::Bool(),
+                         [](const auto& one) { return one.param ? "Http2" : "Http1"; });
+
+TEST_P(GatewayTest, AnswersHaveTheFormThatClientsKnow) {
   EXPECT_EQ(Ask("kv/put", {{"key", kA}, {"value", k1}}), Json::object());
   EXPECT_EQ(revision_, "2");
   EXPECT_EQ(Ask("kv/range", {{"key", kA}, {"unknown", 1}}).dump(),
@@ -73,12 +77,13 @@ TEST_F(GatewayTest, AnswersHaveTheFormThatClientsKnow) {
   const Json header = Json::parse(Post("/v3alpha/kv/range", R"({"key":"YQ=="})").body)["header"];
   EXPECT_EQ(header["raft_term"], "5");
   EXPECT_EQ(header["cluster_id"], "506381209866536711");
-  EXPECT_EQ(gateway_.Serve({.method = "GET", .path = "/version", .body = "{}"}).body,
+  EXPECT_EQ(client_.Ask("GET", "/version", {}, "{}").body,
             R"({"etcdserver":"3.4.23","etcdcluster":"3.4.0"})");
-  EXPECT_EQ(gateway_.Serve({.method = "GET", .path = "/health"}).body, R"({"health":"true"})");
+  EXPECT_EQ(client_.Ask("GET", "/health").body, R"({"health":"true"})");
+  EXPECT_EQ(client_.Ask("GET", "/metrics").status, 200);
 }
 
-TEST_F(GatewayTest, RangesAreFilteredThenSortedThenCut) {
+TEST_P(GatewayTest, RangesAreFilteredThenSortedThenCut) {
   PutSome();
   EXPECT_EQ(Keys({{"key", kA}, {"range_end", kToTheEnd}}), "abc 3");
   EXPECT_EQ(Keys({{"key", kA}, {"range_end", kC}}), "ab 2");
@@ -95,12 +100,14 @@ TEST_F(GatewayTest, RangesAreFilteredThenSortedThenCut) {
                   {"sort_target", "MOD"},
                   {"max_create_revision", 4}}),
             "bc 3");
+  EXPECT_EQ(Keys({{"key", kA}, {"range_end", kToTheEnd}, {"min_mod_revision", -1}}), "abc 3");
+  EXPECT_EQ(Keys({{"key", kA}, {"range_end", kToTheEnd}, {"max_mod_revision", -1}}), " 3");
   EXPECT_EQ(Keys({{"key", kA}, {"range_end", kToTheEnd}, {"revision", "4"}}), "bcd 3");
   EXPECT_EQ(revision_, "7") << "the header has the present revision";
   EXPECT_EQ(Keys({{"key", kA}, {"range_end", kToTheEnd}, {"revision", "4"}, {"limit", 1}}), "b+ 3");
 }
 
-TEST_F(GatewayTest, ATransactionRunsOneBranchAtOneRevision) {
+TEST_P(GatewayTest, ATransactionRunsOneBranchAtOneRevision) {
   const Json txn = {
       {"compare", {{{"target", "CREATE"}, {"key", kA}, {"create_revision", 0}}}},
       {"success",
@@ -117,7 +124,7 @@ TEST_F(GatewayTest, ATransactionRunsOneBranchAtOneRevision) {
   EXPECT_EQ(answer["responses"][0]["response_delete_range"]["deleted"], "1");
 }
 
-TEST_F(GatewayTest, ATransactionWithinOneAnswersInItsPlace) {
+TEST_P(GatewayTest, ATransactionWithinOneAnswersInItsPlace) {
   PutSome();
   const Json put = {{"request_put", {{"key", kA}, {"value", k1}}}};
   const Json past = {{"request_range", {{"key", kA}, {"revision", 7}}}};
@@ -134,7 +141,7 @@ TEST_F(GatewayTest, ATransactionWithinOneAnswersInItsPlace) {
   EXPECT_EQ(answer["responses"][1]["response_range"]["kvs"][0]["value"], k1);
 }
 
-TEST_F(GatewayTest, AComparisonWithANegativeNumberIsNoComparisonWithALargeOne) {
+TEST_P(GatewayTest, AComparisonWithANegativeNumberIsNoComparisonWithALargeOne) {
   for (const auto& [result, holds] : std::vector<std::pair<std::string, bool>>{
            {"EQUAL", false}, {"NOT_EQUAL", true}, {"GREATER", true}, {"LESS", false}}) {
     const Json compare = {{"target", "MOD"}, {"key", kA}, {"mod_revision", -1}, {"result", result}};
@@ -142,7 +149,7 @@ TEST_F(GatewayTest, AComparisonWithANegativeNumberIsNoComparisonWithALargeOne) {
   }
 }
 
-TEST_F(GatewayTest, APutCanKeepTheValueOrTheLease) {
+TEST_P(GatewayTest, APutCanKeepTheValueOrTheLease) {
   Ask("lease/grant", {{"TTL", 30}, {"ID", "77"}});
   Ask("kv/put", {{"key", kA}, {"value", k1}, {"lease", "77"}});
   Ask("kv/put", {{"key", kA}, {"value", k2}, {"ignore_lease", true}});
@@ -155,7 +162,7 @@ TEST_F(GatewayTest, APutCanKeepTheValueOrTheLease) {
   EXPECT_EQ(entry["value"], k2);
 }
 
-TEST_F(GatewayTest, LeasesLiveAndEndAsClientsExpect) {
+TEST_P(GatewayTest, LeasesLiveAndEndAsClientsExpect) {
   EXPECT_EQ(Ask("lease/grant", {{"TTL", 30}, {"ID", 77}}).dump(), R"({"ID":"77","TTL":"30"})");
   EXPECT_NE(Ask("lease/grant", {{"TTL", 0}})["ID"], "0");
   Ask("kv/put", {{"key", kA}, {"lease", "77"}});
@@ -166,13 +173,11 @@ TEST_F(GatewayTest, LeasesLiveAndEndAsClientsExpect) {
   Ask("lease/revoke", {{"ID", 77}});
   EXPECT_EQ(Keys({{"key", kA}}), " 0");
 
-  // A stream: an answer for each document, each in a chunk of its own.
-  const HttpReply reply = Post("/v3/lease/keepalive", R"({"ID":77} {"ID":"78"})");
-  EXPECT_TRUE(reply.chunked);
-  EXPECT_EQ(reply.body.find("\r\n{\"result\":{\"header\":{"), reply.body.find("\r\n"));
-  EXPECT_NE(reply.body.find("\"ID\":\"77\"}}\n\r\n"), std::string::npos)
-      << "an ended lease has no TTL";
-  EXPECT_NE(reply.body.find("\"ID\":\"78\"}}\n\r\n0\r\n\r\n"), std::string::npos);
+  // A stream: a line for each document.
+  const std::string lines = Post("/v3/lease/keepalive", R"({"ID":77} {"ID":"78"})").body;
+  EXPECT_TRUE(lines.starts_with(R"({"result":{"header":{)")) << lines;
+  EXPECT_NE(lines.find("\"ID\":\"77\"}}\n{"), std::string::npos) << "an ended lease has no TTL";
+  EXPECT_TRUE(lines.ends_with("\"ID\":\"78\"}}\n")) << lines;
 }
 
 std::string Number(int number) {  // as base64
@@ -180,17 +185,19 @@ std::string Number(int number) {  // as base64
 }
 
 // `etcdctl del --prefix` has no limit with which a client could do it in parts.
-TEST_F(GatewayTest, ADeleteHasNoLimit) {
+TEST_P(GatewayTest, ADeleteHasNoLimit) {
   for (int i = 0; i < 5'000; ++i) {
-    Ask("kv/put", {{"key", Number(i)}, {"value", k1}});
+    door_.Put(std::to_string(10'000 + i), "1");
   }
-  const Json answer = Ask("kv/deleterange", {{"key", Number(1)}, {"range_end", kToTheEnd}});
+  const Json answer =  // from "10001" on
+      Ask("kv/deleterange", {{"key", "MTAwMDE="}, {"range_end", kToTheEnd}, {"prev_kv", true}});
   EXPECT_EQ(answer["deleted"], "4999");
+  EXPECT_EQ(answer["prev_kvs"].size(), 4999U);
   EXPECT_EQ(Ask("kv/range", {{"key", kToTheEnd}, {"range_end", kToTheEnd}})["count"], "1");
 }
 
 // The result of a transaction has a limit; what it leaves out is read again.
-TEST_F(GatewayTest, ATransactionThatWritesAnswersWithAllThatItsRangesHaveFound) {
+TEST_P(GatewayTest, ATransactionThatWritesAnswersWithAllThatItsRangesHaveFound) {
   const Json all = {{"request_range", {{"key", kToTheEnd}, {"range_end", kToTheEnd}}}};
   const std::string large(200'000, 'x');  // as base64
   for (int i = 0; i < 4; ++i) {
@@ -210,11 +217,41 @@ TEST_F(GatewayTest, ATransactionThatWritesAnswersWithAllThatItsRangesHaveFound) 
   };
   EXPECT_EQ(counts(Ask("kv/txn", {{"success", {all, put(kA)}}})), "4 ");
   EXPECT_EQ(counts(Ask("kv/txn", {{"success", {put(kB), all}}})), "6 ");
-  EXPECT_EQ(Post("/v3/kv/txn", Json{{"success", {put(kC), all, put(kD)}}}.dump()).status, 503)
-      << "nobody can read what it was in between";
+  EXPECT_EQ(counts(Ask("kv/txn", {{"success", {put(kC), all, put(kD)}}})), "7 ");
 }
 
-TEST_F(GatewayTest, RefusesInTheWordsThatClientsCompare) {
+TEST_P(GatewayTest, ALargeResponseComesInPiecesAndIsOneDocument) {
+  for (int i = 0; i < 12; ++i) {
+    door_.Put("large/" + Number(i), std::string(150'000, 'x'));
+  }
+  const Json all = {{"key", kToTheEnd}, {"range_end", kToTheEnd}, {"prev_kv", true}};
+  const HttpReply reply = Post("/v3/kv/range", all.dump());
+  EXPECT_FALSE(reply.headers.contains("content-length"));
+  const Json range = Json::parse(reply.body);
+  EXPECT_EQ(range["count"], "12");
+  ASSERT_EQ(range["kvs"].size(), 12U);
+
+  const Json within = {{"success", {{{"request_range", all}}, {{"request_delete_range", all}}}}};
+  const Json results = Ask(
+      "kv/txn", {{"success", {{{"request_txn", within}}, {{"request_range", all}}}}})["responses"];
+  ASSERT_EQ(results.size(), 2U);
+  const Json& inner = results[0]["response_txn"]["responses"];
+  ASSERT_EQ(inner.size(), 2U);
+  EXPECT_TRUE(inner[0]["response_range"]["kvs"] == range["kvs"]);
+  EXPECT_TRUE(inner[1]["response_delete_range"]["prev_kvs"] == range["kvs"]);
+  EXPECT_EQ(inner[1]["response_delete_range"]["deleted"], "12");
+  EXPECT_EQ(results[1].dump(), R"({"response_range":{"header":{"revision":"14"}}})");
+}
+
+TEST_P(GatewayTest, ADeadlineEndsACall) {
+  door_.Intercept([](const InboundCall& /*call*/) { return testing::NoLeader(); });
+  const HttpReply reply =
+      client_.Ask("POST", "/v3/kv/put", {{"grpc-timeout", "1m"}}, R"({"key":"YQ=="})");
+  EXPECT_EQ(reply.status, 504);
+  EXPECT_EQ(Json::parse(reply.body)["code"], 4);
+}
+
+TEST_P(GatewayTest, RefusesInTheWordsThatClientsCompare) {
   const std::string put = R"({"request_put":{"key":"YQ=="}})";
   std::string many = put;
   for (int i = 0; i < 128; ++i) {
@@ -278,7 +315,7 @@ TEST_F(GatewayTest, RefusesInTheWordsThatClientsCompare) {
   EXPECT_EQ(Post("/v3/lease/grant", R"({"TTL":30,"ID":77})").status, 412);
 }
 
-TEST_F(GatewayTest, RefusesWhatIsNoRequest) {
+TEST_P(GatewayTest, RefusesWhatIsNoRequest) {
   for (const char* body :
        {"{", "[]", "5", "}", R"({"key":"*"})", R"({"key":"YQ==","limit":"x"})",
         R"({"key":"YQ==","sort_order":"UPWARDS"})", "{\"key\":\"YQ==\"", "\"\\"}) {
@@ -286,21 +323,16 @@ TEST_F(GatewayTest, RefusesWhatIsNoRequest) {
   }
   EXPECT_EQ(Post("/v2/keys", "").status, 404);
   EXPECT_EQ(Post("/v3/kv/rage", "").status, 501);
-  EXPECT_EQ(gateway_.Serve({.method = "GET", .path = "/v3/kv/range"}).status, 405);
+  EXPECT_EQ(client_.Ask("GET", "/v3/kv/range").status, 405);
 }
 
-TEST_F(GatewayTest, APageOfAStrangerCantWrite) {
-  EXPECT_EQ(gateway_
-                .Serve({.method = "POST",
-                        .path = "/v3/kv/put",
-                        .origin = "http://127.0.0.1:2379",
-                        .body = R"({"key":"YQ=="})"})
-                .status,
-            403);
+TEST_P(GatewayTest, APageOfAStrangerCantWrite) {
+  const net::http::Headers page = {{"origin", "http://127.0.0.1:2379"}};
+  EXPECT_EQ(client_.Ask("POST", "/v3/kv/put", page, R"({"key":"YQ=="})").status, 403);
   EXPECT_EQ(Keys({{"key", kA}}), " 0");
 }
 
-TEST_F(GatewayTest, ReadsBelowACompactionAreOver) {
+TEST_P(GatewayTest, ReadsBelowACompactionAreOver) {
   PutSome();
   Ask("kv/compaction", {{"revision", 4}, {"physical", true}});
   EXPECT_EQ(revision_, "7") << "a compaction has no revision of its own";
@@ -318,7 +350,7 @@ TEST_F(GatewayTest, ReadsBelowACompactionAreOver) {
   EXPECT_EQ(Keys(all), "abc 3");
 }
 
-TEST_F(GatewayTest, AHashIsOfTheKeysAtTheRevision) {
+TEST_P(GatewayTest, AHashIsOfTheKeysAtTheRevision) {
   PutSome();
   const Json before = Ask("maintenance/hashkv", Json::object());
   EXPECT_EQ(before["compact_revision"], "-1");
@@ -328,14 +360,14 @@ TEST_F(GatewayTest, AHashIsOfTheKeysAtTheRevision) {
   EXPECT_EQ(Ask("maintenance/hashkv", {{"revision", 7}}), before);
 }
 
-TEST_F(GatewayTest, OperatorsHearOfNoAlarmAndMayDefragment) {
+TEST_P(GatewayTest, OperatorsHearOfNoAlarmAndMayDefragment) {
   for (const char* path : {"maintenance/alarm", "maintenance/defragment"}) {
     EXPECT_EQ(Post(std::string("/v3/") + path, "{}").body, "{}") << path;
   }
   EXPECT_EQ(Post("/v3/maintenance/alarm", R"({"action":"ACTIVATE"})").status, 501);
 }
 
-TEST_F(GatewayTest, EveryMemberHasTheIdThatTheStatusNames) {
+TEST_P(GatewayTest, EveryMemberHasTheIdThatTheStatusNames) {
   const Json members = Ask("cluster/member/list", Json::object())["members"];
   ASSERT_EQ(members.size(), 2U);
   EXPECT_EQ(members[0]["clientURLs"], Json({"http://a:2"}));

@@ -11,7 +11,7 @@
 #include "api/call.h"
 #include "api/lease.h"
 #include "chain/block_format.h"
-#include "door/etcd/backend.h"
+#include "door/etcd/port.h"
 #include "kv/history.h"
 #include "kv/range.h"
 #include "kv/state_machine.h"
@@ -26,8 +26,14 @@ class MemoryNode {
     const std::lock_guard lock(mutex_);
     return std::visit([this](const auto& body) { return Serve(body); }, call);
   }
-  [[nodiscard]] Ask AsAsk() {
-    return [this](const api::CallBody& call, Micros) { return Answer(call); };
+  /// What a node tells its doors.
+  [[nodiscard]] NodeFacts Standing() {
+    const std::lock_guard lock(mutex_);
+    return {.term = 5,
+            .leader = 1,
+            .applied = machine_.applied(),
+            .revision = machine_.revision(),
+            .compacted = machine_.compacted()};
   }
   [[nodiscard]] static Facts FactsForTests() {
     Facts facts{.self = 1,

@@ -3,31 +3,76 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <functional>
 #include <string>
-#include <thread>
 
-#include "door/etcd/etcd_door.h"
-#include "tests/door/etcd/memory_node.h"
-#include "tests/door/grpc/grpc_client.h"
-#include "tests/net/ports.h"
+#include "tests/door/etcd/open_door.h"
+#include "tests/net/grpc/grpc_client.h"
 
 namespace cairn::door::etcd {
 namespace {
 
 using etcdserverpb::WatchRequest;
 using etcdserverpb::WatchResponse;
-using testing::MemoryNode;
-using Client = door::testing::GrpcClient;
+using net::grpc::Frame;
+using Client = net::grpc::testing::GrpcClient;
 
 /// A range that begins here has one part after the other, for ever.
 constexpr char kEndless[] = "endless";
 
-/// A door, a loop that answers its calls, and a client.
 class RemoteApiTest : public ::testing::Test {
  protected:
-  ~RemoteApiTest() override {
-    over_ = true;
-    loop_.join();
+  /// Sends the one request of a call.
+  std::int32_t Start(const std::string& rpc, const google::protobuf::Message& request,
+                     const Client::Headers& headers = {}) {
+    const std::int32_t stream = client_.Begin("/etcdserverpb." + rpc, headers);
+    client_.Send(stream, Frame(request.SerializeAsString()));
+    client_.EndRequest(stream);
+    return stream;
+  }
+  const Client::Reply& End(std::int32_t stream) {
+    return client_.Await(stream, [](const Client::Reply& reply) { return !reply.code.empty(); });
+  }
+  template <typename Response>
+  Response Finish(std::int32_t stream) {
+    const Client::Reply& reply = End(stream);
+    EXPECT_EQ(reply.code, "0") << reply.text;
+    Response response;
+    EXPECT_TRUE(response.ParseFromString(reply.messages.at(0)));
+    return response;
+  }
+  /// Puts so many values of 1 MB, and returns their range.
+  etcdserverpb::RangeRequest PutLarge(int count) {
+    for (int i = 0; i < count; ++i) {
+      door_.Put("large/" + std::to_string(100 + i), std::string(1'000'000, 'x'));
+    }
+    etcdserverpb::RangeRequest range;
+    range.set_key("large/");
+    range.set_range_end("large0");
+    return range;
+  }
+  /// Lets the node refuse a put for want of a leader, ends the call by `end`, and gives the node a leader.
+  void AbandonPut(const Client::Headers& headers, const std::function<void(std::int32_t)>& end) {
+    door_.Intercept([this](const InboundCall& call) {
+      return std::holds_alternative<api::Write>(call.body) ? (++calls_, testing::NoLeader())
+                                                           : std::nullopt;
+    });
+    etcdserverpb::PutRequest request;
+    request.set_key("abandoned");
+    end(Start("KV/Put", request, headers));
+    client_.Ping();
+    // While a later put is refused several times, the first one would be sent again, too.
+    const int calls = calls_;
+    request.set_key("later");
+    const std::int32_t later = Start("KV/Put", request);
+    while (calls_ < calls + 4) {
+      client_.Ping();
+    }
+    door_.Intercept(nullptr);
+    EXPECT_EQ(Finish<etcdserverpb::PutResponse>(later).header().revision(), 2);
+    etcdserverpb::RangeRequest range;
+    range.set_key("abandoned");
+    EXPECT_EQ(Finish<etcdserverpb::RangeResponse>(Start("KV/Range", range)).count(), 0);
   }
 
   std::string Put(const std::string& key, const std::string& value) {
@@ -37,7 +82,7 @@ class RemoteApiTest : public ::testing::Test {
     return client_.Call("/etcdserverpb.KV/Put", request.SerializeAsString()).code;
   }
   void Send(std::int32_t stream, const WatchRequest& request) {
-    client_.Send(stream, GrpcFrame(request.SerializeAsString()));
+    client_.Send(stream, Frame(request.SerializeAsString()));
   }
   void Watch(std::int32_t stream, const std::string& key, std::int64_t start = 0,
              std::int64_t id = 0) {
@@ -55,27 +100,9 @@ class RemoteApiTest : public ::testing::Test {
     return message;
   }
 
-  const std::uint16_t port_ = net::testing::FreePort();
-  MemoryNode node_;
-  EtcdDoor door_{MemoryNode::FactsForTests(), {"127.0.0.1", port_}, [](const std::string& line) {
-                   ADD_FAILURE() << line;
-                 }};
-  std::atomic<bool> over_ = false;
-  std::atomic<int> parts_ = 0;  // of the endless range
-  std::thread loop_{[this] {
-    while (!over_) {
-      if (auto call = door_.Next()) {
-        const auto* range = std::get_if<api::RangeCall>(&call->body);
-        if (range != nullptr && range->from == kEndless) {
-          door_.Reply(call->address, api::RangePart{.next = kEndless});
-          ++parts_;
-        } else {
-          door_.Reply(call->address, *node_.Answer(call->body));
-        }
-      }
-    }
-  }};
-  Client client_{port_};
+  std::atomic<int> calls_ = 0;  // that a test counts
+  testing::OpenDoor door_;
+  Client client_{door_.port()};
 };
 
 TEST_F(RemoteApiTest, RefusalsHaveTheCodesAndTextsThatClientsCompare) {
@@ -94,19 +121,97 @@ TEST_F(RemoteApiTest, RefusalsHaveTheCodesAndTextsThatClientsCompare) {
 TEST_F(RemoteApiTest, ALongReadEndsWhenItsClientHasGone) {
   etcdserverpb::RangeRequest request;
   request.set_key(kEndless);
-  const std::int32_t stream = client_.Begin("/etcdserverpb.KV/Range");
-  client_.Send(stream, GrpcFrame(request.SerializeAsString()));
-  client_.EndRequest(stream);
-  while (parts_ < 10) {
+  request.set_range_end("f");
+  door_.Intercept([this](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    if (!std::holds_alternative<api::RangeCall>(call.body)) {
+      return std::nullopt;
+    }
+    return api::RangePart{.next = kEndless + std::to_string(1'000'000 + ++calls_), .revision = 1};
+  });
+  const std::int32_t stream = Start("KV/Range", request);
+  while (calls_ < 10) {
     client_.Ping();
   }
   client_.Reset(stream);
   client_.Ping();
-  const int parts = parts_;
+  const int calls = calls_;
   for (int i = 0; i < 20; ++i) {
     ASSERT_EQ(Put("key", "value"), "0");
   }
-  EXPECT_LE(parts_, parts + 2);
+  EXPECT_LE(calls_, calls + 2);
+}
+
+TEST_F(RemoteApiTest, ACancelledWriteIsNotSentAgain) {
+  AbandonPut({}, [this](std::int32_t stream) {
+    while (calls_ == 0) {
+      client_.Ping();
+    }
+    client_.Reset(stream);
+  });
+}
+
+TEST_F(RemoteApiTest, AWriteIsNotSentAgainAfterItsDeadline) {
+  AbandonPut({{"grpc-timeout", "100m"}},
+             [this](std::int32_t stream) { EXPECT_EQ(End(stream).code, "4"); });
+}
+
+TEST_F(RemoteApiTest, AWriteWaitsUntilThisNodeHasAppliedIt) {
+  door_.Intercept([this](const InboundCall& call) {
+    calls_ += std::holds_alternative<api::Write>(call.body) && call.awaits_apply ? 1 : 0;
+    return std::nullopt;
+  });
+  EXPECT_EQ(Put("a", "1"), "0");
+  EXPECT_EQ(calls_, 1);
+}
+
+TEST_F(RemoteApiTest, APageOfAStrangerIsRefusedAsOverHttp) {
+  etcdserverpb::PutRequest request;
+  request.set_key("a");
+  EXPECT_EQ(End(Start("KV/Put", request, {{"origin", "https://example.org"}})).code, "7");
+}
+
+TEST_F(RemoteApiTest, ALargeRangeWaitsForItsReaderAndStaysAtItsRevision) {
+  const etcdserverpb::RangeRequest range = PutLarge(36);
+  door_.Intercept([this](const InboundCall& call) {
+    const auto* const read = std::get_if<api::RangeCall>(&call.body);
+    calls_ += read != nullptr && read->from == "large/" ? 1 : 0;
+    return std::nullopt;
+  });
+  const std::int32_t stream = Start("KV/Range", range);
+  client_.Pause(stream);
+  while (calls_ < 2) {  // The second run has begun.
+    client_.Ping();
+  }
+  EXPECT_EQ(Put("large/135", "changed"), "0");
+  EXPECT_EQ(Put("large/136", "added"), "0");
+  client_.Resume(stream);
+  const auto response = Finish<etcdserverpb::RangeResponse>(stream);
+  EXPECT_EQ(response.header().revision(), 37);
+  EXPECT_EQ(response.count(), 36);
+  ASSERT_EQ(response.kvs_size(), 36);
+  EXPECT_EQ(response.kvs(35).value().size(), 1'000'000U);
+}
+
+TEST_F(RemoteApiTest, ALargeTransactionIsOneMessageWithTheMessagesWithin) {
+  const etcdserverpb::RangeRequest range = PutLarge(6);
+  etcdserverpb::TxnRequest request;
+  etcdserverpb::TxnRequest* const within = request.add_success()->mutable_request_txn();
+  *within->add_success()->mutable_request_range() = range;
+  auto* const del = within->add_success()->mutable_request_delete_range();
+  del->set_key(range.key());
+  del->set_range_end(range.range_end());
+  del->set_prev_kv(true);
+  request.add_success()->mutable_request_put()->set_key("a");
+  const auto response = Finish<etcdserverpb::TxnResponse>(Start("KV/Txn", request));
+  EXPECT_EQ(response.header().revision(), 8);
+  ASSERT_EQ(response.responses_size(), 2);
+  EXPECT_TRUE(response.responses(1).has_response_put());
+  const etcdserverpb::TxnResponse& inner = response.responses(0).response_txn();
+  ASSERT_EQ(inner.responses_size(), 2);
+  EXPECT_EQ(inner.responses(0).response_range().header().revision(), 7);
+  EXPECT_EQ(inner.responses(0).response_range().kvs_size(), 6);
+  EXPECT_EQ(inner.responses(1).response_delete_range().deleted(), 6);
+  EXPECT_EQ(inner.responses(1).response_delete_range().prev_kvs_size(), 6);
 }
 
 TEST_F(RemoteApiTest, KeepAlivesAreAnsweredInOrderAndEndWithTheClient) {
@@ -114,7 +219,7 @@ TEST_F(RemoteApiTest, KeepAlivesAreAnsweredInOrderAndEndWithTheClient) {
   for (const int id : {5, 6, 7}) {
     etcdserverpb::LeaseKeepAliveRequest request;
     request.set_id(id);
-    client_.Send(stream, GrpcFrame(request.SerializeAsString()));
+    client_.Send(stream, Frame(request.SerializeAsString()));
   }
   client_.EndRequest(stream);
   const auto is_over = [](const Client::Reply& reply) { return !reply.code.empty(); };

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "door/grpc/grpc_frames.h"
+#include "net/grpc/framing.h"
 
 struct nghttp2_session;
 
-namespace cairn::door::testing {
+namespace cairn::net::grpc::testing {
 
 class GrpcClient {
  public:
@@ -41,12 +41,15 @@ class GrpcClient {
   /// Sends no more.
   void EndRequest(std::int32_t call);
   void Reset(std::int32_t call);
+  /// Stops or resumes the reading of a call: its window stays as it is, while that of the connection opens.
+  void Pause(std::int32_t call);
+  void Resume(std::int32_t call);
   /// Reads until it is so, or the connection ends.
   const Reply& Await(std::int32_t call, const std::function<bool(const Reply&)>& is_so);
   /// Sends a ping, and waits for the answer.
   void Ping();
-  /// Whether the server ends the connection.
-  [[nodiscard]] bool EndsSoon() const;
+  /// Reads until the connection ends. True if the server has sent GOAWAY before that.
+  [[nodiscard]] bool EndsWithGoAway();
   /// A call with one request.
   Reply Call(const std::string& path, const std::string& message, const Headers& headers = {},
              const std::string& server = "any");
@@ -63,10 +66,12 @@ class GrpcClient {
 
   int fd_;
   bool pinged_ = false;  // a ping has its answer
+  bool went_away_ = false;
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, Outgoing> outgoing_;
   std::map<std::int32_t, Reply> replies_;
-  std::map<std::int32_t, GrpcReader> readers_;
+  std::map<std::int32_t, Reader> readers_;
+  std::map<std::int32_t, std::size_t> paused_;  // with the bytes that their windows lack
 };
 
-}  // namespace cairn::door::testing
+}  // namespace cairn::net::grpc::testing

@@ -1,4 +1,4 @@
-#include "tests/door/grpc/grpc_client.h"
+#include "tests/net/grpc/grpc_client.h"
 
 #include <gtest/gtest.h>
 #include <nghttp2/nghttp2.h>
@@ -12,10 +12,10 @@
 #include <cstring>
 #include <string_view>
 
-#include "door/grpc/grpc_frames.h"
+#include "net/grpc/framing.h"
 #include "tests/net/ports.h"
 
-namespace cairn::door::testing {
+namespace cairn::net::grpc::testing {
 
 struct GrpcClient::Callbacks {
   static GrpcClient* Self(void* user) { return static_cast<GrpcClient*>(user); }
@@ -41,23 +41,34 @@ struct GrpcClient::Callbacks {
     Reply& reply = Self(user)->replies_[frame->hd.stream_id];
     const std::string_view key(reinterpret_cast<const char*>(name), name_size);
     const std::string text(reinterpret_cast<const char*>(value), value_size);
-    (key == ":status"       ? reply.http_status
-     : key == "grpc-status" ? reply.code
-                            : reply.text) = key == "content-type" ? reply.text : text;
+    if (key == ":status") {
+      reply.http_status = text;
+    } else if (key == "grpc-status") {
+      reply.code = text;
+    } else if (key == "grpc-message") {
+      reply.text = text;
+    }
     return 0;
   }
-  static int OnData(nghttp2_session* /*session*/, std::uint8_t /*flags*/, std::int32_t id,
+  static int OnData(nghttp2_session* session, std::uint8_t /*flags*/, std::int32_t id,
                     const std::uint8_t* data, std::size_t size, void* user) {
-    GrpcReader& reader = Self(user)->readers_[id];
+    nghttp2_session_consume_connection(session, size);
+    if (const auto paused = Self(user)->paused_.find(id); paused != Self(user)->paused_.end()) {
+      paused->second += size;
+    } else {
+      nghttp2_session_consume_stream(session, id, size);
+    }
+    Reader& reader = Self(user)->readers_.try_emplace(id, std::size_t{256} << 20U).first->second;
     reader.Add({reinterpret_cast<const char*>(data), size});
     std::string message;
-    while (reader.Next(std::size_t{64} << 20U, &message) == GrpcReader::Found::kMessage) {
+    while (reader.Next(&message) == Reader::Found::kMessage) {
       Self(user)->replies_[id].messages.push_back(message);
     }
     return 0;
   }
   static int OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
     Self(user)->pinged_ |= frame->hd.type == NGHTTP2_PING;
+    Self(user)->went_away_ |= frame->hd.type == NGHTTP2_GOAWAY;
     return 0;
   }
   static int OnClose(nghttp2_session* /*session*/, std::int32_t id, std::uint32_t why, void* user) {
@@ -77,7 +88,11 @@ GrpcClient::GrpcClient(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM |
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, &Callbacks::OnData);
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, &Callbacks::OnFrame);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, &Callbacks::OnClose);
-  nghttp2_session_client_new(&session_, callbacks, this);
+  nghttp2_option* option = nullptr;
+  nghttp2_option_new(&option);
+  nghttp2_option_set_no_auto_window_update(option, 1);
+  nghttp2_session_client_new2(&session_, callbacks, this, option);
+  nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
   Flush();
@@ -135,6 +150,13 @@ void GrpcClient::Reset(std::int32_t call) {
   Flush();
 }
 
+void GrpcClient::Pause(std::int32_t call) { paused_.try_emplace(call); }
+
+void GrpcClient::Resume(std::int32_t call) {
+  nghttp2_session_consume_stream(session_, call, paused_.extract(call).mapped());
+  Flush();
+}
+
 bool GrpcClient::Read() {
   std::array<std::uint8_t, 16384> buffer;
   const ssize_t count = ::recv(fd_, buffer.data(), buffer.size(), 0);
@@ -160,20 +182,21 @@ void GrpcClient::Ping() {
   }
 }
 
-bool GrpcClient::EndsSoon() const {
+bool GrpcClient::EndsWithGoAway() {
   std::array<std::uint8_t, 16384> buffer;
   ssize_t count = 0;
   while ((count = ::recv(fd_, buffer.data(), buffer.size(), 0)) > 0) {
+    (void)nghttp2_session_mem_recv(session_, buffer.data(), static_cast<std::size_t>(count));
   }
-  return count == 0 || errno == ECONNRESET;
+  return went_away_ && (count == 0 || errno == ECONNRESET);
 }
 
 GrpcClient::Reply GrpcClient::Call(const std::string& path, const std::string& message,
                                    const Headers& headers, const std::string& server) {
   const std::int32_t call = Begin(path, headers, server);
-  Send(call, GrpcFrame(message));
+  Send(call, Frame(message));
   EndRequest(call);
   return Await(call, [](const Reply& reply) { return !reply.code.empty() || reply.is_reset; });
 }
 
-}  // namespace cairn::door::testing
+}  // namespace cairn::net::grpc::testing

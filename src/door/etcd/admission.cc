@@ -1,0 +1,24 @@
+#include "door/etcd/admission.h"
+
+#include <string>
+
+namespace cairn::door::etcd {
+
+Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
+              Channel::Context* context) {
+  if (bridge.has_keys()) {
+    context->caller = bridge.WhoHas(std::string(request.Header("token").value_or(request.token)));
+    if (context->caller == nullptr && !is_open) {
+      return Refuse(GrpcCode::kUnauthenticated, "invalid auth token");
+    }
+  }
+  if (request.Header("origin")) {
+    // Only browsers send it, also after DNS rebinding, and a page of a stranger must not write.
+    return {GrpcCode::kPermissionDenied, "pages in a browser are not served here"};
+  }
+  context->needs_leader =
+      request.Header("hasleader") == "true" || request.Header("grpc-metadata-hasleader") == "true";
+  return {};
+}
+
+}  // namespace cairn::door::etcd

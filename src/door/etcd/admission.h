@@ -1,0 +1,15 @@
+#pragma once
+// Who may call at the etcd port. Both transports ask here.
+
+#include "door/bridge.h"
+#include "door/etcd/channel.h"
+#include "door/etcd/refusal.h"
+#include "net/http/message.h"
+
+namespace cairn::door::etcd {
+
+/// Fills the context from the headers of a request, or refuses the request. `is_open`: it needs no token.
+Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
+              Channel::Context* context);
+
+}  // namespace cairn::door::etcd

@@ -1,0 +1,30 @@
+#include "door/etcd/port.h"
+
+#include <algorithm>
+
+namespace cairn::door::etcd {
+namespace {
+
+std::uint64_t NumberAt(const Hash& hash, std::size_t place) {
+  std::uint64_t number = 0;
+  for (std::size_t i = 0; i < sizeof number; ++i) {
+    number = number << 8U | hash.bytes.at(place + i);
+  }
+  return number;
+}
+
+}  // namespace
+
+std::uint64_t Port::MemberIdOf(NodeId node) const {
+  // The lowest four bits have room for every node.
+  return node == 0 ? 0 : (NumberAt(facts.cluster, 8) & ~std::uint64_t{0xF}) | node;
+}
+
+void Port::Head(Revision revision, etcdserverpb::ResponseHeader* header) const {
+  header->set_cluster_id(NumberAt(facts.cluster, 0) | 1U);
+  header->set_member_id(MemberIdOf(facts.self));
+  header->set_revision(static_cast<std::int64_t>(revision));
+  header->set_raft_term(std::max<std::uint64_t>(bridge().facts().term, 1));
+}
+
+}  // namespace cairn::door::etcd

@@ -1,0 +1,50 @@
+#pragma once
+// What all calls at the etcd port share: the way to the node, and the facts that responses tell.
+// It belongs to the thread of the port.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "door/etcd/watches.h"
+#include "door/task.h"
+#include "proto/etcd/etcd.pb.h"
+
+namespace cairn::door::etcd {
+
+/// The largest transaction, as base64 and with what stands around it.
+inline constexpr std::size_t kMostRequestBytes = std::size_t{2} << 20;
+
+struct Member {
+  NodeId id = 0;
+  std::string peer_url = {};
+  std::string client_url = {};  ///< Empty: the node has no door for etcd's clients.
+};
+
+struct Facts {
+  NodeId self = 0;
+  Hash cluster = {};  ///< Hash of the genesis block.
+  std::vector<Member> members = {};
+  /// Of the node's files, in bytes.
+  std::function<std::uint64_t()> size_on_disk = [] { return std::uint64_t{0}; };
+  /// The node's metrics in Prometheus' text format.
+  std::function<std::string()> metrics = [] { return std::string(); };
+};
+
+struct Port {
+  Runner* runner = nullptr;
+  Facts facts = {};
+  Watches watches = Watches(runner);
+  std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
+
+  [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
+  /// A number that names the node among all nodes of all clusters; 0 for no node.
+  [[nodiscard]] std::uint64_t MemberIdOf(NodeId node) const;
+  /// Fills the header of a response, with the node's present term. `revision`: that of the write, or
+  /// the store's.
+  void Head(Revision revision, etcdserverpb::ResponseHeader* header) const;
+};
+
+}  // namespace cairn::door::etcd
