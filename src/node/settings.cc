@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "config/listen.h"
+#include "net/wire/tcp.h"
+#include "node/connections.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -82,7 +84,8 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
           .host = config::ListenHost(cluster, identity.node),
           .client_port = address.client_port,
           .warn = [](const std::string& line) { spdlog::warn(line); },
-          .key = KeyOf(cluster)};
+          .key = KeyOf(cluster),
+          .most_connections = ShareDescriptors(address, net::FileLimit()).client};
 }
 
 Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,

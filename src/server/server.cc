@@ -21,6 +21,8 @@
 #include "config/listen.h"
 #include "config/own_key.h"
 #include "net/wire/endpoint.h"
+#include "net/wire/tcp.h"
+#include "node/connections.h"
 #include "node/node.h"
 #include "server/console_channel.h"
 #include "server/log.h"
@@ -265,6 +267,7 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
                         at(node.host, node.http_port)),
       LinksText(cluster),
       cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
+  spdlog::info(node::ConnectionsText(node, net::FileLimit()));
   if (config::IsLoopback(address) && !config::IsLoopback(host)) {
     spdlog::warn(
         "{} is the loopback address {} on this machine, so no other machine reaches this node: "

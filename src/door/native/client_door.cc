@@ -28,7 +28,6 @@ constexpr std::size_t kMostLeft = std::size_t{16} << 20;
 // Bytes of replies that Pay may create in one turn. They are copied twice.
 constexpr std::size_t kBytesATurn = std::size_t{4} << 20;
 constexpr std::uint64_t kRefusalsAtOnce = 1024;
-constexpr std::size_t kMostConnections = 16 * 1024;
 
 std::size_t BytesOf(const api::CallBody& body) {
   constexpr std::size_t kCall = 256;
@@ -47,14 +46,6 @@ std::size_t BytesOf(const api::CallBody& body) {
                      body);
 }
 
-// Each connection takes a file descriptor, and the disk needs some, too. An idle node of nine has 121
-// open, most of them for its links.
-std::size_t MostConnections() {
-  constexpr std::size_t kOfAnIdleNode = 128;
-  const std::size_t spare = std::max(net::FileLimit(), kOfAnIdleNode + 2) - kOfAnIdleNode;
-  return std::min<std::size_t>(kMostConnections, spare / 2);
-}
-
 }  // namespace
 
 Result<std::unique_ptr<ClientDoor>> ClientDoor::Open(ClientDoorOptions options) {
@@ -62,7 +53,7 @@ Result<std::unique_ptr<ClientDoor>> ClientDoor::Open(ClientDoorOptions options) 
   auto listener = net::Listener::Open({.max_frame_bytes = net::kMaxCallFrameBytes,
                                        .most_held = kMostHeld,
                                        .most_unsent = kMostUnsent,
-                                       .most_connections = MostConnections()},
+                                       .most_connections = options.most_connections},
                                       options.host, options.client_port, "client_port");
   if (!listener.ok()) {
     return listener.status();

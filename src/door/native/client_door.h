@@ -31,6 +31,7 @@ struct ClientDoorOptions {
   std::function<void(const std::string&)> warn;
   /// This node's key; nothing if the links have none.
   std::optional<keys::LinkKeys> key = std::nullopt;
+  std::size_t most_connections = 10'000;
 };
 
 class ClientDoor final : public Door {

@@ -209,7 +209,7 @@ TEST_P(HttpServerTest, UnreadRepliesGiveWayToAClientThatReads) {
   options_.patience = 15 * kSecond;
   Start();
   std::vector<std::unique_ptr<TestClient>> sleepers;
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < 5; ++i) {
     sleepers.emplace_back(Connect())->Begin("GET", "/pieces?n=1000");
   }
   ASSERT_TRUE(Becomes([&] { return pieces_ >= 3; }));

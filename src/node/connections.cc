@@ -1,0 +1,56 @@
+#include "node/connections.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace cairn::node {
+namespace {
+
+// Descriptors that no client may take: 128 for an idle node of nine, 256 tables of each of the two
+// databases (storage/files/rocks.cc), 128 strangers at the peer port (net/peers/visitors.h), and 32
+// for connections that are being refused.
+constexpr std::size_t kKeptDescriptors = 800;
+// Below a limit of about 900 the ports share so many. The databases then keep fewer tables open.
+constexpr std::size_t kFewestForPorts = 64;
+// Memory bounds the connections, too.
+constexpr std::size_t kMostAtClientPort = 16 * 1024;
+constexpr std::size_t kMostAtHttpPort = 10 * 1024;
+
+}  // namespace
+
+ConnectionLimits ShareDescriptors(const config::NodeAddress& address, std::size_t file_limit) {
+  std::size_t left = std::max(file_limit, kKeptDescriptors + kFewestForPorts) - kKeptDescriptors;
+  const auto take = [&left](std::size_t part, std::size_t most) {
+    const std::size_t taken = std::min(part, most);
+    left -= taken;
+    return taken;
+  };
+  ConnectionLimits limits;
+  // Beside etcd_port, http_port mostly serves monitors and the page.
+  if (address.http_port != 0) {
+    limits.http = take(address.etcd_port != 0 ? left / 8 : left / 5 * 3, kMostAtHttpPort);
+  }
+  if (address.etcd_port != 0) {
+    limits.etcd = take(left / 5 * 3, kMostAtHttpPort);
+  }
+  limits.client = take(left, kMostAtClientPort);
+  return limits;
+}
+
+std::string ConnectionsText(const config::NodeAddress& address, std::size_t file_limit) {
+  const ConnectionLimits limits = ShareDescriptors(address, file_limit);
+  std::string text = fmt::format("holds up to {} connections at client_port", limits.client);
+  if (limits.http != 0) {
+    text += fmt::format(", {} at http_port", limits.http);
+  }
+  if (limits.etcd != 0) {
+    text += fmt::format(", {} at etcd_port", limits.etcd);
+  }
+  if (limits.client < kMostAtClientPort) {
+    text += fmt::format("; a limit of open files (ulimit -Hn) above {} allows more", file_limit);
+  }
+  return text;
+}
+
+}  // namespace cairn::node
