@@ -27,8 +27,8 @@ class Transports(ProcessTest):
         if tls:
             subprocess.run(
                 ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                 "-nodes", "-days", "2", "-subj", "/CN=cairn", "-addext", "subjectAltName=IP:127.0.0.1",
-                 "-keyout", "http.key", "-out", "http.pem"],
+                 "-nodes", "-days", "2", "-subj", "/CN=cairn",
+                 "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "http.key", "-out", "http.pem"],
                 cwd=cluster.directory, check=True, capture_output=True)
             cluster.config.write_text(cluster.file_text().replace(
                 "[cluster]", '[cluster]\nhttp_cert = "http.pem"\nhttp_key = "http.key"', 1))
@@ -40,7 +40,8 @@ class Transports(ProcessTest):
                 done = subprocess.run(
                     ["curl", "-qsS", "--noproxy", "*", option, "--cacert", "http.pem",
                      "-w", "%{stderr}%{http_version} %{http_code}", *words,
-                     *(["--data-binary", "@-"] if body else []), f"{scheme}://127.0.0.1:{port}{path}"],
+                     *(["--data-binary", "@-"] if body else []),
+                     f"{scheme}://127.0.0.1:{port}{path}"],
                     cwd=cluster.directory, input=body, capture_output=True, timeout=PATIENCE)
                 self.assertEqual(done.returncode, 0, (option, path, done.stderr))
                 self.assertRegex(done.stderr.decode(), f"^{version} ")
@@ -56,7 +57,8 @@ class Transports(ProcessTest):
             self.assertIn(b"x-content-type-options: nosniff", curl(http, "/", "--head")[1].lower())
             for port in (http, etcd):
                 self.assertIn(b"cairn_connections", curl(port, "/metrics")[1])
-            self.assertEqual(curl(etcd, "/v3/kv/put", body=b'{"key":"YQ==","value":"MQ=="}')[0], 200)
+            put = b'{"key":"YQ==","value":"MQ=="}'
+            self.assertEqual(curl(etcd, "/v3/kv/put", body=put)[0], 200)
             self.assertEqual(cluster.get("a"), b"1")
 
     def test_curl_gets_the_same_over_each_version_in_the_clear(self):
@@ -89,9 +91,10 @@ class Transports(ProcessTest):
             with open(f"/proc/{cluster[1].process.pid}/status") as status:
                 return int(re.search(r"VmRSS:\s+(\d+) kB", status.read())[1]) * 1024
 
+        address = ("127.0.0.1", cluster.etcd_port(1))
         before, connections = resident(), []
         for _ in range(count):
-            connection = wrap(socket.create_connection(("127.0.0.1", cluster.etcd_port(1)), PATIENCE))
+            connection = wrap(socket.create_connection(address, PATIENCE))
             self.addCleanup(connection.close)
             connection.sendall(PREFACE)
             self.assertTrue(connection.recv(1000))
@@ -111,5 +114,6 @@ class Transports(ProcessTest):
     def test_an_idle_connection_under_tls_holds_no_buffers(self):
         cluster = self.form(tls=True)
         trust = ssl.create_default_context(cafile=cluster.directory / "http.pem")
-        each = self.crowd(cluster, 2000, lambda plain: trust.wrap_socket(plain, server_hostname="127.0.0.1"))
+        each = self.crowd(
+            cluster, 2000, lambda plain: trust.wrap_socket(plain, server_hostname="127.0.0.1"))
         self.assertLess(each, 60_000)

@@ -10,6 +10,12 @@ bool Pool::Share::full() const {
   return used > kOwnBytes && (used > pool->limit_ / 2 || pool->used_ > pool->limit_);
 }
 
+bool Pool::Share::is_in_the_way() const {
+  const std::size_t largest = pool->limit_ / 4;  // of a demand: see Grant
+  return !pool->waiters_.empty() &&
+         (used + largest > pool->limit_ / 2 || pool->used_ + largest > pool->limit_);
+}
+
 void Pool::Claim::Set(std::size_t bytes) {
   if (bytes == bytes_) {
     return;

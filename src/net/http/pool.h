@@ -18,6 +18,8 @@ class Pool {
 
     /// Whether this connection must take no more. A few bytes are always its own.
     [[nodiscard]] bool full() const;
+    /// Whether a claim may be waiting for what this connection uses.
+    [[nodiscard]] bool is_in_the_way() const;
   };
 
   /// What one holder uses.
@@ -55,7 +57,6 @@ class Pool {
   Pool(Loop* loop, std::size_t limit) : loop_(loop), limit_(limit) {}
 
   [[nodiscard]] std::size_t used() const { return used_; }
-  [[nodiscard]] bool has_waiters() const { return !waiters_.empty(); }
 
  private:
   void GrantSoon();

@@ -206,11 +206,10 @@ class Server::Listener {
   void Sweep() {
     const Micros now = Loop::now();
     const auto ago = [now](Micros time) { return now - std::min(now, time); };
-    const bool pressed = site_.replies.has_waiters();
     ForEach([&](Connection& connection) {
       connection.CheckTimes(now);
       connection.DropUnread(ago(options().patience), 0, true);
-      if (pressed) {
+      if (connection.client().replies.is_in_the_way()) {
         connection.DropUnread(ago(options().patience / kHasteUnderPressure), 0, false);
       }
     });

@@ -64,6 +64,20 @@ Stream::Stream(Client* client, int version, std::function<void()> changed)
   head_.request.version = version;
 }
 
+template <typename Code>
+void Stream::Guard(const Code& code) {
+  try {
+    code();
+  } catch (const std::exception& error) {
+    if (open() && output_.began) {
+      Break();
+    } else if (open()) {
+      Close(true);
+      Send({.status = 500, .type = "text/plain", .body = error.what()});
+    }
+  }
+}
+
 void Stream::TakeHead(bool last) {
   const ServerOptions& options = client_->site->options;
   if (client_->is_surplus) {
@@ -186,19 +200,6 @@ void Stream::Serve() {
   working_ = true;
   ++client_->working;
   Guard([this] { client_->site->options.serve(shared_from_this()); });
-}
-
-void Stream::Guard(const std::function<void()>& code) {
-  try {
-    code();
-  } catch (const std::exception& error) {
-    if (open() && output_.began) {
-      Break();
-    } else if (open()) {
-      Close(true);
-      Send({.status = 500, .type = "text/plain", .body = error.what()});
-    }
-  }
 }
 
 void Stream::Refuse(int status, const std::string& why) {

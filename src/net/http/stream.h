@@ -127,7 +127,8 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
 
   void Serve();
   /// Runs code of the handler. If it throws, the client gets a 500.
-  void Guard(const std::function<void()>& code);
+  template <typename Code>
+  void Guard(const Code& code);
   /// Counts the request's memory, and asks for more. False: the request was refused.
   bool Account();
   void SetHead(Reply reply, bool whole);

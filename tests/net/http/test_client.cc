@@ -37,7 +37,7 @@ std::map<std::string, std::string> FieldsOfLines(std::string lines) {
 }  // namespace
 
 keys::TlsFiles WriteCertificate(const std::string& stem, int days) {
-  const keys::TlsFiles files{stem + ".crt", stem + ".key"};
+  keys::TlsFiles files{stem + ".crt", stem + ".key"};
   EVP_PKEY* const key = ::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256");
   X509* const certificate = ::X509_new();
   ::X509_gmtime_adj(::X509_getm_notBefore(certificate), -10L * 86'400);
