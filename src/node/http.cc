@@ -11,6 +11,8 @@
 #include "door/doors.h"
 #include "door/etcd/etcd_door.h"
 #include "door/http/http_door.h"
+#include "net/wire/tcp.h"
+#include "node/connections.h"
 
 namespace cairn::node {
 namespace {
@@ -70,6 +72,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                          const std::shared_ptr<Metrics>& metrics,
                                          const Surroundings& surroundings) {
   const config::NodeAddress& address = *cluster.Find(self);
+  const ConnectionLimits limits = ShareDescriptors(address, net::FileLimit());
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
   std::vector<std::unique_ptr<door::Door>> doors;
   doors.push_back(std::move(door));
@@ -83,7 +86,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   }
   if (address.etcd_port != 0) {
     const door::EtcdDoor::Place place{config::ListenHost(cluster, self), address.etcd_port,
-                                      cluster.has_keys(), address.tls};
+                                      cluster.has_keys(), address.tls, limits.etcd};
     doors.push_back(std::make_unique<door::EtcdDoor>(EtcdFactsOf(cluster, self, directory, metrics),
                                                      place, warn));
   }

@@ -14,10 +14,10 @@
 #include "common/check.h"
 #include "config/cluster.h"
 #include "door/etcd/message_json.h"
-#include "door/http/request_head.h"
 #include "door/native/zmtp/zmtp.h"
 #include "keys/key_file.h"
 #include "net/grpc/call.h"
+#include "net/http/http1.h"
 #include "net/http/http2.h"
 #include "proto/etcd/etcd.pb.h"
 #include "storage/directory/identity.h"
@@ -279,6 +279,30 @@ class Mirror final : public net::grpc::Receiver {
   std::shared_ptr<net::grpc::Call> call_;
 };
 
+/// Gives the bytes to a protocol in packets, and ends the connection.
+void Converse(net::http::Loop* loop, const net::http::ServerOptions& options,
+              decltype(net::http::NewHttp1)* begin, std::string_view bytes, std::size_t packet) {
+  net::http::Site site(loop, options);
+  net::http::Client client(&site, [] {});
+  std::unique_ptr<net::http::Protocol> session = begin(&client);
+  std::promise<void> done;
+  const std::future<void> ended = done.get_future();
+  loop->Post([&] {
+    for (std::size_t at = 0; at < bytes.size() && !session->over(); at += packet) {
+      std::string out;
+      session->Receive(bytes.substr(at, packet));
+      session->Produce(100'000, &out);
+    }
+    session.reset();
+    loop->Defer([&done] { done.set_value(); });  // after the calls have heard of their end
+  });
+  ended.wait();
+  loop->Stop();
+  CAIRN_CHECK(site.streams == 0 && site.small_requests.used() == 0 &&
+                  site.large_requests.used() == 0 && site.replies.used() == 0,
+              "a session that ends releases what it held");
+}
+
 /// An HTTP/2 connection with calls, which are answered.
 void Grpc(std::string_view bytes) {
   net::http::Loop loop;
@@ -289,26 +313,8 @@ void Grpc(std::string_view bytes) {
     net::grpc::Call::Serve(&loop, exchange, 1000,
                            [](const auto& call) { return std::make_shared<Mirror>(call); });
   };
-  net::http::Site site(&loop, {.serve = serve, .streams = net::grpc::IsCall, .most_streams = 40});
-  net::http::Client client(&site, [] {});
-  std::unique_ptr<net::http::Protocol> session = net::http::NewHttp2(&client);
-  std::promise<void> done;
-  const std::future<void> ended = done.get_future();
-  loop.Post([&] {
-    session->Receive("PRI * HTTP/2.0\r\n\r\n");
-    for (std::size_t at = 0; at < bytes.size() && !session->over(); at += 1000) {
-      std::string out;
-      session->Receive(bytes.substr(at, 1000));
-      session->Produce(100'000, &out);
-    }
-    session.reset();
-    loop.Defer([&done] { done.set_value(); });  // after the calls have heard of their end
-  });
-  ended.wait();
-  loop.Stop();
-  CAIRN_CHECK(site.streams == 0 && site.small_requests.used() == 0 &&
-                  site.large_requests.used() == 0 && site.replies.used() == 0,
-              "a session that ends releases what it held");
+  Converse(&loop, {.serve = serve, .streams = net::grpc::IsCall, .most_streams = 40},
+           net::http::NewHttp2, "PRI * HTTP/2.0\r\n\r\n" + std::string(bytes), 1000);
 }
 std::vector<std::string> GrpcSamples(std::uint64_t seed) {
   const auto frame = [](char type, char flags, char stream, const std::string& body) {
@@ -316,9 +322,9 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
                        '\0', stream} +
            body;
   };
-  // HPACK (RFC 7541): POST, http, and three fields as plain text.
+  // HPACK (RFC 7541): POST, http, and four fields as plain text.
   const std::string head =
-      "\x83\x86\x44\x02/a\x5f\x10"
+      "\x83\x86\x41\x01x\x44\x02/a\x5f\x10"
       "application/grpc\x40\x0cgrpc-timeout\x02"
       "5S";
   const std::string message = net::grpc::Frame(std::string(seed % 100, 'a'));
@@ -326,13 +332,15 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
           frame(0, 1, 1, message) + frame(6, 0, 0, "12345678") + frame(1, 5, 3, head)};
 }
 
-/// A request to a server of HTTP/1.1, with the JSON of an etcd client.
+/// An HTTP/1.1 connection whose requests hold the JSON of an etcd client.
 void Http(std::string_view bytes) {
-  const std::size_t end = std::min(bytes.find("\r\n\r\n"), bytes.size());
-  (void)door::ReadRequestHead(std::string(bytes.substr(0, end)) + "\r\n\r\n");
-  etcdserverpb::TxnRequest message;
-  (void)door::etcd::FromJson(bytes.substr(std::min(end + 4, bytes.size())), &message);
-  (void)door::etcd::ToJson(message);
+  net::http::Loop loop;
+  const auto serve = [](const net::http::ExchangePtr& exchange) {
+    etcdserverpb::TxnRequest message;
+    (void)door::etcd::FromJson(exchange->request().body, &message);
+    exchange->Send({.body = door::etcd::ToJson(message)});
+  };
+  Converse(&loop, {.serve = serve}, net::http::NewHttp1, bytes, 1 + bytes.size() % 97);
 }
 std::vector<std::string> HttpSamples(std::uint64_t seed) {
   const std::string body =
@@ -342,7 +350,9 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "POST /v3/kv/txn?a=%20b HTTP/1.1\r\nHost: a\r\nOrigin: http://a\r\nAuthorization: Bearer "
       "abc\r\n"
       "Connection: close\r\nExpect: 100-continue\r\nContent-Length: " +
-      std::to_string(body.size()) + "\r\n\r\n" + body};
+          std::to_string(body.size()) + "\r\n\r\n" + body,
+      "PUT http://a/b HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
+      "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
 constexpr std::array<Target, 12> kTargets = {{

@@ -27,8 +27,8 @@ class Transports(ProcessTest):
         if tls:
             subprocess.run(
                 ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                 "-nodes", "-days", "2", "-subj", "/CN=cairn",
-                 "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "http.key", "-out", "http.pem"],
+                 "-nodes", "-days", "2", "-subj", "/CN=cairn", "-keyout", "http.key",
+                 "-addext", "subjectAltName=IP:127.0.0.1", "-out", "http.pem"],
                 cwd=cluster.directory, check=True, capture_output=True)
             cluster.config.write_text(cluster.file_text().replace(
                 "[cluster]", '[cluster]\nhttp_cert = "http.pem"\nhttp_key = "http.key"', 1))
