@@ -130,7 +130,7 @@ set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIE
                             SKIP_UNITY_BUILD_INCLUSION ON)
 cairn_library(peers src/net/peers cairn_wire cairn_replica)
 cairn_library(grpc src/net/grpc cairn_http)
-cairn_library(door src/door cairn_ops cairn_grpc cairn_json cairn_etcd_proto PkgConfig::NGHTTP2 OpenSSL::SSL)
+cairn_library(door src/door cairn_ops cairn_grpc cairn_json cairn_etcd_proto)
 # The page is part of the program.
 file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/*)
 string(REPLACE ";" "," page_list "${page_files}")

@@ -14,7 +14,7 @@ build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev l
 # clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because
 # each version has its own verdicts.
 test_packages=(clang libclang-rt-dev llvm clang-format-19 clang-tidy-19 flake8 shellcheck eslint mypy
-  git make patch procps xz-utils openssl strace tmux etcd-client)
+  git make patch procps xz-utils openssl strace tmux etcd-client curl)
 
 # How to see on a system without apt that a package is there: a header, or a program.
 declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
@@ -25,7 +25,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
   [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
   [libboost-dev]=boost/beast.hpp
-  [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
+  [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl)

@@ -82,6 +82,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     facts.log = surroundings.log;
     facts.tls = address.tls;
     facts.listen = config::ListenHost(cluster, self);
+    facts.most_connections = limits.http;
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {

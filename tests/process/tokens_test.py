@@ -16,7 +16,9 @@ def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
 
-class Tokens(ProcessTest):
+class WithTokens:
+    """One node under TLS, with tokens for "admin" and for "billing", which has a prefix."""
+
     def setUp(self):
         self.cluster = self.make_cluster(1, http=True, etcd=True)
         folder = self.cluster.directory
@@ -56,6 +58,8 @@ class Tokens(ProcessTest):
             with error:
                 return error.code, error.read().decode()
 
+
+class Tokens(WithTokens, ProcessTest):
     def test_a_token_has_the_rights_of_its_client(self):
         self.assertEqual(self.ask("/livez"), (200, "ok\n"))
         self.assertIn("main.js", self.ask("/")[1], "the page itself is for everybody")

@@ -18,8 +18,9 @@
 #include "cli/dev/dev_nodes.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
-#include "door/http/http_server.h"
+#include "door/http/guard.h"
 #include "door/http/page.h"
+#include "net/http/server.h"
 #include "node/http.h"
 #include "render/colours.h"
 #include "server/terminal_keeper.h"
@@ -116,8 +117,8 @@ constexpr char kHelp[] =
     "N COMMAND\n    types a command at the console of node N, such as 3 printQueue; 3 help lists "
     "them\n";
 
-door::HttpReply ServePage(const door::HttpRequest& request, const door::HttpFacts& facts,
-                          DevNodes* nodes) {
+net::http::Reply ServePage(const net::http::Request& request, const door::HttpFacts& facts,
+                           DevNodes* nodes) {
   if (request.method == "POST") {
     const std::string words = request.path.substr(1) + " " + request.Parameter("node").value_or("");
     Result<std::string> done = Status::NotFound("there is no command " + words);
@@ -128,37 +129,32 @@ door::HttpReply ServePage(const door::HttpRequest& request, const door::HttpFact
       done = nodes->Damage(*damaged);
     }
     return done.ok()
-               ? door::HttpReply{.body = text::Dump({{"message", done.value()}})}
-               : door::ErrorReply(400, CodeName(done.status().code()), done.status().message());
+               ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
+               : door::JsonError(400, CodeName(done.status().code()), done.status().message());
   }
   if (request.path == "/cluster") {
     return {.body = text::Dump(door::ClusterJson(facts))};
   }
   const door::PageFile* file = door::FindPageFile(request.path);
-  return file == nullptr ? door::ErrorReply(404, "not_found", "nothing is served here")
+  return file == nullptr ? door::JsonError(404, "not_found", "nothing is served here")
                          : door::PageReply(*file, door::OriginsOf(facts.sites));
 }
 
-using Server = std::function<door::HttpReply(const door::HttpRequest&)>;
-
 /// If the cluster has keys, only an admin may start and damage nodes.
-Server AskAdmins(const config::Cluster& cluster, Server serve) {
+door::TokenRule AskAdmins(const config::Cluster& cluster) {
   if (!cluster.has_keys()) {
-    return serve;
+    return {};
   }
-  return door::AskForToken(
-      {.who_has = [&cluster](const std::string& token) -> std::shared_ptr<const api::Caller> {
-         for (const config::Client& client : cluster.clients) {
-           if (client.caller.role == api::Role::kAdmin &&
-               client.caller.token == chain::Sha256(token)) {
-             return std::make_shared<const api::Caller>(client.caller);
-           }
-         }
-         return nullptr;
-       },
-       .is_open = [](const door::HttpRequest& request) { return request.method != "POST"; },
-       .refuse = [](const std::string& why) { return door::ErrorReply(401, "denied", why); }},
-      std::move(serve));
+  return {.who_has = [&cluster](const std::string& token) -> std::shared_ptr<const api::Caller> {
+            for (const config::Client& client : cluster.clients) {
+              if (client.caller.role == api::Role::kAdmin &&
+                  client.caller.token == chain::Sha256(token)) {
+                return std::make_shared<const api::Caller>(client.caller);
+              }
+            }
+            return nullptr;
+          },
+          .is_open = [](const net::http::Request& request) { return request.method != "POST"; }};
 }
 
 /// The signals that end this process. Blocks them in this thread, and in those that it starts.
@@ -210,15 +206,21 @@ int RunDev(const DevCommand& command) {
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
   EndAtSignal(signals, &nodes, &keeper);
   const door::HttpFacts facts = node::FactsOf(cluster.value(), 0, command.port);
-  const door::HttpServer server(
-      {.host = "127.0.0.1",
-       .port = command.port,
-       .serve = door::GuardHttp({facts.sites, command.port},
-                                AskAdmins(cluster.value(),
-                                          [&](const door::HttpRequest& request) {
-                                            return ServePage(request, facts, &nodes);
-                                          })),
-       .warn = [&screen](const std::string& line) { screen.Print(line + "\n"); }});
+  const auto serve = [&,
+                      tokens = AskAdmins(cluster.value())](const net::http::ExchangePtr& exchange) {
+    const net::http::Request& request = exchange->request();
+    std::shared_ptr<const api::Caller> admin;
+    auto reply = door::Intercept(request, {facts.sites, command.port}, tokens, &admin);
+    exchange->Send(reply ? *std::move(reply)
+                         : door::WithCors(request, ServePage(request, facts, &nodes)));
+  };
+  net::http::Loop loop;
+  const net::http::Server server(
+      &loop, {.host = "127.0.0.1",
+              .port = command.port,
+              .serve = serve,
+              .refusal = door::UsageError,
+              .warn = [&screen](const std::string& line) { screen.Print(line + "\n"); }});
   screen.Print("The page is at http://127.0.0.1:" + std::to_string(command.port) +
                "/. Here, help lists the commands, and Ctrl-C ends all nodes.\n");
   for (const config::NodeAddress& node : cluster->nodes) {

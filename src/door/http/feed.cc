@@ -1,20 +1,19 @@
 #include "door/http/feed.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <variant>
 
 #include "json/block_json.h"
 #include "json/status_json.h"
-#include "system/clock.h"
 
 namespace cairn::door {
 namespace {
 
+using net::http::ExchangePtr;
 using text::Json;
 
-constexpr std::chrono::milliseconds kEvery{250};
+constexpr Micros kEvery = 250'000;
 // Viewers hear of a node at least so often, and know by that that it is alive.
 constexpr Micros kAtLeastEvery = kSecond;
 constexpr Micros kPatience = 2 * kSecond;
@@ -38,109 +37,108 @@ Json EventJson(const api::TraceEvent& event) {
 
 }  // namespace
 
-Feed::Feed(HttpFacts facts, Ask ask)
-    : facts_(std::move(facts)), ask_(std::move(ask)), thread_([this] { Run(); }) {}
+Feed::Feed(const HttpFacts* facts, Runner* runner)
+    : facts_(facts), loop_(&runner->bridge().loop()), task_(runner, ThisProgram()) {}
 
-Feed::~Feed() {
-  {
-    const std::lock_guard lock(mutex_);
-    end_ = true;
+bool Feed::Add(const ExchangePtr& viewer) {
+  std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
+  if (viewers_.size() >= kMostViewers) {
+    return false;
   }
-  changed_.notify_all();
-  thread_.join();
+  // Without the second header, nginx holds events back.
+  viewer->Begin(WithCors(viewer->request(), {.type = "text/event-stream",
+                                             .headers = {{"Cache-Control", "no-store"},
+                                                         {"X-Accel-Buffering", "no"}}}));
+  viewers_.push_back(viewer);
+  last_event_.clear();  // a new viewer knows nothing yet
+  if (!std::exchange(runs_, true)) {
+    Ask(api::StatusCall{}, &Feed::TakeStatus);
+  }
+  return true;
 }
 
-void Feed::Add(std::shared_ptr<HttpConnection> viewer) {
-  viewers_.Add(std::move(viewer));
-  {
-    const std::lock_guard lock(mutex_);
-    last_event_.clear();  // a new viewer knows nothing yet
-  }
-  changed_.notify_all();
-}
-
-void Feed::Run() {
-  std::unique_lock lock(mutex_);
-  while (!end_) {
-    if (viewers_.count() == 0) {
-      changed_.wait(lock, [this] { return end_ || viewers_.count() > 0; });
-      continue;
-    }
-    const std::string last = std::exchange(last_event_, {});
-    lock.unlock();
-    std::string event = NextEvent();
-    const Micros now = system::MonotonicNow();
-    if (event != last || now - last_time_ >= kAtLeastEvery) {
-      viewers_.Tell(event);
-      last_time_ = now;
-    }
-    lock.lock();
-    last_event_ = std::move(event);
-    changed_.wait_for(lock, kEvery, [this] { return end_; });
+void Feed::SendAway() {
+  for (const ExchangePtr& viewer : std::exchange(viewers_, {})) {
+    viewer->End({});
   }
 }
 
-std::string Feed::NextEvent() {
-  Json event{{"node", NodeNow()}, {"blocks", Json::array()}, {"trace", Json::array()}};
-  const Json& node = event["node"];
+void Feed::Ask(api::CallBody call, void (Feed::*take)()) {
+  call_.emplace(std::move(call), ops::Terms{.patience = kPatience});
+  task_.Run(&*call_, [this, take](Task::Event /*event*/) { (this->*take)(); });
+}
+
+void Feed::TakeStatus() {
+  const auto* report = std::get_if<api::StatusReport>(&call_->reply());
+  event_ = {{"node", json::LiveNodeJson(facts_->self, report)},
+            {"blocks", Json::array()},
+            {"trace", Json::array()},
+            {"log", Json::array()}};
   // A node that is paused answers only questions about itself.
-  if (node["reachable"] == true && node["role"] != "paused") {
-    event["blocks"] = NewBlocks(node["decided"].get<Slot>());
-    event["trace"] = NewTrace();
+  if (report == nullptr || report->replica.role == "paused") {
+    return Tell();
   }
-  event["log"] = NewLog();
-  return text::Dump(event);
-}
-
-Json Feed::NodeNow() {
-  const auto reply = ask_(api::StatusCall{}, kPatience);
-  const auto* report = reply ? std::get_if<api::StatusReport>(&*reply) : nullptr;
-  return json::LiveNodeJson(facts_.self, report);
-}
-
-Json Feed::NewBlocks(Slot decided) {
-  Json blocks = Json::array();
+  const Slot decided = report->replica.decided;
   if (decided == told_decided_) {
-    return blocks;
+    return AskTrace();
   }
   const Slot first = std::max(told_decided_ < decided ? told_decided_ + 1 : 0,
                               decided - std::min(decided, kMostBlocks - 1));
-  const auto reply = ask_(api::ChainCall{first, decided}, kPatience);
-  if (const auto* part = reply ? std::get_if<api::ChainPart>(&*reply) : nullptr) {
+  Ask(api::ChainCall{first, decided}, &Feed::TakeBlocks);
+}
+
+void Feed::TakeBlocks() {
+  if (const auto* part = std::get_if<api::ChainPart>(&call_->reply())) {
     for (const BlockPtr& block : part->blocks) {
-      blocks.push_back(json::BlockSummary(*block));
+      event_["blocks"].push_back(json::BlockSummary(*block));
       told_decided_ = block->slot();
     }
   }
-  return blocks;
+  AskTrace();
 }
 
-Json Feed::NewTrace() {
-  Json events = Json::array();
-  const auto reply =
-      ask_(api::TraceCall{.kinds = api::kTraceAll, .life = trace_life_, .after = trace_last_},
-           kPatience);
-  if (const auto* part = reply ? std::get_if<api::TracePart>(&*reply) : nullptr) {
+void Feed::AskTrace() {
+  Ask(api::TraceCall{.kinds = api::kTraceAll, .life = trace_life_, .after = trace_last_},
+      &Feed::TakeTrace);
+}
+
+void Feed::TakeTrace() {
+  if (const auto* part = std::get_if<api::TracePart>(&call_->reply())) {
     trace_life_ = part->life;
     trace_last_ = part->last;
     for (const api::TraceEvent& event : part->events) {
       // What came from another node is told by that node.
-      const bool mine = event.from == 0 || event.verb == api::TraceVerb::kDecided;
-      if (mine) {
-        events.push_back(EventJson(event));
+      if (event.from == 0 || event.verb == api::TraceVerb::kDecided) {
+        event_["trace"].push_back(EventJson(event));
       }
     }
   }
-  return events;
+  Tell();
 }
 
-Json Feed::NewLog() {
-  Json lines = Json::array();
-  for (const LogLine& line : facts_.log(log_last_)) {
-    lines.push_back(LogJson(line));
+void Feed::Tell() {
+  for (const LogLine& line : facts_->log(log_last_)) {
+    event_["log"].push_back(LogJson(line));
     log_last_ = line.number;
   }
-  return lines;
+  std::string event = "data: " + text::Dump(event_) + "\n\n";
+  const Micros now = net::http::Loop::now();
+  if (event != last_event_ || now - last_time_ >= kAtLeastEvery) {
+    for (const ExchangePtr& viewer : viewers_) {
+      if (viewer->HasRoom()) {
+        viewer->Write(event);
+      } else {
+        viewer->Abort();
+      }
+    }
+    last_event_ = std::move(event);
+    last_time_ = now;
+  }
+  std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
+  runs_ = !viewers_.empty();
+  if (runs_) {
+    timer_ = loop_->After(kEvery, [this] { Ask(api::StatusCall{}, &Feed::TakeStatus); });
+  }
 }
 
 }  // namespace cairn::door

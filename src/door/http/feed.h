@@ -4,47 +4,49 @@
 //
 // An event is one line of JSON with the fields node (json/status_json.h), blocks (json/block_json.h, those decided since the last event, the newest at most), trace
 // (messages that this node has sent, and what happened to it) and log.
+//
+// Events are server-sent events, as the HTML standard has them. The feed waits for no viewer: one that does
+// not read in time loses its stream, and its browser connects again.
 
-#include <condition_variable>
+#include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <mutex>
+#include <optional>
 #include <string>
-#include <thread>
+#include <vector>
 
 #include "door/http/node_facts.h"
-#include "door/http/viewers.h"
-#include "door/http/writes.h"
+#include "door/task.h"
+#include "net/http/exchange.h"
+#include "ops/call.h"
 #include "text/json.h"
 
 namespace cairn::door {
 
+/// For the thread of the runner's loop.
 class Feed {
  public:
-  Feed(HttpFacts facts, Ask ask);
-  /// The answers that it waits for must come, or be refused.
-  ~Feed();
-  Feed(const Feed&) = delete;
-  Feed& operator=(const Feed&) = delete;
+  static constexpr std::size_t kMostViewers = 256;
 
-  void Add(std::shared_ptr<HttpConnection> viewer);
-  /// Ends the connections of all viewers.
-  void SendAway() { viewers_.Clear(); }
-  /// There can be no more viewers.
-  [[nodiscard]] bool full() const { return viewers_.count() >= Viewers::kMost; }
+  /// Both must outlive the feed.
+  Feed(const HttpFacts* facts, Runner* runner);
+
+  /// Begins the reply. The viewer must have the right to read everything. False: there are too many.
+  [[nodiscard]] bool Add(const net::http::ExchangePtr& viewer);
+  /// Ends the streams of all viewers.
+  void SendAway();
 
  private:
-  void Run();
-  /// Empty: nothing has changed.
-  std::string NextEvent();
-  text::Json NodeNow();
-  text::Json NewBlocks(Slot decided);
-  text::Json NewTrace();
-  text::Json NewLog();
+  // The steps that make an event, in their order.
+  void Ask(api::CallBody call, void (Feed::*take)());
+  void TakeStatus();
+  void TakeBlocks();
+  void AskTrace();
+  void TakeTrace();
+  void Tell();
 
-  HttpFacts facts_;
-  Ask ask_;
-  Viewers viewers_;
+  const HttpFacts* facts_;
+  net::http::Loop* loop_;
+  std::vector<net::http::ExchangePtr> viewers_;
   // What the viewers have been told.
   Slot told_decided_ = 0;
   std::uint64_t trace_life_ = 0;
@@ -53,10 +55,11 @@ class Feed {
   std::string last_event_;
   Micros last_time_ = 0;
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool end_ = false;
-  std::thread thread_;
+  bool runs_ = false;
+  text::Json event_;
+  std::optional<ops::Call> call_;
+  Task task_;
+  net::http::Loop::Timer timer_;
 };
 
 }  // namespace cairn::door

@@ -1,63 +1,54 @@
 #include "door/http/http_door.h"
 
+#include <memory>
 #include <utility>
 
-#include "door/asker.h"
+#include "door/http/errand.h"
 #include "door/http/page.h"
+#include "door/http/routes.h"
 
 namespace cairn::door {
-namespace {
 
-/// What machines need that watch, and the files of the page: nothing in them is secret.
-bool IsOpen(const HttpRequest& request) {
-  return IsForMachines(request) || FindPageFile(request.path) != nullptr;
+HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)>& warn)
+    : ServerDoor({.has_keys = facts.has_keys}),
+      http_facts_(std::move(facts)),
+      realm_{http_facts_.sites, http_facts_.sites.at(http_facts_.self).port},
+      feed_(&http_facts_, runner()) {
+  if (has_keys()) {
+    tokens_.who_has = [this](const std::string& token) { return WhoHas(token); };
+    // Nothing in health, metrics and the files of the page is secret.
+    tokens_.is_open = [](const net::http::Request& request) {
+      return IsForMachines(request) || FindPageFile(request.path) != nullptr;
+    };
+  }
+  const std::string& listen = http_facts_.listen;
+  Listen({.host = listen.empty() ? realm_.sites.at(http_facts_.self).host : listen,
+          .port = realm_.port,
+          .serve = [this](const net::http::ExchangePtr& exchange) { Serve(exchange); },
+          .refusal = UsageError,
+          .warn = warn,
+          .tls = http_facts_.tls,
+          .most_connections = http_facts_.most_connections});
 }
 
-}  // namespace
-
-HttpDoor::HttpDoor(const HttpFacts& facts, const std::function<void(const std::string&)>& warn)
-    : ThreadDoor(facts.has_keys),
-      routes_(
-          facts, [this](api::CallBody call, Micros within) { return Ask(std::move(call), within); },
-          [this] { return SinceLastTurn(); }, [this](const auto& viewer) { feed_.Add(viewer); }),
-      feed_(
-          facts,
-          [this](api::CallBody call, Micros within) {
-            const Asker asker(ThisProgram());  // only who may read everything may view (routes.cc)
-            return Ask(std::move(call), within);
-          }),
-      server_({.host = facts.listen.empty() ? facts.sites.at(facts.self).host : facts.listen,
-               .port = facts.sites.at(facts.self).port,
-               .serve = GuardHttp({facts.sites, facts.sites.at(facts.self).port}, Served(facts)),
-               .warn = warn,
-               .tls = facts.tls,
-               .waits_for_start = facts.has_keys}) {}
-
-HttpDoor::~HttpDoor() { Close(); }
-
-std::function<HttpReply(const HttpRequest&)> HttpDoor::Served(const HttpFacts& facts) {
-  const auto serve = [this](const HttpRequest& request) { return Serve(request); };
-  if (!facts.has_keys) {
-    return serve;
-  }
-  return AskForToken(
-      {.who_has = [this](const std::string& token) { return WhoHas(token); },
-       .is_open = IsOpen,
-       .refuse = [](const std::string& why) { return ErrorReply(401, "denied", why); }},
-      serve);
+HttpDoor::~HttpDoor() {
+  loop().Post([this] { feed_.SendAway(); });  // or the server would wait for the viewers
+  Close();
 }
 
 void HttpDoor::SetCallers(Callers callers, bool plain_links) {
-  ThreadDoor::SetCallers(std::move(callers), plain_links);
-  feed_.SendAway();  // who may still view comes again
-  server_.Start();
+  ServerDoor::SetCallers(std::move(callers), plain_links);
+  loop().Post([this] { feed_.SendAway(); });  // who may still view comes again
 }
 
-HttpReply HttpDoor::Serve(const HttpRequest& request) {
-  HttpReply reply = routes_.Serve(request);
-  return reply.stream && feed_.full()
-             ? ErrorReply(503, "unavailable", "too many viewers: ask for /status instead")
-             : reply;
+void HttpDoor::Serve(const net::http::ExchangePtr& exchange) {
+  CallerPtr caller;
+  if (auto reply = Intercept(exchange->request(), realm_, tokens_, &caller)) {
+    exchange->Send(*std::move(reply));
+    return;
+  }
+  ServeRoute(
+      *std::make_shared<Errand>(exchange, std::move(caller), &http_facts_, runner(), &feed_));
 }
 
 }  // namespace cairn::door

@@ -1,14 +1,15 @@
 #pragma once
 // What the HTTP door knows of its node without asking the node's loop.
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "common/types.h"
-#include "door/http/caller.h"
-#include "door/http/tls.h"
+#include "door/http/guard.h"
+#include "keys/tls_files.h"
 #include "text/json.h"
 
 namespace cairn::door {
@@ -30,6 +31,7 @@ struct HttpFacts {
   /// Where the nodes serve HTTP, by node; port 0: it does not. `sites[0]` is that of `cairn dev`.
   std::vector<HttpAddress> sites;
   std::string listen = {};  ///< The address at which this node listens; empty: its host.
+  std::size_t most_connections = 256;
   /// Who wrote something, in words; empty: nobody knows. Any thread may call it, and the others.
   std::function<std::string(const Author&)> name_of = [](const Author&) { return std::string(); };
   /// The metrics in Prometheus' text format.

@@ -10,7 +10,7 @@ const PageFile* FindPageFile(std::string_view path) {
   return file == files.end() ? nullptr : &*file;
 }
 
-HttpReply PageReply(const PageFile& file, const std::vector<std::string>& origins) {
+net::http::Reply PageReply(const PageFile& file, const std::vector<std::string>& origins) {
   std::string policy =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
       "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "door/http/http_message.h"
 #include "door/http/page_files.h"
+#include "net/http/message.h"
 
 namespace cairn::door {
 
@@ -14,6 +14,7 @@ namespace cairn::door {
 [[nodiscard]] const PageFile* FindPageFile(std::string_view path);
 /// The file, with a policy by which a browser runs nothing but these files, and lets them ask the
 /// nodes at `origins` only.
-[[nodiscard]] HttpReply PageReply(const PageFile& file, const std::vector<std::string>& origins);
+[[nodiscard]] net::http::Reply PageReply(const PageFile& file,
+                                         const std::vector<std::string>& origins);
 
 }  // namespace cairn::door

@@ -9,7 +9,7 @@
 
 namespace cairn::door {
 
-Status CheckParameters(const HttpRequest& request, const std::vector<std::string>& known) {
+Status CheckParameters(const net::http::Request& request, const std::vector<std::string>& known) {
   for (const auto& [name, value] : request.parameters) {
     if (name == "_" || (name.empty() && value.empty())) {
       continue;
@@ -26,7 +26,7 @@ Status CheckParameters(const HttpRequest& request, const std::vector<std::string
   return Status::Ok();
 }
 
-Result<std::uint64_t> NumberIn(const HttpRequest& request, const char* name,
+Result<std::uint64_t> NumberIn(const net::http::Request& request, const char* name,
                                std::uint64_t standard) {
   const std::optional<std::string> text = request.Parameter(name);
   std::uint64_t number = standard;
@@ -40,7 +40,8 @@ Result<std::uint64_t> NumberIn(const HttpRequest& request, const char* name,
   return number;
 }
 
-Result<std::vector<api::Compare>> ConditionsOf(const HttpRequest& request, const std::string& key) {
+Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request,
+                                               const std::string& key) {
   std::vector<api::Compare> compares;
   if (request.Parameter("revision")) {
     const Result<std::uint64_t> revision = NumberIn(request, "revision", 0);
@@ -49,7 +50,10 @@ Result<std::vector<api::Compare>> ConditionsOf(const HttpRequest& request, const
     }
     compares.push_back(api::RevisionIs(key, revision.value()));
   }
-  for (const auto& [name, value] : request.conditions) {
+  for (const auto& [name, value] : request.headers) {
+    if (!name.starts_with("if-")) {
+      continue;
+    }
     if (value != "*" || (name != "if-none-match" && name != "if-match")) {
       return Status::Usage("the condition " + text::Quote(name + ": " + value) +
                            " can't be checked, so nothing was written; the conditions are "

@@ -8,22 +8,22 @@
 
 #include "api/transaction.h"
 #include "common/status.h"
-#include "door/http/http_message.h"
+#include "net/http/message.h"
 
 namespace cairn::door {
 
 /// Usage, with the nearest known name, if a parameter is unknown or comes twice. `_`, by which scripts
 /// get past caches, is always allowed.
-[[nodiscard]] Status CheckParameters(const HttpRequest& request,
+[[nodiscard]] Status CheckParameters(const net::http::Request& request,
                                      const std::vector<std::string>& known);
 
 /// A number among the parameters. Usage if it is none.
-[[nodiscard]] Result<std::uint64_t> NumberIn(const HttpRequest& request, const char* name,
+[[nodiscard]] Result<std::uint64_t> NumberIn(const net::http::Request& request, const char* name,
                                              std::uint64_t standard);
 
 /// What must hold for a write of `key`, by `revision=N`, `If-None-Match: *` and `If-Match: *`. Usage for
 /// any other condition.
-[[nodiscard]] Result<std::vector<api::Compare>> ConditionsOf(const HttpRequest& request,
+[[nodiscard]] Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request,
                                                              const std::string& key);
 
 }  // namespace cairn::door

@@ -2,33 +2,41 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "api/operation.h"
 #include "api/readiness.h"
 #include "api/transaction.h"
 #include "api/transaction_format.h"
 #include "common/limits.h"
-#include "door/asker.h"
-#include "door/http/http_server.h"
 #include "door/http/page.h"
 #include "door/http/parameters.h"
 #include "json/block_json.h"
 #include "json/entry_json.h"
 #include "json/status_json.h"
+#include "ops/call.h"
+#include "ops/scan.h"
+#include "ops/write.h"
 #include "text/text.h"
 
 namespace cairn::door {
 namespace {
 
+using net::http::Reply;
 using text::Json;
 
 // A loop that has not come by for so long is stuck: a slow disk delays it, but not for so long.
 constexpr Micros kStuck = 15 * kSecond;
+// For one page of keys, which may begin with very many deleted ones.
+constexpr Micros kPageTime = 30 * kSecond;
 constexpr Slot kBlocksAtOnce = 50;
 constexpr std::uint64_t kEntriesAtOnce = 100;
+constexpr char kMetricsText[] = "text/plain; version=0.0.4; charset=utf-8";
 
 constexpr int kNotFound = 404;
 constexpr int kWrongMethod = 405;
@@ -66,25 +74,38 @@ int StatusOf(Code code) {
   return 500;
 }
 
-HttpReply JsonReply(const Json& json) { return {.body = text::Dump(json) + "\n"}; }
-HttpReply TextReply(int status, std::string text) {
+Reply JsonReply(const Json& json) { return {.body = text::Dump(json) + "\n"}; }
+Reply TextReply(int status, std::string text) {
   return {.status = status, .type = "text/plain; charset=utf-8", .body = std::move(text)};
 }
-HttpReply Hangs(Micros since) {
+Reply Hangs(Micros since) {
   return TextReply(kUnavailable,
                    "the node's loop has done nothing for " + text::SecondsText(since) + "\n");
 }
-HttpReply Refusal(const cairn::Status& why) {
-  return ErrorReply(StatusOf(why.code()), CodeName(why.code()), why.message());
+
+/// Refuses the request if one of the statuses is a failure, and tells whether it did.
+bool Refuses(Errand& errand, std::initializer_list<Status> statuses) {
+  const auto* const why = std::ranges::find_if_not(statuses, &Status::ok);
+  if (why != statuses.end()) {
+    errand.Send(
+        JsonError(StatusOf(why->code()), CodeName(why->code()),
+                  why->message().empty() ? api::DescribeOutcome(why->code()) : why->message()));
+  }
+  return why != statuses.end();
 }
-/// For a reply of another type than the call should have.
-HttpReply Refusal(const api::ReplyBody& reply) {
-  const auto* answer = std::get_if<api::Answer>(&reply);
-  return answer == nullptr
-             ? Refusal(cairn::Status::Other("the node gave an unexpected answer"))
-             : Refusal(cairn::Status(answer->code, answer->message.empty()
-                                                       ? api::DescribeOutcome(answer->code)
-                                                       : answer->message));
+void Refuse(Errand& errand, const Status& why) { (void)Refuses(errand, {why}); }
+
+/// Runs one call, and passes its reply on if that has the expected type. Otherwise it refuses the request.
+template <typename Expected, typename Then>
+void AskFor(Errand& errand, api::CallBody body, Then then, Errand::Size size = Errand::kSmall) {
+  errand.Run(std::make_unique<ops::Call>(std::move(body)), size, [&errand, then](ops::Call& call) {
+    if (auto* const reply = std::get_if<Expected>(&call.reply())) {
+      then(*reply);
+    } else {
+      Refuse(errand, call.status().ok() ? Status::Other("the node gave an unexpected answer")
+                                        : call.status());
+    }
+  });
 }
 
 using Kind = api::FaultCall::Kind;
@@ -100,251 +121,212 @@ constexpr std::array<std::pair<std::string_view, Kind>, 10> kFaults = {
      {"freeDisk", Kind::kFreeDisk},
      {"wipe", Kind::kWipe}}};
 
-}  // namespace
-
-Routes::Routes(HttpFacts facts, Ask ask, std::function<Micros()> since_last_turn, HttpStream events)
-    : facts_(std::move(facts)),
-      ask_(std::move(ask)),
-      since_last_turn_(std::move(since_last_turn)),
-      events_(std::move(events)),
-      writes_(ask_) {}
-
-const std::vector<Routes::Route>& Routes::All() {
-  static const std::vector<Route> routes = {
-      {"GET", "/livez", &Routes::Alive},
-      {"GET", "/readyz", &Routes::Ready},
-      {"GET", "/metrics", &Routes::Metrics},
-      {"GET", "/status", &Routes::Status},
-      {"GET", "/cluster", &Routes::Cluster},
-      {"GET", "/log", &Routes::Log, {"after"}},
-      {"GET", "/events", &Routes::Events},
-      {"GET", "/chain", &Routes::Chain},
-      {"GET", "/block", &Routes::Block},
-      {"GET", "/keys", &Routes::Keys},
-      {"GET", "/history", &Routes::History},
-      {"POST", "/put", &Routes::Put, {"key", "revision"}},
-      {"POST", "/del", &Routes::Del, {"key", "revision"}},
-      {"POST", "/fault", &Routes::Fault, {"do", "a", "b", "ms"}},
-  };
-  return routes;
+void ServeAlive(Errand& errand) {
+  const Micros since = errand.bridge().SinceLastTurn();
+  errand.Send(since < kStuck ? TextReply(200, "ok\n") : Hangs(since));
 }
 
-HttpReply Routes::Serve(const HttpRequest& request) {
-  const bool looks =
-      request.method == "HEAD" || (request.method == "OPTIONS" && IsForMachines(request));
-  const std::string method = looks ? "GET" : request.method;
-  const auto& routes = All();
-  const auto route = std::ranges::find(routes, request.path, &Route::path);
-  if (route != routes.end()) {
-    if (method != route->method) {
-      return ErrorReply(kWrongMethod, "usage", request.path + " is asked for by " + route->method);
-    }
-    const cairn::Status known = route->parameters.empty()
-                                    ? cairn::Status::Ok()
-                                    : CheckParameters(request, route->parameters);
-    return known.ok() ? (this->*route->serve)(request) : Refusal(known);
-  }
-  if (const PageFile* file = FindPageFile(request.path); file != nullptr && method == "GET") {
-    return PageReply(*file, OriginsOf(facts_.sites));
-  }
-  return ErrorReply(kNotFound, "not_found",
-                    "nothing is served at " + text::Quote(request.path) + "; the page is at /");
-}
-
-HttpReply Routes::Alive(const HttpRequest& /*request*/) {
-  const Micros since = since_last_turn_();
-  return since < kStuck ? TextReply(200, "ok\n") : Hangs(since);
-}
-
-HttpReply Routes::Ready(const HttpRequest& request) {
-  if (const Micros since = since_last_turn_(); since >= api::kLoopHangs) {
-    return Hangs(since);
-  }
-  const auto reply = ask_(api::StatusCall{}, api::kLoopHangs);
-  const auto* report = reply ? std::get_if<api::StatusReport>(&*reply) : nullptr;
-  if (report == nullptr) {
-    return TextReply(kUnavailable, "the node does not answer\n");
-  }
-  const std::string problem = api::WhyNotReady(*report);
+Reply ReadinessReply(const api::StatusReport& report, bool verbose) {
+  const std::string problem = api::WhyNotReady(report);
   const int status = problem.empty() ? 200 : kUnavailable;
-  if (!request.Parameter("verbose")) {
+  if (!verbose) {
     return TextReply(status, (problem.empty() ? "ok" : problem) + "\n");
   }
   std::string lines;
-  for (const api::ReadinessCheck& check : api::CheckReadiness(*report)) {
+  for (const api::ReadinessCheck& check : api::CheckReadiness(report)) {
     lines += (check.problem.empty() ? "ok    " : "wait  ") + std::string(check.name) +
              (check.problem.empty() ? "" : ": " + check.problem) + "\n";
   }
   return TextReply(status, lines);
 }
 
-HttpReply Routes::Metrics(const HttpRequest& /*request*/) {
-  return {.type = kMetricsType, .body = facts_.metrics()};
+void ServeReady(Errand& errand) {
+  if (const Micros since = errand.bridge().SinceLastTurn(); since >= api::kLoopHangs) {
+    return errand.Send(Hangs(since));
+  }
+  errand.Run(
+      std::make_unique<ops::Call>(api::StatusCall{}, ops::Terms{.patience = api::kLoopHangs}),
+      Errand::kSmall, [&errand](ops::Call& call) {
+        const auto* report = std::get_if<api::StatusReport>(&call.reply());
+        errand.Send(
+            report == nullptr
+                ? TextReply(kUnavailable, "the node does not answer\n")
+                : ReadinessReply(*report, errand.request().Parameter("verbose").has_value()));
+      });
 }
 
-HttpReply Routes::Status(const HttpRequest& /*request*/) {
-  const auto reply = ask_(api::StatusCall{}, kAnswerTime);
-  const auto* report = reply ? std::get_if<api::StatusReport>(&*reply) : nullptr;
-  return report == nullptr ? Refusal(cairn::Status::Unavailable("the node does not answer"))
-                           : JsonReply(json::LiveNodeJson(facts_.self, report));
+void ServeMetrics(Errand& errand) {
+  errand.Send({.type = kMetricsText, .body = errand.facts().metrics()});
 }
 
-HttpReply Routes::Cluster(const HttpRequest& /*request*/) { return JsonReply(ClusterJson(facts_)); }
+void ServeStatus(Errand& errand) {
+  AskFor<api::StatusReport>(errand, api::StatusCall{}, [&errand](const api::StatusReport& report) {
+    errand.Send(JsonReply(json::LiveNodeJson(errand.facts().self, &report)));
+  });
+}
+
+void ServeCluster(Errand& errand) { errand.Send(JsonReply(ClusterJson(errand.facts()))); }
 
 /// Log lines and events name keys, whoever they belong to.
-cairn::Status Routes::MaySeeAll() {
-  const auto& caller = Asker::Now();
+Status MaySeeAll(const CallerPtr& caller) {
   return caller == nullptr || caller->prefixes.empty()
-             ? cairn::Status::Ok()
-             : cairn::Status::Denied("log and events are not for the key \"" + caller->name +
-                                     "\", because it has prefixes");
+             ? Status::Ok()
+             : Status::Denied("log and events are not for the key \"" + caller->name +
+                              "\", because it has prefixes");
 }
 
-HttpReply Routes::Log(const HttpRequest& request) {
-  if (const cairn::Status may = MaySeeAll(); !may.ok()) {
-    return Refusal(may);
-  }
-  const Result<std::uint64_t> after = NumberIn(request, "after", 0);
-  if (!after.ok()) {
-    return Refusal(after.status());
+void ServeLog(Errand& errand) {
+  const Result<std::uint64_t> after = NumberIn(errand.request(), "after", 0);
+  if (Refuses(errand, {MaySeeAll(errand.caller()), after.status()})) {
+    return;
   }
   Json lines = Json::array();
-  for (const LogLine& line : facts_.log(after.value())) {
+  for (const LogLine& line : errand.facts().log(after.value())) {
     lines.push_back(LogJson(line));
   }
-  return JsonReply({{"lines", std::move(lines)}});
+  errand.Send(JsonReply({{"lines", std::move(lines)}}));
 }
 
-HttpReply Routes::Events(const HttpRequest& /*request*/) {
-  if (const cairn::Status may = MaySeeAll(); !may.ok()) {
-    return Refusal(may);
+void ServeEvents(Errand& errand) {
+  if (!Refuses(errand, {MaySeeAll(errand.caller())}) && !errand.JoinFeed()) {
+    Refuse(errand, Status::Unavailable("too many viewers: ask for /status instead"));
   }
-  // Without the second header, nginx holds events back.
-  return {.type = "text/event-stream",
-          .headers = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}},
-          .stream = events_};
 }
 
-HttpReply Routes::Chain(const HttpRequest& request) {
-  const auto hello = ask_(api::Hello{}, kAnswerTime);
-  const auto* welcome = hello ? std::get_if<api::Welcome>(&*hello) : nullptr;
-  const Slot decided = welcome == nullptr ? 0 : welcome->decided;
-  const auto to = NumberIn(request, "to", decided);
+void ServeBlocksUpTo(Errand& errand, Slot decided) {
+  const auto to = NumberIn(errand.request(), "to", decided);
   const Slot last = to.ok() ? to.value() : 0;
-  const auto from = NumberIn(request, "from", last - std::min(last, kBlocksAtOnce - 1));
-  for (const cairn::Status& status : {to.status(), from.status()}) {
-    if (!status.ok()) {
-      return Refusal(status);
+  const auto from = NumberIn(errand.request(), "from", last - std::min(last, kBlocksAtOnce - 1));
+  if (Refuses(errand, {to.status(), from.status()})) {
+    return;
+  }
+  const bool summary = errand.request().Parameter("summary").has_value();
+  const auto send = [&errand, summary](const api::ChainPart& part) {
+    errand.SendList({{"tip", part.tip}, {"decided", part.decided}}, "blocks", part.blocks.size(),
+                    [&errand, &part, summary](std::size_t i) {
+                      return summary ? json::BlockSummary(*part.blocks[i])
+                                     : json::BlockJson(*part.blocks[i], errand.facts().name_of);
+                    });
+  };
+  AskFor<api::ChainPart>(
+      errand, api::ChainCall{from.value(), std::min(last, from.value() + kBlocksAtOnce - 1)}, send,
+      Errand::kLarge);
+}
+
+void ServeChain(Errand& errand) {
+  if (errand.request().Parameter("to")) {
+    return ServeBlocksUpTo(errand, 0);
+  }
+  AskFor<api::Welcome>(errand, api::Hello{}, [&errand](const api::Welcome& welcome) {
+    ServeBlocksUpTo(errand, welcome.decided);
+  });
+}
+
+void ServeBlock(Errand& errand) {
+  const Result<std::uint64_t> number = NumberIn(errand.request(), "slot", 0);
+  if (Refuses(errand, {number.status()})) {
+    return;
+  }
+  const Slot slot = number.value();
+  const auto send = [&errand, slot](const api::ChainPart& part) {
+    if (part.blocks.empty()) {
+      return Refuse(errand, Status::NotFound("this node has no block " + std::to_string(slot)));
     }
-  }
-  const api::ReplyBody reply = AskPatiently(
-      ask_, api::ChainCall{from.value(), std::min(last, from.value() + kBlocksAtOnce - 1)},
-      kAnswerTime);
-  const auto* part = std::get_if<api::ChainPart>(&reply);
-  if (part == nullptr) {
-    return Refusal(reply);
-  }
-  const bool summary = request.Parameter("summary").has_value();
-  Json json{{"tip", part->tip}, {"decided", part->decided}, {"blocks", Json::array()}};
-  for (const BlockPtr& block : part->blocks) {
-    json["blocks"].push_back(summary ? json::BlockSummary(*block)
-                                     : json::BlockJson(*block, facts_.name_of));
-  }
-  return JsonReply(json);
+    errand.Send({.type = "application/octet-stream", .body = part.blocks.front()->encoded});
+  };
+  AskFor<api::ChainPart>(errand, api::ChainCall{slot, slot}, send, Errand::kLarge);
 }
 
-HttpReply Routes::Block(const HttpRequest& request) {
-  const Result<std::uint64_t> slot = NumberIn(request, "slot", 0);
-  if (!slot.ok()) {
-    return Refusal(slot.status());
-  }
-  const api::ReplyBody reply =
-      AskPatiently(ask_, api::ChainCall{slot.value(), slot.value()}, kAnswerTime);
-  const auto* part = std::get_if<api::ChainPart>(&reply);
-  if (part == nullptr) {
-    return Refusal(reply);
-  }
-  if (part->blocks.empty()) {
-    return Refusal(
-        cairn::Status::NotFound("this node has no block " + std::to_string(slot.value())));
-  }
-  return {.type = "application/octet-stream", .body = part->blocks.front()->encoded};
+/// The part must live as long as the errand.
+void SendEntries(Errand& errand, const api::RangePart& part, bool are_versions) {
+  errand.SendList({{"revision", part.revision},
+                   {"slot", part.slot},
+                   {"next", part.next.empty() ? Json(nullptr) : text::BytesJson(part.next)}},
+                  "entries", part.entries.size(), [&part, are_versions](std::size_t i) {
+                    const api::Entry& entry = part.entries[i];
+                    Json one = json::EntryJson(entry, !entry.deleted());
+                    if (are_versions) {
+                      one["time"] = entry.time;
+                      one["deleted"] = entry.deleted();
+                    }
+                    return one;
+                  });
 }
 
-HttpReply Routes::Range(api::RangeCall call) {
-  api::ReplyBody reply = AskPatiently(ask_, call, kAnswerTime);
-  const auto* part = std::get_if<api::RangePart>(&reply);
-  // A part may end among deleted keys before it has found an entry.
-  while (part != nullptr && part->entries.empty() && !part->next.empty() &&
-         call.view == api::View::kPresent) {
-    call.from = part->next;
-    reply = AskPatiently(ask_, call, kAnswerTime);
-    part = std::get_if<api::RangePart>(&reply);
+void ServeKeys(Errand& errand) {
+  const std::string prefix = errand.request().Parameter("prefix").value_or("");
+  const std::string from = errand.request().Parameter("from").value_or(prefix);
+  if (prefix.size() > kMaxKeyBytes || from.size() > kMaxKeyBytes + 1) {
+    return Refuse(errand, Status::Usage("a key has 4 KiB at most"));
   }
-  if (part == nullptr) {
-    return Refusal(reply);
-  }
-  Json json{{"revision", part->revision},
-            {"slot", part->slot},
-            {"next", part->next.empty() ? Json(nullptr) : text::BytesJson(part->next)},
-            {"entries", Json::array()}};
-  for (const api::Entry& entry : part->entries) {
-    Json one = json::EntryJson(entry, !call.keys_only && !entry.deleted());
-    if (call.view == api::View::kVersions) {
-      one["time"] = entry.time;
-      one["deleted"] = entry.deleted();
+  // A page is the first part that has entries. The scan goes on only to find the key after it.
+  const auto page = std::make_shared<api::RangePart>();
+  auto whole = std::make_unique<ops::Scan>(
+      ops::Query{.from = std::max(from, prefix),
+                 .to = api::EndOfPrefix(prefix),
+                 .shape = {.limit = kEntriesAtOnce, .finds_next = true}},
+      ops::Terms{.deadline = net::http::Loop::now() + kPageTime});
+  errand.Run(std::move(whole), Errand::kLarge, [&errand, page](ops::Scan& scan) {
+    if (scan.entries().empty()) {
+      if (Refuses(errand, {scan.status()})) {
+        return;
+      }
+      page->next = scan.summary().next.value_or("");
+    } else if (page->entries.empty()) {
+      page->entries = std::move(scan.entries());
+      return errand.Resume();
+    } else {
+      page->next = scan.entries().front().key;
     }
-    json["entries"].push_back(std::move(one));
-  }
-  return JsonReply(json);
+    page->revision = scan.summary().revision;
+    page->slot = scan.summary().slot;
+    SendEntries(errand, *page, false);
+  });
 }
 
-HttpReply Routes::Keys(const HttpRequest& request) {
-  const std::string prefix = request.Parameter("prefix").value_or("");
-  api::RangeCall call{.from = request.Parameter("from").value_or(prefix),
-                      .to = api::EndOfPrefix(prefix),
-                      .limit = kEntriesAtOnce};
-  if (prefix.size() > kMaxKeyBytes || call.from.size() > kMaxKeyBytes + 1) {
-    return Refusal(cairn::Status::Usage("a key has 4 KiB at most"));
+void ServeHistory(Errand& errand) {
+  const std::string key = errand.request().Parameter("key").value_or("");
+  const Result<std::uint64_t> below = NumberIn(errand.request(), "below", 0);
+  if (Refuses(errand, {api::CheckKey(key), below.status()})) {
+    return;
   }
-  call.from = std::max(call.from, prefix);
-  return Range(std::move(call));
+  AskFor<api::RangePart>(
+      errand,
+      api::RangeCall{.from = key,
+                     .to = api::KeyAfter(key),
+                     .limit = kEntriesAtOnce,
+                     .view = api::View::kVersions,
+                     .revision = below.value()},
+      [&errand](const api::RangePart& part) { SendEntries(errand, part, true); }, Errand::kLarge);
 }
 
-HttpReply Routes::History(const HttpRequest& request) {
-  const std::string key = request.Parameter("key").value_or("");
-  const Result<std::uint64_t> below = NumberIn(request, "below", 0);
-  for (const cairn::Status& status : {api::CheckKey(key), below.status()}) {
-    if (!status.ok()) {
-      return Refusal(status);
-    }
+void SendOutcome(Errand& errand, ops::Write& write) {
+  const api::Answer& answer = write.answer();
+  if (answer.code == Code::kConditionFailed) {
+    const bool by_header = errand.request().Header("if-match").has_value() ||
+                           errand.request().Header("if-none-match").has_value();
+    Refuse(errand, Status(answer.code,
+                          by_header ? "the condition does not hold for the key; nothing was written"
+                                    : "the key was changed in the meantime; nothing was written"));
+  } else if (!Refuses(errand, {write.status()})) {
+    errand.Send(JsonReply({{"ok", true}, {"slot", answer.slot}, {"revision", answer.revision}}));
   }
-  return Range({.from = key,
-                .to = api::KeyAfter(key),
-                .limit = kEntriesAtOnce,
-                .view = api::View::kVersions,
-                .revision = below.value()});
 }
 
-HttpReply Routes::Put(const HttpRequest& request) { return Write(request, Op::kPut); }
-HttpReply Routes::Del(const HttpRequest& request) { return Write(request, Op::kDel); }
-
-HttpReply Routes::Write(const HttpRequest& request, Op op) {
-  cairn::Request write;
-  write.op = op;
-  write.key = request.Parameter("key").value_or("");
-  write.value = request.body;
-  const Result<std::vector<api::Compare>> compares = ConditionsOf(request, write.key);
-  for (const cairn::Status& status :
-       {api::CheckKey(write.key), api::CheckOperation(op, write.key, write.value),
-        compares.status()}) {
-    if (!status.ok()) {
-      return Refusal(status);
-    }
+template <Op kOp>
+void ServeWrite(Errand& errand) {
+  Request write;
+  write.op = kOp;
+  write.key = errand.request().Parameter("key").value_or("");
+  write.value = errand.request().body;
+  const Result<std::vector<api::Compare>> compares = ConditionsOf(errand.request(), write.key);
+  if (Refuses(errand, {api::CheckKey(write.key), api::CheckOperation(kOp, write.key, write.value),
+                       compares.status()})) {
+    return;
   }
   if (!compares->empty()) {
     api::Transaction transaction{.compares = compares.value()};
-    if (api::FindOperation(op)->has_value) {
+    if (api::FindOperation(kOp)->has_value) {
       transaction.then.emplace_back(api::TxnPut{.key = write.key, .value = write.value});
     } else {
       transaction.then.emplace_back(api::TxnDelete{.keys = {write.key, {}}});
@@ -353,45 +335,85 @@ HttpReply Routes::Write(const HttpRequest& request, Op op) {
     write.key.clear();
     write.value = api::EncodeTransaction(transaction);
   }
-  const api::Answer answer = writes_.Send(std::move(write), kAnswerTime);
-  if (answer.code == Code::kConditionFailed) {
-    return Refusal(cairn::Status(
-        answer.code, request.conditions.empty()
-                         ? "the key was changed in the meantime; nothing was written"
-                         : "the condition does not hold for the key; nothing was written"));
-  }
-  if (answer.code != Code::kOk) {
-    return Refusal(api::ReplyBody(answer));
-  }
-  return JsonReply({{"ok", true}, {"slot", answer.slot}, {"revision", answer.revision}});
+  errand.Run(std::make_unique<ops::Write>(errand.session(), std::move(write)), Errand::kSmall,
+             [&errand](ops::Write& done) { SendOutcome(errand, done); });
 }
 
-HttpReply Routes::Fault(const HttpRequest& request) {
-  const std::string name = request.Parameter("do").value_or("");
+void ServeFault(Errand& errand) {
+  const std::string name = errand.request().Parameter("do").value_or("");
   const auto* const fault = std::ranges::find(kFaults, name, &decltype(kFaults)::value_type::first);
-  api::FaultCall call;
   std::array<std::uint64_t, 3> numbers{};
   constexpr std::array kNames = {"a", "b", "ms"};
   for (std::size_t i = 0; i < kNames.size(); ++i) {
-    const Result<std::uint64_t> number = NumberIn(request, kNames.at(i), 0);
+    const Result<std::uint64_t> number = NumberIn(errand.request(), kNames.at(i), 0);
     if (!number.ok() || number.value() > (i < 2 ? kMaxNodes : 60'000)) {
-      return Refusal(cairn::Status::Usage(std::string(kNames.at(i)) + " is out of range"));
+      return Refuse(errand, Status::Usage(std::string(kNames.at(i)) + " is out of range"));
     }
     numbers.at(i) = number.value();
   }
   if (fault == kFaults.end()) {
-    return Refusal(cairn::Status::Usage("there is no fault " + text::Quote(name)));
+    return Refuse(errand, Status::Usage("there is no fault " + text::Quote(name)));
   }
-  call.kind = fault->second;
-  call.a = static_cast<NodeId>(numbers[0]);
-  call.b = static_cast<NodeId>(numbers[1]);
-  call.ms = static_cast<std::uint32_t>(numbers[2]);
-  const auto reply = ask_(call, kAnswerTime);
-  const auto* done = reply ? std::get_if<api::FaultDone>(&*reply) : nullptr;
-  if (done == nullptr) {
-    return reply ? Refusal(*reply) : Refusal(cairn::Status::Unavailable("the node is gone"));
+  const api::FaultCall call{.kind = fault->second,
+                            .a = static_cast<NodeId>(numbers[0]),
+                            .b = static_cast<NodeId>(numbers[1]),
+                            .ms = static_cast<std::uint32_t>(numbers[2])};
+  AskFor<api::FaultDone>(errand, call, [&errand](const api::FaultDone& done) {
+    errand.Send(JsonReply({{"ok", true}, {"message", done.words}}));
+  });
+}
+
+struct Route {
+  std::string method;
+  std::string path;
+  void (*serve)(Errand& errand) = nullptr;
+  std::vector<std::string> parameters = {};  ///< None: unknown parameters are ignored.
+};
+
+const std::vector<Route>& AllRoutes() {
+  static const std::vector<Route> routes = {
+      {"GET", "/livez", ServeAlive},
+      {"GET", "/readyz", ServeReady},
+      {"GET", "/metrics", ServeMetrics},
+      {"GET", "/status", ServeStatus},
+      {"GET", "/cluster", ServeCluster},
+      {"GET", "/log", ServeLog, {"after"}},
+      {"GET", "/events", ServeEvents},
+      {"GET", "/chain", ServeChain},
+      {"GET", "/block", ServeBlock},
+      {"GET", "/keys", ServeKeys},
+      {"GET", "/history", ServeHistory},
+      {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
+      {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
+      {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},
+  };
+  return routes;
+}
+
+}  // namespace
+
+void ServeRoute(Errand& errand) {
+  const net::http::Request& request = errand.request();
+  const bool looks =
+      request.method == "HEAD" || (request.method == "OPTIONS" && IsForMachines(request));
+  const std::string method = looks ? "GET" : request.method;
+  const auto& routes = AllRoutes();
+  const auto route = std::ranges::find(routes, request.path, &Route::path);
+  if (route == routes.end()) {
+    const PageFile* file = method == "GET" ? FindPageFile(request.path) : nullptr;
+    errand.Send(file != nullptr ? PageReply(*file, OriginsOf(errand.facts().sites))
+                                : JsonError(kNotFound, "not_found",
+                                            "nothing is served at " + text::Quote(request.path) +
+                                                "; the page is at /"));
+  } else if (method != route->method) {
+    Reply reply =
+        JsonError(kWrongMethod, "usage", request.path + " is asked for by " + route->method);
+    reply.headers.emplace_back("Allow", route->method == "GET" ? "GET, HEAD" : route->method);
+    errand.Send(std::move(reply));
+  } else if (route->parameters.empty() ||
+             !Refuses(errand, {CheckParameters(request, route->parameters)})) {
+    route->serve(errand);
   }
-  return JsonReply({{"ok", true}, {"message", done->words}});
 }
 
 }  // namespace cairn::door

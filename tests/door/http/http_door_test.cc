@@ -2,9 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
-#include <chrono>
+#include <algorithm>
 #include <functional>
+#include <future>
+#include <list>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -13,8 +15,8 @@
 #include "chain/block_format.h"
 #include "chain/sha256.h"
 #include "door/http/page_files.h"
-#include "system/clock.h"
 #include "tests/door/http/http_client.h"
+#include "tests/door/node_loop.h"
 
 namespace cairn::door {
 namespace {
@@ -48,22 +50,18 @@ class HttpDoorTest : public ::testing::Test {
                                        : std::vector<LogLine>();
                    }},
               [](const std::string& line) { ADD_FAILURE() << line; }),
-        loop_([this] {
-          while (!over_) {
-            if (auto call = door_.Next()) {
-              const std::lock_guard lock(mutex_);
-              door_.Reply(call->address, answer_(call->body));
-            }
-          }
-        }) {}
-  ~HttpDoorTest() override {
-    over_ = true;
-    loop_.join();
-  }
+        node_(&door_, [](const InboundCall& call) { return Standard(call.body); }) {}
 
-  void AnswerWith(std::function<api::ReplyBody(const api::CallBody&)> answer) {
-    const std::lock_guard lock(mutex_);
-    answer_ = std::move(answer);
+  void AnswerWith(std::function<std::optional<api::ReplyBody>(const api::CallBody&)> answer) {
+    node_.AnswerWith(
+        [answer = std::move(answer)](const InboundCall& call) { return answer(call.body); });
+  }
+  [[nodiscard]] std::string Head(const std::string& line) const {
+    return line + " HTTP/1.1\r\nHost: 127.0.0.1:" + std::to_string(port_) + "\r\n\r\n";
+  }
+  text::Json JsonAt(const std::string& path) const {
+    const std::string reply = Get(port_, path);
+    return text::Json::parse(reply.substr(reply.find('{'), reply.rfind('}') + 1 - reply.find('{')));
   }
   static api::ReplyBody Standard(const api::CallBody& call) {
     if (std::holds_alternative<api::StatusCall>(call)) {
@@ -76,15 +74,11 @@ class HttpDoorTest : public ::testing::Test {
   }
 
   std::uint16_t port_;
-  std::mutex mutex_;
-  std::function<api::ReplyBody(const api::CallBody&)> answer_ = Standard;
   HttpDoor door_;
-  std::atomic<bool> over_ = false;
-  std::thread loop_;
+  testing::NodeLoop node_;
 };
 
 TEST_F(HttpDoorTest, SaysWhetherTheNodeLivesAndWhyItIsNotReady) {
-  door_.Tend();
   EXPECT_EQ(Get(port_, "/livez").find("HTTP/1.1 200"), 0U);
   EXPECT_EQ(Get(port_, "/readyz").find("HTTP/1.1 200"), 0U);
   AnswerWith([](const api::CallBody&) {
@@ -123,7 +117,11 @@ TEST_F(HttpDoorTest, WhoComesBeforeTheClientsAreKnownWaitsAndIsNotRefused) {
                 [](const std::string& line) { ADD_FAILURE() << line; });
   HttpClient early(port);
   early.Send("GET /cluster HTTP/1.0\r\nAuthorization: Bearer ann's\r\n\r\n");
-  std::this_thread::sleep_for(std::chrono::milliseconds(100));  // time for a wrong answer
+  // A server that listened would accept, read and answer in these turns of its loop.
+  for (int turn = 0; turn < 100; ++turn) {
+    door.loop().Call([] {});
+  }
+  EXPECT_EQ(door.traffic().connections, 0U);
   api::Caller ann{.name = "ann"};
   ann.token = chain::Sha256("ann's");
   door.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(ann)}}, false);
@@ -165,7 +163,7 @@ TEST_F(HttpDoorTest, AWriteThatIsSentAgainKeepsItsPlaceInTheSession) {
   });
   const std::string reply = Post(port_, "/put?key=a%20b", "value");
   EXPECT_NE(reply.find(R"({"ok":true,"slot":8)"), std::string::npos) << reply;
-  const std::lock_guard lock(mutex_);
+  const auto held = node_.Hold();
   ASSERT_EQ(sent.size(), 2U);
   EXPECT_EQ(sent[0], sent[1]);
   EXPECT_EQ(sent[0].key, "a b");
@@ -188,7 +186,7 @@ TEST_F(HttpDoorTest, AWriteMayDependOnTheRevisionOfTheKey) {
     return answer;
   });
   EXPECT_EQ(Post(port_, "/del?key=a&revision=3", "").find("HTTP/1.1 412"), 0U);
-  const std::lock_guard lock(mutex_);
+  const auto held = node_.Hold();
   EXPECT_EQ(transaction.compares, std::vector{api::RevisionIs("a", 3)});
 }
 
@@ -205,6 +203,124 @@ TEST_F(HttpDoorTest, ViewersAreToldOfTheNode) {
   EXPECT_NE(event.find("text/event-stream"), std::string::npos) << event;
   EXPECT_NE((event + viewer.ReadUntil("\n\n")).find(R"("words":"node 2 leads")"),
             std::string::npos);
+}
+
+TEST_F(HttpDoorTest, AViewerThatDoesNotReadLosesItsStreamAndNobodyWaitsForIt) {
+  int events = 0;
+  AnswerWith([&events](const api::CallBody& call) -> api::ReplyBody {
+    api::StatusReport report = Ready();
+    report.replica.words = std::string(2'000'000, 'e') + "event " + std::to_string(events);
+    events += std::holds_alternative<api::StatusCall>(call) ? 1 : 0;
+    return report;
+  });
+  HttpClient sleeper(port_);
+  sleeper.KeepLittle();
+  sleeper.Send(Head("GET /events")).ReadUntil("\r\n\r\n");
+  HttpClient reader(port_);
+  reader.Send(Head("GET /events")).ReadUntil("\r\n\r\n");
+  while (door_.traffic().connections == 2) {
+    ASSERT_FALSE(reader.ReadUntil("e").ends_with("<end>"));
+  }
+  std::string piece;
+  while (piece.find("data: ") == std::string::npos) {
+    piece = reader.ReadUntil("e");
+    ASSERT_FALSE(piece.ends_with("<end>")) << "the reader gets further events";
+  }
+  AnswerWith(Standard);
+}
+
+TEST_F(HttpDoorTest, ThereAreOnlySoManyViewers) {
+  std::list<HttpClient> viewers;
+  while (viewers.size() < Feed::kMostViewers) {
+    ASSERT_EQ(viewers.emplace_back(port_)
+                  .Send(Head("GET /events"))
+                  .ReadUntil("\r\n")
+                  .find("HTTP/1.1 200"),
+              0U);
+  }
+  EXPECT_EQ(Get(port_, "/events").find("HTTP/1.1 503"), 0U);
+}
+
+TEST_F(HttpDoorTest, LivenessAndMetricsNeedNoTurnOfTheNode) {
+  const auto held = node_.Hold();
+  HttpClient waiting(port_);
+  waiting.Send(Head("GET /status"));
+  EXPECT_EQ(Get(port_, "/livez").find("HTTP/1.1 200"), 0U);
+  EXPECT_EQ(Get(port_, "/metrics").find("HTTP/1.1 200"), 0U);
+}
+
+TEST_F(HttpDoorTest, AClosedConnectionEndsItsWrite) {
+  std::promise<void> arrived;
+  std::optional<std::uint64_t> first;
+  bool refuses = false;
+  std::vector<std::string> values;
+  node_.AnswerWith([&](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    const auto* write = std::get_if<api::Write>(&call.body);
+    if (write == nullptr) {
+      return Standard(call.body);
+    }
+    if (!first) {
+      first = call.address.call_id;
+      arrived.set_value();
+    }
+    if (call.address.call_id == first && !refuses) {
+      return std::nullopt;
+    }
+    values.push_back(write->request.value);
+    // The refusals of "new" take longer than the pause before "old" would be sent again.
+    return api::Answer{values.size() < 5 ? Code::kUnavailable : Code::kOk, "", 0, {}};
+  });
+  {
+    HttpClient client(port_);
+    client.Send("POST /put?key=a HTTP/1.1\r\nHost: 127.0.0.1:" + std::to_string(port_) +
+                "\r\nContent-Length: 3\r\n\r\nold");
+    arrived.get_future().wait();
+  }
+  for (std::vector<ReturnAddress> withdrawn; withdrawn.empty(); std::this_thread::yield()) {
+    const auto held = node_.Hold();
+    door_.ListHurried(&withdrawn);
+    refuses = !withdrawn.empty();
+  }
+  EXPECT_EQ(Post(port_, "/put?key=a", "new").find("HTTP/1.1 200"), 0U);
+  const auto held = node_.Hold();
+  EXPECT_EQ(std::ranges::count(values, "old"), 1);
+}
+
+TEST_F(HttpDoorTest, APageOfKeysIsTheFirstPartWithEntries) {
+  AnswerWith([](const api::CallBody& call) -> api::ReplyBody {
+    const std::string& from = std::get<api::RangeCall>(call).from;
+    const auto part = [](const std::string& key, const std::string& next) {
+      return api::RangePart{.entries = {{.key = key, .value = "v", .version = 1}},
+                            .count = 1,
+                            .next = next,
+                            .slot = 3,
+                            .revision = 2};
+    };
+    return from < "b"   ? api::RangePart{.next = "b", .slot = 3, .revision = 2}
+           : from < "c" ? part("b", "c")
+                        : part("d", "");
+  });
+  const text::Json first = JsonAt("/keys");
+  ASSERT_EQ(first["entries"].size(), 1U);
+  EXPECT_EQ(first["entries"][0]["key"], "b");
+  EXPECT_EQ(first["next"], "d");
+  EXPECT_EQ(first["revision"], 2);
+  EXPECT_EQ(first["slot"], 3);
+  EXPECT_EQ(JsonAt("/keys?from=d")["next"], nullptr);
+}
+
+TEST_F(HttpDoorTest, AListThatTakesSeveralTurnsIsWhole) {
+  api::RangePart part;
+  for (int i = 0; i < 100; ++i) {
+    part.entries.push_back(
+        {.key = "k", .value = std::string(2000, 'v') + std::to_string(i), .version = 1});
+  }
+  AnswerWith([part](const api::CallBody&) { return part; });
+  const text::Json entries = JsonAt("/history?key=k")["entries"];
+  ASSERT_EQ(entries.size(), part.entries.size());
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    EXPECT_EQ(entries[i]["value"], part.entries[i].value);
+  }
 }
 
 }  // namespace

@@ -1,17 +1,17 @@
-#include "door/http/caller.h"
+#include "door/http/guard.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "door/asker.h"
-#include "door/http/http_server.h"
+#include "text/json.h"
 
 namespace cairn::door {
 namespace {
 
 constexpr int kNoContent = 204;
 constexpr int kWhoAreYou = 401;
+constexpr int kForbidden = 403;
 constexpr std::uint16_t kHttpPort = 80;
 constexpr std::uint16_t kHttpsPort = 443;
 
@@ -62,11 +62,11 @@ std::vector<std::string> OriginsOf(const std::vector<HttpAddress>& sites) {
   return origins;
 }
 
-bool IsForMachines(const HttpRequest& request) {
+bool IsForMachines(const net::http::Request& request) {
   return request.path == "/livez" || request.path == "/readyz" || request.path == "/metrics";
 }
 
-Status MayAsk(const HttpRequest& request, const HttpRealm& realm) {
+Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
   const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
     const std::vector<std::string> origins = OriginsOfSite(site);
     return site.port == realm.port &&
@@ -77,10 +77,10 @@ Status MayAsk(const HttpRequest& request, const HttpRealm& realm) {
                           "\": call it by the address of the cluster file, or add this one to "
                           "http_urls in its [[node]] table");
   }
-  if (request.origin) {
+  if (const auto origin = request.Header("origin")) {
     const std::vector<std::string> origins = OriginsOf(realm.sites);
-    if (std::ranges::find(origins, Lower(*request.origin)) == origins.end()) {
-      return Status::Denied("a page of " + *request.origin +
+    if (std::ranges::find(origins, Lower(std::string(*origin))) == origins.end()) {
+      return Status::Denied("a page of " + std::string(*origin) +
                             " may not ask this cluster; if that is a proxy of a node, add it to "
                             "http_urls in the node's [[node]] table");
     }
@@ -88,49 +88,50 @@ Status MayAsk(const HttpRequest& request, const HttpRealm& realm) {
   return Status::Ok();
 }
 
-std::function<HttpReply(const HttpRequest&)> AskForToken(
-    TokenRule rule, std::function<HttpReply(const HttpRequest&)> serve) {
-  return [rule = std::move(rule), serve = std::move(serve)](const HttpRequest& request) {
-    const auto caller = request.token.empty() ? nullptr : rule.who_has(request.token);
-    if (caller == nullptr && !rule.is_open(request)) {
-      HttpReply reply = rule.refuse(
-          request.token.empty()
-              ? "this cluster has keys: send a client's token in the header Authorization; `cairn "
-                "keys token` makes one"
-              : "no [[client]] table of the node's cluster file has the hash of this token");
-      reply.status = kWhoAreYou;
-      reply.headers.emplace_back("WWW-Authenticate", "Bearer");
-      return reply;
-    }
-    const Asker asker(caller);
-    HttpReply reply = serve(request);
-    if (reply.stream) {
-      reply.stream = [caller, stream = std::move(reply.stream)](const auto& connection) {
-        const Asker again(caller);
-        stream(connection);
-      };
-    }
-    return reply;
-  };
+net::http::Reply JsonError(int status, std::string_view error, const std::string& why) {
+  return {.status = status,
+          .body = text::Dump({{"error", std::string(error)}, {"message", why}}) + "\n"};
 }
 
-std::function<HttpReply(const HttpRequest&)> GuardHttp(
-    HttpRealm realm, std::function<HttpReply(const HttpRequest&)> serve) {
-  return [realm = std::move(realm), serve = std::move(serve)](const HttpRequest& request) {
-    if (const Status may = MayAsk(request, realm); !may.ok()) {
-      return ErrorReply(403, CodeName(may.code()), may.message());
-    }
-    // A browser asks by OPTIONS what it may send, and HAProxy how the node is.
-    const bool asks_leave =
-        request.method == "OPTIONS" && (request.origin || !IsForMachines(request));
-    HttpReply reply = asks_leave ? HttpReply{.status = kNoContent} : serve(request);
-    if (request.origin) {
-      reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization");
-      reply.headers.emplace_back("Access-Control-Allow-Origin", *request.origin);
-      reply.headers.emplace_back("Vary", "Origin");
-    }
-    return reply;
-  };
+net::http::Reply UsageError(const net::http::Request& /*request*/, int status,
+                            const std::string& why) {
+  return JsonError(status, "usage", why);
+}
+
+std::optional<net::http::Reply> Intercept(const net::http::Request& request, const HttpRealm& realm,
+                                          const TokenRule& tokens,
+                                          std::shared_ptr<const api::Caller>* caller) {
+  if (const Status may = MayAsk(request, realm); !may.ok()) {
+    return JsonError(kForbidden, CodeName(may.code()), may.message());
+  }
+  // A browser asks by OPTIONS what it may send, and HAProxy how the node is.
+  if (request.method == "OPTIONS" && (request.Header("origin") || !IsForMachines(request))) {
+    return WithCors(request, {.status = kNoContent});
+  }
+  if (!tokens.who_has) {
+    return std::nullopt;
+  }
+  *caller = request.token.empty() ? nullptr : tokens.who_has(request.token);
+  if (*caller != nullptr || tokens.is_open(request)) {
+    return std::nullopt;
+  }
+  net::http::Reply reply = JsonError(
+      kWhoAreYou, "denied",
+      request.token.empty()
+          ? "this cluster has keys: send a client's token in the header Authorization; `cairn "
+            "keys token` makes one"
+          : "no [[client]] table of the node's cluster file has the hash of this token");
+  reply.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return WithCors(request, std::move(reply));
+}
+
+net::http::Reply WithCors(const net::http::Request& request, net::http::Reply reply) {
+  if (const auto origin = request.Header("origin")) {
+    reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization");
+    reply.headers.emplace_back("Access-Control-Allow-Origin", *origin);
+    reply.headers.emplace_back("Vary", "Origin");
+  }
+  return reply;
 }
 
 }  // namespace cairn::door

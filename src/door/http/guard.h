@@ -13,12 +13,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/permission.h"
 #include "common/status.h"
-#include "door/http/http_message.h"
+#include "net/http/message.h"
 
 namespace cairn::door {
 
@@ -39,23 +41,30 @@ struct HttpRealm {
 
 /// How requests are asked for their tokens.
 struct TokenRule {
-  std::function<std::shared_ptr<const api::Caller>(const std::string& token)> who_has;
-  std::function<bool(const HttpRequest&)> is_open;  ///< It needs no token.
-  /// The body of the refusal, status 401.
-  std::function<HttpReply(const std::string& why)> refuse;
+  /// Null: the cluster has no keys.
+  std::function<std::shared_ptr<const api::Caller>(const std::string& token)> who_has = nullptr;
+  std::function<bool(const net::http::Request&)> is_open = nullptr;  ///< It needs no token.
 };
-/// A function that serves a request for the client whose token it has (asker.h).
-[[nodiscard]] std::function<HttpReply(const HttpRequest&)> AskForToken(
-    TokenRule rule, std::function<HttpReply(const HttpRequest&)> serve);
+
+/// `{"error": "usage", "message": why}`, as a reply.
+[[nodiscard]] net::http::Reply JsonError(int status, std::string_view error,
+                                         const std::string& why);
+/// For ServerOptions::refusal.
+[[nodiscard]] net::http::Reply UsageError(const net::http::Request& request, int status,
+                                          const std::string& why);
 
 /// Whether the request is for /livez, /readyz or /metrics.
-[[nodiscard]] bool IsForMachines(const HttpRequest& request);
-/// Denied, with a sentence, if the request must not be served.
-[[nodiscard]] Status MayAsk(const HttpRequest& request, const HttpRealm& realm);
-/// A function that serves a request if MayAsk allows it, and lets the cluster's pages read the
-/// reply (CORS). It also tells browsers that these pages may send tokens.
-[[nodiscard]] std::function<HttpReply(const HttpRequest&)> GuardHttp(
-    HttpRealm realm, std::function<HttpReply(const HttpRequest&)> serve);
+[[nodiscard]] bool IsForMachines(const net::http::Request& request);
+/// Denied, with a sentence, if the request names a foreign host or comes from a foreign page.
+[[nodiscard]] Status MayAsk(const net::http::Request& request, const HttpRealm& realm);
+/// Returns the whole reply to a request that is not to be served: 403 by MayAsk, 401 for its token, or 204
+/// for a browser's preflight. Otherwise sets `caller` to the owner of the token, if there is one.
+[[nodiscard]] std::optional<net::http::Reply> Intercept(const net::http::Request& request,
+                                                        const HttpRealm& realm,
+                                                        const TokenRule& tokens,
+                                                        std::shared_ptr<const api::Caller>* caller);
+/// Lets the page that asked read the reply, and send tokens (CORS). Requires: MayAsk allows the request.
+[[nodiscard]] net::http::Reply WithCors(const net::http::Request& request, net::http::Reply reply);
 /// The origins of the pages of this cluster, as a browser names them: "http://127.0.0.1:8001".
 [[nodiscard]] std::vector<std::string> OriginsOf(const std::vector<HttpAddress>& sites);
 
