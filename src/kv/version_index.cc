@@ -75,7 +75,7 @@ bool VersionIndex::IsKnown(const Table& table) {
   return !position || (!position->empty() && position->front() == static_cast<char>(kFormat));
 }
 
-VersionIndex::VersionIndex(Table* table) : table_(table) {
+VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table) {
   if (const std::optional<std::string> position = table->Get(kPositionKey)) {
     Reader r(*position);
     CAIRN_CHECK(r.U8() == kFormat, "the index is of this format");
@@ -83,7 +83,23 @@ VersionIndex::VersionIndex(Table* table) : table_(table) {
     hash_ = r.Digest();
     revision_ = r.U64();
     CAIRN_CHECK(r.AtEnd(), "the index says where it stands");
+  } else {
+    filter_.resize(filter_bits);
   }
+}
+
+bool VersionIndex::Note(std::string_view key) {
+  if (filter_.empty()) {
+    return true;
+  }
+  const std::uint64_t hash = std::hash<std::string_view>()(key);
+  bool may_have = true;
+  for (const std::uint64_t half : {hash >> 32, hash & 0xffff'ffff}) {
+    auto bit = filter_[half % filter_.size()];
+    may_have = may_have && bit;
+    bit = true;
+  }
+  return may_have;
 }
 
 void VersionIndex::Add(const Block& block, const Changes& changes) {
@@ -92,14 +108,16 @@ void VersionIndex::Add(const Block& block, const Changes& changes) {
   std::string of_block;
   for (const Change& change : changes.all()) {
     const std::string newest_key = NewestKey(change.key);
-    const std::optional<std::string> newest = table_->Get(newest_key);
+    // In a table that has outgrown its memory, this search costs more than all the rest.
+    const std::optional<std::string> newest =
+        !change.is_delete && Note(change.key) ? table_->Get(newest_key) : std::nullopt;
     Version version{.revision = change.revision,
                     .slot = block.slot(),
                     .place = place++,
                     .created = change.revision,
                     .version = change.is_delete ? 0U : 1U,
                     .lease = change.lease};
-    if (newest && !change.is_delete) {
+    if (newest) {
       Reader r(*newest);
       const Revision created = r.U64();
       const std::uint64_t count = r.U64();

@@ -22,6 +22,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kv/changes.h"
 #include "kv/record.h"
@@ -45,7 +46,8 @@ class VersionIndex {
  public:
   /// An empty table is the index of genesis. `table` is not owned and must outlive this object.
   /// Requires: IsKnown(*table).
-  explicit VersionIndex(Table* table);
+  /// If the table is empty, a Bloom filter of `filter_bits` spares the search for keys that are new.
+  explicit VersionIndex(Table* table, std::size_t filter_bits = 0);
   /// False if the table has another format.
   [[nodiscard]] static bool IsKnown(const Table& table);
 
@@ -74,7 +76,11 @@ class VersionIndex {
                                     std::size_t most, const VisitKey& visit) const;
 
  private:
+  /// False if the index surely does not have the key yet.
+  bool Note(std::string_view key);
+
   Table* table_;
+  std::vector<bool> filter_;  // of all keys in the index; empty: there is none
   Slot slot_ = 0;
   Hash hash_;
   Revision revision_ = 1;

@@ -288,11 +288,19 @@ void State::EndBlock() {
 void State::SetRebuilding(bool rebuilding) {
   CAIRN_CHECK(impl_->writer != nullptr, "a state that was opened read-only is not written");
   impl_->rebuilding = rebuilding;
-  const rocksdb::Status status = SetMerging(impl_->db.get(), rebuilding);
-  if (!status.ok()) {
+  DeferMerges(rebuilding);
+  EndBlock();
+}
+
+void State::DeferMerges(bool defer) {
+  if (const rocksdb::Status status = SetMerging(impl_->db.get(), defer); !status.ok()) {
     impl_->Fail("write", status);
   }
-  EndBlock();
+}
+
+bool State::MayWait() const {
+  return impl_->frozen != nullptr &&
+         impl_->active->held_bytes() > impl_->options.overlay_bytes / 2 && !impl_->writer->Idle();
 }
 
 Status State::Flush() {

@@ -100,6 +100,10 @@ class State final : public kv::Table {
   /// merging. The end of the rebuild starts to write the active overlay. Requires: no block is half
   /// applied.
   void SetRebuilding(bool rebuilding);
+  /// The part of a rebuild that suits a running node: files are merged less often.
+  void DeferMerges(bool defer);
+  /// Whether the end of one of the next blocks may have to wait for the writer.
+  [[nodiscard]] bool MayWait() const;
 
   /// Writes the overlays durably, so that a start after a clean stop replays nothing. Requires: no
   /// block is half applied.

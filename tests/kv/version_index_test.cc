@@ -37,5 +37,43 @@ TEST(VersionIndexTest, KeysOfAnyBytesKeepTheirVersionsApart) {
   }
 }
 
+TEST(VersionIndexTest, NeitherANewKeyNorADeletionIsSearchedFor) {
+  struct CountingTable : MemoryTable {
+    [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
+      searches += key.starts_with('n') ? 1 : 0;
+      return MemoryTable::Get(key);
+    }
+    mutable int searches = 0;
+  };
+  MemoryTable table;
+  MemoryTable plain_table;
+  CountingTable filtered_table;
+  StateMachine machine(&table, 10);
+  VersionIndex plain(&plain_table);
+  VersionIndex filtered(&filtered_table, 1 << 20);
+  Sequence sequence = 0;
+  const auto write_all = [&](Op op) {
+    std::vector<Request> requests;
+    for (int key = 0; key < 1'000; ++key) {
+      ++sequence;
+      requests.push_back({1, sequence, sequence, 0, op, std::to_string(key), ""});
+    }
+    const BlockPtr block = chain::Seal(machine.applied() + 1, machine.applied_hash(), 1, requests);
+    machine.Apply(*block);
+    for (VersionIndex* index : {&plain, &filtered}) {
+      index->Add(*block, Changes(*block, machine.EffectsOf(block->slot())));
+    }
+  };
+  write_all(Op::kPut);
+  write_all(Op::kDel);
+  EXPECT_LT(filtered_table.searches, 10);
+  write_all(Op::kPut);
+  write_all(Op::kPut);
+  filtered = VersionIndex(&filtered_table, 1 << 20);  // It does not know the keys of its table.
+  write_all(Op::kPut);
+  EXPECT_TRUE(filtered_table == plain_table);
+  EXPECT_EQ(filtered.Find("7", machine.revision()).value().version, 3U);
+}
+
 }  // namespace
 }  // namespace cairn::kv

@@ -24,6 +24,11 @@ constexpr Micros kFollowFor = 5 * kSecond;
 constexpr std::size_t kSmallReply = 256;
 /// Calls that wait here at once, at most: each may hold two keys.
 constexpr std::size_t kMostWaiting = 20'000;
+/// 4 MiB. With ten million keys the filter still spares four of five searches.
+constexpr std::size_t kFilterBits = std::size_t{1} << 25;
+/// An index that lags by so many revisions defers the merges of its files until it has caught up: each file
+/// spans all keys, so each merge rewrites the whole index.
+constexpr Revision kFarBehind = 25'000;
 
 /// The index is derived, and need not survive damage.
 storage::State::Options TableOptions(const DurableState* durable) {
@@ -83,7 +88,7 @@ Status Past::Open() {
       return table.status();
     }
     if (!damaged && kv::VersionIndex::IsKnown(*table.value())) {
-      auto index = std::make_unique<kv::VersionIndex>(table.value().get());
+      auto index = std::make_unique<kv::VersionIndex>(table.value().get(), kFilterBits);
       const Slot slot = index->slot();
       const auto block = slot > 0 && slot <= durable_->machine->applied()
                              ? Read(slot)
@@ -109,7 +114,11 @@ Status Past::Open() {
 
 bool Past::CatchUp(const TimeIsUp& time_is_up) {
   const kv::StateMachine& machine = *durable_->machine;
-  while (index_->slot() < machine.applied()) {
+  if (!defers_merges_ && index_->revision() + kFarBehind < machine.revision()) {
+    table_->DeferMerges(true);
+    defers_merges_ = true;
+  }
+  while (index_->slot() < machine.applied() && !table_->MayWait()) {
     const Slot slot = index_->slot() + 1;
     const Result<BlockPtr> block = Read(slot);
     if (!block.ok()) {
@@ -121,7 +130,11 @@ bool Past::CatchUp(const TimeIsUp& time_is_up) {
       break;
     }
   }
-  return index_->slot() == machine.applied();
+  const bool has_caught_up = index_->slot() == machine.applied();
+  if (has_caught_up && std::exchange(defers_merges_, false)) {
+    table_->DeferMerges(false);
+  }
+  return has_caught_up;
 }
 
 void Past::Follow(const TimeIsUp& time_is_up) {

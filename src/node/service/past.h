@@ -93,6 +93,7 @@ class Past {
   Revision followed_revision_ = 0;                              // and this revision
   Micros follows_until_ = 0;
   Micros indexes_until_ = 0;  // for watches that read previous versions
+  bool defers_merges_ = false;
   Id next_id_ = 1;
   Micros next_look_ = 0;
 };
