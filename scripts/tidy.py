@@ -21,8 +21,7 @@ import sys
 
 MAX_LINES = 600
 # These classes span several sources. No other class may: give a part of its state to a second class.
-SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State",
-                  "src/client Client")
+SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State")
 
 # Folder -> layer; an include goes to the own folder or to a lower layer, never sideways. A file
 # belongs to the deepest folder that is named here.
@@ -213,11 +212,13 @@ METHOD = re.compile(r"(?:[A-Za-z][^=(]* )?([A-Z]\w+)(?:::[A-Z]\w+)?::~?\w+\(")
 def check_classes(root):
     first = {}
     for path in files_below(root, ("src", "storage"), (".cc",)):
+        space = ""
         for number, line in enumerate(lines_of(root, path), 1):
+            space = line if line.startswith("namespace cairn") else space
             match = METHOD.match(line)
             name = f"{folder_of(path)} {match.group(1)}" if match else None
-            if name and name not in SPREAD_CLASSES and first.setdefault(name, path) != path:
-                yield path, number, f"{match.group(1)} has its source in {first[name]}: one class, one source"
+            if name and name not in SPREAD_CLASSES and first.setdefault((space, name), path) != path:
+                yield path, number, f"{match.group(1)} has its source in {first[space, name]}: one class, one source"
                 break
 
 

@@ -1,6 +1,7 @@
 #include "client/client.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,9 @@
 #include "client/link/wait_times.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "ops/scan.h"
+#include "ops/versions.h"
+#include "ops/write.h"
 #include "text/text.h"
 
 namespace cairn::client {
@@ -21,6 +25,11 @@ constexpr Micros kStatusTime = 1'000'000;
 constexpr Micros kStatusConnectTime = 400'000;
 /// How long to wait for each node in turn.
 constexpr Micros kStatusSlice = 2'000;
+/// How many timeouts a node gets to build its index of versions.
+constexpr Micros kTimeoutsForThePast = 12;
+/// How long a node may wait for changes. A client asks another node when one says nothing for about a
+/// second.
+constexpr Micros kWaitForChanges = 600'000;
 
 void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report) {
   if (!sender.ok()) {
@@ -36,7 +45,10 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
 
 }  // namespace
 Client::Client(config::Cluster cluster, Options options, Environment environment)
-    : cluster_(std::move(cluster)), options_(options), environment_(std::move(environment)) {
+    : cluster_(std::move(cluster)),
+      options_(options),
+      environment_(std::move(environment)),
+      session_(environment_.random, ops::Session::Base::kByDriver) {
   CAIRN_CHECK(!cluster_.nodes.empty(), "a cluster has nodes");
   for (const config::NodeAddress& node : cluster_.nodes) {
     links_.emplace(node.id, Link(node, &environment_, &view_));
@@ -46,19 +58,72 @@ Client::Client(config::Cluster cluster, Options options, Environment environment
   CAIRN_CHECK(options_.preferred == 0 || links_.count(options_.preferred) > 0,
               "the preferred node is one of the cluster");
   view_.good = cluster_.nodes[environment_.random() % cluster_.nodes.size()].id;
-  RenewSession();
 }
 
-void Client::RenewSession() { session_ = NewSession(environment_); }
-
-void Client::FreshenSession() {
-  if (session_.IsOld(environment_.now())) {
+ops::Session* Client::FreshSession() {
+  const Micros now = environment_.now();
+  if (session_.Freshen(now) || session_.NeedsFence(now)) {
     // A new session needs a new base: the known decided slot may be as old as the idle time.
-    RenewSession();
     for (auto& [node, link] : links_) {
       link.GreetAgain();
     }
   }
+  return &session_;
+}
+
+ops::Terms Client::PatientTerms() const {
+  return {.patience = 0, .past_patience = kTimeoutsForThePast * options_.timeout};
+}
+
+OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, NodeId node) {
+  OperationResult last;
+  for (;;) {
+    const Micros now = environment_.now();
+    const ops::Step step = op.Next(now);
+    switch (step.kind) {
+      case ops::Step::Kind::kCall:
+        last = Execute(step.call, node);
+        if (last.ok() && std::holds_alternative<api::RangeCall>(*step.call)) {
+          op.Take(std::exchange(last.range, {}));
+        } else {
+          op.Take(api::Answer{last.code, last.message, last.slot, std::exchange(last.value, {}),
+                              last.leader, last.revision});
+        }
+        break;
+      case ops::Step::Kind::kWait:
+        if (node != 0 && !link(node).Connected()) {
+          return last;  // A node that is down builds no index.
+        }
+        environment_.sleep(step.until - std::min(step.until, now));
+        break;
+      case ops::Step::Kind::kOutput:
+        if (!output()) {
+          return last;
+        }
+        break;
+      case ops::Step::Kind::kEnd:
+        last.code = op.status().code();
+        last.message = op.status().message();
+        return last;
+    }
+  }
+}
+
+OperationResult Client::Execute(api::CallBody* call, NodeId node) {
+  auto* write = std::get_if<api::Write>(call);
+  if (write == nullptr) {
+    return ReadPart(std::get<api::RangeCall>(*call), node);
+  }
+  Request& request = write->request;
+  Exchange exchange(api::NameOf(request.op), true, options_, &environment_, &links_, &view_);
+  OperationResult result = exchange.Run(*call, [&] { session_.Stamp(&request, view_.decided); });
+  if (result.ok()) {
+    last_write_ = {.slot = result.slot,
+                   .key = request.key,
+                   .client = request.client,
+                   .sequence = request.sequence};
+  }
+  return result;
 }
 
 OperationResult Client::Do(const Operation& operation) {
@@ -75,29 +140,9 @@ OperationResult Client::Write(const Operation& operation) {
   if (std::optional<OperationResult> wrong = Unsent(Check(operation))) {
     return *std::move(wrong);
   }
-  FreshenSession();
-  Request request;
-  request.client = session_.id;
-  request.sequence = session_.next++;
-  request.first_open = request.sequence;
-  request.op = *operation.write;
-  request.key = operation.key;
-  request.value = operation.value;
-  Exchange exchange(NameOf(operation), true, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run([this, &request]() -> api::CallBody {
-    request.session_base = session_.BaseFor(view_.decided);
-    return api::Write{request};
-  });
-  session_.last_use = environment_.now();
-  if (result.ok()) {
-    last_write_ = {.slot = result.slot,
-                   .key = request.key,
-                   .client = request.client,
-                   .sequence = request.sequence};
-  }
-  if (result.code == Code::kFull || (result.code == Code::kUnknownOutcome && result.slot > 0)) {
-    RenewSession();  // The cluster has not accepted this session, or has forgotten it.
-  }
+  ops::Write write(FreshSession(), RequestOf(operation), kTerms);
+  OperationResult result = Drive(write, nullptr);
+  result.value = std::move(write.answer().value);
   Explain(operation, &result);
   return result;
 }
@@ -108,17 +153,13 @@ OperationResult Client::Get(const std::string& key) {
     return *std::move(wrong);
   }
   Exchange exchange(NameOf(get), false, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run([&key]() -> api::CallBody { return api::Read{key}; });
+  OperationResult result = exchange.Run(api::Read{key});
   Explain(get, &result);
   return result;
 }
 
 std::vector<OperationResult> Client::Run(const std::vector<Operation>& operations) {
-  FreshenSession();
-  Batch batch(options_, &environment_, &links_, &view_, &session_);
-  std::vector<OperationResult> results = batch.Run(operations);
-  session_.last_use = environment_.now();
-  return results;
+  return Batch(options_, &environment_, &links_, &view_, FreshSession()).Run(operations);
 }
 
 OperationResult Client::GetStale(NodeId node, const std::string& key) {
@@ -263,7 +304,7 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
       options.preferred = view_.good;
     }
     Exchange exchange("get", false, options, &environment_, &links_, &view_);
-    return exchange.Run([&range]() -> api::CallBody { return range; });
+    return exchange.Run(range);
   }
   const auto ask = [&] { return Ask(node, range, true); };
   Result<api::RangePart> part =
@@ -278,14 +319,102 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
   return result;
 }
 
+Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
+                    const std::function<void(const api::Entry&)>& visit, RangeRead* read) {
+  if (range.from.size() > kMaxKeyBytes || range.to.size() > kMaxKeyBytes + 1) {
+    return Status::Usage("a range begins and ends with keys, and a key has at most " +
+                         std::to_string(kMaxKeyBytes) + " bytes");
+  }
+  ops::Scan scan(
+      {.from = range.from,
+       .to = range.to,
+       .shape = {.limit = range.limit,
+                 .keys_only = range.keys_only,
+                 .count_only = range.count_only,
+                 .finds_next = read != nullptr && !range.count_only,
+                 .descending = descending},
+       // The store is empty before revision 1, too.
+       .revision = range.view == api::View::kAt ? std::max(range.revision, Revision{1}) : 0,
+       .stale = node != 0,
+       .goes_on = range.goes_on},
+      PatientTerms());
+  const OperationResult result = Drive(
+      scan,
+      [&] {
+        std::ranges::for_each(scan.entries(), std::cref(visit));
+        return true;
+      },
+      node);
+  if (read != nullptr && result.ok()) {
+    const ops::Summary& summary = scan.summary();
+    const std::uint64_t count = range.count_only ? summary.count : summary.returned;
+    *read = {range.limit == 0 ? count : std::min(count, range.limit), summary.slot,
+             summary.revision, summary.next};
+  }
+  return {result.code, result.message};
+}
+
+OperationResult Client::History(const std::string& key, std::uint64_t limit,
+                                const std::function<void(const api::Entry&)>& visit) {
+  ops::Versions versions(key, limit, kTerms);
+  OperationResult result = Drive(versions, [&] {
+    std::ranges::for_each(versions.entries(), std::cref(visit));
+    return true;
+  });
+  if (result.ok()) {
+    result.revision = 0;  // the store's is not known
+  }
+  if (result.ok() && versions.count() == 0) {
+    const Revision first = versions.compacted();
+    result.code = Code::kNotFound;
+    result.message = "there are no versions of a key " + text::Quote(key) +
+                     (first > 1 ? " from revision " + std::to_string(first) +
+                                      " on; those before it are compacted"
+                                : "");
+  }
+  return result;
+}
+
+ops::WatchQuery Client::WatchOf(const api::RangeCall& range) const {
+  return {.from = range.from,
+          .to = range.to,
+          .after = ops::Position{.revision = range.revision, .place = range.place},
+          .previous = range.with_previous,
+          .keys_only = range.keys_only,
+          .goes_on = range.goes_on,
+          .wait_ms =
+              static_cast<std::uint32_t>(std::min(kWaitForChanges, options_.timeout / 2) / 1000)};
+}
+
+OperationResult Client::NextChanges(api::RangeCall* range) {
+  ops::Watch watch(WatchOf(*range), kTerms);
+  api::RangePart part;
+  OperationResult result = Drive(watch, [&] {
+    std::ranges::move(watch.entries(), std::back_inserter(part.entries));
+    std::ranges::move(watch.previous(), std::back_inserter(part.previous));
+    return watch.position().skip != 0;  // A range call can't name a position within a part.
+  });
+  if (result.ok()) {
+    result.revision = range->revision = part.revision = watch.position().revision;
+    range->place = part.place = watch.position().place;
+    range->goes_on = true;
+    result.range = std::move(part);
+  }
+  return result;
+}
+
+OperationResult Client::ReadRevision(const std::string& key) {
+  return ReadPart(ops::RevisionCall(key), 0);
+}
+
 OperationResult Client::AskLease(const api::LeaseCall& lease) {
   Exchange exchange("lease request", false, options_, &environment_, &links_, &view_);
-  return exchange.Run([&lease]() -> api::CallBody { return lease; });
+  return exchange.Run(lease);
 }
 
 OperationResult Client::Prove(const api::CallBody& call) {
   Exchange exchange("proof request", false, options_, &environment_, &links_, &view_);
-  return exchange.Run([&call]() -> api::CallBody { return call; });
+  return exchange.Run(call);
 }
 
 OperationResult Client::GetEntry(const std::string& key, NodeId node) {

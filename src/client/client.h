@@ -2,14 +2,8 @@
 // A client of a cluster: puts, deletes and reads that survive the loss of nodes, and calls to
 // single nodes.
 //
-// A client has a session: a random 64-bit id, and sequences from 1. Every request carries a
-// session_base and a first_open. session_base is a decided slot that the client knew before the
-// session's first request. first_open is the lowest open sequence: the request's own or, in a
-// batch, perhaps an earlier one. The client never retries a request that it gave up, so the request
-// can't be applied any more once a later one was. A session that was idle for long is replaced by a
-// new one before the cluster evicts it.
-//
-// All calls are synchronous, and one thread makes them. How nodes are tried: exchange.h, batch.h.
+// It is a blocking driver of the ops (ops/op.h): they decide what is asked, and the client decides which
+// node is asked (link/exchange.h, link/batch.h). All calls are synchronous, and one thread makes them.
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +15,8 @@
 #include "api/lease_id.h"
 #include "client/link/batch.h"
 #include "client/link/exchange.h"
-#include "client/session.h"
+#include "ops/session.h"
+#include "ops/watch.h"
 
 namespace cairn::client {
 
@@ -109,13 +104,17 @@ class Client {
   /// revision. `read`, if not null, receives what the range was. `node`: the node whose state is read,
   /// which may be old; 0: a linearizable read at any node. Usage if a bound is longer than a key
   /// can be.
-  Status Range(api::RangeCall range, NodeId node,
+  Status Range(const api::RangeCall& range, NodeId node,
                const std::function<void(const api::Entry& entry)>& visit,
-               RangeRead* read = nullptr);
-  /// The same with the last key first. It counts the whole range before the first visit.
+               RangeRead* read = nullptr) {
+    return Scan(range, false, node, visit, read);
+  }
+  /// The same with the last key first.
   Status RangeDescending(const api::RangeCall& range, NodeId node,
                          const std::function<void(const api::Entry& entry)>& visit,
-                         RangeRead* read = nullptr);
+                         RangeRead* read = nullptr) {
+    return Scan(range, true, node, visit, read);
+  }
 
   /// The first part of any range call (api/range.h), past ones included. `node`: reads this node's own
   /// data, which may be old; 0: any node.
@@ -128,13 +127,24 @@ class Client {
   /// Reads what changed in the range after its revision and place, in order, and moves these two behind
   /// the changes that it returns: after an error the same call goes on at another node, and misses and
   /// repeats nothing. Waits for the first change, but no longer than 0.6 s; then there are none.
+  /// `with_previous` asks for what they have replaced.
   OperationResult NextChanges(api::RangeCall* range);
-  /// Reads the entry that the key had before the revision of this change, into result.range. There is
-  /// none if the change creates the key.
-  OperationResult ReadBefore(const api::Entry& change);
   /// The result's revision is that of the store: NextChanges from there on reads what changes from now on.
   /// `key`: any that this client may read.
   OperationResult ReadRevision(const std::string& key);
+
+  /// Runs the op to its end, or until `output` returns false after an output. `node`: the node that answers
+  /// stale reads. The result has the status of the op, and the slot, revision and node of the last reply.
+  /// Requires: the op has the terms below, and this client's session if it writes.
+  OperationResult Drive(ops::Op& op, const std::function<bool()>& output, NodeId node = 0);
+  /// The client tries the nodes for each call until its timeout, so an op does not repeat a call.
+  static constexpr ops::Terms kTerms = {.patience = 0, .past_patience = 0};
+  /// The same for an op that waits for a node to build its index of versions.
+  [[nodiscard]] ops::Terms PatientTerms() const;
+  /// Call it right before the op that writes.
+  [[nodiscard]] ops::Session* FreshSession();
+  /// A watch of the range from its revision and place on, for Drive.
+  [[nodiscard]] ops::WatchQuery WatchOf(const api::RangeCall& range) const;
 
   /// The status reports of all nodes, ascending by id. All nodes are asked at once. It takes a
   /// second at most, however long the timeout is.
@@ -168,13 +178,12 @@ class Client {
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
 
  private:
-  /// Reads the next part of the range, and moves `range` behind it, at the revision of the first one.
-  OperationResult ReadNext(api::RangeCall* range, NodeId node);
   /// Requires: operation.write.
   OperationResult Write(const Operation& operation);
-  void RenewSession();
-  /// Starts a new session if this one was idle for too long.
-  void FreshenSession();
+  /// Tries the nodes until one settles the call of an op. `node`: as for Drive.
+  OperationResult Execute(api::CallBody* call, NodeId node);
+  Status Scan(const api::RangeCall& range, bool descending, NodeId node,
+              const std::function<void(const api::Entry& entry)>& visit, RangeRead* read);
   void CollectStatus(std::vector<NodeReport>* reports, Micros until);
 
   config::Cluster cluster_;
@@ -182,7 +191,7 @@ class Client {
   Environment environment_;
   Links links_;
   ClusterView view_;
-  Session session_;
+  ops::Session session_;
   api::ReceiptCall last_write_;
 };
 

@@ -11,6 +11,14 @@ std::string NameOf(const Operation& operation) {
   return operation.write ? api::NameOf(*operation.write) : "get";
 }
 
+Request RequestOf(const Operation& operation) {
+  Request request;
+  request.op = *operation.write;
+  request.key = operation.key;
+  request.value = operation.value;
+  return request;
+}
+
 Status Check(const Operation& operation) {
   return operation.write ? api::CheckOperation(*operation.write, operation.key, operation.value)
                          : api::CheckKey(operation.key);

@@ -22,6 +22,9 @@ struct Operation {
 /// The operation's name in the table, or "get".
 [[nodiscard]] std::string NameOf(const Operation& operation);
 
+/// A request that is not numbered yet. Requires: operation.write.
+[[nodiscard]] Request RequestOf(const Operation& operation);
+
 /// The result of an operation.
 struct OperationResult {
   Code code = Code::kOk;

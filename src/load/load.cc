@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "client/link/outcome_tracker.h"
 #include "client/link/wait_times.h"
 #include "common/check.h"
 #include "text/text.h"
@@ -159,21 +160,12 @@ std::optional<std::size_t> Load::ConnectionTo(NodeId node) {
 // --- operations
 
 void Load::AssignClients() {
-  clients_.reserve(options_.clients);
   for (std::uint32_t i = 0; i < options_.clients; ++i) {
-    clients_.emplace_back(i, NewId());
+    clients_.emplace_back(i, environment_.random);
     clients_.back().connection = i % connections_.size();
     idle_.push_back(i);
   }
   std::ranges::reverse(idle_);
-}
-
-ClientId Load::NewId() {
-  ClientId id = 0;
-  while (id == 0) {
-    id = environment_.random();
-  }
-  return id;
 }
 
 Micros Load::DueAt(std::uint64_t number) const {
@@ -208,9 +200,6 @@ void Load::Begin(LoadClient& client, Micros due, Micros now) {
     return;
   }
   ++begun_;
-  if (client.SessionIsOld(now)) {
-    client.Renew(NewId());
-  }
   client.Begin(*operation, &work_, due, now);
   Transmit(client, now);
 }
@@ -223,12 +212,9 @@ void Load::Finish(LoadClient& client, Code code, Micros now) {
     }
   } else {
     recorder_->Failed(code, client.due(), now);
-    if (client.session_lost()) {
-      client.Renew(NewId());
-    }
   }
   Leave(client);
-  client.End(now);
+  client.End();
   idle_.push_back(client.index());
 }
 
@@ -382,8 +368,7 @@ void Load::Transmit(LoadClient& client, Micros now) {
   if (client.transmitted()) {
     recorder_->Retried(now);
   }
-  if (connection.transport()->Send(client.Transmit(view_.decided)).ok()) {
-    client.Sent();
+  if (client.Transmit(connection.transport(), view_.decided, now)) {
     client.sent_at = now;
   } else {
     Pause(client, now);

@@ -13,6 +13,7 @@
 // Retries work as in an ordinary client: with the same sequence, to the leader that the last answer
 // named, or over the next connection if a node can't do the operation, is silent or is gone.
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -96,7 +97,6 @@ class Load {
   /// The connection itself if it is trusted, otherwise the next trusted one.
   [[nodiscard]] std::optional<std::size_t> TrustedFrom(std::size_t connection) const;
   std::optional<std::size_t> ConnectionTo(NodeId node);
-  ClientId NewId();
 
   config::Cluster cluster_;
   LoadOptions options_;
@@ -104,7 +104,7 @@ class Load {
   LoadWork work_;
   std::vector<LoadConnection> connections_;
   std::vector<client::Transport*> transports_;
-  std::vector<LoadClient> clients_;
+  std::deque<LoadClient> clients_;
   std::vector<std::uint32_t> idle_;  // the last one in the list begins first
   std::optional<LoadRecorder> recorder_;
   client::ClusterView view_;

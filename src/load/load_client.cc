@@ -12,51 +12,58 @@ constexpr unsigned kIndexBits = 16;
 
 }  // namespace
 
-LoadClient::LoadClient(std::uint32_t index, ClientId id) : index_(index) {
-  Renew(id);
+LoadClient::LoadClient(std::uint32_t index, std::function<std::uint64_t()> random)
+    : index_(index), session_(std::move(random), ops::Session::Base::kByDriver) {
   CAIRN_CHECK(index < kMaxLoadClients, "a call's id has room for the client's index");
-}
-
-void LoadClient::Renew(ClientId id) {
-  session_ = {};
-  session_.id = id;
 }
 
 void LoadClient::Begin(const LoadOperation& operation, LoadWork* work, Micros due, Micros now) {
   CAIRN_CHECK(!busy_, "a client has one operation open at a time");
   busy_ = true;
-  tracker_ = client::OutcomeTracker(operation.is_write);
+  is_write_ = operation.is_write;
   due_ = due;
   began_ = now;
   first_call_ = calls_ + 1;
   transmissions_ = 0;
-  session_lost_ = false;
   hint_ = 0;
   pause = 0;
   followed = false;
-  if (!operation.is_write) {
-    LoadWork::SetKey(operation.number, &call_.body.emplace<api::Read>().key);
+  if (!is_write_) {
+    LoadWork::SetKey(operation.number, &std::get<api::Read>(read_).key);
     return;
   }
-  // Written in place, so that the strings keep their memory from one put to the next.
-  auto* write = std::get_if<api::Write>(&call_.body);
-  Request& request = (write != nullptr ? *write : call_.body.emplace<api::Write>()).request;
-  request.client = session_.id;
-  request.sequence = session_.next++;
-  request.first_open = request.sequence;
+  // The strings keep their memory from one put to the next.
+  Request last = write_ ? std::move(write_->request()) : Request{};
+  Request request;
   request.op = Op::kPut;
+  request.key = std::move(last.key);
+  request.value = std::move(last.value);
   LoadWork::SetKey(operation.number, &request.key);
   work->SetValue(request.key, &request.value);
+  write_.emplace(&session_, std::move(request));
+  const bool numbered = write_->Number(now);
+  CAIRN_CHECK(numbered, "the only open write of a session waits for no other");
 }
 
-const api::ClientCall& LoadClient::Transmit(Slot decided) {
-  if (auto* write = std::get_if<api::Write>(&call_.body)) {
-    write->request.session_base = session_.BaseFor(decided);
-  }
-  ++calls_;
+bool LoadClient::Transmit(client::Transport* transport, Slot decided, Micros now) {
   ++transmissions_;
-  call_.id = (calls_ << kIndexBits) | index_;
-  return call_;
+  const std::uint64_t id = (++calls_ << kIndexBits) | index_;
+  if (!is_write_) {
+    return transport->Send(id, read_).ok();
+  }
+  session_.Stamp(&write_->request(), decided);
+  const bool sent = transport->Send(id, write_->call()).ok();
+  if (sent) {
+    write_->Sent(now);
+  }
+  return sent;
+}
+
+void LoadClient::End() {
+  busy_ = false;
+  if (is_write_) {
+    write_->Cancel();
+  }
 }
 
 std::optional<std::uint32_t> LoadClient::IndexOf(std::uint64_t call_id) {
@@ -77,17 +84,19 @@ LoadClient::Verdict LoadClient::Take(const api::ClientReply& reply) {
     return Verdict::kSettled;
   }
   hint_ = answer->leader;
-  if (!tracker_.Settles(*answer)) {
+  if (is_write_) {
+    write_->Take(*answer);
+  }
+  if (is_write_ ? !write_->ended() : !api::Transmissions(false).Settles(*answer)) {
     return call == calls_ ? Verdict::kAgain : Verdict::kStray;
   }
-  session_lost_ = answer->code == Code::kUnknownOutcome || answer->code == Code::kFull;
   outcome_ = Settle(*answer);
   return Verdict::kSettled;
 }
 
 Code LoadClient::Settle(const api::Answer& answer) const {
-  const auto* read = std::get_if<api::Read>(&call_.body);
-  if (answer.code == Code::kOk && read != nullptr && !LoadWork::Belongs(read->key, answer.value)) {
+  if (answer.code == Code::kOk && !is_write_ &&
+      !LoadWork::Belongs(std::get<api::Read>(read_).key, answer.value)) {
     return Code::kIntegrity;
   }
   return answer.code;

@@ -1,17 +1,16 @@
 #pragma once
 // One logical client of a load, with its own session and one open operation at a time. It makes the
 // calls and judges the answers. The load decides when a call is sent, and over which connection.
-//
-// An operation keeps its sequence through all its transmissions, so that it is applied at most once
-// (R10), and an answer to any of them answers the operation.
+// An answer to any transmission of an operation answers it.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "api/call.h"
-#include "client/link/outcome_tracker.h"
-#include "client/session.h"
+#include "client/link/transport.h"
 #include "load/load_work.h"
+#include "ops/write.h"
 
 namespace cairn::load {
 
@@ -23,27 +22,21 @@ class LoadClient {
     kAgain,    ///< The node could not do it: send it again, perhaps to another node.
   };
 
-  /// `index` is the client's number in the load, `id` that of its session.
-  LoadClient(std::uint32_t index, ClientId id);
+  /// `index` is the client's number in the load, `random` makes the ids of its sessions.
+  LoadClient(std::uint32_t index, std::function<std::uint64_t()> random);
 
   /// Requires: not busy.
   void Begin(const LoadOperation& operation, LoadWork* work, Micros due, Micros now);
-  /// Returns the call for the next transmission, valid until the one after it. `decided` is a slot
-  /// that is known as decided now.
-  const api::ClientCall& Transmit(Slot decided);
-  /// The transmission left.
-  void Sent() { tracker_.Sent(); }
+  /// Sends the operation, for the first time or again. `decided` is a slot that is known as decided now.
+  /// False: it was surely not sent.
+  bool Transmit(client::Transport* transport, Slot decided, Micros now);
   Verdict Take(const api::ClientReply& reply);
   /// What is known of the operation when its time is up.
-  [[nodiscard]] Code GiveUp() const { return tracker_.Unsettled(); }
-  void End(Micros now) {
-    busy_ = false;
-    session_.last_use = now;
+  [[nodiscard]] Code GiveUp() const {
+    return is_write_ ? write_->transmissions().Unsettled() : Code::kUnavailable;
   }
-  /// True if the session was idle for so long that the cluster may have evicted it, or may do so.
-  [[nodiscard]] bool SessionIsOld(Micros now) const { return session_.IsOld(now); }
-  /// Begins a new session, because the cluster has forgotten the old one.
-  void Renew(ClientId id);
+  /// Ends the operation: it is not sent again.
+  void End();
 
   /// The client that made the call; nothing if it was not a client's call.
   static std::optional<std::uint32_t> IndexOf(std::uint64_t call_id);
@@ -54,7 +47,6 @@ class LoadClient {
   [[nodiscard]] Micros due() const { return due_; }
   [[nodiscard]] Micros began() const { return began_; }
   [[nodiscard]] Code outcome() const { return outcome_; }
-  [[nodiscard]] bool session_lost() const { return session_lost_; }
   /// The leader that the last answer named; 0: none.
   [[nodiscard]] NodeId hint() const { return hint_; }
 
@@ -72,8 +64,9 @@ class LoadClient {
   Code Settle(const api::Answer& answer) const;
 
   std::uint32_t index_;
-  client::Session session_;
-  api::ClientCall call_;
+  ops::Session session_;
+  std::optional<ops::Write> write_;  // the last one
+  api::CallBody read_ = api::Read{};
 
   bool busy_ = false;
   Micros due_ = 0;
@@ -81,8 +74,7 @@ class LoadClient {
   std::uint64_t calls_ = 0;          // of all operations
   std::uint64_t first_call_ = 0;     // of this operation
   std::uint64_t transmissions_ = 0;  // of this operation
-  client::OutcomeTracker tracker_{false};
-  bool session_lost_ = false;
+  bool is_write_ = false;
   Code outcome_ = Code::kOk;
   NodeId hint_ = 0;
 };

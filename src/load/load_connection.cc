@@ -22,7 +22,7 @@ void LoadConnection::Tick(Micros now) {
     trusted_ = false;
     next_hello_ = 0;
   } else if (missed_ == 0 && !trusted_ && now >= next_hello_ &&
-             transport_->Send({kHelloId, api::Hello{}}).ok()) {
+             transport_->Send(kHelloId, api::Hello{}).ok()) {
     next_hello_ = now + kHelloAgain;
   }
 }

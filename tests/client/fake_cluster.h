@@ -95,13 +95,13 @@ class FakeCluster {
    public:
     FakeTransport(FakeCluster* cluster, NodeId id) : cluster_(cluster), id_(id) {}
 
-    Status Send(const api::ClientCall& call) override {
+    Status Send(std::uint64_t id, const api::CallBody& body) override {
       FakeNode& node = cluster_->nodes.at(id_);
       if (!node.up) {
         return Status::Ok();
       }
       std::optional<api::ReplyBody> reply;
-      const bool hello = std::holds_alternative<api::Hello>(call.body);
+      const bool hello = std::holds_alternative<api::Hello>(body);
       if (hello) {
         ++node.hellos;
         reply = node.refuses ? api::ReplyBody(*node.refuses) : node.welcome;
@@ -109,13 +109,13 @@ class FakeCluster {
         reply = *node.refuses;
       } else {
         cluster_->order.push_back(id_);
-        node.calls.emplace_back(cluster_->now, call.body);
-        reply = node.answer(call.body);
+        node.calls.emplace_back(cluster_->now, body);
+        reply = node.answer(body);
       }
       if (reply && !node.mute) {
-        replies_.push_back({cluster_->now + (hello ? 0 : node.delay),
-                            {call.id, *std::move(reply), node.speaks_as == 0 ? id_ : node.speaks_as,
-                             node.formed}});
+        replies_.push_back(
+            {cluster_->now + (hello ? 0 : node.delay),
+             {id, *std::move(reply), node.speaks_as == 0 ? id_ : node.speaks_as, node.formed}});
       }
       return Status::Ok();
     }

@@ -30,11 +30,11 @@ class Watched final : public client::Transport {
   Watched(std::unique_ptr<client::Transport> inner, LastWrite* last)
       : inner_(std::move(inner)), last_(last) {}
 
-  Status Send(const api::ClientCall& call) override {
-    if (const auto* write = std::get_if<api::Write>(&call.body)) {
+  Status Send(std::uint64_t id, const api::CallBody& body) override {
+    if (const auto* write = std::get_if<api::Write>(&body)) {
       *last_ = {write->request.client, write->request.sequence};
     }
-    return inner_->Send(call);
+    return inner_->Send(id, body);
   }
   std::optional<api::ClientReply> Receive(int timeout_ms) override {
     return inner_->Receive(timeout_ms);

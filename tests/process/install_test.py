@@ -1,6 +1,7 @@
 """The client library as others get it: installed, built against, and run."""
 
 import pathlib
+import re
 import subprocess
 import tempfile
 
@@ -62,6 +63,11 @@ class Install(SharedClusterTest):
         self.run_here("c++", "-std=c++20", "-o", "example", EXAMPLE / "main.cc",
                       f"-I{self.prefix}/include", self.directory / "libwhole.so")
         self.serves("./example")
+
+    def test_the_archive_holds_nothing_of_a_node(self):
+        symbols = self.run_here("nm", "--demangle", next(self.prefix.rglob("libcairn.a")))
+        self.assertIn("cairn::Client::Open", symbols)
+        self.assertEqual(re.findall(r"cairn::(?:paxos|kv|replica)::\w+", symbols), [])
 
     def test_the_program_is_installed_too(self):
         self.assertIn("cairn", self.run_here(self.prefix / "bin" / "cairn", "--version"))

@@ -30,14 +30,14 @@ class Doors::Line final : public client::Transport {
   Line(const Line&) = delete;
   Line& operator=(const Line&) = delete;
 
-  Status Send(const api::ClientCall& call) override {
+  Status Send(std::uint64_t id, const api::CallBody& body) override {
     if (unsent_.size() >= kMostUnsent && !Connected()) {
       return Status::Unavailable("too many calls wait for the connection");
     }
-    if (const auto* write = std::get_if<api::Write>(&call.body)) {
+    if (const auto* write = std::get_if<api::Write>(&body)) {
       state_->ear.sent(write->request);
     }
-    unsent_.push_back(call);
+    unsent_.push_back({id, body});
     Flush();
     return Status::Ok();
   }

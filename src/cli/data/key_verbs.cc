@@ -18,25 +18,9 @@ std::string ChangeText(const api::Entry& change) {
          EntryText(change, !change.deleted());
 }
 
-void SayThatItWaits(std::ostream& err, const std::string& why) {
-  err << "cairn watch: " << why << "; it goes on as soon as a node answers\n";
-}
-
-std::optional<api::RangePart> ReadBefore(const Invocation& verb, const api::Entry& change) {
-  client::OperationResult result = verb.client->ReadBefore(change);
-  if (result.code == Code::kUnavailable) {
-    SayThatItWaits(*verb.streams.err, result.message);
-  }
-  while (result.code == Code::kUnavailable) {
-    result = verb.client->ReadBefore(change);
-  }
-  return result.ok() ? std::optional(result.range) : std::nullopt;
-}
-
-void SayWatched(const Invocation& verb, const api::Entry& change, bool previous) {
-  const std::optional<api::RangePart> before = previous ? ReadBefore(verb, change) : std::nullopt;
-  const api::Entry* const replaced =
-      before && !before->entries.empty() ? &before->entries.front() : nullptr;
+/// `before`: what the change has replaced, without a key if nothing; null if it is not wanted.
+void SayWatched(const Invocation& verb, const api::Entry& change, const api::Entry* before) {
+  const api::Entry* const replaced = before != nullptr && !before->key.empty() ? before : nullptr;
   if (!verb.json && verb.streams.to_terminal) {
     std::string text = ChangeText(change);
     if (replaced != nullptr) {
@@ -46,7 +30,7 @@ void SayWatched(const Invocation& verb, const api::Entry& change, bool previous)
     return;
   }
   text::Json json = ChangeJson(change, config::AuthorText(verb.client->cluster(), change.author));
-  if (before) {
+  if (before != nullptr) {
     json["previous"] = replaced == nullptr ? text::Json(nullptr) : json::EntryJson(*replaced, true);
   }
   *verb.streams.out << text::Dump(json) << "\n";
@@ -180,21 +164,25 @@ int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<R
     range.goes_on = true;
   }
   *verb.streams.err << "watches from revision " << range.revision + 1 << " on; Ctrl-C ends it\n";
-  range.reads_previous = previous;
+  range.with_previous = previous;
+  ops::Watch watch(verb.client->WatchOf(range), client::Client::kTerms);
   bool reached = true;
-  while (verb.streams.out->good()) {
-    const client::OperationResult result = verb.client->NextChanges(&range);
-    if (result.ok()) {
-      for (const api::Entry& change : result.range.entries) {
-        SayWatched(verb, change, previous);
-      }
-      verb.streams.out->flush();
-    } else if (result.code != Code::kUnavailable) {
-      return Finish(verb, {"watch", range.from, {}}, result, "");
-    } else if (reached) {
-      SayThatItWaits(*verb.streams.err, result.message);
+  const auto print = [&] {
+    for (std::size_t i = 0; i < watch.entries().size(); ++i) {
+      SayWatched(verb, watch.entries()[i], previous ? &watch.previous()[i] : nullptr);
     }
-    reached = result.ok();
+    reached = true;
+    return verb.streams.out->flush().good();
+  };
+  for (client::OperationResult result; !(result = verb.client->Drive(watch, print)).ok();) {
+    if (result.code != Code::kUnavailable) {
+      return Finish(verb, {"watch", range.from, {}}, result, "");
+    }
+    if (std::exchange(reached, false)) {
+      *verb.streams.err << "cairn watch: " << result.message
+                        << "; it goes on as soon as a node answers\n";
+    }
+    watch.Restart(watch.position());
   }
   return Written(verb.streams, Code::kOther);
 }

@@ -1,6 +1,7 @@
 #include "cli/data/transaction_verbs.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ostream>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "common/limits.h"
 #include "json/entry_json.h"
 #include "json/transaction_json.h"
+#include "ops/delete_range.h"
 #include "render/entry_text.h"
 #include "render/transaction_text.h"
 #include "text/mistake.h"
@@ -19,8 +21,6 @@ namespace {
 
 using api::Compare;
 
-/// Keys that one step of a large delete takes. Others may add keys meanwhile.
-constexpr std::uint64_t kKeysAStep = 1000;
 constexpr char kLost[] = "; what the transaction read is no longer remembered";
 
 std::vector<Compare> ComparesOf(const std::string& key, const Condition& condition) {
@@ -139,49 +139,20 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
   return Written(verb.streams, result.code);
 }
 
-int DelLargeRange(const Invocation& verb, const std::string& first, const std::string& to) {
-  std::string from = first;
-  std::uint64_t deleted = 0;
-  std::uint64_t steps = 0;
-  std::uint64_t step = kKeysAStep;
-  Done done;
-  for (bool more = true; more;) {
-    client::RangeRead keys;
-    const Status status = verb.client->Range(
-        {.from = from, .to = to, .limit = step, .keys_only = true}, 0, [](const api::Entry&) {},
-        &keys);
-    if (!status.ok()) {
-      done.result = client::ResultOf(status);
-      break;
-    }
-    more = keys.next.has_value();
-    const std::string end = keys.next.value_or(to);
-    done = Transact(verb, {.then = {api::TxnDelete{.keys = {from, end}}}});
-    if (done.result.code == Code::kTooLarge && step > 1) {
-      step /= 2;  // the values are large
-      more = true;
-      continue;
-    }
-    if (!done.result.ok()) {
-      break;
-    }
-    deleted += done.returned.parts.empty() ? keys.count : done.returned.parts.front().count;
-    ++steps;
-    from = end;
-  }
-  const std::string what = std::to_string(deleted) + " keys deleted in " + std::to_string(steps) +
-                           " steps, each of which is one transaction";
+int SaySteps(const Invocation& verb, const std::string& from, const ops::DeleteRange& op,
+             const client::OperationResult& result) {
+  const std::string what = std::to_string(op.deleted()) + " keys deleted in " +
+                           std::to_string(op.steps()) + " steps, each of which is one transaction";
   if (verb.json) {
-    text::Json json = OperationJson({"del", first, {}}, done.result, false);
-    json["deleted"] = deleted;
-    json["steps"] = steps;
+    text::Json json = OperationJson({"del", from, {}}, result, false);
+    json["deleted"] = op.deleted();
+    json["steps"] = op.steps();
     *verb.streams.out << text::Dump(json) << "\n";
   } else {
-    *verb.streams.err << (done.result.ok() ? what
-                                           : "cairn del: " + done.result.message + "; " + what)
+    *verb.streams.err << (result.ok() ? what : "cairn del: " + result.message + "; " + what)
                       << "\n";
   }
-  return Written(verb.streams, done.result.code);
+  return Written(verb.streams, result.code);
 }
 
 }  // namespace
@@ -238,40 +209,35 @@ int RunDelIf(const Invocation& verb, const std::string& key, const Condition& co
 
 int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
                 bool previous) {
-  client::RangeRead left;
-  const Status status = verb.client->Range(
-      {.from = from, .to = to, .limit = kMaxTxnKeys + 1, .count_only = true}, 0,
-      [](const api::Entry&) {}, &left);
-  if (!status.ok()) {
-    return Reject(verb, "del", status);
+  using Steps = ops::DeleteRange::Steps;
+  ops::DeleteRange op(verb.client->FreshSession(), {.keys = {from, to}, .previous = previous},
+                      previous ? Steps::kNever : Steps::kIfNeeded, verb.client->PatientTerms());
+  api::TxnPart part;
+  client::OperationResult result = verb.client->Drive(op, [&] {
+    std::ranges::move(op.entries(), std::back_inserter(part.entries));
+    return true;
+  });
+  if (result.ok()) {
+    result.slot = op.answer().slot;
+    result.revision = op.answer().revision;
+    result.leader = op.answer().leader;
   }
-  Done done{client::Failed(Code::kTooLarge, ""), {}};
-  if (left.count <= kMaxTxnKeys) {
-    done = Transact(verb, {.then = {api::TxnDelete{.keys = {from, to}, .previous = previous}}});
+  if (op.in_steps()) {
+    return SaySteps(verb, from, op, result);
   }
-  if (!done.returned.parts.empty() && done.returned.parts.front().more) {
-    // The answer had no room for all that was deleted.
-    std::vector<api::Entry>& entries = done.returned.parts.front().entries;
-    entries.clear();
-    const Revision before = done.result.revision - 1;
-    const Status read = verb.client->Range(
-        {.from = from, .to = to, .view = api::View::kAt, .revision = before, .goes_on = true}, 0,
-        [&entries](const api::Entry& entry) { entries.push_back(entry); });
-    if (!read.ok()) {
-      return Reject(verb, "del",
-                    Status::Other("the keys were deleted, but their values can't be read now: " +
-                                  read.message() + "; `cairn get --at " + std::to_string(before) +
-                                  "` reads them"));
-    }
+  if (!result.ok() && op.applied()) {
+    return Reject(verb, "del",
+                  Status::Other("the keys were deleted, but their values can't be read now: " +
+                                result.message + "; `cairn get --at " +
+                                std::to_string(op.answer().revision - 1) + "` reads them"));
   }
-  if (done.result.code != Code::kTooLarge) {
-    return SayChange(verb, "del", from, true, std::move(done));
+  if (result.code == Code::kTooLarge) {
+    return Reject(verb, "del",
+                  Status::Usage("one transaction can't take so large a range: leave out --prev, or "
+                                "take a smaller one"));
   }
-  return previous ? Reject(verb, "del",
-                           Status::Usage(
-                               "one transaction can't take so large a range: leave out --prev, or "
-                               "take a smaller one"))
-                  : DelLargeRange(verb, from, to);
+  part.count = op.deleted();
+  return SayChange(verb, "del", from, true, {std::move(result), {.parts = {std::move(part)}}});
 }
 
 int RunTxn(const Invocation& verb, const std::string& text) {

@@ -203,6 +203,10 @@ class Client {
   Reply Put(const std::string& key, const std::string& value);
   /// kNotFound if the key did not exist.
   Reply Del(const std::string& key);
+  /// Deletes any number of keys, and sets `deleted`, if not null, to that number; it may be 0. One
+  /// transaction does it if it can. A larger range takes several, in ascending order, and other clients may see the steps.
+  /// kUnknown: some of the keys may be gone. Other operations of this client wait meanwhile.
+  Reply DelRange(const Keys& keys, std::uint64_t* deleted = nullptr);
   /// Linearizable: it sees every write that was acknowledged before it began.
   Reply Get(const std::string& key);
   /// Visits the keys from `first` on and before `end` (empty: no upper end) in byte order.
@@ -277,7 +281,7 @@ class Client {
   /// Other operations of this client wait meanwhile: use a separate client to watch.
   /// `previous`, if not null, gets an element for each change: what the key had before that revision, or
   /// nothing if the change creates the key.
-  /// Each is a further read, which may wait some seconds for the index of versions.
+  /// Reading them may wait some seconds for the index of versions.
   Reply Next(Watch* watch, std::vector<Entry>* changes,
              std::vector<std::optional<Entry>>* previous = nullptr);
 

@@ -16,6 +16,7 @@
 #include "common/limits.h"
 #include "config/own_key.h"
 #include "keys/key.h"
+#include "ops/delete_range.h"
 #include "text/lines.h"
 
 namespace cairn {
@@ -97,6 +98,23 @@ Client::Reply Client::Put(const std::string& key, const std::string& value) {
 
 Client::Reply Client::Del(const std::string& key) {
   return RunAsync({Operation::Kind::kDel, key, {}}).get();
+}
+
+Client::Reply Client::DelRange(const Keys& keys, std::uint64_t* deleted) {
+  Reply reply = Closed();
+  std::uint64_t count = 0;
+  impl_->Do([&](client::Client& client) {
+    ops::DeleteRange op(client.FreshSession(), {.keys = {keys.key, keys.end}},
+                        ops::DeleteRange::Steps::kIfNeeded, client.PatientTerms());
+    reply = ReplyOf(client.Drive(op, [] { return true; }));
+    reply.slot = op.answer().slot;
+    reply.revision = op.answer().revision;
+    count = op.deleted();
+  });
+  if (deleted != nullptr) {
+    *deleted = count;
+  }
+  return reply;
 }
 
 Client::Reply Client::Get(const std::string& key) {
@@ -239,23 +257,15 @@ Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
     range.revision = watch->revision;
     range.place = watch->skip;
     range.goes_on = watch->begun;
-    range.reads_previous = previous != nullptr;
+    range.with_previous = previous != nullptr;
     const client::OperationResult result = client.NextChanges(&range);
-    const std::vector<api::Entry>& found = result.range.entries;
-    for (std::size_t i = 0; previous != nullptr && i < found.size(); ++i) {
-      const client::OperationResult before = client.ReadBefore(found[i]);
-      if (!before.ok()) {
-        replaced.clear();
-        reply = ReplyOf(before);
-        return;  // The watch stays where it was.
-      }
-      const std::vector<api::Entry>& entries = before.range.entries;
-      replaced.push_back(entries.empty() ? std::nullopt : std::optional(EntryOf(entries.front())));
+    for (const api::Entry& entry : result.range.previous) {
+      replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(EntryOf(entry)));
     }
     watch->revision = range.revision;
     watch->skip = range.place;
     watch->begun = range.goes_on;
-    std::ranges::transform(found, std::back_inserter(*changes), EntryOf);
+    std::ranges::transform(result.range.entries, std::back_inserter(*changes), EntryOf);
     reply = ReplyOf(result);
   });
   if (previous != nullptr) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/transaction_format.h"
 #include "client/link/wait_times.h"
 #include "common/limits.h"
 #include "text/text.h"
@@ -19,7 +20,7 @@ std::size_t SizeOf(const Operation& operation) {
 }  // namespace
 
 Batch::Batch(Options options, const Environment* environment, Links* links, ClusterView* view,
-             Session* session)
+             ops::Session* session)
     : options_(options),
       environment_(environment),
       links_(links),
@@ -28,9 +29,18 @@ Batch::Batch(Options options, const Environment* environment, Links* links, Clus
       route_(options, links, view) {}
 
 std::vector<OperationResult> Batch::Run(const std::vector<Operation>& operations) {
-  items_.reserve(operations.size());
+  items_.reserve(operations.size() + 1);
+  // An abandoned write keeps an old session from being renewed until a later one is decided.
+  fences_ =
+      session_->NeedsFence(Now()) &&
+      std::ranges::any_of(operations, [](const Operation& one) { return one.write.has_value(); });
+  const Operation fence{Op::kTxn, {}, fences_ ? api::EncodeTransaction({}) : ""};
+  if (fences_) {
+    items_.push_back({&fence});
+    waiting_.insert(0);
+  }
   for (const Operation& operation : operations) {
-    items_.push_back({&operation, OutcomeTracker(operation.write.has_value())});
+    items_.push_back({&operation});
     if (auto wrong = Unsent(Check(operation))) {
       items_.back().result = *std::move(wrong);
     } else {
@@ -55,8 +65,8 @@ std::vector<OperationResult> Batch::Run(const std::vector<Operation>& operations
   GiveUp();
   std::vector<OperationResult> results;
   results.reserve(items_.size());
-  for (Item& item : items_) {
-    results.push_back(std::move(item.result));
+  for (std::size_t i = fences_ ? 1 : 0; i < items_.size(); ++i) {
+    results.push_back(std::move(items_[i].result));
   }
   return results;
 }
@@ -119,14 +129,13 @@ bool Batch::Transmit(Link& link) {
     }
     const std::size_t bytes = SizeOf(*item.operation);
     const bool room = in_flight_.empty() || bytes_in_flight_ + bytes <= kMostBytesInFlight;
-    if (!room || !InWindow(item)) {
+    if (!room || !Number(index)) {
       return true;
     }
-    const Result<std::uint64_t> id = link.Send(BodyOf(item));
+    const Result<std::uint64_t> id = Send(link, item);
     if (!id.ok()) {
       return !in_flight_.empty();  // if the queue is full, answers make room
     }
-    item.tracker.Sent();
     bytes_in_flight_ += bytes;
     transmissions_[{link.node(), id.value()}] = index;
     in_flight_.insert(index);
@@ -136,7 +145,7 @@ bool Batch::Transmit(Link& link) {
 }
 
 bool Batch::TooLateToSend(const Item& item) const {
-  return refused_ && item.operation->write.has_value() && !item.tracker.Doubtful() &&
+  return refused_ && item.operation->write.has_value() && !item.sent().Doubtful() &&
          Now() + kRefusalTime > Deadline();
 }
 
@@ -147,32 +156,32 @@ bool Batch::AnyToSend() const {
 
 bool Batch::Hopeless() const {
   return route_.Hopeless() != nullptr && std::ranges::none_of(waiting_, [this](std::size_t index) {
-           return items_[index].tracker.Doubtful();
+           return items_[index].sent().Doubtful();
          });
 }
 
-bool Batch::InWindow(const Item& item) const {
-  return !item.operation->write.has_value() || item.request.client != 0 || open_.empty() ||
-         session_->next - *open_.begin() < kMaxOpenRequests;
+/// False: the item is a write that must wait until others are settled.
+bool Batch::Number(std::size_t index) {
+  Item& item = items_[index];
+  if (!item.operation->write) {
+    return true;
+  }
+  if (!item.write) {
+    item.write = std::make_unique<ops::Write>(session_, RequestOf(*item.operation));
+  }
+  return (!fences_ || index == 0 || items_[0].settled) && item.write->Number(Now());
 }
 
-api::CallBody Batch::BodyOf(Item& item) {
-  if (!item.operation->write.has_value()) {
-    return api::Read{item.operation->key};
+Result<std::uint64_t> Batch::Send(Link& link, Item& item) {
+  if (!item.write) {
+    return link.Send(api::Read{item.operation->key});
   }
-  if (item.request.client == 0) {
-    open_.insert(session_->next);
-    item.request.client = session_->id;
-    item.request.sequence = session_->next++;
-    item.request.first_open = *open_.begin();
-    item.request.session_base = session_->BaseFor(view_->decided);
-    item.request.op = *item.operation->write;
+  session_->Stamp(&item.write->request(), view_->decided);
+  Result<std::uint64_t> id = link.Send(item.write->call());
+  if (id.ok()) {
+    item.write->Sent(Now());
   }
-  item.request.session_base = std::min(item.request.session_base, view_->decided);
-  Request request = item.request;
-  request.key = item.operation->key;
-  request.value = item.operation->value;
-  return api::Write{std::move(request)};
+  return id;
 }
 
 /// True if no operation is left to ask for.
@@ -197,7 +206,10 @@ bool Batch::Take(Link& link, const api::ClientReply& reply) {
 /// Handles an answer. The item waits to be sent again, unless the answer settles it.
 void Batch::TakeAnswer(NodeId node, std::size_t index, const api::Answer& answer) {
   Item& item = items_[index];
-  if (item.tracker.Settles(answer)) {
+  if (item.write) {
+    item.write->Take(answer);
+  }
+  if (item.write ? item.write->ended() : item.read.Settles(answer)) {
     view_->Learn(node, answer);
     Settle(index, answer);
     item.result.node = node;
@@ -213,17 +225,10 @@ void Batch::TakeAnswer(NodeId node, std::size_t index, const api::Answer& answer
 void Batch::Settle(std::size_t index, const api::Answer& answer) {
   Item& item = items_[index];
   item.settled = true;
+  item.write.reset();
   item.result = ResultOf(answer);
   Explain(*item.operation, &item.result);
   waiting_.erase(index);
-  if (item.request.client == session_->id) {
-    open_.erase(item.request.sequence);
-    if (answer.code == Code::kUnknownOutcome || answer.code == Code::kFull) {
-      // The cluster has forgotten this session, or has not accepted it.
-      *session_ = NewSession(*environment_);
-      open_.clear();
-    }
-  }
   progress_at_ = Now();
   pause_ = 0;
   refused_ = false;
@@ -235,9 +240,11 @@ void Batch::GiveUp() {
     Item& item = items_[index];
     const std::string why = (item.said.empty() ? "" : item.said + "; ") + route_.Refusals() +
                             "no operation finished within " + text::SecondsText(options_.timeout);
-    item.result = hopeless != nullptr && !item.tracker.Doubtful()
+    item.result = hopeless != nullptr && !item.sent().Doubtful()
                       ? ResultOf(*hopeless)
-                      : item.tracker.GiveUp(NameOf(*item.operation), why);
+                      : TimedOut(item.sent(), item.operation->write.has_value(),
+                                 NameOf(*item.operation), why);
+    item.write.reset();
   }
 }
 

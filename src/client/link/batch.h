@@ -10,11 +10,11 @@
 //
 // The operations of a batch have no order: two puts of one key may be applied either way.
 //
-// At most kMaxOpenRequests sequences lie between the lowest open write and the highest, because the
-// session remembers that many outcomes. The number and the bytes of operations in flight are
-// bounded, so that a node's queue has room for other clients.
+// The session bounds the open writes (ops/session.h). The number and the bytes of operations in flight
+// are bounded too, so that a node's queue has room for other clients.
 
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,7 +24,7 @@
 #include "client/link/route.h"
 #include "client/operation.h"
 #include "client/options.h"
-#include "client/session.h"
+#include "ops/write.h"
 
 namespace cairn::client {
 
@@ -32,7 +32,7 @@ class Batch {
  public:
   /// The pointers are not owned.
   Batch(Options options, const Environment* environment, Links* links, ClusterView* view,
-        Session* session);
+        ops::Session* session);
 
   /// Returns the results in the order of the operations. Ends early when no operation was settled
   /// for options.timeout. Call it once only.
@@ -42,11 +42,15 @@ class Batch {
   /// An operation and its progress.
   struct Item {
     const Operation* operation;
-    OutcomeTracker tracker;
-    Request request{};  // writes: has client and sequence once it was sent
+    std::unique_ptr<ops::Write> write{};  // from its first transmission until it is settled
+    api::Transmissions read{false};
     bool settled = false;
     std::string said{};  // the last reason that a node gave
     OperationResult result{};
+
+    [[nodiscard]] const api::Transmissions& sent() const {
+      return write ? write->transmissions() : read;
+    }
   };
   using Transmission = std::pair<NodeId, std::uint64_t>;
 
@@ -54,8 +58,8 @@ class Batch {
   bool Converse(Link& link);
   void Listen(Link& link, Micros until);
   bool Transmit(Link& link);
-  [[nodiscard]] api::CallBody BodyOf(Item& item);
-  [[nodiscard]] bool InWindow(const Item& item) const;
+  [[nodiscard]] bool Number(std::size_t index);
+  Result<std::uint64_t> Send(Link& link, Item& item);
   bool Take(Link& link, const api::ClientReply& reply);
   void TakeAnswer(NodeId node, std::size_t index, const api::Answer& answer);
   void Settle(std::size_t index, const api::Answer& answer);
@@ -73,7 +77,7 @@ class Batch {
   const Environment* environment_;
   Links* links_;
   ClusterView* view_;
-  Session* session_;
+  ops::Session* session_;
   Route route_;
 
   std::vector<Item> items_;
@@ -81,12 +85,12 @@ class Batch {
   std::map<Transmission, std::size_t> transmissions_;  // to items; those without an answer
   std::set<std::size_t> in_flight_;                    // at the current node
   std::size_t bytes_in_flight_ = 0;
-  std::set<Sequence> open_;  // of the present session
-  Micros progress_at_ = 0;   // when an operation was last settled
-  Micros pause_ = 0;         // the last pause since then
-  bool refused_ = false;     // an operation was refused since then
-  bool refuses_ = false;     // the current node can't execute it
-  NodeId hint_ = 0;          // the leader that the current node named
+  bool fences_ = false;     // the first item is a fence, and other writes wait for it
+  Micros progress_at_ = 0;  // when an operation was last settled
+  Micros pause_ = 0;        // the last pause since then
+  bool refused_ = false;    // an operation was refused since then
+  bool refuses_ = false;    // the current node can't execute it
+  NodeId hint_ = 0;         // the leader that the current node named
 };
 
 }  // namespace cairn::client

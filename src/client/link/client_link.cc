@@ -282,20 +282,20 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
 ClientLink::ClientLink(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ClientLink::~ClientLink() = default;
 
-Status ClientLink::Send(const api::ClientCall& call) {
+Status ClientLink::Send(std::uint64_t id, const api::CallBody& body) {
   if (impl_->unsent() >= kMaxWaiting) {
     impl_->Flush();
   }
   if (impl_->unsent() >= kMaxWaiting) {
     return Status::Unavailable("too many calls wait for the connection");
   }
-  if (!impl_->open.Fits(call.body)) {
+  if (!impl_->open.Fits(body)) {
     impl_->Close();
   }
   if (impl_->open.size() == 0) {
-    impl_->first_open = call.id;
+    impl_->first_open = id;
   }
-  return impl_->open.Add(call.id, call.body);
+  return impl_->open.Add(id, body);
 }
 
 void ClientLink::MeantFor(const Hash& formed) {

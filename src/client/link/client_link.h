@@ -51,7 +51,8 @@ class ClientLink {
 
   /// Queues the call until the next Flush. Unavailable if the queue is full: surely not sent. Usage
   /// if the call is larger than a message may be.
-  Status Send(const api::ClientCall& call);
+  Status Send(std::uint64_t id, const api::CallBody& body);
+  Status Send(const api::ClientCall& call) { return Send(call.id, call.body); }
   /// Later calls name the cluster by the hash of its block 1.
   void MeantFor(const Hash& formed);
   /// Sends the queued calls if the connection is up. Receive (once there is nothing to read),

@@ -10,6 +10,7 @@ namespace cairn::client {
 Exchange::Exchange(std::string verb, bool write, Options options, const Environment* environment,
                    Links* links, ClusterView* view)
     : verb_(std::move(verb)),
+      write_(write),
       options_(options),
       environment_(environment),
       links_(links),
@@ -17,7 +18,7 @@ Exchange::Exchange(std::string verb, bool write, Options options, const Environm
       tracker_(write),
       route_(options, links, view) {}
 
-OperationResult Exchange::Run(const std::function<api::CallBody()>& body) {
+OperationResult Exchange::Run(const api::CallBody& call, const std::function<void()>& prepare) {
   began_ = Now();
   deadline_ = began_ + options_.timeout;
   Micros pause = 0;
@@ -26,7 +27,7 @@ OperationResult Exchange::Run(const std::function<api::CallBody()>& body) {
     Link& link = links_->at(node);
     const Micros began = Now();
     hint_ = 0;
-    Try(link, body);
+    Try(link, call, prepare);
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
     if (!follow) {
@@ -44,13 +45,16 @@ OperationResult Exchange::Run(const std::function<api::CallBody()>& body) {
   return reason != nullptr ? ResultOf(*reason) : GiveUp();
 }
 
-void Exchange::Try(Link& link, const std::function<api::CallBody()>& body) {
+void Exchange::Try(Link& link, const api::CallBody& call, const std::function<void()>& prepare) {
   route_.Asked(link.node());
   if (!link.greeted()) {
     link.Greet(options_, deadline_,
                [&](const api::ClientReply& reply) { return Take(link, reply); });
   }
-  if (!settled_ && !(link.greeted() && Ask(link, body()))) {
+  if (prepare && link.greeted()) {
+    prepare();
+  }
+  if (!settled_ && !(link.greeted() && Ask(link, call))) {
     link.Silent();
     if (link.refusal().ok()) {
       silent_.insert(link.node());
@@ -134,7 +138,7 @@ OperationResult Exchange::GiveUp() const {
   why += silent_.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
                          : text::NodesText(silent_) + " did not answer within ";
   why += text::SecondsText(Now() - began_);
-  return tracker_.GiveUp(verb_, why);
+  return TimedOut(tracker_, write_, verb_, why);
 }
 
 }  // namespace cairn::client

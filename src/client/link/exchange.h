@@ -29,14 +29,14 @@ class Exchange {
   Exchange(std::string verb, bool write, Options options, const Environment* environment,
            Links* links, ClusterView* view);
 
-  /// `body` creates the call for each transmission. Call Run once only.
-  OperationResult Run(const std::function<api::CallBody()>& body);
+  /// `prepare`, if it is set, may update the call before each transmission. Call Run once only.
+  OperationResult Run(const api::CallBody& call, const std::function<void()>& prepare = {});
 
  private:
   /// A transmission: node and call id.
   using Transmission = std::pair<NodeId, std::uint64_t>;
 
-  void Try(Link& link, const std::function<api::CallBody()>& body);
+  void Try(Link& link, const api::CallBody& call, const std::function<void()>& prepare);
   bool Ask(Link& link, const api::CallBody& body);
   void Listen(Link& link, Micros until);
   bool Take(Link& link, const api::ClientReply& reply);
@@ -48,6 +48,7 @@ class Exchange {
   [[nodiscard]] Micros Now() const { return environment_->now(); }
 
   std::string verb_;
+  bool write_;
   Options options_;
   const Environment* environment_;
   Links* links_;
@@ -55,7 +56,7 @@ class Exchange {
 
   Micros began_ = 0;
   Micros deadline_ = 0;
-  OutcomeTracker tracker_;
+  api::Transmissions tracker_;
   std::set<Transmission> open_;  // without an answer
   std::optional<OperationResult> settled_;
   Route route_;

@@ -31,7 +31,7 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
     told_ = true;
   }
   const std::uint64_t id = ++last_id_;
-  if (Status status = transport_->Send({id, body}); !status.ok()) {
+  if (Status status = transport_->Send(id, body); !status.ok()) {
     return status;
   }
   return id;

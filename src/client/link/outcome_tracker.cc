@@ -4,12 +4,13 @@
 
 namespace cairn::client {
 
-OperationResult OutcomeTracker::GiveUp(const std::string& verb, const std::string& why) const {
-  return Failed(Unsettled(), Doubtful()
-                                 ? "the outcome of this " + verb + " is unknown: " + why +
-                                       "; it may still be applied, so read the key before you retry"
-                                 : verb + (is_write() ? " was not applied: " : " failed: ") + why +
-                                       "; `cairn status` shows the nodes");
+OperationResult TimedOut(const api::Transmissions& sent, bool write, const std::string& verb,
+                         const std::string& why) {
+  return Failed(sent.Unsettled(),
+                sent.Doubtful() ? "the outcome of this " + verb + " is unknown: " + why +
+                                      "; it may still be applied, so read the key before you retry"
+                                : verb + (write ? " was not applied: " : " failed: ") + why +
+                                      "; `cairn status` shows the nodes");
 }
 
 namespace {

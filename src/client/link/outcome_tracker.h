@@ -12,13 +12,9 @@
 
 namespace cairn::client {
 
-class OutcomeTracker : public api::Transmissions {
- public:
-  using Transmissions::Transmissions;
-
-  /// The outcome when the time is over: `verb` names the operation, `why` says what was tried.
-  [[nodiscard]] OperationResult GiveUp(const std::string& verb, const std::string& why) const;
-};
+/// The outcome of a request when its time is over: `verb` names it, `why` says what was tried.
+[[nodiscard]] OperationResult TimedOut(const api::Transmissions& sent, bool write,
+                                       const std::string& verb, const std::string& why);
 
 /// Not ok if the reply does not come from the node that was asked. Usage if another node answers
 /// there, or the reply can't be accepted. Integrity if the reply belongs to another cluster than

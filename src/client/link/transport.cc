@@ -15,7 +15,9 @@ class LinkTransport final : public Transport {
  public:
   explicit LinkTransport(std::unique_ptr<ClientLink> link) : link_(std::move(link)) {}
 
-  Status Send(const api::ClientCall& call) override { return link_->Send(call); }
+  Status Send(std::uint64_t id, const api::CallBody& body) override {
+    return link_->Send(id, body);
+  }
   std::optional<api::ClientReply> Receive(int timeout_ms) override {
     return link_->Receive(timeout_ms);
   }

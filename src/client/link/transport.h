@@ -23,7 +23,7 @@ class Transport {
   virtual ~Transport() = default;
 
   /// Not ok: surely not sent.
-  virtual Status Send(const api::ClientCall& call) = 0;
+  virtual Status Send(std::uint64_t id, const api::CallBody& body) = 0;
   virtual std::optional<api::ClientReply> Receive(int timeout_ms) = 0;
   [[nodiscard]] virtual bool Connected() = 0;
   /// Later calls name the cluster by the hash of its block 1.

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <set>
 
+#include "api/transaction_format.h"
 #include "client/fake_cluster.h"
 #include "common/limits.h"
 
@@ -70,6 +71,100 @@ TEST_F(LibraryTest, ALeaseThatHasEndedIsNotKeptAlive) {
   });
   EXPECT_TRUE(client_.KeepAlive(lease).ok());
   EXPECT_EQ(client_.KeepAlive(lease + 1).outcome, Outcome::kNoLease);
+}
+
+// Rule: a write whose outcome is unknown can't be applied after a later write of the same client.
+TEST_F(LibraryTest, AnIdleSessionWithAnAbandonedWriteIsFencedBeforeTheNextWrite) {
+  fake_.SetAnswers([](const api::CallBody&) { return std::nullopt; });
+  ASSERT_EQ(client_.Put("k", "old").outcome, Outcome::kUnknown);
+  const Request old = fake_.nodes[fake_.order.front()].WriteAt(0);
+  fake_.now += 2 * ops::kSessionIdle;
+  std::vector<Request> sent;
+  bool answers = false;
+  fake_.SetAnswers([&](const api::CallBody& body) {
+    sent.push_back(std::get<api::Write>(body).request);
+    return answers ? std::optional(client::FakeCluster::Ok(12)) : std::nullopt;
+  });
+  EXPECT_EQ(client_.Put("k", "new").outcome, Outcome::kUnavailable);
+  ASSERT_FALSE(sent.empty());
+  for (const Request& fence : sent) {
+    EXPECT_EQ(fence.value, api::EncodeTransaction({}));
+    EXPECT_EQ(fence.client, old.client);
+    EXPECT_GT(fence.first_open, old.sequence);
+  }
+  fake_.now += 2 * ops::kSessionIdle;
+  answers = true;
+  sent.clear();
+  EXPECT_TRUE(client_.Put("k", "new").ok());
+  ASSERT_EQ(sent.size(), 2U);
+  EXPECT_EQ(sent[0].client, old.client);
+  EXPECT_EQ(sent[1].value, "new");
+}
+
+/// A store of 2500 keys, of which a transaction may delete 1000.
+class LibraryDeleteTest : public LibraryTest {
+ protected:
+  LibraryDeleteTest() {
+    for (int i = 0; i < 2500; ++i) {
+      keys_.insert("k" + std::to_string(10'000 + i));
+    }
+    fake_.SetAnswers([this](const api::CallBody& body) {
+      const auto* write = std::get_if<api::Write>(&body);
+      return write != nullptr ? Delete(write->request) : Read(std::get<api::RangeCall>(body));
+    });
+  }
+
+  api::ReplyBody Read(const api::RangeCall& call) const {
+    api::RangePart part{.slot = 11, .revision = revision_};
+    for (auto key = keys_.lower_bound(call.from);
+         key != keys_.lower_bound(call.to) && part.count < call.limit; ++key) {
+      part.entries.push_back({.key = *key, .version = 1});
+      ++part.count;
+    }
+    return part;
+  }
+  api::ReplyBody Delete(const Request& request) {
+    if (revision_ == fails_at_) {
+      return client::FakeCluster::NoMajority();
+    }
+    const api::KeySpan span =
+        std::get<api::TxnDelete>(api::DecodeTransaction(request.value).value().then.at(0)).keys;
+    const auto first = keys_.lower_bound(span.from);
+    const auto end = keys_.lower_bound(span.to.value());
+    const auto count = static_cast<std::uint64_t>(std::distance(first, end));
+    if (count > 1000) {
+      return client::FakeCluster::Failed(Code::kTooLarge, "too many keys", 11);
+    }
+    keys_.erase(first, end);
+    return api::Answer{
+        Code::kOk,  "", 11, api::EncodeResult({.succeeded = true, .parts = {{.count = count}}}), 1,
+        ++revision_};
+  }
+
+  std::set<std::string> keys_;
+  Revision revision_ = 5;
+  Revision fails_at_ = 0;
+  std::uint64_t deleted_ = 0;
+};
+
+TEST_F(LibraryDeleteTest, ASmallRangeTakesOneTransactionAndALargeOneSeveral) {
+  EXPECT_EQ(client_.DelRange({"k10000", "k10010"}, &deleted_).revision, 6U);
+  EXPECT_EQ(deleted_, 10U);
+  EXPECT_EQ(fake_.order.size(), 1U);
+  const Client::Reply reply = client_.DelRange({"k", "k12499"}, &deleted_);
+  EXPECT_TRUE(reply.ok()) << reply.message;
+  EXPECT_EQ(reply.revision, 9U);
+  EXPECT_EQ(deleted_, 2489U);
+  EXPECT_EQ(keys_, std::set<std::string>{"k12499"});
+}
+
+TEST_F(LibraryDeleteTest, AFailureAfterTheFirstStepDoesNotSayThatNothingWasApplied) {
+  fails_at_ = 5;
+  EXPECT_EQ(client_.DelRange({"k", "l"}, &deleted_).outcome, Outcome::kUnavailable);
+  EXPECT_EQ(deleted_, 0U);
+  fails_at_ = 6;
+  EXPECT_EQ(client_.DelRange({"k", "l"}, &deleted_).outcome, Outcome::kUnknown);
+  EXPECT_EQ(deleted_, 1000U);
 }
 
 // Rule: a watch reads each change once, whatever happens between two calls.

@@ -8,8 +8,8 @@ namespace {
 api::Answer With(Code code, Slot slot = 0) { return {code, "", slot, "", 0}; }
 
 /// The tracker of a request that was sent twice.
-OutcomeTracker SentTwice(bool write) {
-  OutcomeTracker tracker(write);
+api::Transmissions SentTwice(bool write) {
+  api::Transmissions tracker(write);
   tracker.Sent();
   tracker.Sent();
   return tracker;
@@ -38,18 +38,18 @@ TEST(OutcomeTrackerTest, AReplyOfSomebodyElseIsNone) {
 }
 
 TEST(OutcomeTrackerTest, WhatWasNeverSentIsInNoDoubt) {
-  const OutcomeTracker tracker(true);
+  const api::Transmissions tracker(true);
   EXPECT_FALSE(tracker.Doubtful());
   EXPECT_FALSE(tracker.SurelyRefused());
-  EXPECT_EQ(tracker.GiveUp("put", "no time").message,
+  EXPECT_EQ(TimedOut(tracker, true, "put", "no time").message,
             "put was not applied: no time; `cairn status` shows the nodes");
 }
 
 TEST(OutcomeTrackerTest, AReadIsInNoDoubtEver) {
-  OutcomeTracker tracker = SentTwice(false);
+  api::Transmissions tracker = SentTwice(false);
   EXPECT_FALSE(tracker.Settles(With(Code::kUnknownOutcome)));
   EXPECT_FALSE(tracker.Doubtful());
-  EXPECT_EQ(tracker.GiveUp("get", "no time").message,
+  EXPECT_EQ(TimedOut(tracker, false, "get", "no time").message,
             "get failed: no time; `cairn status` shows the nodes");
 }
 
