@@ -18,6 +18,18 @@ api::Entry PlaceOf(std::uint64_t lease, Revision created, const std::string& val
           .lease = lease};
 }
 
+/// What an observer of the queue sees first.
+Result<std::optional<api::Entry>> FirstIn(const std::string& queue, Client* client) {
+  std::optional<api::Entry> seen;
+  int rounds = 0;
+  const Status status = Observe(
+      queue, client, [&rounds] { return ++rounds == 1; },
+      [&seen](const api::Entry* first) {
+        seen = first != nullptr ? std::optional(*first) : std::nullopt;
+      });
+  return status.ok() ? Result<std::optional<api::Entry>>(seen) : status;
+}
+
 TEST(PlaceTest, TheFirstPlaceIsTheOneThatWasCreatedFirst) {
   FakeCluster fake(3);
   std::vector<api::Entry> entries = {
