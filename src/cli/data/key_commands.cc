@@ -184,7 +184,7 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
       "Comparisons, an empty line, operations, an empty line, operations for the other case:\n"
       "  value(\"a\") = \"1\"\n\n  put a 2\n\n  get a\n"
       "It compares value, version, created, revision or lease by = != < or >. JSON is taken, too: "
-      "src/cli/README.md. Exit code 3 if a comparison does not hold.");
+      "docs/use/commands.md. Exit code 3 if a comparison does not hold.");
 
   CLI::App* batch =
       AddVerb(app, context, "batch", "Execute the lines of standard input, many at once",

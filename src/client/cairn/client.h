@@ -29,7 +29,7 @@ class Lease;
 class Client {
  public:
   struct Options {
-    /// The cluster file (data/README.md). Empty: $CAIRN_CONFIG, else data/cluster.toml.
+    /// The cluster file (docs/operate/configuration.md). Empty: $CAIRN_CONFIG, else data/cluster.toml.
     std::string cluster_file;
     /// The client's key file, if the cluster file has keys. Empty: $CAIRN_KEY, else keys/client.key
     /// beside the cluster file, else cairn/client.key in $XDG_CONFIG_HOME.
@@ -234,7 +234,7 @@ class Client {
   std::future<TransactionReply> TransactAsync(const Transaction& transaction);
 
   /// Like Put, and sets `receipt` to the bytes of a receipt: it proves to anybody, years later and
-  /// without a cluster, that the put was decided (src/chain/README.md). This takes up to 0.1 s longer,
+  /// without a cluster, that the put was decided (docs/use/proofs.md). This takes up to 0.1 s longer,
   /// because a majority must sign. Other operations of this client wait meanwhile. If the put is ok and
   /// the receipt can't be had, `receipt` is empty and the message says why: try Receipt later.
   Reply Put(const std::string& key, const std::string& value, std::string* receipt);
