@@ -64,13 +64,18 @@ def sources_in(build):
 
 def join(folder, entries, flags, count):
     """Joins the sources of the entries, which are given by key, into at most `count` files in the
-    folder; returns new entries, each with the keys of its sources."""
+    folder, and one for those that use Boost; returns new entries, each with the keys of its
+    sources."""
     folder.mkdir(exist_ok=True)
     joined = []
-    share = max(1, -(-len(entries) // count))
-    for first in range(0, len(entries), share):
-        path = folder / f"joined_{first // share}.cc"
-        keys = list(entries)[first : first + share]
+    # Asio includes <netinet/tcp.h>, which clashes with the <linux/tcp.h> of net/wire/tcp.cc.
+    apart = [key for key, entry in entries.items()
+             if b"<boost/" in pathlib.Path(entry["file"]).read_bytes()]
+    rest = [key for key in entries if key not in apart]
+    share = max(1, -(-len(rest) // count))
+    groups = [rest[first : first + share] for first in range(0, len(rest), share)] + [apart]
+    for number, keys in enumerate(filter(None, groups)):
+        path = folder / f"joined_{number}.cc"
         sources = [entries[key]["file"] for key in keys]
         path.write_text("".join(f'#include "{source}"\n' for source in sources), encoding="utf-8")
         # The flags are those of g++. A joined file's sources see each other's names.
