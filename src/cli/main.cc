@@ -1,4 +1,4 @@
-// The main program of cairn and its verbs. See README.md.
+// The main program of cairn and its verbs. See docs/use/commands.md.
 
 #include <unistd.h>
 

@@ -16,7 +16,7 @@
 
 namespace cairn::sim {
 
-/// Orders of magnitude, for the machine that README.md describes.
+/// Orders of magnitude, for the machine of docs/benchmarks.md.
 struct Labour {
   /// How many times slower a node is than that machine; 0: work takes no time.
   std::uint64_t slowness = 0;
