@@ -19,8 +19,6 @@ constexpr std::string_view kPreface = "PRI ";
 constexpr int kReadsATurn = 16;
 constexpr int kWritesATurn = 4;
 constexpr std::size_t kWriteBytes = 64 * 1024;
-constexpr Micros kLingerTime = 2 * kSecond;
-constexpr std::size_t kMostDiscarded = std::size_t{16} << 20;
 
 /// `count`: what a system call returned; `events`: what it must wait for if nothing moved.
 Moved MovedBy(ssize_t count, short events) {

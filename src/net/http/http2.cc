@@ -111,6 +111,11 @@ class Http2 final : public Protocol {
     }
     for (auto& [id, entry] : streams_) {
       entry.stream->CheckBody(now);
+      if (entry.lingers_until != 0 && now > entry.lingers_until &&
+          !std::exchange(entry.reset, true)) {
+        (void)nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
+        client_->wake();
+      }
     }
   }
 
@@ -140,6 +145,7 @@ class Http2 final : public Protocol {
     std::shared_ptr<Stream> stream;
     bool changed = false;
     bool reset = false;
+    Micros lingers_until = 0;
   };
 
   /// A member function as a callback of the library, through which no exception may pass.
@@ -264,12 +270,19 @@ class Http2 final : public Protocol {
     pong_timer_.Cancel();
   }
 
-  /// After the end of a reply, a client that still sends hears that nobody listens.
+  /// After the end of a reply, a client that still sends hears that nobody listens. curl 7.88 loses
+  /// the reply if that reset follows at once, so the rest of a whole body is dropped for a moment.
   int OnSent(const nghttp2_frame* frame) {
     const Id id = frame->hd.stream_id;
-    return IsLast(frame) && nghttp2_session_get_stream_remote_close(session_, id) == 0
-               ? nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR)
-               : 0;
+    if (!IsLast(frame) || nghttp2_session_get_stream_remote_close(session_, id) != 0) {
+      return 0;
+    }
+    if (Entry* const entry = Find(id); entry != nullptr && !entry->stream->streamed()) {
+      entry->lingers_until = Loop::now() + kLingerTime;
+      OpenWindow(id, kMostDiscarded);
+      return 0;
+    }
+    return nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
   }
 
   int Forget(Id id) {

@@ -9,6 +9,10 @@
 
 namespace cairn::net::http {
 
+/// For so long, and up to so many bytes, the server drops what a client sends after its last reply.
+inline constexpr Micros kLingerTime = 2 * kSecond;
+inline constexpr std::size_t kMostDiscarded = std::size_t{16} << 20;
+
 class Protocol {
  public:
   Protocol() = default;

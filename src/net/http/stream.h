@@ -83,6 +83,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   void TakeBody(std::string_view piece, bool last);
   /// Bytes of the body that the client may send now.
   [[nodiscard]] std::size_t room() const;
+  [[nodiscard]] bool streamed() const { return input_.streamed; }
   [[nodiscard]] bool has_body() const { return input_.complete; }
   [[nodiscard]] std::string_view unsent() const { return std::string_view(bytes_).substr(sent_); }
   void Sent(std::size_t bytes);

@@ -96,6 +96,20 @@ TEST_P(Http2Test, ARefusedOrLateRequestCostsItsOwnStreamOnly) {
   EXPECT_EQ(client->Ask("GET", "/").status, 200);
 }
 
+TEST_P(Http2Test, ARefusedStreamThatItsClientLeavesOpenEndsAfterAMoment) {
+  options_.most_streams = 4;
+  Start();
+  const auto client = Connect();
+  const auto id = client->Begin("POST", "/", {{"content-length", "2000000"}}, true);
+  EXPECT_EQ(client->Await(id).status, 413);
+  int status = 0;
+  for (int i = 0; i < 600 && status == 0; ++i) {  // the one stream of this client is still taken
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    status = client->Ask("GET", "/").status;
+  }
+  EXPECT_EQ(status, 200);
+}
+
 // One client has a quarter of all.
 TEST_P(Http2Test, StreamsBeyondTheLimitAreRefusedAndMayBeSentAgain) {
   options_.most_streams = 12;
