@@ -152,7 +152,7 @@ TEST_F(ClientTest, SaysUnknownOutcomeWhenATransmissionIsUnanswered) {
   EXPECT_EQ(result.code, Code::kUnknownOutcome);
   EXPECT_EQ(ExitCode(result.code), 5);
   EXPECT_EQ(result.slot, 0U);
-  EXPECT_NE(result.message.find("may be applied now or later"), std::string::npos);
+  EXPECT_NE(result.message.find("it may still be applied"), std::string::npos);
 }
 
 TEST_F(ClientTest, SaysUnknownOutcomeWhenANodeLostTrackOnce) {

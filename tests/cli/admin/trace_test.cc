@@ -68,8 +68,7 @@ TEST_F(TraceVerbTest, WithoutAnyAnswerItEndsWithTheCodeForThat) {
     node.up = false;
   }
   EXPECT_EQ(Run({"trace", "--config", File()}), 4);
-  EXPECT_TRUE(Contains(err_, "nodes 1, 2 and 3 of " + fake_.cluster.path + " did not answer"))
-      << err_;
+  EXPECT_TRUE(Contains(err_, "nodes 1, 2 and 3 of " + File() + " did not answer")) << err_;
 }
 
 TEST_F(TraceVerbTest, WhatCantBeTracedIsNamed) {
