@@ -76,6 +76,12 @@ class AnswerCheck::Replay {
     return std::nullopt;
   }
 
+  [[nodiscard]] bool Overtakes(const Name& abandoned, const Name& later) const {
+    const auto first = places_.find(abandoned);
+    const auto second = places_.find(later);
+    return first != places_.end() && second != places_.end() && first->second > second->second;
+  }
+
   /// Nothing if the chain does not have it.
   [[nodiscard]] std::optional<Place> PlaceOf(const Told& told) const {
     if (told.client == 0) {
@@ -141,6 +147,13 @@ std::optional<std::string> AnswerCheck::FirstViolation(const std::vector<BlockPt
   }
   if (auto wrong = replay.EarlyExpiry(kept_)) {
     return wrong;
+  }
+  for (const auto& [abandoned, later] : orders_) {
+    if (replay.Overtakes(abandoned, later)) {
+      return "the abandoned request (" + std::to_string(abandoned.first) + ", " +
+             std::to_string(abandoned.second) +
+             ") is applied after a later one that was acknowledged";
+    }
   }
   std::vector<const Told*> by_call;
   for (const Told& told : told_) {

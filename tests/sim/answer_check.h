@@ -14,11 +14,15 @@
 #include "api/answer.h"
 #include "common/block.h"
 #include "kv/state_machine.h"
+#include "ops/query.h"
 
 namespace cairn::sim {
 
 class AnswerCheck {
  public:
+  /// Of a request.
+  using Name = std::pair<ClientId, Sequence>;
+
   /// A put, delete or transaction was answered, with a decided outcome.
   void AddWrite(ClientId client, Sequence sequence, const api::Answer& answer, Micros called,
                 Micros returned);
@@ -27,6 +31,13 @@ class AnswerCheck {
   /// All pages of a range were read, at `range.revision`.
   void AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
                 std::vector<api::Entry> entries);
+  /// A scan was read to its end.
+  void AddScan(const ops::Query& query, const ops::Summary& found, std::vector<api::Entry> entries);
+  /// A watch has told what these events have replaced, unless `previous` is empty.
+  void AddPrevious(std::vector<api::Entry> events, std::vector<api::Entry> previous);
+  /// A client abandoned a write, and then began another one, which was acknowledged. The first one is applied
+  /// before the second, or never.
+  void AddOrder(Name abandoned, Name later) { orders_.emplace_back(abandoned, later); }
   /// The versions of a key were read, at least one. Those up to `compacted` may be missing.
   void AddVersions(std::vector<api::Entry> versions, Revision compacted);
   /// A watch from the first revision on has had `before` events, then these, and stands at `watch` now.
@@ -73,6 +84,7 @@ class AnswerCheck {
   std::vector<Told> told_;
   std::vector<Claim> claims_;
   std::vector<Kept> kept_;
+  std::vector<std::pair<Name, Name>> orders_;
 };
 
 }  // namespace cairn::sim

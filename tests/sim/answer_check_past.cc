@@ -45,6 +45,33 @@ Entries RangeOf(const api::RangeCall& range, bool descending, const Entries& cha
   return entries;
 }
 
+/// The entries that the filter passes, in the order of the shape, by a stable sort in memory.
+Entries Arranged(Entries entries, const ops::Shape& shape) {
+  const api::RevisionFilter& filter = shape.filter;
+  std::erase_if(entries, [&](const api::Entry& entry) {
+    return entry.revision < filter.least || (filter.most != 0 && entry.revision > filter.most) ||
+           entry.created < filter.least_created ||
+           (filter.most_created != 0 && entry.created > filter.most_created);
+  });
+  const auto rank = [&](const api::Entry& entry) {
+    using ops::SortBy;
+    const std::uint64_t number = shape.sort == SortBy::kVersion    ? entry.version
+                                 : shape.sort == SortBy::kCreated  ? entry.created
+                                 : shape.sort == SortBy::kRevision ? entry.revision
+                                                                   : 0;
+    return std::pair(number, number != 0                  ? ""
+                             : shape.sort == SortBy::kKey ? entry.key
+                                                          : entry.value);
+  };
+  std::ranges::stable_sort(entries, [&](const api::Entry& a, const api::Entry& b) {
+    return shape.descending ? rank(b) < rank(a) : rank(a) < rank(b);
+  });
+  for (api::Entry& entry : entries) {
+    entry.value = shape.keys_only ? "" : entry.value;
+  }
+  return entries;
+}
+
 /// From `newest` down to the revision `oldest`. Only the last change of a revision makes a version.
 Entries VersionsOf(const api::Entry& newest, Revision oldest, const Entries& changes) {
   Entries versions;
@@ -68,6 +95,42 @@ void AnswerCheck::AddRange(const api::RangeCall& range, bool descending, std::ui
                        return count == due.size() &&
                               AreSame(told, range.count_only ? Entries() : due);
                      }});
+}
+
+void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, Entries entries) {
+  const auto holds = [query, found, told = std::move(entries)](const Entries& changes) {
+    const ops::Shape& shape = query.shape;
+    Entries all =
+        RangeOf({.from = query.from, .to = query.to, .revision = found.revision}, false, changes);
+    std::erase_if(all, [&](const api::Entry& entry) {
+      return query.lease != 0 && entry.lease != query.lease;
+    });
+    Entries due = shape.count_only ? Entries() : Arranged(all, shape);
+    std::optional<std::string> next;
+    if (shape.limit != 0 && due.size() > shape.limit) {
+      next = due[shape.limit].key;
+      due.resize(shape.limit);
+    }
+    return AreSame(told, due) && (query.revision == 0 || query.revision == found.revision) &&
+           (!(shape.counts || shape.count_only) || found.count == all.size()) &&
+           (!(shape.counts || shape.finds_next) || found.more == next.has_value()) &&
+           (!shape.finds_next || found.next == next);
+  };
+  claims_.push_back({"a scan at revision " + std::to_string(found.revision), holds});
+}
+
+void AnswerCheck::AddPrevious(Entries events, Entries previous) {
+  for (std::size_t i = 0; i < previous.size(); ++i) {
+    const auto holds = [event = std::move(events.at(i)),
+                        told = std::move(previous[i])](const Entries& changes) {
+      const Entries before = RangeOf(
+          {.from = event.key, .to = api::KeyAfter(event.key), .revision = event.revision - 1},
+          false, changes);
+      // A transaction may have deleted the key before it created it.
+      return told.key.empty() ? before.empty() || event.version == 1 : AreSame({told}, before);
+    };
+    claims_.push_back({"the previous value of an event", holds});
+  }
 }
 
 void AnswerCheck::AddVersions(Entries versions, Revision compacted) {

@@ -72,6 +72,16 @@ TEST_F(AnswerCheckTest, ObjectsToAWriteThatTheChainDoesNotHave) {
   EXPECT_FALSE(Agrees());
 }
 
+TEST_F(AnswerCheckTest, ObjectsToAnAbandonedWriteThatOvertakes) {
+  Put(1, "one");
+  Put(2, "two");
+  answers_.AddOrder({1, 1}, {2, 1});
+  answers_.AddOrder({9, 1}, {1, 1});
+  EXPECT_TRUE(Agrees());
+  answers_.AddOrder({2, 1}, {1, 1});
+  EXPECT_FALSE(Agrees());
+}
+
 TEST_F(AnswerCheckTest, ObjectsToAnotherOutcome) {
   Put(1, "one");
   api::Answer answer = At(1);

@@ -12,6 +12,7 @@
 #include "sim/history.h"
 #include "sim/load.h"
 #include "sim/lost_ledgers.h"
+#include "sim/op_client.h"
 #include "sim/proofs.h"
 #include "sim/questions.h"
 #include "sim/real_client.h"
@@ -275,6 +276,10 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   clients.push_back(std::make_unique<RealClient>(&world, &doors, &history, &answers, 0, 0));
   clients.back()->Run();
+  if (plan.ops) {
+    clients.push_back(std::make_unique<OpClient>(&world, &doors, &history, &answers));
+    clients.back()->Run();
+  }
   if (plan.real_clients) {
     doors.Trouble(plan.duration);
   }

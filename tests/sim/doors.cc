@@ -103,6 +103,16 @@ std::unique_ptr<client::Transport> Doors::Connect(NodeId node, Ear ear) {
   return std::make_unique<Line>(this, std::move(state));
 }
 
+void Doors::Ask(NodeId node, const api::CallBody& call, OnReply on_reply) {
+  const auto line = std::make_shared<State>();
+  line->node = node;
+  line->life = world_->life(node);
+  line->ear.wake = [replies = &line->replies, take = std::move(on_reply)] {
+    take(std::move(replies->back().body));
+  };
+  Transmit(line, {1, call});
+}
+
 void Doors::Trouble(Micros duration) {
   trouble_ = true;
   for (const NodeId id : world_->ids()) {

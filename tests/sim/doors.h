@@ -47,6 +47,8 @@ class Doors {
   [[nodiscard]] config::Cluster cluster() const;
   /// Connects to a node's client port.
   [[nodiscard]] std::unique_ptr<client::Transport> Connect(NodeId node, Ear ear);
+  /// Sends one call over a connection of its own. The reply comes later, or never.
+  void Ask(NodeId node, const api::CallBody& call, std::function<void(api::ReplyBody)> on_reply);
 
  private:
   class Line;

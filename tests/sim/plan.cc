@@ -236,6 +236,7 @@ Plan PlanOf(std::uint64_t seed) {
   plan.world = OptionsOf(seed, random);
   plan.clients = random.Between(1, 6);
   plan.real_clients = seed % 4 == 0;
+  plan.ops = seed % 4 < 2;
   plan.lose_ledgers = seed % 8 == 3;
   plan.duration = random.Between(2 * kSecond, 8 * kSecond);
   const Micros pace = random.Chance(0.3) ? 100'000 : 600'000;

@@ -49,7 +49,9 @@ struct Plan {
   WorldOptions world;
   std::size_t clients = 1;
   bool real_clients = false;  ///< Those of src/client, behind doors (doors.h).
-  Micros duration = 0;        ///< Of the faults; afterwards all is healed.
+  bool ops =
+      false;  ///< One more client runs the objects of src/ops, and cancels some (op_client.h).
+  Micros duration = 0;  ///< Of the faults; afterwards all is healed.
   std::vector<Fault> faults;
   /// For plans in which work takes time (WorldOptions::labour): the number of open questions for
   /// the chain at each node.

@@ -61,6 +61,11 @@ enum class Situation : std::uint8_t {
   kPartEndedByCountingBack,
   kWatchMoved,
   kLeaseKeptAlive,
+  kOpCancelled,
+  kWriteAfterAbandoned,
+  kSessionFenced,
+  kResultCut,
+  kScanEnded,
   kCount,
 };
 
@@ -118,6 +123,11 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "part ended by its limit of changes counted back",
         "watch went on at another node",
         "lease kept alive",
+        "op cancelled",
+        "write acknowledged after an abandoned one",
+        "session fenced before its renewal",
+        "result of a transaction cut, and read again",
+        "scan read to its end",
 };
 
 class Situations {

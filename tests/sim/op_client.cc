@@ -1,0 +1,263 @@
+#include "sim/op_client.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "ops/call.h"
+#include "ops/delete_range.h"
+#include "ops/scan.h"
+#include "ops/transact.h"
+#include "ops/write.h"
+
+namespace cairn::sim {
+namespace {
+
+/// The results of transactions know neither times nor authors.
+void AppendPlain(const std::vector<api::Entry>& entries, std::vector<api::Entry>* all) {
+  for (const api::Entry& entry : entries) {
+    api::Entry& added = all->emplace_back(entry);
+    added.time = 0;
+    added.author = {};
+  }
+}
+
+}  // namespace
+
+OpClient::OpClient(World* world, Doors* doors, History* history, AnswerCheck* answers)
+    : world_(world),
+      history_(history),
+      answers_(answers),
+      random_(world->random().Next()),
+      requests_(random_.Next()),
+      session_([this] { return random_.Next(); }),
+      drivers_{OpDriver(world, doors, &random_, &ahead_),
+               OpDriver(world, doors, &random_, &ahead_)} {}
+
+void OpClient::Run() {
+  for (OpDriver& driver : drivers_) {
+    Schedule(&driver);
+  }
+}
+
+void OpClient::Stop() {
+  stopped_ = true;
+  ++stops_;
+  for (OpDriver& driver : drivers_) {
+    driver.DropHeld();
+  }
+}
+
+void OpClient::Resume() {
+  stopped_ = false;
+  Run();
+}
+
+void OpClient::Schedule(OpDriver* driver) {
+  world_->At(world_->now() + random_.Below(60'000), [this, driver, stops = stops_] {
+    if (!stopped_ && stops == stops_ && !driver->busy()) {
+      Begin(driver);
+    }
+  });
+}
+
+void OpClient::Begin(OpDriver* driver) {
+  if (idle() && random_.Chance(abandoned_.empty() ? 0.01 : 0.3)) {
+    ahead_ += ops::kSessionIdle;
+  }
+  const std::uint64_t dice = random_.Below(16);
+  if (dice < 5) {
+    Write(driver);
+  } else if (dice < 7) {
+    Get(driver);
+  } else if (dice < 10) {
+    Transact(driver);
+  } else if (dice < 11) {
+    DeleteRange(driver);
+  } else if (dice < 14 || driver != drivers_.data()) {
+    Scan(driver);
+  } else {
+    Watch(driver);
+  }
+}
+
+ops::Terms OpClient::AnyTerms() {
+  return {.deadline =
+              drivers_[0].now() + random_.Between(1, random_.Chance(0.3) ? 200'000 : 3 * kSecond),
+          .patience = random_.Between(100'000, kSecond),
+          .past_patience = kSecond};
+}
+
+void OpClient::Wrote(const OpDriver& driver, const Begun& begun, const api::Answer& answer) {
+  if (!driver.sent()) {
+    return;
+  }
+  const AnswerCheck::Name name(driver.sent()->client, driver.sent()->sequence);
+  if (answer.code == Code::kUnknownOutcome) {
+    abandoned_.push_back(name);
+  } else if (!ops::WasRecorded(answer)) {
+    refused_.push_back(name);
+  } else {
+    answers_->AddWrite(name.first, name.second, answer, begun.called, world_->now());
+    for (const AnswerCheck::Name& earlier : begun.abandoned) {
+      world_->Note(Situation::kWriteAfterAbandoned);
+      answers_->AddOrder(earlier, name);
+      std::erase(abandoned_, earlier);
+    }
+  }
+}
+
+void OpClient::Get(OpDriver* driver) {
+  const std::string key = "c" + std::to_string(random_.Below(4));
+  const auto op = std::make_shared<ops::Call>(api::Read{key}, AnyTerms());
+  driver->Run(op, nullptr, [=, this, called = world_->now()] {
+    const auto& answer = std::get<api::Answer>(op->reply());
+    if (answer.code == Code::kOk || answer.code == Code::kNotFound) {
+      answers_->AddRead(key, answer, called, world_->now());
+      history_->Add(key, {Operation::Kind::kGet, answer.value, answer.code == Code::kOk, called,
+                          world_->now()});
+    }
+    Schedule(driver);
+  });
+}
+
+void OpClient::Write(OpDriver* driver) {
+  const Request request{.key = "c" + std::to_string(random_.Below(4)),
+                        .value = std::to_string(++values_)};
+  const auto op = std::make_shared<ops::Write>(&session_, request, AnyTerms());
+  driver->Run(op, nullptr, [=, this, begun = Begun{world_->now(), abandoned_}] {
+    Wrote(*driver, begun, op->answer());
+    if (op->applied() || op->status().code() == Code::kUnknownOutcome) {
+      history_->Add(request.key, {Operation::Kind::kPut, request.value, true, begun.called,
+                                  op->applied() ? world_->now() : kNever});
+    }
+    Schedule(driver);
+  });
+}
+
+void OpClient::Transact(OpDriver* driver) {
+  api::Transaction transaction = requests_.Transaction();
+  // A get in the middle of each branch may stand between two changes of its keys.
+  for (auto* const branch : {&transaction.then, &transaction.otherwise}) {
+    branch->emplace(branch->begin() + std::ssize(*branch) / 2, api::TxnGet{{"u", ""}});
+  }
+  const auto op = std::make_shared<ops::Transact>(&session_, transaction, std::vector<ops::Shape>(),
+                                                  AnyTerms());
+  const auto parts = std::make_shared<std::vector<api::TxnPart>>();
+  const auto on_output = [op, parts] {
+    parts->resize(op->piece().index + 1);
+    AppendPlain(op->entries(), &parts->back().entries);
+    parts->back().count = op->piece().count;
+    parts->back().more = op->piece().more;
+  };
+  driver->Run(op, on_output, [=, this, begun = Begun{world_->now(), abandoned_}] {
+    api::Answer answer = op->answer();
+    if (op->status().ok()) {
+      answer.value = api::EncodeResult({op->succeeded(), *parts});
+    } else {
+      answer.code = op->status().code();
+    }
+    // A refusal of a later read says nothing of the write.
+    Wrote(*driver, begun,
+          op->applied() && !op->status().ok() && answer.code != Code::kUnavailable ? op->answer()
+                                                                                   : answer);
+    Schedule(driver);
+  });
+}
+
+void OpClient::DeleteRange(OpDriver* driver) {
+  using Steps = ops::DeleteRange::Steps;
+  const auto op = std::make_shared<ops::DeleteRange>(
+      &session_, api::TxnDelete{{"w", "z"}, true},
+      random_.Chance(0.5) ? Steps::kAlways : Steps::kIfNeeded, AnyTerms());
+  const auto entries = std::make_shared<std::vector<api::Entry>>();
+  driver->Run(
+      op, [op, entries] { AppendPlain(op->entries(), entries.get()); },
+      [=, this, begun = Begun{world_->now(), abandoned_}] {
+        api::Answer answer = op->answer();
+        if (op->status().ok()) {
+          answer.value = api::EncodeResult({true, {{op->deleted(), false, *entries}}});
+        }
+        if (op->status().ok() && op->in_steps()) {
+          // The step itself has asked for no entries.
+          answer.value = api::EncodeResult({true, {{op->deleted()}}});
+          answers_->AddScan(
+              {.from = "w", .to = "z", .shape = {.counts = true}},
+              {.revision = answer.revision - (op->deleted() > 0 ? 1 : 0), .count = op->deleted()},
+              *entries);
+        }
+        if (!op->applied() || op->status().code() == Code::kUnavailable ||
+            op->status().code() == Code::kUnknownOutcome) {
+          answer.code = op->status().code();
+        }
+        Wrote(*driver, begun, answer);
+        Schedule(driver);
+      });
+}
+
+ops::Query OpClient::AnyQuery() {
+  const auto maybe = [this](std::uint64_t most) {
+    return random_.Chance(0.25) ? 1 + random_.Below(most) : 0;
+  };
+  const Revision known = position_.revision;
+  return {.from = random_.Chance(0.5) ? "" : "k1",
+          .to = random_.Chance(0.5) ? "" : "y",
+          .shape = {.limit = maybe(3) + maybe(6),
+                    .keys_only = random_.Chance(0.3),
+                    .count_only = random_.Chance(0.1),
+                    .counts = random_.Chance(0.5),
+                    .finds_next = random_.Chance(0.5),
+                    .filter = {.least = maybe(known), .most_created = maybe(2 * known)},
+                    .sort = static_cast<ops::SortBy>(maybe(4)),
+                    .descending = random_.Chance(0.3)},
+          .lease = random_.Chance(0.1) ? 1 + random_.Below(3) : 0,
+          .revision = maybe(known),
+          .memory = random_.Between(1, 2000)};
+}
+
+void OpClient::Scan(OpDriver* driver) {
+  const ops::Query query = AnyQuery();
+  const auto op = std::make_shared<ops::Scan>(query, AnyTerms());
+  const auto entries = std::make_shared<std::vector<api::Entry>>();
+  const auto on_output = [this, op, entries] {
+    AppendPlain(op->entries(), entries.get());
+    if (random_.Chance(0.05)) {
+      op->Restart();
+      entries->clear();
+    }
+  };
+  driver->Run(op, on_output, [=, this, called = world_->now()] {
+    const ops::Summary& found = op->summary();
+    if (op->status().ok()) {
+      world_->Note(Situation::kScanEnded);
+      answers_->AddScan(query, found, *entries);
+    }
+    if (op->status().ok() && query.revision == 0) {
+      // No key is empty: this checks where the scan stands in the chain, and in time.
+      answers_->AddRead("", {Code::kNotFound, {}, found.slot, {}, 0, found.revision}, called,
+                        world_->now());
+    }
+    Schedule(driver);
+  });
+}
+
+void OpClient::Watch(OpDriver* driver) {
+  const auto op = std::make_shared<ops::Watch>(ops::WatchQuery{.from = "u",
+                                                               .after = position_,
+                                                               .previous = random_.Chance(0.5),
+                                                               .goes_on = true,
+                                                               .wait_ms = 0},
+                                               AnyTerms());
+  const auto on_output = [this, op] {
+    position_ = op->position();
+    answers_->AddPrevious(op->entries(), op->previous());
+    answers_->AddEvents({.from = "u", .revision = position_.revision}, events_, op->entries());
+    events_ += op->entries().size();
+    if (op->entries().empty() || random_.Chance(0.05)) {
+      op->Cancel();
+    }
+  };
+  driver->Run(op, on_output, [this, driver] { Schedule(driver); });
+}
+
+}  // namespace cairn::sim
