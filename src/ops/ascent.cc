@@ -91,7 +91,9 @@ std::string Ascent::TakePart() {
     std::erase_if(entries, [lease](const api::Entry& entry) { return entry.lease != lease; });
   }
   found().count += sifts_ ? entries.size() : part.count;
-  const auto fails = [this](const api::Entry& entry) { return !Passes(shape().filter, entry); };
+  const auto fails = [this](const api::Entry& entry) {
+    return !shape().filter.Admits(entry.revision, entry.created);
+  };
   sifts_ = std::erase_if(entries, fails) > 0 || sifts_;
   if (shape().count_only) {
     return rest;

@@ -61,7 +61,6 @@ struct Summary {
 /// is any that the caller may read.
 [[nodiscard]] api::RangeCall RevisionCall(const std::string& key, bool stale = false);
 
-[[nodiscard]] bool Passes(const api::RevisionFilter& filter, const api::Entry& entry);
 /// Whether `a` comes before `b` in the output.
 [[nodiscard]] bool Precedes(const Shape& shape, const api::Entry& a, const api::Entry& b);
 

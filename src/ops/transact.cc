@@ -41,7 +41,9 @@ bool Overlap(const api::KeySpan& one, const api::KeySpan& other) {
 
 /// Filters, sorts and cuts all entries of a range. True if the limit has left some out.
 bool Reshape(const Shape& shape, std::vector<api::Entry>* entries) {
-  std::erase_if(*entries, [&](const api::Entry& entry) { return !Passes(shape.filter, entry); });
+  std::erase_if(*entries, [&](const api::Entry& entry) {
+    return !shape.filter.Admits(entry.revision, entry.created);
+  });
   std::ranges::sort(*entries, [&](const auto& a, const auto& b) { return Precedes(shape, a, b); });
   const bool more = shape.limit != 0 && entries->size() > shape.limit;
   entries->resize(more ? shape.limit : entries->size());
