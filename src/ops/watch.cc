@@ -50,8 +50,9 @@ void Watch::Advance() {
   }
   api::RangePart& part = call_->part();
   if (phase_ == Phase::kPrevious) {
-    bytes_ += BytesOf(part_.previous.emplace_back(
-        part.entries.empty() ? api::Entry{} : std::move(part.entries[0])));
+    api::Entry& previous = part_.previous[ready_++];
+    previous = part.entries.empty() ? api::Entry{} : std::move(part.entries[0]);
+    bytes_ += BytesOf(previous);
     return Deliver();
   }
   compacted_ = part.compacted;
@@ -87,22 +88,22 @@ void Watch::AskChanges() {
 void Watch::TakeChanges() {
   part_ = std::move(call_->part());
   query_.after = position_;
-  done_ = std::min<std::size_t>(position_.skip, part_.entries.size());
+  ready_ = done_ = std::min<std::size_t>(position_.skip, part_.entries.size());
   bytes_ = 0;
   if (query_.previous && !part_.entries.empty()) {
     reads_previous_ = part_.previous.size() != part_.entries.size();
-    if (reads_previous_) {
-      part_.previous.assign(done_, {});
-    }
+    part_.previous.resize(part_.entries.size());
   }
   Deliver();
 }
 
 void Watch::Deliver() {
   const std::vector<api::Entry>& changes = part_.entries;
-  while (query_.previous && part_.previous.size() < changes.size() && bytes_ < kMaxRangeBytes) {
-    const api::Entry& change = changes[part_.previous.size()];
-    if (change.version != 1) {
+  for (; ready_ < changes.size() && bytes_ < kMaxRangeBytes; ++ready_) {
+    const api::Entry& change = changes[ready_];
+    // If a transaction deletes what it has put, the node tells of that put, which no revision ever had.
+    if (query_.previous && change.version != 1 &&
+        (reads_previous_ || part_.previous[ready_].revision == change.revision)) {
       return Ask(Phase::kPrevious, {.from = change.key,
                                     .to = api::KeyAfter(change.key),
                                     .keys_only = query_.keys_only,
@@ -111,10 +112,8 @@ void Watch::Deliver() {
                                     .revision = change.revision - 1,
                                     .goes_on = true});
     }
-    part_.previous.emplace_back();
   }
-  const std::size_t end =
-      query_.previous ? std::min(part_.previous.size(), changes.size()) : changes.size();
+  const std::size_t end = ready_;
   const Position& start = *query_.after;  // of this part
   if (end == changes.size()) {
     position_ = {part_.revision, part_.place,

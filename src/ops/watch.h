@@ -42,7 +42,8 @@ class Watch final : public Compound {
  public:
   explicit Watch(WatchQuery query, const Terms& terms = {});
 
-  /// With an output, if it was asked for: what each entry has replaced; one without a key if nothing.
+  /// With an output, if it was asked for: what the key of each entry had at the revision before; an entry
+  /// without a key if it had nothing, or if the change creates it.
   [[nodiscard]] std::vector<api::Entry>& previous() { return previous_; }
   /// After the last output.
   [[nodiscard]] const Position& position() const { return position_; }
@@ -71,7 +72,8 @@ class Watch final : public Compound {
   bool hurries_ = false;
   bool reads_previous_ = false;  // the node does not send them
   std::optional<Call> call_;
-  api::RangePart part_;    // its `previous` grows while the watch reads them itself
+  api::RangePart part_;
+  std::size_t ready_ = 0;  // entries of the part whose previous values are known
   std::size_t done_ = 0;   // entries of the part that were put out
   std::size_t bytes_ = 0;  // of the previous values that were read since the last output
   std::vector<api::Entry> previous_;

@@ -53,6 +53,20 @@ TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
   }
 }
 
+TEST(Watch, TakesPreviousValuesFromTheRevisionBefore) {
+  for (const bool is_old : {false, true}) {
+    FakeNode node;
+    node.is_old = is_old;
+    node.Put("k", "before");
+    node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
+    Watch watch({.from = "k", .after = Position{2}, .previous = true});
+    ASSERT_TRUE(node.Pull(&watch));
+    ASSERT_EQ(watch.previous().size(), 2U);
+    EXPECT_EQ(watch.previous()[0].value, "before");
+    EXPECT_EQ(watch.previous()[1].value, "before");
+  }
+}
+
 TEST(Watch, ReportsProgressAtOnceWhenItIsHurried) {
   FakeNode node;
   Watch watch({.from = "k", .after = Position{1}});
