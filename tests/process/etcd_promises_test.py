@@ -1,4 +1,4 @@
-"""What the etcd port promises under stress: abandoned writes, large responses, and fresh answers."""
+"""What the etcd port promises: abandoned writes, large responses, and fresh answers."""
 
 import base64
 import concurrent.futures
@@ -29,7 +29,8 @@ class EtcdClient:
 
     def send(self, path, request, node=1):
         """The connection, whose reply is unread."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.cluster.etcd_port(node), timeout=4 * PATIENCE)
+        port = self.cluster.etcd_port(node)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=4 * PATIENCE)
         self.addCleanup(connection.close)
         connection.request("POST", "/v3/" + path, json.dumps(request))
         return connection
@@ -47,10 +48,11 @@ class EtcdClient:
     def put(self, key, value, node=1, **options):
         return self.ask("kv/put", {"key": encoded(key), "value": encoded(value), **options}, node)
 
-    def ctl(self, *words, node=1, stdin=None):
-        return subprocess.run(["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}", *words],
-                              env={**os.environ, "ETCDCTL_API": "3"}, input=stdin, capture_output=True, text=True,
-                              timeout=4 * PATIENCE, check=False)
+    def ctl(self, *words, node=1):
+        endpoint = f"127.0.0.1:{self.cluster.etcd_port(node)}"
+        return subprocess.run(["etcdctl", "--endpoints", endpoint, *words],
+                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True,
+                              text=True, timeout=4 * PATIENCE, check=False)
 
 
 class EtcdAbandonedWrites(EtcdClient, ProcessTest):
@@ -58,14 +60,16 @@ class EtcdAbandonedWrites(EtcdClient, ProcessTest):
         self.cluster = self.make_cluster(3, etcd=True).form()
         self.put("session", "is open")
         self.cluster.kill(2, 3)
-        wait_until("node 1 has no majority", lambda: "no leader" in self.ctl("endpoint", "status").stdout)
+        wait_until("node 1 has no majority",
+                   lambda: "no leader" in self.ctl("endpoint", "status").stdout)
         keys = [f"{way}/{number}" for way in ("closed", "deadline") for number in range(3)]
         for key in keys[:3]:
             connection = self.send("kv/put", {"key": encoded(key), "value": encoded("old")})
             self.ask("maintenance/status", {})  # The node has the put by now.
             connection.close()
         for key in keys[3:]:
-            self.assertIn("deadline exceeded", self.ctl("--command-timeout=200ms", "put", key, "old").stderr)
+            done = self.ctl("--command-timeout=200ms", "put", key, "old")
+            self.assertIn("deadline exceeded", done.stderr)
         self.cluster.start(2, 3)
         self.cluster.leader()
         self.put("session", "has a leader again")
@@ -81,7 +85,8 @@ class EtcdFreshAnswers(EtcdClient, ProcessTest):
             revision = self.put("own", str(number), follower)["header"]["revision"]
             found = self.ask("kv/range", {"key": encoded("own"), "serializable": True}, follower)
             self.assertEqual(found.get("kvs", [{}])[0].get("mod_revision"), revision)
-            self.assertEqual(self.ask("cluster/member/list", {}, follower)["header"]["revision"], revision)
+            members = self.ask("cluster/member/list", {}, follower)
+            self.assertEqual(members["header"]["revision"], revision)
 
     def test_the_first_answer_after_an_election_has_the_new_term(self):
         self.cluster = self.make_cluster(3, etcd=True).form()
@@ -103,15 +108,19 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
         return keys
 
     def assert_bounded_memory(self):
-        status = pathlib.Path(f"/proc/{self.cluster[1].process.pid}/status").read_text(encoding="utf-8")
-        if not re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()):  # A sanitizer multiplies the memory.
-            self.assertLess(int(re.search(r"VmHWM:\s+(\d+) kB", status).group(1)) * 1024, 512 * MEGABYTE)
+        status = pathlib.Path(f"/proc/{self.cluster[1].process.pid}/status").read_bytes()
+        peak = int(re.search(rb"VmHWM:\s+(\d+) kB", status).group(1)) * 1024
+        # A sanitizer multiplies the memory.
+        if not re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()):
+            self.assertLess(peak, 512 * MEGABYTE)
 
     def test_a_transaction_answers_with_a_range_between_its_writes(self):
         self.fill("t/", 3, 100_000)
-        puts = [{"request_put": {"key": encoded(key), "value": encoded("new")}} for key in ("t/a", "t/b")]
-        answer = self.ask("kv/txn", {"success": [puts[0], {"request_range": prefix("t/")}, puts[1]]})
-        self.assertEqual([entry["key"] for entry in answer["responses"][1]["response_range"]["kvs"]],
+        puts = [{"request_put": {"key": encoded(key), "value": encoded("new")}}
+                for key in ("t/a", "t/b")]
+        operations = [puts[0], {"request_range": prefix("t/")}, puts[1]]
+        found = self.ask("kv/txn", {"success": operations})["responses"][1]["response_range"]
+        self.assertEqual([entry["key"] for entry in found["kvs"]],
                          [encoded(key) for key in ("t/000", "t/001", "t/002", "t/a")])
 
     def test_parallel_puts_all_return_their_large_previous_values(self):
@@ -139,7 +148,9 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
         self.assertEqual(self.ask("kv/range", {**prefix("r/"), "count_only": True})["count"], "36")
         for connection in unread:
             answer = self.read(connection)
-            self.assertEqual((len(answer["kvs"]), answer["more"], answer["count"]), (25, True, "36"))
+            self.assertEqual((len(answer["kvs"]), answer["more"], answer["count"]),
+                             (25, True, "36"))
         done = self.ctl("--command-timeout=100s", "del", "--prefix", "--prev-kv", "r/")
-        self.assertEqual(done.stdout.split()[:1] + done.stdout.split()[1::2], ["36", *keys], done.stderr)
+        lines = done.stdout.split()
+        self.assertEqual(lines[:1] + lines[1::2], ["36", *keys], done.stderr)
         self.assert_bounded_memory()
