@@ -10,7 +10,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -60,8 +62,12 @@ class Job {
   /// Runs the op. `take` consumes each output; `then` follows the end, whether or not the op has failed.
   Refusal Run(std::function<void()> take, std::function<Refusal()> then);
   /// Runs the op, and makes the response of its output. The `response` of Serve is no longer valid.
+  ///
+  /// `needs_result`: the op writes, and the node may return entries. A few bytes of request can cause a
+  /// megabyte of result, which can't wait once the write is applied, so the write waits for room instead.
   template <typename Kind>
-  Refusal Stream(Kind* op, Translate translate) {
+  Refusal Stream(Kind* op, bool needs_result, Translate translate) {
+    needs_result_ = needs_result;
     restart_ = [op] { op->Restart(); };
     return BeginStream(op, std::move(translate));
   }
@@ -112,6 +118,8 @@ class Job {
   std::function<void()> restart_;
   Mode mode_ = Mode::kKeeping;
   bool has_head_ = false;
+  bool needs_result_ = false;
+  std::optional<std::list<Job*>::iterator> place_;  // among those that wait for room for a result
   std::size_t kept_ = 0;
   std::size_t largest_ = 0;  // output, in bytes
 };

@@ -94,7 +94,7 @@ Refusal Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/
                                                      .revision = NotNegative(request.revision()),
                                                      .stale = request.serializable(),
                                                      .finds_present = request.revision() > 0});
-  return job->Stream(scan, [job, scan](Job::Stage stage, Outline* outline) {
+  return job->Stream(scan, false, [job, scan](Job::Stage stage, Outline* outline) {
     auto* const piece = outline->Piece<RangeResponse>();
     const ops::Summary& summary = scan->summary();
     if (stage == Job::Stage::kHead) {

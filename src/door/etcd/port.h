@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <string>
 #include <vector>
 
@@ -33,11 +34,15 @@ struct Facts {
   std::function<std::string()> metrics = [] { return std::string(); };
 };
 
+class Job;
+
 struct Port {
   Runner* runner = nullptr;
   Facts facts = {};
   Watches watches = Watches(runner);
-  std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
+  std::size_t kept_bytes = 0;    ///< Of the responses that are being built (job.h).
+  std::size_t results = 0;       ///< Jobs that have room for the result of a write (Job::Stream),
+  std::list<Job*> waiting = {};  ///< and those that wait for it.
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
   /// A number that names the node among all nodes of all clusters; 0 for no node.

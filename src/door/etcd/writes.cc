@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "api/transaction.h"
@@ -143,6 +144,13 @@ Refusal TranslateLists(const etcdserverpb::TxnRequest& from, Translation* all,
   return {};
 }
 
+bool ReturnsEntries(const api::TxnOperation& operation) {
+  const auto* const put = std::get_if<api::TxnPut>(&operation);
+  const auto* const del = std::get_if<api::TxnDelete>(&operation);
+  return std::holds_alternative<api::TxnGet>(operation) || (put != nullptr && put->previous) ||
+         (del != nullptr && del->previous);
+}
+
 }  // namespace
 
 Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
@@ -158,9 +166,10 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   if (api::WritesTwice(transaction.then, true) || api::WritesTwice(transaction.otherwise, true)) {
     return Invalid("duplicate key given in txn request");
   }
+  const bool needs_result = api::AnyOperation(transaction, ReturnsEntries);
   auto* const op =
       job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
-  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+  return job->Stream(op, needs_result, [job, op](Job::Stage stage, Outline* outline) {
     if (stage == Job::Stage::kHead) {
       auto* const head = outline->Piece<etcdserverpb::TxnResponse>();
       job->Head(op->answer().revision, head->mutable_header());
@@ -183,7 +192,7 @@ Refusal Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResp
   api::Transaction transaction;
   transaction.then.emplace_back(PutOf(request));
   auto* const op = job->Make<ops::Transact>(job->session(), std::move(transaction));
-  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+  return job->Stream(op, request.prev_kv(), [job, op](Job::Stage stage, Outline* outline) {
     auto* const piece = outline->Piece<etcdserverpb::PutResponse>();
     if (stage == Job::Stage::kHead) {
       job->Head(op->answer().revision, piece->mutable_header());
@@ -200,7 +209,7 @@ Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
     return refusal;
   }
   auto* const op = job->Make<ops::DeleteRange>(job->session(), std::move(what));
-  return job->Stream(op, [job, op](Job::Stage stage, Outline* outline) {
+  return job->Stream(op, request.prev_kv(), [job, op](Job::Stage stage, Outline* outline) {
     auto* const piece = outline->Piece<etcdserverpb::DeleteRangeResponse>();
     if (stage == Job::Stage::kHead) {
       job->Head(op->answer().revision, piece->mutable_header());

@@ -44,8 +44,8 @@ class MemoryNode {
   }
 
  private:
-  static api::ReplyBody Failure(Code code) {
-    return api::Answer{.code = code, .message = "it failed", .value = {}};
+  static api::ReplyBody Failure(Code code, Revision revision = 0) {
+    return api::Answer{.code = code, .message = "it failed", .value = {}, .revision = revision};
   }
   api::ReplyBody Serve(const api::Hello& /*call*/) {
     return api::Welcome{1, "test", {}, machine_.applied(), 1};
@@ -74,7 +74,8 @@ class MemoryNode {
       return kv::ReadRange(machine_, range);
     }
     Result<api::RangePart> part = history_.Read(range);
-    return part.ok() ? api::ReplyBody(std::move(part).value()) : Failure(part.status().code());
+    return part.ok() ? api::ReplyBody(std::move(part).value())
+                     : Failure(part.status().code(), machine_.compacted());
   }
   api::ReplyBody Serve(const api::LeaseCall& call) {
     std::vector<api::LeaseState> found;

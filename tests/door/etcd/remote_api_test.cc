@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "tests/door/etcd/open_door.h"
 #include "tests/net/grpc/grpc_client.h"
@@ -162,6 +165,35 @@ TEST_F(RemoteApiTest, AWriteWaitsUntilThisNodeHasAppliedIt) {
   });
   EXPECT_EQ(Put("a", "1"), "0");
   EXPECT_EQ(calls_, 1);
+}
+
+TEST_F(RemoteApiTest, WritesThatReturnEntriesWaitForRoomAndCanBeCancelledMeanwhile) {
+  std::set<Sequence> sent;
+  door_.Intercept([&](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    const auto* const write = std::get_if<api::Write>(&call.body);
+    if (write == nullptr) {
+      return std::nullopt;
+    }
+    calls_ += sent.insert(write->request.sequence).second ? 1 : 0;
+    return testing::NoLeader();
+  });
+  etcdserverpb::PutRequest request;
+  request.set_key("a");
+  request.set_prev_kv(true);
+  std::vector<std::int32_t> streams(80);
+  std::ranges::generate(streams, [&] { return Start("KV/Put", request); });
+  while (calls_ < 64) {
+    client_.Ping();
+  }
+  client_.Reset(streams.back());
+  streams.pop_back();
+  client_.Ping();
+  EXPECT_EQ(calls_, 64);
+  door_.Intercept(nullptr);
+  for (const std::int32_t stream : streams) {
+    EXPECT_EQ(End(stream).code, "0");
+  }
+  EXPECT_EQ(Finish<etcdserverpb::PutResponse>(Start("KV/Put", request)).prev_kv().version(), 79);
 }
 
 TEST_F(RemoteApiTest, APageOfAStrangerIsRefusedAsOverHttp) {

@@ -1,6 +1,7 @@
 #include "tests/net/grpc/grpc_client.h"
 
 #include <gtest/gtest.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -80,6 +81,8 @@ struct GrpcClient::Callbacks {
 GrpcClient::GrpcClient(std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   const sockaddr_in address = net::testing::Loopback(port);
   EXPECT_EQ(::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  const int on = 1;  // A window update must not wait for an acknowledgement.
+  ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   const timeval patience{30, 0};  // ends a broken run only
   ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   nghttp2_session_callbacks* callbacks = nullptr;
