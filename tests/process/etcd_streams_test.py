@@ -1,0 +1,46 @@
+"""How streams at the etcd port end when their node stops or loses its leader."""
+
+import os
+import signal
+import socket
+import subprocess
+
+from case import ProcessTest
+from cluster import PATIENCE
+
+SETTINGS, GOAWAY = 4, 7
+PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS, 0, 0, 0, 0, 0])
+
+
+def frame_types(stream):
+    """The types of the HTTP/2 frames (RFC 9113, section 4.1) until the connection ends."""
+    while head := stream.read(9):
+        stream.read(int.from_bytes(head[:3], "big"))
+        yield head[3]
+
+
+class EtcdStreams(ProcessTest):
+    def test_sigterm_sends_goaway(self):
+        cluster = self.make_cluster(1, etcd=True)
+        cluster.form()
+        with socket.create_connection(("127.0.0.1", cluster.etcd_port(1)), PATIENCE) as client:
+            client.sendall(PREFACE)
+            with client.makefile("rb") as stream:
+                types = frame_types(stream)
+                self.assertEqual(next(types), SETTINGS)
+                cluster[1].signal(signal.SIGTERM)
+                self.assertIn(GOAWAY, list(types))
+
+    def test_a_watch_that_requires_a_leader_ends_without_one(self):
+        cluster = self.make_cluster(3, etcd=True)
+        cluster.form()
+        cluster.put("key", "value")
+        words = ["--endpoints", f"127.0.0.1:{cluster.etcd_port(1)}", "watch", "key", "--rev", "1"]
+        with subprocess.Popen(["etcdctl", *words], env={**os.environ, "ETCDCTL_API": "3"},
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as watch:
+            try:
+                self.assertEqual(watch.stdout.readline(), "PUT\n")
+                cluster.kill(2, 3)
+                self.assertIn("etcdserver: no leader", watch.communicate(timeout=PATIENCE)[1])
+            finally:
+                watch.kill()
