@@ -256,7 +256,8 @@ TEST_F(GrpcCallTest, AClientThatKeepsTheServerWaitingLosesTheStreamAndKeepsItsCo
   const std::int32_t unread = client.Begin("/many");
   client.Pause(unread);
   client.Send(unread, Frame(std::string(50'000, 'a')));
-  EXPECT_NE(client.Await(slow, IsOver).code, "0");
+  const auto has_head = [](const GrpcClient::Reply& reply) { return !reply.http_status.empty(); };
+  EXPECT_EQ(client.Await(slow, has_head).http_status, "408");
   EXPECT_TRUE(client.Await(unread, IsOver).is_reset);
   client.EndRequest(quiet);
   EXPECT_EQ(client.Await(quiet, IsOver).code, "0");
