@@ -233,16 +233,18 @@ TEST_F(ServiceTest, AHundredRangesAreEachReadTwiceBesideWritesAndACompactionWith
 }
 
 TEST_F(ServiceTest, AWatchWithPreviousValuesPassesARevisionOfSeventyMegabytes) {
+  const auto value_of = [](char key) { return std::string(1'000'000, key); };
+  Write(Op::kLease, "", api::EncodeGrant({.id = 5, .seconds = 3600}));
   for (char key = 0; key < 70; ++key) {
-    Write(Op::kPut, {'k', key}, std::string(kMaxValueBytes, key));
+    Run({api::TxnPut{.key = {'k', key}, .value = value_of(key), .lease = 5}});
   }
-  const Revision deleted = Run({api::TxnDelete{.keys = {"k", "l"}}}).revision;
+  const Revision deleted = Write(Op::kRevoke, "", api::EncodeRevoke({5})).revision;
   api::RangeCall call{.view = api::View::kChanges, .revision = deleted - 1, .with_previous = true};
   for (char key = 0; key < 70; ++key) {
     const auto part = Await<api::RangePart>(Send(call));
     door_.replies.clear();
     ASSERT_EQ(part.previous.size(), 1U);
-    ASSERT_TRUE(part.previous[0].value == std::string(kMaxValueBytes, key));
+    ASSERT_TRUE(part.previous[0].value == value_of(key));
     call.revision = part.revision;
     call.place = part.place;
   }

@@ -189,7 +189,7 @@ TEST_F(TalliesTest, TheKeyBehindManyDeletedOnesIsFoundInBoundedSteps) {
   const kv::PartLimits few{.erased = 1'000};
   int steps = 1;
   while (!kv::PrepareRange(machine, one_more, few)) {
-    ASSERT_LT(++steps, 30);
+    ASSERT_LT(++steps, 45) << "a step passes 1,024 records: a put and a deletion for each key";
   }
   EXPECT_GE(steps, 8);
   const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
