@@ -1,6 +1,6 @@
 #pragma once
-// The door for clients of etcd (README.md): they find the keys, revisions and leases that cairn's own
-// clients have. If the cluster has keys, a client of etcd logs in with the name of a [[client]] table, and
+// The door for clients of etcd (docs/use/etcd.md): they find the keys, revisions and leases that
+// cairn's own clients have. If the cluster has keys, a client of etcd logs in with the name of a [[client]] table, and
 // with its token as password.
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #pragma once
-// The door for cairn's own protocol (proto/README.md) over ZeroMQ. It decodes frames into single
-// calls. Replies to one connection between two calls of Flush share a frame.
+// The door for cairn's own protocol (docs/internals/protocol.md) over ZeroMQ. It decodes frames
+// into single calls. Replies to one connection between two calls of Flush share a frame.
 
 #include <cstdint>
 #include <deque>

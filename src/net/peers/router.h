@@ -3,7 +3,7 @@
 // is a CURVE server, and zap_handler.h decides whom it admits. No call blocks.
 //
 // The socket's queues have no limit (socket_set.cc says why). Nodes limit themselves (credit.h), and
-// visitors.h bounds what somebody without a key can cost. data/README.md says what nothing bounds.
+// visitors.h bounds what somebody without a key can cost. docs/operate/security.md has the rest.
 
 #include <chrono>
 #include <cstdint>
