@@ -14,7 +14,7 @@ DeleteRange::DeleteRange(Session* session, api::TxnDelete what, Steps steps, con
     : Compound(terms),
       session_(session),
       what_(std::move(what)),
-      how_(what_.keys.to ? steps : Steps::kNever),
+      how_(what_.keys.to ? steps : Steps::kNone),
       keys_a_step_(kKeysInAStep) {}
 
 bool DeleteRange::applied() const { return steps_ > 0 || (transact_ && transact_->applied()); }

@@ -19,7 +19,7 @@ class DeleteRange final : public Compound {
  public:
   enum class Steps : std::uint8_t {
     kIfNeeded,
-    kNever,   ///< Fail with kTooLarge instead.
+    kNone,    ///< Fail with kTooLarge instead.
     kAlways,  ///< The caller knows that one transaction is too small.
   };
 

@@ -145,7 +145,7 @@ TEST(DeleteRange, TakesStepsIfItMust) {
   FillBeyondATransaction(&node);
   const Entries due = node.Present();
   node.Put("z", "stays");
-  DeleteRange never(&node.session, {{"k", "l"}}, DeleteRange::Steps::kNever);
+  DeleteRange never(&node.session, {{"k", "l"}}, DeleteRange::Steps::kNone);
   node.Drain(&never);
   EXPECT_EQ(never.status().code(), Code::kTooLarge);
   DeleteRange del(&node.session, {{"k", "l"}, true});

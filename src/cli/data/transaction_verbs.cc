@@ -211,7 +211,7 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
                 bool previous) {
   using Steps = ops::DeleteRange::Steps;
   ops::DeleteRange op(verb.client->FreshSession(), {.keys = {from, to}, .previous = previous},
-                      previous ? Steps::kNever : Steps::kIfNeeded, verb.client->PatientTerms());
+                      previous ? Steps::kNone : Steps::kIfNeeded, verb.client->PatientTerms());
   api::TxnPart part;
   client::OperationResult result = verb.client->Drive(op, [&] {
     std::ranges::move(op.entries(), std::back_inserter(part.entries));
