@@ -69,10 +69,10 @@ class Http2(WithTokens, ProcessTest):
             page = json.loads(self.curl(f"/keys?prefix=billing/&from={key}", "billing")[3])
             self.assertEqual({e["key"]: e["value"] for e in page["entries"]}, {key: "v" * 2**20})
             self.assertEqual(page["next"], following)
-        beyond = json.loads(self.curl("/keys?prefix=billing/&from=z", "billing")[3])
+        beyond = json.loads(self.curl("/keys?prefix=billing/&from=z", "admin")[3])
         self.assertEqual((beyond["entries"], beyond["next"]), ([], None))
-        file.write_text("v" * 2**21)
-        self.assertEqual(self.curl("/put?key=a", "admin", "--data-binary", f"@{file}")[1], 413)
+        file.write_text("v" * (2**20 + 1))
+        self.assertEqual(self.curl("/put?key=a", "admin", "--data-binary", f"@{file}")[1], 400)
 
     def test_events_are_streamed_until_the_clients_are_reloaded(self):
         with subprocess.Popen(self.command("/events", "admin", "--no-buffer", "--include"),

@@ -206,27 +206,43 @@ TEST_F(HttpDoorTest, ViewersAreToldOfTheNode) {
 }
 
 TEST_F(HttpDoorTest, AViewerThatDoesNotReadLosesItsStreamAndNobodyWaitsForIt) {
-  int events = 0;
-  AnswerWith([&events](const api::CallBody& call) -> api::ReplyBody {
-    api::StatusReport report = Ready();
-    report.replica.words = std::string(2'000'000, 'e') + "event " + std::to_string(events);
-    events += std::holds_alternative<api::StatusCall>(call) ? 1 : 0;
-    return report;
-  });
+  // Together the events are larger than the buffers of a socket.
+  constexpr std::size_t kEventBytes = 2'000'000;
+  constexpr std::size_t kEvents = 6;
+  const auto reads = [](HttpClient& viewer, std::size_t bytes) {
+    for (std::size_t read = 0; read < bytes;) {
+      const std::string piece = viewer.ReadUntil("Z");
+      if (piece.ends_with("<end>")) {
+        return false;
+      }
+      read += static_cast<std::size_t>(std::ranges::count(piece, 'Z'));
+    }
+    return true;
+  };
   HttpClient sleeper(port_);
-  sleeper.KeepLittle();
-  sleeper.Send(Head("GET /events")).ReadUntil("\r\n\r\n");
   HttpClient reader(port_);
-  reader.Send(Head("GET /events")).ReadUntil("\r\n\r\n");
-  while (door_.traffic().connections == 2) {
-    ASSERT_FALSE(reader.ReadUntil("e").ends_with("<end>"));
+  for (HttpClient* viewer : {&sleeper, &reader}) {
+    viewer->Send(Head("GET /events")).ReadUntil("\r\n\r\n");
   }
-  std::string piece;
-  while (piece.find("data: ") == std::string::npos) {
-    piece = reader.ReadUntil("e");
-    ASSERT_FALSE(piece.ends_with("<end>")) << "the reader gets further events";
+  for (std::size_t event = 0; event < kEvents; ++event) {
+    // The feed asks for the trace when it has a status. The next status waits for the reader.
+    AnswerWith([event, answered = false,
+                told = false](const api::CallBody& call) mutable -> std::optional<api::ReplyBody> {
+      if (!std::holds_alternative<api::StatusCall>(call)) {
+        told = answered;
+        return Standard(call);
+      }
+      if (told) {
+        return std::nullopt;
+      }
+      answered = true;
+      api::StatusReport report = Ready();
+      report.replica.words = std::to_string(event) + std::string(kEventBytes, 'Z');
+      return report;
+    });
+    ASSERT_TRUE(reads(reader, kEventBytes)) << event;
   }
-  AnswerWith(Standard);
+  EXPECT_FALSE(reads(sleeper, kEvents * kEventBytes));
 }
 
 TEST_F(HttpDoorTest, ThereAreOnlySoManyViewers) {
