@@ -9,6 +9,8 @@ namespace {
 
 /// Up to this limit, a call for each value costs less than all values of the range may.
 constexpr std::uint64_t kFewValues = 16;
+/// So it does if fewer entries than this fill the memory. Smaller values are read in further passes.
+constexpr std::size_t kFewEntries = 64;
 
 }  // namespace
 
@@ -54,7 +56,8 @@ void Sorter::Keep(api::Entry entry) {
   bytes_ += BytesOf(entry);
   kept_.push_back(std::move(entry));
   std::ranges::push_heap(kept_, Order());
-  if (bytes_ > query().memory && !heads_only_ && shape().sort != SortBy::kValue) {
+  if (bytes_ > query().memory && kept_.size() < kFewEntries && !heads_only_ &&
+      shape().sort != SortBy::kValue) {
     heads_only_ = true;
     read_->DropValues();
     for (api::Entry& kept : kept_) {

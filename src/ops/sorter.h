@@ -1,7 +1,7 @@
 #pragma once
 // A range in the order of another field than the key. A pass over the range keeps the first entries of that
-// order that are not yet put out, as many as the limit and Query::memory allow. Values that neither decide the
-// order nor fit are left out of the pass, and read one by one afterwards.
+// order that are not yet put out, as many as the limit and Query::memory allow. Large values that neither decide
+// the order nor fit are left out of the pass, and read one by one afterwards.
 
 #include <optional>
 #include <vector>
