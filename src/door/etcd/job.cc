@@ -14,8 +14,6 @@ constexpr std::size_t kMostKeptForJson = std::size_t{256} << 10;
 // While the responses of a port hold this much, only those that need no room are kept.
 constexpr std::size_t kMostKeptInAll = std::size_t{32} << 20;
 constexpr std::size_t kNeedsNoRoom = std::size_t{16} << 10;
-// Writes at a time that may return entries. A result has up to kMaxAnswerBytes, and exists three times.
-constexpr std::size_t kMostResults = 64;
 
 }  // namespace
 
@@ -30,12 +28,12 @@ Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response,
 Job::~Job() {
   Keep(0);
   if (place_) {
-    port_->waiting.erase(*place_);
-  } else if (needs_result_ && port_->waiting.empty()) {
-    --port_->results;
-  } else if (needs_result_) {
-    Job* const next = port_->waiting.front();
-    port_->waiting.pop_front();
+    places_->waiting.erase(*place_);
+  } else if (places_ != nullptr && places_->waiting.empty()) {
+    ++places_->free;
+  } else if (places_ != nullptr) {
+    Job* const next = places_->waiting.front();
+    places_->waiting.pop_front();
     next->place_.reset();
     next->Continue();
   }
@@ -95,12 +93,14 @@ Refusal Job::BeginStream(ops::Compound* op, Translate translate) {
   source_ = op;
   translate_ = std::move(translate);
   runs_ = true;
-  if (needs_result_ && port_->results == kMostResults) {
-    place_ = port_->waiting.insert(port_->waiting.end(), this);
-  } else {
-    port_->results += needs_result_ ? 1 : 0;
-    Continue();
+  if (places_ != nullptr && places_->free == 0) {
+    place_ = places_->waiting.insert(places_->waiting.end(), this);
+    return {};
   }
+  if (places_ != nullptr) {
+    --places_->free;
+  }
+  Continue();
   return {};
 }
 

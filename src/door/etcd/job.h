@@ -45,7 +45,7 @@ class Job {
   void Proceed(const Refusal& refusal);
 
   // For procedures. What returns a Refusal is their last statement.
-  [[nodiscard]] const Port& port() const { return *port_; }
+  [[nodiscard]] Port& port() const { return *port_; }
   [[nodiscard]] ops::Session* session() const { return task_.session(); }
   /// As Port::Head, with the same term in each run.
   void Head(Revision revision, etcdserverpb::ResponseHeader* header);
@@ -62,12 +62,10 @@ class Job {
   /// Runs the op. `take` consumes each output; `then` follows the end, whether or not the op has failed.
   Refusal Run(std::function<void()> take, std::function<Refusal()> then);
   /// Runs the op, and makes the response of its output. The `response` of Serve is no longer valid.
-  ///
-  /// `needs_result`: the op writes, and the node may return entries. A few bytes of request can cause a
-  /// megabyte of result, which can't wait once the write is applied, so the write waits for room instead.
+  /// The op begins when it has one of the `places`; null: at once.
   template <typename Kind>
-  Refusal Stream(Kind* op, bool needs_result, Translate translate) {
-    needs_result_ = needs_result;
+  Refusal Stream(Kind* op, Places* places, Translate translate) {
+    places_ = places;
     restart_ = [op] { op->Restart(); };
     return BeginStream(op, std::move(translate));
   }
@@ -118,8 +116,8 @@ class Job {
   std::function<void()> restart_;
   Mode mode_ = Mode::kKeeping;
   bool has_head_ = false;
-  bool needs_result_ = false;
-  std::optional<std::list<Job*>::iterator> place_;  // among those that wait for room for a result
+  Places* places_ = nullptr;
+  std::optional<std::list<Job*>::iterator> place_;  // among those that wait for a place
   std::size_t kept_ = 0;
   std::size_t largest_ = 0;  // output, in bytes
 };

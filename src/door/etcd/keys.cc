@@ -67,6 +67,13 @@ ops::Shape ShapeOf(const RangeRequest& request) {
           .descending = request.sort_order() == RangeRequest::DESCEND};
 }
 
+bool NeedsPlace(const ops::Shape& shape) {
+  constexpr std::uint64_t kFew = 4;  // The locks of etcd's clients ask for one.
+  return shape.sort == ops::SortBy::kValue ||
+         ((shape.sort != ops::SortBy::kKey || shape.descending) &&
+          (shape.limit == 0 || shape.limit > kFew));
+}
+
 void Fill(api::Entry entry, etcdserverpb::KeyValue* message) {
   message->set_key(std::move(entry.key));
   message->set_create_revision(static_cast<std::int64_t>(entry.created));
@@ -94,18 +101,20 @@ Refusal Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/
                                                      .revision = NotNegative(request.revision()),
                                                      .stale = request.serializable(),
                                                      .finds_present = request.revision() > 0});
-  return job->Stream(scan, false, [job, scan](Job::Stage stage, Outline* outline) {
-    auto* const piece = outline->Piece<RangeResponse>();
-    const ops::Summary& summary = scan->summary();
-    if (stage == Job::Stage::kHead) {
-      job->Head(std::max(summary.present, summary.revision), piece->mutable_header());
-    } else if (stage == Job::Stage::kOutput) {
-      Fill(&scan->entries(), piece->mutable_kvs());
-    } else {
-      piece->set_more(summary.more);
-      piece->set_count(static_cast<std::int64_t>(summary.count));
-    }
-  });
+  return job->Stream(scan, NeedsPlace(ShapeOf(request)) ? &job->port().sorts : nullptr,
+                     [job, scan](Job::Stage stage, Outline* outline) {
+                       auto* const piece = outline->Piece<RangeResponse>();
+                       const ops::Summary& summary = scan->summary();
+                       if (stage == Job::Stage::kHead) {
+                         job->Head(std::max(summary.present, summary.revision),
+                                   piece->mutable_header());
+                       } else if (stage == Job::Stage::kOutput) {
+                         Fill(&scan->entries(), piece->mutable_kvs());
+                       } else {
+                         piece->set_more(summary.more);
+                         piece->set_count(static_cast<std::int64_t>(summary.count));
+                       }
+                     });
 }
 
 }  // namespace cairn::door::etcd

@@ -24,6 +24,8 @@ Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* spa
 /// The end of the span as a RangeCall has it.
 [[nodiscard]] std::string EndOf(const api::KeySpan& span);
 [[nodiscard]] ops::Shape ShapeOf(const etcdserverpb::RangeRequest& request);
+/// Whether a scan of this shape needs one of Port::sorts.
+[[nodiscard]] bool NeedsPlace(const ops::Shape& shape);
 
 void Fill(api::Entry entry, etcdserverpb::KeyValue* message);
 /// Moves the entries to the end of the messages.

@@ -34,7 +34,7 @@ Refusal AskLease(Job* job, std::int64_t id, bool renew, etcdserverpb::ResponseHe
 /// Responds with `head` and the keys of the lease.
 Refusal ListKeys(Job* job, api::LeaseId lease, const LeaseTimeToLiveResponse& head) {
   auto* const scan = job->Make<ops::Scan>(ops::Query{.shape = {.keys_only = true}, .lease = lease});
-  return job->Stream(scan, false, [scan, head](Job::Stage stage, Outline* outline) {
+  return job->Stream(scan, nullptr, [scan, head](Job::Stage stage, Outline* outline) {
     auto* const piece = outline->Piece<LeaseTimeToLiveResponse>();
     if (stage == Job::Stage::kHead) {
       *piece = head;

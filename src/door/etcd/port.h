@@ -36,13 +36,22 @@ struct Facts {
 
 class Job;
 
+/// Bounds the number of jobs of one kind that run at a time (Job::Stream).
+struct Places {
+  std::size_t free = 0;
+  std::list<Job*> waiting = {};
+};
+
 struct Port {
   Runner* runner = nullptr;
   Facts facts = {};
   Watches watches = Watches(runner);
-  std::size_t kept_bytes = 0;    ///< Of the responses that are being built (job.h).
-  std::size_t results = 0;       ///< Jobs that have room for the result of a write (Job::Stream),
-  std::list<Job*> waiting = {};  ///< and those that wait for it.
+  std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
+  /// For writes that may return entries. A few bytes of request can cause a megabyte of result, which
+  /// exists three times and can't wait once the write is applied.
+  Places results = {.free = 64};
+  /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
+  Places sorts = {.free = 16};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
   /// A number that names the node among all nodes of all clusters; 0 for no node.

@@ -1,5 +1,6 @@
 #include "door/etcd/writes.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -166,10 +167,13 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   if (api::WritesTwice(transaction.then, true) || api::WritesTwice(transaction.otherwise, true)) {
     return Invalid("duplicate key given in txn request");
   }
-  const bool needs_result = api::AnyOperation(transaction, ReturnsEntries);
+  Places* places = api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
+  if (std::ranges::any_of(all.shapes, NeedsPlace)) {
+    places = &job->port().sorts;
+  }
   auto* const op =
       job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
-  return job->Stream(op, needs_result, [job, op](Job::Stage stage, Outline* outline) {
+  return job->Stream(op, places, [job, op](Job::Stage stage, Outline* outline) {
     if (stage == Job::Stage::kHead) {
       auto* const head = outline->Piece<etcdserverpb::TxnResponse>();
       job->Head(op->answer().revision, head->mutable_header());
@@ -192,14 +196,15 @@ Refusal Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResp
   api::Transaction transaction;
   transaction.then.emplace_back(PutOf(request));
   auto* const op = job->Make<ops::Transact>(job->session(), std::move(transaction));
-  return job->Stream(op, request.prev_kv(), [job, op](Job::Stage stage, Outline* outline) {
-    auto* const piece = outline->Piece<etcdserverpb::PutResponse>();
-    if (stage == Job::Stage::kHead) {
-      job->Head(op->answer().revision, piece->mutable_header());
-    } else if (stage == Job::Stage::kOutput && !op->entries().empty()) {
-      Fill(std::move(op->entries().front()), piece->mutable_prev_kv());
-    }
-  });
+  return job->Stream(op, request.prev_kv() ? &job->port().results : nullptr,
+                     [job, op](Job::Stage stage, Outline* outline) {
+                       auto* const piece = outline->Piece<etcdserverpb::PutResponse>();
+                       if (stage == Job::Stage::kHead) {
+                         job->Head(op->answer().revision, piece->mutable_header());
+                       } else if (stage == Job::Stage::kOutput && !op->entries().empty()) {
+                         Fill(std::move(op->entries().front()), piece->mutable_prev_kv());
+                       }
+                     });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
@@ -209,15 +214,16 @@ Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
     return refusal;
   }
   auto* const op = job->Make<ops::DeleteRange>(job->session(), std::move(what));
-  return job->Stream(op, request.prev_kv(), [job, op](Job::Stage stage, Outline* outline) {
-    auto* const piece = outline->Piece<etcdserverpb::DeleteRangeResponse>();
-    if (stage == Job::Stage::kHead) {
-      job->Head(op->answer().revision, piece->mutable_header());
-      piece->set_deleted(static_cast<std::int64_t>(op->deleted()));
-    } else if (stage == Job::Stage::kOutput) {
-      Fill(&op->entries(), piece->mutable_prev_kvs());
-    }
-  });
+  return job->Stream(op, request.prev_kv() ? &job->port().results : nullptr,
+                     [job, op](Job::Stage stage, Outline* outline) {
+                       auto* const piece = outline->Piece<etcdserverpb::DeleteRangeResponse>();
+                       if (stage == Job::Stage::kHead) {
+                         job->Head(op->answer().revision, piece->mutable_header());
+                         piece->set_deleted(static_cast<std::int64_t>(op->deleted()));
+                       } else if (stage == Job::Stage::kOutput) {
+                         Fill(&op->entries(), piece->mutable_prev_kvs());
+                       }
+                     });
 }
 
 }  // namespace cairn::door::etcd

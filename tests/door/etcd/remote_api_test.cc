@@ -196,6 +196,37 @@ TEST_F(RemoteApiTest, WritesThatReturnEntriesWaitForRoomAndCanBeCancelledMeanwhi
   EXPECT_EQ(Finish<etcdserverpb::PutResponse>(Start("KV/Put", request)).prev_kv().version(), 79);
 }
 
+TEST_F(RemoteApiTest, LargeSortedRangesTakeTurnsAndALockPassesThem) {
+  std::set<std::string> asked;
+  door_.Intercept([&](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    const auto* const range = std::get_if<api::RangeCall>(&call.body);
+    if (range == nullptr || range->from == "lock") {
+      return std::nullopt;
+    }
+    calls_ += asked.insert(range->from).second ? 1 : 0;
+    return testing::NoLeader();
+  });
+  etcdserverpb::RangeRequest request;
+  request.set_range_end("z");
+  request.set_sort_target(etcdserverpb::RangeRequest::CREATE);
+  std::vector<std::int32_t> streams;
+  for (int i = 0; i < 20; ++i) {
+    request.set_key(std::to_string(i));
+    streams.push_back(Start("KV/Range", request));
+  }
+  while (calls_ < 16) {
+    client_.Ping();
+  }
+  request.set_key("lock");
+  request.set_limit(1);
+  EXPECT_EQ(End(Start("KV/Range", request)).code, "0");
+  EXPECT_EQ(calls_, 16);
+  door_.Intercept(nullptr);
+  for (const std::int32_t stream : streams) {
+    EXPECT_EQ(End(stream).code, "0");
+  }
+}
+
 TEST_F(RemoteApiTest, APageOfAStrangerIsRefusedAsOverHttp) {
   etcdserverpb::PutRequest request;
   request.set_key("a");
