@@ -202,8 +202,10 @@ class Http2 final : public Protocol {
     if (!IsRequest(frame)) {
       return 0;
     }
-    if (site->streams >= site->options.most_streams ||
+    // Each connection may have one stream, so that other clients can't shut out a health check.
+    if ((site->streams >= site->options.most_streams && !streams_.empty()) ||
         streams_.size() >= site->options.most_streams / 4) {
+      head_since_ = 0;  // nghttp2 does not report the end of this head
       return nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
     }
     auto stream = std::make_shared<Stream>(client_, 20, [this, id] { Change(id); });
@@ -214,7 +216,7 @@ class Http2 final : public Protocol {
 
   int OnField(const nghttp2_frame* frame, std::string_view name, std::string_view value) {
     if (Entry* const entry = Find(frame->hd.stream_id); entry != nullptr && IsRequest(frame)) {
-      entry->stream->head().Add(name, value);
+      entry->stream->TakeField(name, value);
     }
     return 0;
   }

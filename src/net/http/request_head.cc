@@ -73,7 +73,9 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
     if (!name || !value) {
       return false;
     }
-    request->parameters.emplace(*name, *value);
+    if (!pair.empty() && request->parameters.size() <= kMostFields) {
+      request->parameters.emplace(*name, *value);
+    }
     target.remove_prefix(std::min(pair.size() + 1, target.size()));
   }
   return true;
@@ -189,6 +191,8 @@ void RequestHead::ReadTarget() {
     Refuse(400, "a request names a path that begins with /");
   } else if (!ReadPathAndQuery(target, &request)) {
     Refuse(400, "a % in a path is followed by two hexadecimal digits: write %25");
+  } else if (request.parameters.size() > kMostFields) {
+    Refuse(400, "a query has 100 parameters at most");
   }
 }
 

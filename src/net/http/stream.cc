@@ -78,6 +78,15 @@ void Stream::Guard(const Code& code) {
   }
 }
 
+void Stream::TakeField(std::string_view name, std::string_view value) {
+  constexpr std::size_t kUsualHeadBytes = 1024;
+  if (head_.bytes + value.size() > kUsualHeadBytes && client_->small_requests.full()) {
+    return head_.Refuse(503, kNoRoom);
+  }
+  head_.Add(name, value);
+  small_.Set(head_.bytes);
+}
+
 void Stream::TakeHead(bool last) {
   const ServerOptions& options = client_->site->options;
   if (client_->is_surplus) {
@@ -209,11 +218,14 @@ void Stream::Refuse(int status, const std::string& why) {
   const auto& refusal = client_->site->options.refusal;
   output_.refused = true;
   Close(true);
-  std::string().swap(head_.request.body);
+  // The request is not counted any more, so only what the reply needs of it may stay.
+  const Request refused = std::exchange(
+      head_.request,
+      {.method = request().method == "HEAD" ? "HEAD" : "", .version = request().version});
   input_.held = 0;
   small_.Drop();
   large_.Drop();
-  Send(refusal ? refusal(request(), status, why)
+  Send(refusal ? refusal(refused, status, why)
                : Reply{.status = status, .type = "text/plain", .body = why + "\n"});
 }
 

@@ -76,6 +76,8 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   // For the protocol.
   RequestHead& head() { return head_; }
   Output& output() { return output_; }
+  /// Adds a field to a head that may stay unfinished for long, and counts its memory.
+  void TakeField(std::string_view name, std::string_view value);
   /// The head is complete. `last`: no body follows.
   void TakeHead(bool last);
   /// So many more bytes of the body will follow.

@@ -124,6 +124,52 @@ TEST_P(Http2Test, StreamsBeyondTheLimitAreRefusedAndMayBeSentAgain) {
   EXPECT_EQ(client->Ask("GET", "/").status, 200);
 }
 
+TEST_P(Http2Test, AConnectionGetsOneStreamWhenOthersHoldAll) {
+  options_.most_streams = 4;
+  Start();
+  std::vector<std::unique_ptr<TestClient>> others(4);
+  for (auto& other : others) {
+    other = Connect();
+    other->Begin("GET", "/hold");
+    EXPECT_EQ(other->Ask("GET", "/").status, 0);
+  }
+  EXPECT_EQ(Connect()->Ask("GET", "/").status, 200);
+}
+
+TEST_P(Http2Test, AStreamBeyondTheLimitDoesNotEndItsConnection) {
+  options_.most_streams = 4;
+  options_.head_patience = 500'000;
+  Start();
+  const auto client = Connect();
+  const auto held = client->Begin("GET", "/hold");
+  EXPECT_EQ(client->Ask("GET", "/").status, 0);
+  // A later preface has run out of time, so the refused head would have, too.
+  EXPECT_TRUE(ConnectRaw()->SendRaw(kOpening.substr(0, 20)).ReadRaw().ends_with("<end>"));
+  loop_.Call([this] { held_.at(0)->Send({}); });
+  EXPECT_EQ(client->Await(held).status, 200);
+}
+
+TEST_P(Http2Test, AQueryHasAHundredParametersAndARefusedRequestIsFreed) {
+  options_.patience = 500'000;
+  Start();
+  const auto client = Connect();
+  EXPECT_EQ(client->Ask("GET", "/?" + std::string(5000, '&')).status, 200);
+  EXPECT_TRUE(Becomes([this] { return last_.parameters.empty(); }));
+  std::string query;
+  for (int i = 0; i < 100; ++i) {
+    query += "a&";
+  }
+  EXPECT_EQ(client->Ask("GET", "/?" + query).status, 200);
+  EXPECT_EQ(client->Ask("GET", "/?" + query + "a").status, 400);
+
+  options_.streams = [](const Request& /*request*/) { return true; };
+  server_.reset();
+  Start();
+  const auto late = Connect();
+  EXPECT_EQ(late->Await(late->Begin("POST", "/hold?" + query, {}, true)).status, 408);
+  EXPECT_TRUE(Becomes([this] { return held_.at(0)->request().parameters.empty(); }));
+}
+
 TEST_P(Http2Test, ABadOrLatePrefaceOrHeadEndsItsConnectionOnly) {
   options_.head_patience = 500'000;
   Start();
