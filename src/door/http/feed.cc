@@ -42,7 +42,8 @@ Feed::Feed(const HttpFacts* facts, Runner* runner)
 
 bool Feed::Add(const ExchangePtr& viewer) {
   std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
-  if (viewers_.size() >= kMostViewers) {
+  // A viewer is never idle, so it never gives way to a health check.
+  if (viewers_.size() >= std::min(kMostViewers, facts_->most_connections / 2)) {
     return false;
   }
   // Without the second header, nginx holds events back.

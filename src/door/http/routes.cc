@@ -377,7 +377,7 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/metrics", ServeMetrics},
       {"GET", "/status", ServeStatus},
       {"GET", "/cluster", ServeCluster},
-      {"GET", "/log", ServeLog, {"after"}},
+      {"GET", "/log", ServeLog},
       {"GET", "/events", ServeEvents},
       {"GET", "/chain", ServeChain},
       {"GET", "/block", ServeBlock},

@@ -245,9 +245,9 @@ TEST_F(HttpDoorTest, AViewerThatDoesNotReadLosesItsStreamAndNobodyWaitsForIt) {
   EXPECT_FALSE(reads(sleeper, kEvents * kEventBytes));
 }
 
-TEST_F(HttpDoorTest, ThereAreOnlySoManyViewers) {
+TEST_F(HttpDoorTest, ViewersLeaveHalfOfTheConnectionsToOthers) {
   std::list<HttpClient> viewers;
-  while (viewers.size() < Feed::kMostViewers) {
+  while (viewers.size() < HttpFacts().most_connections / 2) {
     ASSERT_EQ(viewers.emplace_back(port_)
                   .Send(Head("GET /events"))
                   .ReadUntil("\r\n")
@@ -255,6 +255,7 @@ TEST_F(HttpDoorTest, ThereAreOnlySoManyViewers) {
               0U);
   }
   EXPECT_EQ(Get(port_, "/events").find("HTTP/1.1 503"), 0U);
+  EXPECT_EQ(Get(port_, "/livez").find("HTTP/1.1 200"), 0U);
 }
 
 TEST_F(HttpDoorTest, LivenessAndMetricsNeedNoTurnOfTheNode) {
