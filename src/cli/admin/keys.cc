@@ -162,7 +162,7 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
   AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
           "Have all nodes read the keys and clients of their cluster files again",
           std::make_shared<Words>(),
-          [](const Invocation& verb, const Words&) { return ReloadKeys(verb); });
+          [](const Invocation& call, const Words&) { return ReloadKeys(call); });
 }
 
 }  // namespace cairn::cli
