@@ -16,6 +16,7 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
     // Only browsers send it, also after DNS rebinding, and a page of a stranger must not write.
     return {GrpcCode::kPermissionDenied, "pages in a browser are not served here"};
   }
+  context->connection = request.connection;
   context->needs_leader =
       request.Header("hasleader") == "true" || request.Header("grpc-metadata-hasleader") == "true";
   return {};

@@ -29,6 +29,7 @@ class Channel {
     std::shared_ptr<const api::Caller> caller = {};  ///< Null: the cluster has no keys.
     bool needs_leader = false;                       ///< The client has set `hasleader`.
     bool is_gateway = false;                         ///< The transport is HTTP with JSON.
+    const void* connection = nullptr;                ///< As in net::http::Request.
   };
   /// Runs in a later turn, once the client can take more. It never runs if the call ends first.
   using Room = std::function<void()>;

@@ -27,15 +27,8 @@ Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response,
 
 Job::~Job() {
   Keep(0);
-  if (place_) {
-    places_->waiting.erase(*place_);
-  } else if (places_ != nullptr && places_->waiting.empty()) {
-    ++places_->free;
-  } else if (places_ != nullptr) {
-    Job* const next = places_->waiting.front();
-    places_->waiting.pop_front();
-    next->place_.reset();
-    next->Continue();
+  if (places_ != nullptr) {
+    places_->Leave(place_);
   }
 }
 
@@ -89,18 +82,16 @@ Refusal Job::Write(Op op, std::string key, std::string value, etcdserverpb::Resp
   });
 }
 
-Refusal Job::BeginStream(ops::Compound* op, Translate translate) {
+Refusal Job::BeginStream(ops::Compound* op, Places* places, Translate translate) {
   source_ = op;
   translate_ = std::move(translate);
   runs_ = true;
-  if (places_ != nullptr && places_->free == 0) {
-    place_ = places_->waiting.insert(places_->waiting.end(), this);
-    return {};
+  if (places == nullptr) {
+    Continue();
+  } else {
+    place_ = places->Take(channel_->context().connection, [this] { Continue(); });
+    places_ = places;
   }
-  if (places_ != nullptr) {
-    --places_->free;
-  }
-  Continue();
   return {};
 }
 

@@ -10,9 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -65,9 +63,8 @@ class Job {
   /// The op begins when it has one of the `places`; null: at once.
   template <typename Kind>
   Refusal Stream(Kind* op, Places* places, Translate translate) {
-    places_ = places;
     restart_ = [op] { op->Restart(); };
-    return BeginStream(op, std::move(translate));
+    return BeginStream(op, places, std::move(translate));
   }
 
   /// Makes one call that changes nothing. `then` takes its reply, unless it has failed.
@@ -85,7 +82,7 @@ class Job {
  private:
   enum class Mode : std::uint8_t { kKeeping, kMeasuring, kSending };
 
-  Refusal BeginStream(ops::Compound* op, Translate translate);
+  Refusal BeginStream(ops::Compound* op, Places* places, Translate translate);
   void Continue();
   void TakeOutput();
   void TakeEnd();
@@ -117,7 +114,7 @@ class Job {
   Mode mode_ = Mode::kKeeping;
   bool has_head_ = false;
   Places* places_ = nullptr;
-  std::optional<std::list<Job*>::iterator> place_;  // among those that wait for a place
+  Places::Ticket place_;
   std::size_t kept_ = 0;
   std::size_t largest_ = 0;  // output, in bytes
 };

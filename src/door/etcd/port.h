@@ -5,10 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <string>
 #include <vector>
 
+#include "door/etcd/places.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
 #include "proto/etcd/etcd.pb.h"
@@ -34,14 +34,6 @@ struct Facts {
   std::function<std::string()> metrics = [] { return std::string(); };
 };
 
-class Job;
-
-/// Bounds the number of jobs of one kind that run at a time (Job::Stream).
-struct Places {
-  std::size_t free = 0;
-  std::list<Job*> waiting = {};
-};
-
 struct Port {
   Runner* runner = nullptr;
   Facts facts = {};
@@ -49,9 +41,9 @@ struct Port {
   std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
   /// For writes that may return entries. A few bytes of request can cause a megabyte of result, which
   /// exists three times and can't wait once the write is applied.
-  Places results = {.free = 64};
+  Places results = Places(64);
   /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
-  Places sorts = {.free = 16};
+  Places sorts = Places(16);
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
   /// A number that names the node among all nodes of all clusters; 0 for no node.

@@ -16,11 +16,12 @@ struct Request {
   std::string method = {};
   std::string path = {};                                    ///< Decoded, without the query.
   std::multimap<std::string, std::string> parameters = {};  ///< The decoded query: any bytes.
-  std::string host = {};   ///< From the target, Host or :authority; empty: none.
-  std::string token = {};  ///< From Authorization, without "Bearer"; empty: none.
-  Headers headers = {};    ///< Names in lower case. Origin occurs once at most.
-  std::string body = {};   ///< Empty if the body is streamed.
-  int version = 11;        ///< 10, 11 or 20.
+  std::string host = {};             ///< From the target, Host or :authority; empty: none.
+  std::string token = {};            ///< From Authorization, without "Bearer"; empty: none.
+  Headers headers = {};              ///< Names in lower case. Origin occurs once at most.
+  std::string body = {};             ///< Empty if the body is streamed.
+  int version = 11;                  ///< 10, 11 or 20.
+  const void* connection = nullptr;  ///< The same for all open requests of one connection.
 
   [[nodiscard]] std::optional<std::string> Parameter(const std::string& name) const {
     const auto found = parameters.find(name);

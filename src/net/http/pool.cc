@@ -12,8 +12,9 @@ bool Pool::Share::full() const {
 
 bool Pool::Share::is_in_the_way() const {
   const std::size_t largest = pool->limit_ / 4;  // of a demand: see Grant
-  return !pool->waiters_.empty() &&
-         (used + largest > pool->limit_ / 2 || pool->used_ + largest > pool->limit_);
+  return used > 0 && pool->used_ + largest > pool->limit_ &&
+         std::ranges::any_of(pool->waiters_,
+                             [this](const auto& waiter) { return waiter.claim->share_ != this; });
 }
 
 void Pool::Claim::Set(std::size_t bytes) {

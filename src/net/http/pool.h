@@ -18,7 +18,7 @@ class Pool {
 
     /// Whether this connection must take no more. A few bytes are always its own.
     [[nodiscard]] bool full() const;
-    /// Whether a claim may be waiting for what this connection uses.
+    /// Whether another connection may be waiting for what this one uses.
     [[nodiscard]] bool is_in_the_way() const;
   };
 

@@ -62,6 +62,7 @@ Stream::Stream(Client* client, int version, std::function<void()> changed)
       unread_(&client->replies),
       reserved_(&client->replies) {
   head_.request.version = version;
+  head_.request.connection = client;
 }
 
 template <typename Code>

@@ -182,13 +182,13 @@ TEST_F(RemoteApiTest, WritesThatReturnEntriesWaitForRoomAndCanBeCancelledMeanwhi
   request.set_prev_kv(true);
   std::vector<std::int32_t> streams(80);
   std::ranges::generate(streams, [&] { return Start("KV/Put", request); });
-  while (calls_ < 64) {
+  while (calls_ < 48) {
     client_.Ping();
   }
   client_.Reset(streams.back());
   streams.pop_back();
   client_.Ping();
-  EXPECT_EQ(calls_, 64);
+  EXPECT_EQ(calls_, 48);  // three quarters of all
   door_.Intercept(nullptr);
   for (const std::int32_t stream : streams) {
     EXPECT_EQ(End(stream).code, "0");
@@ -214,13 +214,13 @@ TEST_F(RemoteApiTest, LargeSortedRangesTakeTurnsAndALockPassesThem) {
     request.set_key(std::to_string(i));
     streams.push_back(Start("KV/Range", request));
   }
-  while (calls_ < 16) {
+  while (calls_ < 12) {
     client_.Ping();
   }
   request.set_key("lock");
   request.set_limit(1);
   EXPECT_EQ(End(Start("KV/Range", request)).code, "0");
-  EXPECT_EQ(calls_, 16);
+  EXPECT_EQ(calls_, 12);
   door_.Intercept(nullptr);
   for (const std::int32_t stream : streams) {
     EXPECT_EQ(End(stream).code, "0");

@@ -1,0 +1,37 @@
+#include "door/etcd/places.h"
+
+#include <utility>
+
+namespace cairn::door::etcd {
+
+Places::Ticket Places::Take(const void* connection, std::function<void()> begin) {
+  const auto ticket = waiting_.insert(waiting_.end(), {connection, std::move(begin)});
+  (void)Grant(ticket);
+  return ticket;
+}
+
+void Places::Leave(Ticket ticket) {
+  if (ticket->begin) {
+    waiting_.erase(ticket);
+    return;
+  }
+  if (--taken_.at(ticket->connection) == 0) {
+    taken_.erase(ticket->connection);
+  }
+  running_.erase(ticket);
+  for (auto next = waiting_.begin(); next != waiting_.end() && !Grant(next);) {
+    ++next;
+  }
+}
+
+bool Places::Grant(Ticket ticket) {
+  if (running_.size() == count_ || taken_[ticket->connection] == count_ - count_ / 4) {
+    return false;
+  }
+  ++taken_[ticket->connection];
+  running_.splice(running_.end(), waiting_, ticket);
+  std::exchange(ticket->begin, nullptr)();
+  return true;
+}
+
+}  // namespace cairn::door::etcd
