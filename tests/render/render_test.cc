@@ -4,9 +4,9 @@
 
 #include "api/compaction.h"
 #include "chain/block_format.h"
-#include "render/reports.h"
 #include "common/roster.h"
 #include "common/signers.h"
+#include "render/reports.h"
 
 namespace cairn::cli {
 namespace {
