@@ -25,7 +25,7 @@ class PartReader {
   api::RangePart Read(const ReadPoint& at, const Store* present) && {
     part_ = {.slot = at.slot, .revision = at.revision, .compacted = at.compacted};
     if (range_.to.empty() || range_.from < range_.to) {
-      std::string rest = range_.lease == 0 ? ScanKeys() : ScanLease();
+      std::string rest = range_.lease == 0 ? ScanKeys(present) : ScanLease();
       if (!rest.empty() && (!IsFull() || range_.counts_rest)) {
         EndAt(std::move(rest), present);
       }
@@ -38,7 +38,14 @@ class PartReader {
   [[nodiscard]] bool IsFull() const { return range_.limit != 0 && admitted_ >= range_.limit; }
 
   /// These two return where they gave up, if they did.
-  std::string ScanKeys() {
+  std::string ScanKeys(const Store* present) {
+    // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
+    if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
+      if (const auto record = present->table().GetHead(kEntryPrefix + range_.from)) {
+        Add({range_.from, *record});
+      }
+      return {};
+    }
     const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
     return ScanSomeEntries(table_, range_.from, range_.to,
                            [this](const EntryView& entry) { return Add(entry); },
