@@ -7,13 +7,9 @@
 #include <vector>
 
 #include "api/transaction.h"
+#include "ops/query.h"
 
 namespace cairn::ops {
-
-/// The end of the span, exclusive; empty: there is none.
-[[nodiscard]] inline std::string EndOf(const api::KeySpan& span) {
-  return span.to ? *span.to : api::KeyAfter(span.from);
-}
 
 class Overlay {
  public:

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "api/range.h"
+#include "api/transaction.h"
 
 namespace cairn::ops {
 
@@ -56,6 +57,11 @@ struct Summary {
   bool more = false;                     ///< The limit has left entries out.
   std::optional<std::string> next = {};  ///< The key of the first of those.
 };
+
+/// The end of the span, exclusive; empty: there is none.
+[[nodiscard]] inline std::string EndOf(const api::KeySpan& span) {
+  return span.to ? *span.to : api::KeyAfter(span.from);
+}
 
 /// Asks for the store's revision (RangePart::revision and RangePart::compacted), and reads nothing. The key
 /// is any that the caller may read.

@@ -27,8 +27,12 @@ Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response,
 
 Job::~Job() {
   Keep(0);
+  Leave();
+}
+
+void Job::Leave() {
   if (places_ != nullptr) {
-    places_->Leave(place_);
+    std::exchange(places_, nullptr)->Leave(place_);
   }
 }
 
@@ -148,6 +152,8 @@ void Job::TakeEnd() {
     Rerun();
   } else if (kept_ > kNeedsNoRoom) {
     task_.Stop();
+    op_.reset();
+    Leave();  // The response is whole, and counts among the kept bytes.
     channel_->AwaitRoom(kept_, [this] { Finish(); });
   } else {
     Finish();

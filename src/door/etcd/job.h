@@ -93,6 +93,8 @@ class Job {
   /// Continues the op when the client has room for an output.
   void ContinueWithRoom();
   void Finish();
+  /// Gives the place back.
+  void Leave();
   /// Sets the bytes that the outline holds for a first run.
   void Keep(std::size_t bytes);
 

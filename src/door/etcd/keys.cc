@@ -53,8 +53,6 @@ Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* spa
   return {};
 }
 
-std::string EndOf(const api::KeySpan& span) { return span.to.value_or(api::KeyAfter(span.from)); }
-
 ops::Shape ShapeOf(const RangeRequest& request) {
   if (request.count_only()) {
     return {.count_only = true, .counts = true};
@@ -69,9 +67,9 @@ ops::Shape ShapeOf(const RangeRequest& request) {
 
 bool NeedsPlace(const ops::Shape& shape) {
   constexpr std::uint64_t kFew = 4;  // The locks of etcd's clients ask for one.
-  return shape.sort == ops::SortBy::kValue ||
-         ((shape.sort != ops::SortBy::kKey || shape.descending) &&
-          (shape.limit == 0 || shape.limit > kFew));
+  return shape.sort == ops::SortBy::kKey
+             ? shape.descending
+             : shape.sort == ops::SortBy::kValue || shape.limit == 0 || shape.limit > kFew;
 }
 
 void Fill(api::Entry entry, etcdserverpb::KeyValue* message) {
@@ -96,7 +94,7 @@ Refusal Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/
     return refusal;
   }
   auto* const scan = job->Make<ops::Scan>(ops::Query{.from = span.from,
-                                                     .to = EndOf(span),
+                                                     .to = ops::EndOf(span),
                                                      .shape = ShapeOf(request),
                                                      .revision = NotNegative(request.revision()),
                                                      .stale = request.serializable(),

@@ -21,8 +21,6 @@ namespace cairn::door::etcd {
 
 /// `end`: see RangeRequest in proto/etcd/etcd.proto.
 Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* span);
-/// The end of the span as a RangeCall has it.
-[[nodiscard]] std::string EndOf(const api::KeySpan& span);
 [[nodiscard]] ops::Shape ShapeOf(const etcdserverpb::RangeRequest& request);
 /// Whether a scan of this shape needs one of Port::sorts.
 [[nodiscard]] bool NeedsPlace(const ops::Shape& shape);

@@ -1,6 +1,6 @@
 #pragma once
-// Bounds the number of jobs of one kind that run at a time. A job keeps its place while its client reads the
-// response, so one connection gets three quarters of the places at most.
+// Bounds the number of jobs of one kind that run at a time. A job keeps its place while its client reads a
+// large response, so one connection gets three quarters of the places at most.
 
 #include <cstddef>
 #include <functional>

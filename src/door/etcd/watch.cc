@@ -31,7 +31,7 @@ std::string Translate(const WatchCreateRequest& request, Revision now, ops::Watc
   }
   const auto start = static_cast<Revision>(request.start_revision());
   *query = {.from = span.from,
-            .to = EndOf(span),
+            .to = ops::EndOf(span),
             .after = ops::Position{.revision = start == 0 ? now : start - 1},
             .previous = request.prev_kv(),
             .stale = true};

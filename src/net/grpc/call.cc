@@ -67,7 +67,6 @@ bool Call::TakeTimeout() {
   } else if (*timeout == 0) {
     expire();
   } else {
-    deadline_ = http::Loop::now() + *timeout;
     timer_ = loop_->After(*timeout, expire);
   }
   return !is_over_;

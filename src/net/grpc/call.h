@@ -61,8 +61,6 @@ class Call : public std::enable_shared_from_this<Call> {
 
   /// The path is "/package.Service/Method", and the headers are the metadata.
   [[nodiscard]] const http::Request& request() const { return exchange_->request(); }
-  /// When `grpc-timeout` ends the call, on the monotonic clock; 0: never.
-  [[nodiscard]] Micros deadline() const { return deadline_; }
 
   /// Sends a whole message.
   void Send(std::string_view message);
@@ -92,7 +90,6 @@ class Call : public std::enable_shared_from_this<Call> {
   const http::ExchangePtr exchange_;
   Reader reader_;
   std::shared_ptr<Receiver> receiver_;
-  Micros deadline_ = 0;
   http::Loop::Timer timer_;
   std::size_t held_ = 0;     // messages that the receiver has not released
   std::size_t missing_ = 0;  // bytes of the message that is being sent
