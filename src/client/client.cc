@@ -363,6 +363,7 @@ OperationResult Client::History(const std::string& key, std::uint64_t limit,
   });
   if (result.ok()) {
     result.revision = 0;  // the store's is not known
+    result.range.compacted = versions.compacted();
   }
   if (result.ok() && versions.count() == 0) {
     const Revision first = versions.compacted();
