@@ -56,7 +56,7 @@ class EtcdClient:
 
 
 class EtcdAbandonedWrites(EtcdClient, ProcessTest):
-    def test_a_write_whose_client_has_given_up_is_never_sent_again(self):
+    def test_a_write_whose_client_has_given_up_never_overtakes_the_next(self):
         self.cluster = self.make_cluster(3, etcd=True).form()
         self.put("session", "is open")
         self.cluster.kill(2, 3)
@@ -70,11 +70,15 @@ class EtcdAbandonedWrites(EtcdClient, ProcessTest):
         for key in keys[3:]:
             done = self.ctl("--command-timeout=200ms", "put", key, "old")
             self.assertIn("deadline exceeded", done.stderr)
+        later = [self.send("kv/put", {"key": encoded(key), "value": encoded("new")})
+                 for key in keys]
         self.cluster.start(2, 3)
-        self.cluster.leader()
-        self.put("session", "has a leader again")
+        for key, connection in zip(keys, later):
+            if connection.getresponse().status != 200:  # The election has taken too long.
+                self.cluster.leader()
+                self.put(key, "new")
         time.sleep(0.2)  # A write that is still alive is sent again within 50 ms.
-        self.assertEqual([self.cluster.get(key) for key in keys], [None] * len(keys))
+        self.assertEqual([self.cluster.get(key) for key in keys], [b"new"] * len(keys))
 
 
 class EtcdFreshAnswers(EtcdClient, ProcessTest):

@@ -128,6 +128,7 @@ class Failover(ProcessTest):
                 cluster[follower].start()
                 writer.wait_for(20)
                 cluster[follower].says(r"node \d leads")
+            steady_leader(cluster)  # a node reports no ballot until it hears the leader itself
             return len(before) == 1 and self.ballots() == before
 
         self.undisturbed(ballots_stay)
