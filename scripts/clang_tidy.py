@@ -79,7 +79,9 @@ def join(folder, entries, flags, count):
         sources = [entries[key]["file"] for key in keys]
         path.write_text("".join(f'#include "{source}"\n' for source in sources), encoding="utf-8")
         # The flags are those of g++. A joined file's sources see each other's names.
-        words = [*flags, "-Wno-unknown-warning-option", "-Wno-shadow"]
+        # libstdc++ 12 calls a deprecated function in stable_sort. The builds report our own calls.
+        words = [*flags, "-Wno-unknown-warning-option", "-Wno-shadow",
+                 "-Wno-deprecated-declarations"]
         command = f"c++ -std=c++20 {' '.join(words)} -c {path}"
         joined.append(({"directory": str(folder), "command": command, "file": str(path)}, keys))
     commands = json.dumps([entry for entry, _ in joined])

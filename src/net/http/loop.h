@@ -19,7 +19,8 @@ class Loop {
    public:
     Timer() = default;
     ~Timer() { Cancel(); }
-    Timer(Timer&& other) noexcept : loop_(std::exchange(other.loop_, nullptr)), key_(other.key_) {}
+    Timer(Timer&& other) noexcept
+        : loop_(std::exchange(other.loop_, nullptr)), key_(std::move(other.key_)) {}
     Timer& operator=(Timer&& other) noexcept;
     void Cancel();
 

@@ -28,7 +28,7 @@ constexpr std::size_t kMostWaiting = 20'000;
 constexpr std::size_t kFilterBits = std::size_t{1} << 25;
 /// An index that lags by so many revisions defers the merges of its files until it has caught up: each file
 /// spans all keys, so each merge rewrites the whole index.
-constexpr Revision kFarBehind = 25'000;
+constexpr Revision kManyRevisions = 25'000;
 
 /// The index is derived, and need not survive damage.
 storage::State::Options TableOptions(const DurableState* durable) {
@@ -114,7 +114,7 @@ Status Past::Open() {
 
 bool Past::CatchUp(const TimeIsUp& time_is_up) {
   const kv::StateMachine& machine = *durable_->machine;
-  if (!defers_merges_ && index_->revision() + kFarBehind < machine.revision()) {
+  if (!defers_merges_ && index_->revision() + kManyRevisions < machine.revision()) {
     table_->DeferMerges(true);
     defers_merges_ = true;
   }
