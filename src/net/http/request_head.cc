@@ -73,7 +73,7 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
     if (!name || !value) {
       return false;
     }
-    if (!pair.empty() && request->parameters.size() <= kMostFields) {
+    if (request->parameters.size() <= kMostFields) {
       request->parameters.emplace(*name, *value);
     }
     target.remove_prefix(std::min(pair.size() + 1, target.size()));

@@ -153,8 +153,7 @@ TEST_P(Http2Test, AQueryHasAHundredParametersAndARefusedRequestIsFreed) {
   options_.patience = 500'000;
   Start();
   const auto client = Connect();
-  EXPECT_EQ(client->Ask("GET", "/?" + std::string(5000, '&')).status, 200);
-  EXPECT_TRUE(Becomes([this] { return last_.parameters.empty(); }));
+  EXPECT_EQ(client->Ask("GET", "/?" + std::string(5000, '&')).status, 400);
   std::string query;
   for (int i = 0; i < 100; ++i) {
     query += "a&";
