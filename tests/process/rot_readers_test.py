@@ -8,7 +8,7 @@ import os
 import secrets
 import subprocess
 
-from case import ProcessTest, report_of
+from case import ProcessTest, report_of, steady_leader
 from cluster import wait_until
 from load import Shell
 from rot import flip, table_of
@@ -62,6 +62,7 @@ class RotUnderReaders(ProcessTest):
         self.node.stop()
         self.node.start()
         self.await_rest()
+        steady_leader(self.cluster)  # until then, a client may pass node 1 over
 
     def await_rest(self):
         def rests():
@@ -150,8 +151,12 @@ class RotUnderReaders(ProcessTest):
                 content = blocks.read_bytes()
                 if (at := content.rfind(self.values["old"].encode())) >= 0:
                     flip(blocks, (at + 1_000) / len(content))
-            self.assert_reads(reader)
-            self.node.says(f"quarantine/ledger-{number + 1}")
+            repaired = f"quarantine/ledger-{number + 1}"
+            for _ in range(3):  # --node is a preference: another node may have given the answer
+                self.assert_reads(reader)
+                if repaired in self.node.log():
+                    break
+            self.node.says(repaired)
             self.await_rest()
         self.assert_whole()
 
