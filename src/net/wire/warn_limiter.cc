@@ -8,7 +8,7 @@ namespace {
 
 constexpr int kBurst = 5;
 constexpr std::chrono::seconds kInterval{1};
-constexpr std::chrono::seconds kLongestRest{60};
+constexpr std::chrono::seconds kLongestQuiet{60};
 constexpr std::size_t kRemembered = 64;
 
 }  // namespace
@@ -43,8 +43,8 @@ void WarnLimiter::NoteSaid(const std::string& line, Clock::time_point now) {
   }
   const auto [said, added] = said_.try_emplace(line, Said{.at = now, .rest = kInterval});
   if (!added) {
-    const bool old = now - said->second.at > 2 * kLongestRest;
-    said->second.rest = old ? kInterval : std::min(2 * said->second.rest, kLongestRest);
+    const bool old = now - said->second.at > 2 * kLongestQuiet;
+    said->second.rest = old ? kInterval : std::min(2 * said->second.rest, kLongestQuiet);
     said->second.at = now;
   }
 }
