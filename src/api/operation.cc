@@ -11,7 +11,7 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::array<OperationRow, 11> kTable = {{
+constexpr std::array<OperationRow, 13> kTable = {{
     {Op::kPut, "put", true, true, true, 0, std::nullopt},
     {Op::kDel, "del", true, true, false, 0, std::nullopt},
     {Op::kTxn, "txn", true, false, true, 0, std::nullopt},
@@ -23,6 +23,8 @@ constexpr std::array<OperationRow, 11> kTable = {{
     {Op::kReadmit, "readmit", false, false, true, 2, std::nullopt},
     {Op::kRecover, "recover", false, false, true, 2, std::nullopt},
     {Op::kIdentify, "identify", false, false, true, 2, std::nullopt},
+    {Op::kVersion, "version", false, false, true, 1, std::nullopt},
+    {Op::kSkip, "skip", false, false, true, 2, std::nullopt},
 }};
 
 Status TooLong(std::string_view what, std::size_t size, std::size_t limit, const char* in_words) {

@@ -26,6 +26,8 @@ enum class Op : std::uint8_t {
   kReadmit = 18,   ///< The value names the new incarnation of a node that lost its memory (R7).
   kRecover = 19,   ///< An operator's decision: the value names every node's new incarnation (R7).
   kIdentify = 20,  ///< The value names the keys that sign heads (common/signers.h).
+  kVersion = 21,   ///< Raises the cluster version (common/version.h).
+  kSkip = 26,      ///< Moves the revision past all that a lost history gave out (common/version.h).
 };
 
 /// One request of a client, as the chain keeps it.

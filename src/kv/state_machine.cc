@@ -21,6 +21,7 @@ constexpr std::string_view kIncarnationsKey = "c";
 constexpr std::string_view kReplacedKey = "d";
 constexpr std::string_view kCompactedKey = "f";
 constexpr std::string_view kSignersKey = "i";
+constexpr std::string_view kVersionKey = "v";
 // Replaced incarnations that are remembered. Directories are rarely lost, so older incarnations
 // than these are long gone.
 constexpr std::size_t kMaxReplaced = 1000;
@@ -117,6 +118,9 @@ void StateMachine::Load() {
   if (const std::optional<std::string> bytes = table_->Get(kSignersKey)) {
     signers_ = DecodeSigners(*bytes).value();
   }
+  if (const std::optional<std::string> bytes = table_->Get(kVersionKey)) {
+    version_ = Reader(*bytes).U32();
+  }
 }
 
 std::vector<Outcome> StateMachine::Apply(const Block& block) {
@@ -151,6 +155,9 @@ Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
   }
   if (NamesSigners(request)) {
     return ApplySigners(request, slot);
+  }
+  if (request.op == Op::kVersion) {
+    return ApplyVersion(request, slot);
   }
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr || !row->of_clients) {
@@ -269,6 +276,18 @@ Outcome StateMachine::ApplySigners(const Request& request, Slot slot) {
   }
   signers_ = std::move(signers).value();
   table_->Put(kSignersKey, EncodeSigners(signers_.last, signers_.signers));
+  return {Code::kOk, slot};
+}
+
+Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
+  const std::optional<ClusterVersion> version = VersionOf(request);
+  if (!version) {
+    return {Code::kUsage, slot};
+  }
+  if (*version > version_) {
+    version_ = *version;
+    table_->Put(kVersionKey, Writer().U32(version_).bytes());
+  }
   return {Code::kOk, slot};
 }
 

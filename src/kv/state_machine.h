@@ -23,6 +23,7 @@
 //   "k" key              the entry of the key (see record.h)
 //   "l", "m"             leases and their keys (see leases.h)
 //   "s" client (8, BE)   a session (see sessions.h)
+//   "v"                  u32 the cluster version, unless it is 1
 
 #include <deque>
 #include <functional>
@@ -35,6 +36,7 @@
 #include "common/block.h"
 #include "common/signers.h"
 #include "common/status.h"
+#include "common/version.h"
 #include "kv/changes.h"
 #include "kv/leases.h"
 #include "kv/outcome.h"
@@ -80,6 +82,9 @@ class StateMachine {
   /// The store can be read as it was from this revision on (api/compaction.h); 0: as it ever was.
   [[nodiscard]] Revision compacted() const { return compacted_; }
 
+  /// The rules for the next request.
+  [[nodiscard]] ClusterVersion version() const { return version_; }
+
   /// What was recorded of the block when it was applied (changes.h). Requires: 0 < slot <= applied().
   [[nodiscard]] std::string EffectsOf(Slot slot) const;
   [[nodiscard]] const RecentDeletions& deletions() const { return deletions_; }
@@ -121,6 +126,7 @@ class StateMachine {
   Outcome ApplyCompaction(const Request& request, std::size_t place, Slot slot);
   Outcome ApplyIncarnations(const Request& request, Slot slot);
   Outcome ApplySigners(const Request& request, Slot slot);
+  Outcome ApplyVersion(const Request& request, Slot slot);
 
   Table* table_;
   Store store_;
@@ -131,6 +137,7 @@ class StateMachine {
   Effects effects_;  // of the present block
   Revision revision_ = 1;
   Revision compacted_ = 0;
+  ClusterVersion version_ = kFirstVersion;
   Slot applied_ = 0;
   Hash applied_hash_;
   std::map<NodeId, Incarnation> incarnations_;

@@ -22,6 +22,7 @@
 #include "common/ballot.h"
 #include "common/block.h"
 #include "common/signers.h"
+#include "common/version.h"
 
 namespace cairn::paxos {
 
@@ -44,6 +45,7 @@ struct Heartbeat {
   bool watched = false;  ///< Clients of the sender wait for changes: the leader tells it at once.
   /// The receiver's life, if the sender ignores it because their chains differ (R5); else 0.
   std::uint64_t forked = 0;
+  ClusterVersion speaks = kFirstVersion;  ///< The greatest cluster version that the sender runs.
 };
 
 struct Prepare {

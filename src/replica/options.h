@@ -7,6 +7,7 @@
 
 #include "common/block.h"
 #include "common/signers.h"
+#include "common/version.h"
 #include "paxos/election.h"
 #include "paxos/patience.h"
 #include "replica/effects.h"
@@ -29,6 +30,7 @@ struct Options {
   /// part in forming another one.
   bool was_member = false;
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
+  ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,

@@ -83,6 +83,10 @@ std::string RequestWords(const Request& request) {
       return "form";
     case Op::kIdentify:
       return "identify";
+    case Op::kVersion:
+      return "version";
+    case Op::kSkip:
+      return "skip";
     case Op::kReadmit:
     case Op::kRecover:
       break;

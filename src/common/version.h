@@ -1,0 +1,32 @@
+#pragma once
+// The cluster version: which rules apply to a request. It is 1 until a kVersion request raises it, and
+// it never falls. Old rules stay in the program, because old blocks are replayed.
+//
+//   kVersion   u8 1 | u32 cluster version
+//   kSkip      u8 1 | u64 revision to which the store moves
+
+#include <cstdint>
+#include <optional>
+
+#include "common/block.h"
+
+namespace cairn {
+
+using ClusterVersion = std::uint32_t;
+
+/// Of a chain without a kVersion request, and of a program that does not say what it speaks.
+inline constexpr ClusterVersion kFirstVersion = 1;
+/// Larger values, deletes and leases of any size, lease times that outlast a leader, and kSkip.
+inline constexpr ClusterVersion kSecondVersion = 2;
+/// The greatest version that this program runs.
+inline constexpr ClusterVersion kNewestVersion = kSecondVersion;
+
+[[nodiscard]] Request VersionRequest(ClusterVersion version, const Author& author = {});
+/// Empty unless the request is a well-formed kVersion. The version may be above kNewestVersion.
+[[nodiscard]] std::optional<ClusterVersion> VersionOf(const Request& request);
+
+[[nodiscard]] Request SkipRequest(Revision to);
+/// Empty unless the request is a well-formed kSkip.
+[[nodiscard]] std::optional<Revision> SkipOf(const Request& request);
+
+}  // namespace cairn
