@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -337,13 +338,19 @@ TEST_F(RemoteApiTest, AWatchOfWhatWasCompactedEndsAndItsStreamGoesOn) {
   const std::int32_t stream = client_.Begin("/etcdserverpb.Watch/Watch");
   Watch(stream, "a", 2);
   Watch(stream, "a", 3);
-  EXPECT_TRUE(At(stream, 0).created());
-  EXPECT_TRUE(At(stream, 1).created());
-  const bool lost_first = At(stream, 2).canceled();
-  const WatchResponse lost = At(stream, lost_first ? 2 : 3);
-  EXPECT_EQ(lost.watch_id(), 0);
-  EXPECT_EQ(lost.compact_revision(), 3);
-  EXPECT_EQ(At(stream, lost_first ? 3 : 2).events(0).kv().value(), "2");
+  std::map<std::int64_t, std::vector<WatchResponse>>
+      of;  // Only one watch's messages have an order.
+  for (std::size_t place = 0; place < 4; ++place) {
+    const WatchResponse message = At(stream, place);
+    of[message.watch_id()].push_back(message);
+  }
+  ASSERT_EQ(of[0].size(), 2U);
+  ASSERT_EQ(of[1].size(), 2U);
+  EXPECT_TRUE(of[0][0].created());
+  EXPECT_TRUE(of[0][1].canceled());
+  EXPECT_EQ(of[0][1].compact_revision(), 3);
+  EXPECT_TRUE(of[1][0].created());
+  EXPECT_EQ(of[1][1].events(0).kv().value(), "2");
 }
 
 // A client reads on from the revision after this one.
