@@ -219,6 +219,9 @@ void WatchStream::TakeFailure(Watch* watch, std::size_t grant) {
     message.set_compact_revision(static_cast<std::int64_t>(watch->op.compacted()));
   } else if (code == Code::kDenied && !channel_->context().is_gateway) {
     message.set_cancel_reason(refusal.text);  // The client's other watches go on.
+  } else if (code == Code::kUnavailable) {
+    // Go's client gives up on "no leader". After any other text it resumes its watches.
+    return End(Refuse(GrpcCode::kUnavailable, "the node does not answer"));
   } else {
     return End(refusal);
   }

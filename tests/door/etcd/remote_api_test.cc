@@ -353,6 +353,15 @@ TEST_F(RemoteApiTest, AWatchOfWhatWasCompactedEndsAndItsStreamGoesOn) {
   EXPECT_EQ(of[1][1].events(0).kv().value(), "2");
 }
 
+TEST_F(RemoteApiTest, AWatchAtANodeThatDoesNotAnswerEndsSoThatItsClientResumes) {
+  door_.Intercept([](const InboundCall& /*call*/) { return testing::NoLeader(); });
+  const std::int32_t stream = client_.Begin("/etcdserverpb.Watch/Watch");
+  Watch(stream, "a");
+  const Client::Reply& reply = End(stream);
+  EXPECT_EQ(reply.code, "14");
+  EXPECT_EQ(reply.text, "etcdserver: the node does not answer");
+}
+
 // A client reads on from the revision after this one.
 TEST_F(RemoteApiTest, ProgressIsToldAfterTheChangesBeforeIt) {
   EXPECT_EQ(Put("a", "1"), "0");
