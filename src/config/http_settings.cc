@@ -1,7 +1,6 @@
 #include "config/http_settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <filesystem>
 #include <optional>
@@ -9,6 +8,7 @@
 
 #include "config/host.h"
 #include "system/home.h"
+#include "text/text.h"
 
 namespace cairn::config {
 namespace {
@@ -17,9 +17,7 @@ namespace {
 std::optional<std::string> PlainUrl(const std::string& url) {
   const std::size_t begin = std::min(url.find("://"), url.size()) + 3;
   const std::size_t end = std::min(url.find('/', begin), url.size());
-  std::string origin = url.substr(0, end);
-  std::ranges::transform(origin, origin.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  std::string origin = text::Lower(url.substr(0, end));
   const bool tls = origin.starts_with("https://");
   if (!tls && !origin.starts_with("http://")) {
     return std::nullopt;

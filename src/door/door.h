@@ -52,7 +52,6 @@ struct InboundCall {
 struct NodeFacts {
   std::uint64_t term = 0;  ///< The round of the ballot that the node has promised.
   NodeId leader = 0;       ///< 0: the node neither leads nor follows a leader.
-  Slot applied = 0;
   Revision revision = 0;   ///< Of the node's store.
   Revision compacted = 0;  ///< As in api::RangePart.
 

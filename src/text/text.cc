@@ -77,6 +77,14 @@ bool IsUtf8(std::string_view bytes) {
   return true;
 }
 
+std::string Lower(std::string_view bytes) {
+  std::string lower(bytes);
+  for (char& c : lower) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return lower;
+}
+
 std::string Base64(std::string_view bytes) {
   std::string text;
   text.reserve((bytes.size() + 2) / 3 * 4);

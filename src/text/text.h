@@ -16,6 +16,9 @@ namespace cairn::text {
 /// Well-formed UTF-8 by RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF.
 [[nodiscard]] bool IsUtf8(std::string_view bytes);
 
+/// With the letters of ASCII in lower case.
+[[nodiscard]] std::string Lower(std::string_view bytes);
+
 /// RFC 4648, section 4, with padding.
 [[nodiscard]] std::string Base64(std::string_view bytes);
 /// Nothing if the text is not what Base64 writes for some bytes.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "text/json.h"
+#include "text/text.h"
 
 namespace cairn::door {
 namespace {
@@ -14,13 +15,6 @@ constexpr int kWhoAreYou = 401;
 constexpr int kForbidden = 403;
 constexpr std::uint16_t kHttpPort = 80;
 constexpr std::uint16_t kHttpsPort = 443;
-
-std::string Lower(std::string text) {
-  for (char& c : text) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return text;
-}
 
 /// "example.org:8443" of "https://example.org:8443".
 std::string NameIn(const std::string& origin) { return origin.substr(origin.find("//") + 2); }
@@ -33,8 +27,9 @@ std::vector<std::string> OriginsOfSite(const HttpAddress& site) {
       origins.push_back(origin);
     }
   };
-  const std::string host =
-      site.host.find(':') == std::string::npos ? Lower(site.host) : "[" + Lower(site.host) + "]";
+  const std::string host = site.host.find(':') == std::string::npos
+                               ? text::Lower(site.host)
+                               : "[" + text::Lower(site.host) + "]";
   // People use the names of a loopback address for each other.
   for (const std::string& name :
        {host, std::string("127.0.0.1"), std::string("localhost"), std::string("[::1]")}) {
@@ -70,7 +65,7 @@ Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
   const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
     const std::vector<std::string> origins = OriginsOfSite(site);
     return site.port == realm.port &&
-           std::ranges::find(origins, Lower(request.host), NameIn) != origins.end();
+           std::ranges::find(origins, text::Lower(request.host), NameIn) != origins.end();
   });
   if (!named && !request.host.empty() && !IsForMachines(request)) {
     return Status::Denied("this server is not \"" + request.host +
@@ -79,7 +74,7 @@ Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
   }
   if (const auto origin = request.Header("origin")) {
     const std::vector<std::string> origins = OriginsOf(realm.sites);
-    if (std::ranges::find(origins, Lower(std::string(*origin))) == origins.end()) {
+    if (std::ranges::find(origins, text::Lower(*origin)) == origins.end()) {
       return Status::Denied("a page of " + std::string(*origin) +
                             " may not ask this cluster; if that is a proxy of a node, add it to "
                             "http_urls in the node's [[node]] table");

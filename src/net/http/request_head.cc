@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "text/text.h"
+
 namespace cairn::net::http {
 namespace {
 
@@ -21,17 +23,9 @@ bool IsToken(std::string_view text) {
   });
 }
 
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return lower;
-}
-
 /// Removes a lower-case prefix, which the text may have in any case.
 bool Strip(std::string_view prefix, std::string_view* text) {
-  const bool found = Lower(text->substr(0, prefix.size())) == prefix;
+  const bool found = text::Lower(text->substr(0, prefix.size())) == prefix;
   text->remove_prefix(found ? prefix.size() : 0);
   return found;
 }
@@ -105,7 +99,7 @@ void RequestHead::Add(std::string_view name, std::string_view value) {
   if (is_pseudo) {
     return AddPseudoField(name, value);
   }
-  std::string lower = Lower(name);
+  std::string lower = text::Lower(name);
   AddField(lower, value);
   request.headers.reserve(kUsualFields);
   request.headers.emplace_back(std::move(lower), value);
@@ -141,14 +135,14 @@ void RequestHead::AddField(const std::string& name, std::string_view value) {
   } else if (key == "transfer-encoding") {
     if (request.version != 11) {
       Refuse(400, "only HTTP/1.1 has a transfer encoding");
-    } else if (Lower(value) != "chunked") {
+    } else if (text::Lower(value) != "chunked") {
       Refuse(501, "the only transfer encoding that is read is chunked");
     }
-  } else if (key == "content-encoding" && Lower(value) != "identity") {
+  } else if (key == "content-encoding" && text::Lower(value) != "identity") {
     Refuse(415, "send the body as it is, without compression");
   } else if (key == "expect") {
     wants_continue = request.version != 10;
-    if (Lower(value) != "100-continue") {
+    if (text::Lower(value) != "100-continue") {
       Refuse(417, "the only expectation that is met is 100-continue");
     }
   } else if (key == "content-length") {

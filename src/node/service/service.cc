@@ -119,7 +119,6 @@ replica::Token Service::Begin(const door::InboundCall& call, Asked what) {
 void Service::TellFacts() {
   const door::NodeFacts facts{.term = replica_->acceptor().promised().round,
                               .leader = replica_->LeaderHint(),
-                              .applied = machine().applied(),
                               .revision = machine().revision(),
                               .compacted = machine().compacted()};
   if (facts != facts_) {

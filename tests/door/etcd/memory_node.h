@@ -29,11 +29,8 @@ class MemoryNode {
   /// What a node tells its doors.
   [[nodiscard]] NodeFacts Standing() {
     const std::lock_guard lock(mutex_);
-    return {.term = 5,
-            .leader = 1,
-            .applied = machine_.applied(),
-            .revision = machine_.revision(),
-            .compacted = machine_.compacted()};
+    return {
+        .term = 5, .leader = 1, .revision = machine_.revision(), .compacted = machine_.compacted()};
   }
   [[nodiscard]] static Facts FactsForTests() {
     Facts facts{.self = 1,
