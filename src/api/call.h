@@ -17,6 +17,7 @@
 #include "api/trace.h"
 #include "common/block.h"
 #include "common/types.h"
+#include "common/version.h"
 
 namespace cairn::api {
 
@@ -110,7 +111,9 @@ struct Welcome {
   std::string cluster_name;
   Hash cluster;  ///< Hash of the genesis block.
   Slot decided = 0;
-  NodeId leader = 0;  ///< 0: none known.
+  NodeId leader = 0;                       ///< 0: none known.
+  ClusterVersion speaks = kFirstVersion;   ///< The greatest cluster version that the node runs.
+  ClusterVersion version = kFirstVersion;  ///< The one that it has applied.
 };
 struct ChainPart {
   std::vector<BlockPtr> blocks;

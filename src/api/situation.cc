@@ -57,6 +57,11 @@ std::string Describe(const Situation& situation) {
   const std::string node = "node " + std::to_string(situation.node);
   const std::string other = "node " + std::to_string(situation.other);
   switch (situation.kind) {
+    case Kind::kTooOld:
+      return "the program of " + node + " is too old: the cluster has gone to version " +
+             std::to_string(situation.needed) + ", and it runs versions up to " +
+             std::to_string(situation.speaks) +
+             ". It takes no further block, and its data is unharmed. Start it with a newer program";
     case Kind::kLostChain:
       return node +
              " was a member of a cluster that had formed, and has lost the chain: it learns it "

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/types.h"
+#include "common/version.h"
 
 namespace cairn::api {
 
@@ -25,6 +26,7 @@ struct FullDisks {
 
 struct Situation {
   enum class Kind : std::uint8_t {
+    kTooOld,            ///< Its program does not run the cluster version.
     kLostChain,         ///< It was a member of a formed cluster and has no chain.
     kNotHeeded,         ///< A peer says that the chain has replaced it for good.
     kDoubted,           ///< `other` remembers more of it than it does itself (R7).
@@ -46,6 +48,8 @@ struct Situation {
   std::vector<NodeId> missing;    ///< Not connected.
   std::vector<NodeId> forgetful;  ///< Connected nodes that have lost what they knew.
   FullDisks full;                 ///< Empty if writes can go on nevertheless.
+  ClusterVersion speaks = 0;      ///< kTooOld: the greatest version that its program runs,
+  ClusterVersion needed = 0;      ///< and the one that it has met.
 };
 
 /// A cluster that serves and can't prove (replica/heads.h): its members, by what

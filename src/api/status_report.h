@@ -9,6 +9,7 @@
 #include "common/ballot.h"
 #include "common/signers.h"
 #include "common/types.h"
+#include "common/version.h"
 
 namespace cairn::api {
 
@@ -33,6 +34,10 @@ struct ReplicaStatus {
   Micros ahead = 0;   ///< How far the newest block's time is ahead of this node's clock.
   bool full = false;  ///< Its disk is full: it takes no new blocks.
   std::string words;  ///< The situation as a sentence for a person.
+  ClusterVersion version = kFirstVersion;  ///< The cluster version that it has applied.
+  ClusterVersion speaks = kFirstVersion;   ///< The greatest one that its program runs.
+  /// The greatest one that all nodes run; 0 if it does not hear them all.
+  ClusterVersion all_speak = 0;
 };
 
 /// One waiting request, for printQueue.

@@ -33,6 +33,8 @@ Result<ClientHeader> TakeHeader(const Envelope& envelope) {
   header.cluster.formed = CheckedHashOrNone(envelope.formed(), check);
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     header.node = CheckedNodeNotNone(envelope.node(), check);
+  } else {
+    header.speaks = std::max(envelope.speaks(), kFirstVersion);
   }
   if (!check.ok()) {
     return check.status();
@@ -152,7 +154,9 @@ api::Welcome Take(wire::Welcome* from, FieldCheck& check) {
           .cluster_name = CheckedText(from->mutable_cluster_name(), check),
           .cluster = CheckedHash(from->cluster(), check),
           .decided = CheckedSlot(from->decided(), check),
-          .leader = CheckedNode(from->leader(), check)};
+          .leader = CheckedNode(from->leader(), check),
+          .speaks = std::max(from->speaks(), kFirstVersion),
+          .version = std::max(from->version(), kFirstVersion)};
 }
 
 api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
@@ -190,6 +194,9 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.goal = CheckedSlot(from->goal(), check);
   replica.lost = CheckedSlot(from->lost(), check);
   replica.full = from->full();
+  replica.version = std::max(from->version(), kFirstVersion);
+  replica.speaks = std::max(from->speaks(), kFirstVersion);
+  replica.all_speak = from->all_speak();
   report.verified = CheckedSlot(from->verified(), check);
   report.sessions = from->sessions();
   report.longest_turn = from->longest_turn_us();

@@ -25,6 +25,8 @@ Envelope WithHeader(const ClientHeader& header) {
   }
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     envelope.set_node(header.node);
+  } else {
+    envelope.set_speaks(header.speaks);
   }
   return envelope;
 }
@@ -111,6 +113,8 @@ void Put(const api::Welcome& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   to->set_cluster(ToBytes(from.cluster));
   to->set_decided(from.decided);
   to->set_leader(from.leader);
+  to->set_speaks(from.speaks);
+  to->set_version(from.version);
 }
 
 void Put(const api::Answer& from, wire::Reply& reply, BlockLoan& /*loan*/) {
@@ -146,6 +150,9 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   to->set_goal(replica.goal);
   to->set_lost(replica.lost);
   to->set_full(replica.full);
+  to->set_version(replica.version);
+  to->set_speaks(replica.speaks);
+  to->set_all_speak(replica.all_speak);
   to->set_verified(from.verified);
   to->set_sessions(from.sessions);
   to->set_longest_turn_us(from.longest_turn);

@@ -15,6 +15,7 @@
 #include "common/limits.h"
 #include "common/stamp.h"
 #include "common/types.h"
+#include "common/version.h"
 
 namespace cairn::net {
 
@@ -65,6 +66,8 @@ struct ClientHeader {
   std::uint32_t version = kWireVersion;
   ClusterTag cluster;
   NodeId node = 0;  ///< Replies only: the node that answers.
+  ClusterVersion speaks =
+      kNewestVersion;  ///< Calls only: the greatest version that the client reads.
 };
 
 /// Returns memory for a frame of that many bytes, or null. So a message is written directly into

@@ -10,13 +10,16 @@ namespace cairn {
 /// Bytes. Keys are names; larger data belongs in values.
 inline constexpr std::size_t kMaxKeyBytes = 4 * 1024;
 /// Bytes. Values are small, precious data: one value fits into one block, one message and memory.
-inline constexpr std::size_t kMaxValueBytes = 1024 * 1024;
+/// Every request of etcd fits: it has 1.5 MiB at most.
+inline constexpr std::size_t kMaxValueBytes = (1536 + 16) * 1024;
+/// Bytes. The same limit in cluster version 1, and for programs that speak only that version.
+inline constexpr std::size_t kMaxValueBytesAtFirst = 1024 * 1024;
 /// Bytes of requests in one block (a lone request may exceed it up to key + value). It bounds
 /// what a follower must verify, write and sync before it can answer.
 inline constexpr std::size_t kMaxBlockBytes = 1024 * 1024;
-/// Bytes of one encoded block: the bound above with the largest request on top.
+/// Bytes of one encoded block, in every cluster version. It has room for the largest request.
 inline constexpr std::size_t kMaxEncodedBlockBytes =
-    kMaxBlockBytes + kMaxKeyBytes + kMaxValueBytes + 4096;
+    kMaxBlockBytes + kMaxKeyBytes + kMaxValueBytesAtFirst + 4096;
 /// Requests in one block.
 inline constexpr std::size_t kMaxBlockRequests = 4096;
 /// Requests that a leader puts into one block. Hashing a block, or applying it, is one step of a

@@ -1,6 +1,10 @@
 #include "common/version.h"
 
+#include <algorithm>
+#include <string>
+
 #include "common/coding.h"
+#include "common/limits.h"
 
 namespace cairn {
 namespace {
@@ -39,6 +43,27 @@ std::optional<Revision> SkipOf(const Request& request) {
   const bool known = r.U8() == kLifecycleFormat;
   const Revision to = r.U64();
   return known && r.AtEnd() ? std::optional(to) : std::nullopt;
+}
+
+ClusterVersion VersionNeeded(const Request& request) {
+  if (request.op == Op::kVersion) {
+    return std::max(kSecondVersion, VersionOf(request).value_or(kSecondVersion));
+  }
+  return request.op > Op::kVersion || request.value.size() > kMaxValueBytesAtFirst ? kSecondVersion
+                                                                                   : kFirstVersion;
+}
+
+ClusterVersion VersionNeeded(const Block& block) {
+  ClusterVersion needed = kFirstVersion;
+  for (const Request& request : block.requests) {
+    needed = std::max(needed, VersionNeeded(request));
+  }
+  return needed;
+}
+
+Status NeedsVersion(std::string_view what, ClusterVersion version) {
+  return Status::Usage(std::string(what) + " needs cluster version " + std::to_string(version) +
+                       ". Run a program that speaks it on every node, then: cairn upgrade");
 }
 
 }  // namespace cairn

@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "common/block.h"
+#include "common/status.h"
 
 namespace cairn {
 
@@ -28,5 +30,12 @@ inline constexpr ClusterVersion kNewestVersion = kSecondVersion;
 [[nodiscard]] Request SkipRequest(Revision to);
 /// Empty unless the request is a well-formed kSkip.
 [[nodiscard]] std::optional<Revision> SkipOf(const Request& request);
+
+/// The least version that a program must speak to read this.
+[[nodiscard]] ClusterVersion VersionNeeded(const Request& request);
+[[nodiscard]] ClusterVersion VersionNeeded(const Block& block);
+
+/// Usage: "`what` needs cluster version 2", with the next step.
+[[nodiscard]] Status NeedsVersion(std::string_view what, ClusterVersion version);
 
 }  // namespace cairn

@@ -35,6 +35,7 @@ struct ReturnAddress {
   std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
   bool old_client = false;  ///< It speaks version 2 of cairn's protocol.
+  ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that the client reads.
 };
 
 struct InboundCall {

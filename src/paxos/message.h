@@ -45,7 +45,8 @@ struct Heartbeat {
   bool watched = false;  ///< Clients of the sender wait for changes: the leader tells it at once.
   /// The receiver's life, if the sender ignores it because their chains differ (R5); else 0.
   std::uint64_t forked = 0;
-  ClusterVersion speaks = kFirstVersion;  ///< The greatest cluster version that the sender runs.
+  ClusterVersion speaks = kFirstVersion;   ///< The greatest cluster version that the sender runs.
+  ClusterVersion version = kFirstVersion;  ///< The cluster version that the sender has applied.
 };
 
 struct Prepare {

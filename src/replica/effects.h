@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "common/version.h"
 #include "replica/peer_message.h"
 
 namespace cairn::replica {
@@ -51,6 +52,10 @@ struct LedgerWrite {
 [[nodiscard]] inline bool CountsAsCommit(const LedgerWrite& write, const LedgerHead& before) {
   return write.repaired.empty() || !write.blocks.empty() || write.promise || write.head != before;
 }
+
+/// The cluster version in the ledger's head after the write. The batch of a block raises it, whether the
+/// block is decided or not: an older program must never find a block that it can't read.
+[[nodiscard]] ClusterVersion HeadVersionAfter(const LedgerWrite& write, ClusterVersion before);
 
 /// The driver must send the blocks of slots from..last to this peer. They are decided, and on disk
 /// but not in memory.

@@ -31,6 +31,7 @@ struct Options {
   bool was_member = false;
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
+  ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kMagic = "cairngrd";
 constexpr std::uint32_t kVersion = 1;
+constexpr std::uint32_t kGatedGuardVersion = 2;
 constexpr std::size_t kSlotBytes = 512;
 constexpr std::size_t kSlotDistance = 4096;
 constexpr std::size_t kMaxFileBytes = std::size_t{64} * 1024;
@@ -32,28 +33,36 @@ struct Slots {
 };
 
 std::string EncodeSlot(const GuardRecord& record) {
+  const bool gated = record.copy && record.copy->lifecycle.gated();
   Writer writer;
-  writer.Raw(kMagic).U32(kVersion).U64(record.commits);
+  writer.Raw(kMagic).U32(gated ? kGatedGuardVersion : kVersion).U64(record.commits);
   WriteRegisters(writer, record.head);
   writer.Raw(Checksum(writer.bytes()));
   if (const auto& copy = record.copy) {
     writer.Digest(copy->genesis).U32(copy->node).U64(copy->incarnation).Digest(copy->tip_hash);
     writer.U8(record.at_start ? 1 : 0);
+    if (gated) {
+      WriteLifecycle(writer, copy->lifecycle);
+    }
     writer.Raw(Checksum(writer.bytes()));
   }
   std::string slot = writer.Take();
+  if (gated) {
+    slot.resize(kSlotBytes - kChecksumBytes, '\0');
+    slot += Checksum(slot);
+  }
   slot.resize(kSlotBytes, '\0');
   return slot;
 }
 
 bool IsOfNewerVersion(std::string_view slot, std::uint32_t version) {
   const std::size_t checked = kSlotBytes - kChecksumBytes;
-  return version > kVersion && slot.size() == kSlotBytes &&
+  return version > kGatedGuardVersion && slot.size() == kSlotBytes &&
          slot.substr(checked) == Checksum(slot.substr(0, checked));
 }
 
 /// Adds the rest of the head, at which `reader` stands in the slot, if it is there and whole.
-void DecodeRest(std::string_view slot, Reader& reader, GuardRecord* record) {
+void DecodeRest(std::string_view slot, Reader& reader, bool gated, GuardRecord* record) {
   HeadRecord copy;
   copy.commits = record->commits;
   copy.head = record->head;
@@ -62,6 +71,9 @@ void DecodeRest(std::string_view slot, Reader& reader, GuardRecord* record) {
   copy.incarnation = reader.U64();
   copy.tip_hash = reader.Digest();
   const bool at_start = reader.U8() == 1;
+  if (gated) {
+    copy.lifecycle = ReadLifecycle(reader);
+  }
   const std::size_t checked = slot.size() - reader.left();
   if (reader.Raw(kChecksumBytes) == Checksum(slot.substr(0, checked))) {
     record->copy = copy;
@@ -85,10 +97,12 @@ std::optional<GuardRecord> DecodeSlot(std::string_view slot, std::uint32_t* vers
   record.head = ReadRegisters(reader);
   const std::size_t checked = slot.size() - reader.left();
   const std::string_view checksum = reader.Raw(kChecksumBytes);
-  if (!reader.ok() || found != kVersion || checksum != Checksum(slot.substr(0, checked))) {
+  const bool gated = found == kGatedGuardVersion;
+  if (!reader.ok() || (found != kVersion && !gated) ||
+      checksum != Checksum(slot.substr(0, checked))) {
     return std::nullopt;
   }
-  DecodeRest(slot, reader, &record);
+  DecodeRest(slot, reader, gated, &record);
   return record;
 }
 
@@ -105,14 +119,22 @@ Result<Slots> ReadSlots(const std::string& path) {
           DecodeSlot(bytes.substr(i * kSlotDistance, kSlotBytes), &slots.newest_version);
     }
   }
+  if (slots.newest_version != 0) {
+    return Status::Usage(
+        "the guard file " + path + " has format version " + std::to_string(slots.newest_version) +
+        ", and this program knows versions up to " + std::to_string(kGatedGuardVersion) +
+        ". Start the newer program that wrote it.");
+  }
+  for (const std::optional<GuardRecord>& record : slots.records) {
+    const Status spoken =
+        record && record->copy ? CheckSpoken(record->copy->lifecycle) : Status::Ok();
+    if (!spoken.ok()) {
+      return Status::Usage("the ledger beside the guard file " + path + " is not usable: " +
+                           spoken.message() + ". Start the newer program that wrote it.");
+    }
+  }
   if (slots.records[0].has_value() || slots.records[1].has_value()) {
     return slots;
-  }
-  if (slots.newest_version > kVersion) {
-    return Status::Usage("the guard file " + path + " has format version " +
-                         std::to_string(slots.newest_version) +
-                         ", and this program knows versions up to " + std::to_string(kVersion) +
-                         ". Start the newer program that wrote it.");
   }
   return Status::Integrity(
       "the guard file " + path +

@@ -13,7 +13,10 @@
 // With the rest, the guard has a second copy of the ledger's head (salvage.h says when that counts).
 // Older programs write zeros there, and don't read it.
 //
-// A newer version must keep the magic and the version in place and end its 512 bytes with such a
+// Version 2 stands beside a head of version 4: the lifecycle (schema.h) follows the rest of the head,
+// before its checksum. It keeps an older program out even if the ledger's head is damaged.
+//
+// A version above 1 must keep the magic and the version in place and end its 512 bytes with such a
 // checksum, so that a flipped bit is not taken for a newer version.
 //
 // A write never goes to the slot that holds the newest record known to be durable. So the last

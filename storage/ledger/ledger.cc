@@ -132,6 +132,8 @@ Ledger::~Ledger() = default;
 
 const replica::LedgerHead& Ledger::head() const { return impl_->record.head; }
 
+ClusterVersion Ledger::version() const { return impl_->record.lifecycle.version; }
+const Hash& Ledger::era() const { return impl_->record.lifecycle.era; }
 const Hash& Ledger::tip_hash() const { return impl_->record.tip_hash; }
 
 std::uint64_t Ledger::commits() const { return impl_->record.commits; }

@@ -28,6 +28,7 @@
 
 #include "common/block.h"
 #include "common/status.h"
+#include "common/version.h"
 #include "replica/effects.h"
 
 namespace rocksdb {
@@ -52,6 +53,7 @@ class Ledger {
     /// Called when a commit meets damage; the next start salvages. Must not return: the process is
     /// stopped if it does. Null: StopNow.
     std::function<void(const Status&)> on_damage = {};
+    Hash era = {};  ///< Of a ledger that Open creates. An existing ledger keeps its own.
   };
   /// Opens `directory`/ledger and `directory`/guard. Creates them (with `genesis` at slot 0) if the
   /// directory holds neither. With read_only, `genesis` may be null: then any genesis block is
@@ -75,6 +77,10 @@ class Ledger {
   /// The head as last committed.
   [[nodiscard]] const replica::LedgerHead& head() const;
   [[nodiscard]] const Hash& tip_hash() const;
+  /// The greatest cluster version that a block of this ledger has ever needed, decided or not.
+  [[nodiscard]] ClusterVersion version() const;
+  /// The hash of the block of the last restore or recovery; zeros: there was none.
+  [[nodiscard]] const Hash& era() const;
   /// The number of commits over all incarnations of the directory, including its creation. Those that
   /// only fill holes do not count.
   [[nodiscard]] std::uint64_t commits() const;
@@ -101,6 +107,10 @@ class Ledger {
   /// process ends. A crash in between leaves a ledger that is judged as belonging to another
   /// incarnation.
   void BeginAnew(Incarnation incarnation);
+
+  /// Records the era. It is durable on return; on any error the process ends. Like a repair, this does
+  /// not count as a commit.
+  void SetEra(const Hash& era);
 
   /// The block at the slot, decoded and verified. NotFound above the tip; Integrity (naming slot
   /// and file) if the block is missing, does not verify or belongs to another slot; Other if the

@@ -130,11 +130,17 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
   if (!written.ok()) {
     StopCommit(written);
   }
-  if (next.commits == record.commits) {
+  const bool new_lifecycle = next.lifecycle != record.lifecycle;
+  if (next.commits == record.commits && !new_lifecycle) {
     return;  // The guard knows this head.
   }
-  if (Status status = guard->Write({next.commits, next.head, next}, sync_guard); !status.ok()) {
-    Stop(status.message(), false);
+  // A new lifecycle goes into both records of the guard, so that neither admits an older program.
+  for (int left = new_lifecycle ? 2 : 1; left > 0; --left) {
+    const Status status =
+        guard->Write({next.commits, next.head, next}, sync_guard || new_lifecycle);
+    if (!status.ok()) {
+      Stop(status.message(), false);
+    }
   }
   record = next;
 }
@@ -197,6 +203,7 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
   next.commits += replica::CountsAsCommit(write, next.head) ? 1 : 0;
   next.head = write.head;
   next.tip_hash = impl_->TipHashAfter(write);
+  next.lifecycle.version = replica::HeadVersionAfter(write, next.lifecycle.version);
   rocksdb::WriteBatch& batch = impl_->kept_batch;
   batch.Clear();
   for (Slot slot = write.head.tip + 1; slot <= head().tip; ++slot) {
@@ -214,6 +221,13 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
   impl_->CommitOrStop(&batch, next, write.promise);
   const std::lock_guard<std::mutex> lock(impl_->holes_mutex);
   impl_->holes = std::move(left);
+}
+
+void Ledger::SetEra(const Hash& era) {
+  HeadRecord next = impl_->record;
+  next.lifecycle.era = era;
+  rocksdb::WriteBatch batch;
+  impl_->CommitOrStop(&batch, next, true);
 }
 
 void Ledger::BeginAnew(Incarnation incarnation) {

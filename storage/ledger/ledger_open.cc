@@ -177,6 +177,7 @@ Status Ledger::Impl::FinishCreation(const BlockPtr& genesis, const Options& opti
   first.incarnation = options.incarnation;
   first.commits = 1;
   first.tip_hash = genesis->hash;
+  first.lifecycle.era = options.era;
   CommitOrStop(&batch, first, true);
   return SyncDirectory(directory);
 }

@@ -65,20 +65,24 @@ std::string_view HeadKey() { return "h"; }
 
 std::string EncodeHead(const HeadRecord& record) {
   Writer writer;
-  writer.U8(kHeadVersion).Digest(record.genesis);
+  writer.U8(record.lifecycle.gated() ? kGatedHeadVersion : kHeadVersion).Digest(record.genesis);
   writer.U32(record.node).U64(record.incarnation).U64(record.commits);
   WriteRegisters(writer, record.head);
-  writer.Digest(record.tip_hash).Raw(Checksum(writer.bytes()));
+  writer.Digest(record.tip_hash);
+  if (record.lifecycle.gated()) {
+    WriteLifecycle(writer, record.lifecycle);
+  }
+  writer.Raw(Checksum(writer.bytes()));
   return writer.Take();
 }
 
 Result<HeadRecord> DecodeHead(std::string_view bytes) {
-  if (Status checked = CheckRecord("head record", bytes, kOldestHeadVersion, kHeadVersion);
+  if (Status checked = CheckRecord("head record", bytes, kOldestHeadVersion, kGatedHeadVersion);
       !checked.ok()) {
     return checked;
   }
   Reader reader(bytes);
-  reader.U8();
+  const std::uint8_t format = reader.U8();
   HeadRecord record;
   record.genesis = reader.Digest();
   record.node = reader.U32();
@@ -86,6 +90,12 @@ Result<HeadRecord> DecodeHead(std::string_view bytes) {
   record.commits = reader.U64();
   record.head = ReadRegisters(reader);
   record.tip_hash = reader.Digest();
+  if (format == kGatedHeadVersion) {
+    record.lifecycle = ReadLifecycle(reader);
+  }
+  if (Status spoken = CheckSpoken(record.lifecycle); reader.ok() && !spoken.ok()) {
+    return spoken;
+  }
   reader.Raw(kChecksumBytes);
   if (!reader.AtEnd()) {
     return Status::Integrity("the head record has not the length of one");
@@ -182,6 +192,29 @@ replica::LedgerHead ReadRegisters(Reader& reader) {
   head.tip = reader.U64();
   head.decided = reader.U64();
   return head;
+}
+
+void WriteLifecycle(Writer& writer, const Lifecycle& lifecycle) {
+  writer.U32(lifecycle.version).U64(lifecycle.base).Digest(lifecycle.digest);
+  writer.Digest(lifecycle.era).U64(lifecycle.erased);
+}
+
+Lifecycle ReadLifecycle(Reader& reader) {
+  Lifecycle lifecycle;
+  lifecycle.version = reader.U32();
+  lifecycle.base = reader.U64();
+  lifecycle.digest = reader.Digest();
+  lifecycle.era = reader.Digest();
+  lifecycle.erased = reader.U64();
+  return lifecycle;
+}
+
+Status CheckSpoken(const Lifecycle& lifecycle) {
+  return lifecycle.version <= kNewestVersion
+             ? Status::Ok()
+             : Status::Usage(
+                   "it has blocks of cluster version " + std::to_string(lifecycle.version) +
+                   ", and this program runs versions up to " + std::to_string(kNewestVersion));
 }
 
 std::string Checksum(std::string_view bytes) {

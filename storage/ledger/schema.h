@@ -11,6 +11,8 @@
 //
 //   head     u8 version=3 | 32 genesis hash | u32 node | u64 incarnation | u64 commits |
 //            registers | 32 hash of the tip | 8 checksum
+//            u8 version=4 | the same fields | lifecycle | 8 checksum
+//   lifecycle  u32 greatest cluster version seen | u64 base | 32 digest | 32 era | u64 erased
 //   holes    u8 version=1 | u32 count | count times: u64 first | u64 last | 32 hash of the last
 //            | 8 checksum
 //   registers  promised | accepted | u64 tip | u64 decided
@@ -21,6 +23,10 @@
 // The head's key sorts behind all blocks. So a table of newly written blocks, which spans from its
 // first block to the head, overlaps only the last of the older tables, and compaction never
 // rewrites old blocks.
+//
+// A head has version 3 as long as its lifecycle has the default values. The batch that first writes a
+// block of a later cluster version, decided or not, also writes version 4, which older programs refuse.
+// So no program reads a block that it does not know and takes it for damage.
 //
 // The head names the hash of the tip and the node that owns the ledger. So all undecided blocks can
 // be verified from the head down, and a ledger that was copied from another node is detected.
@@ -33,6 +39,7 @@
 #include "common/block.h"
 #include "common/coding.h"
 #include "common/status.h"
+#include "common/version.h"
 #include "replica/effects.h"
 
 namespace cairn::storage {
@@ -42,9 +49,24 @@ inline constexpr std::uint8_t kPlaceVersion = 2;
 /// Version 2 was the same, but no block stood in a file of its own: a program that knows only that
 /// version must not take such a ledger for a damaged one.
 inline constexpr std::uint8_t kHeadVersion = 3;
+inline constexpr std::uint8_t kGatedHeadVersion = 4;
 inline constexpr std::uint8_t kOldestHeadVersion = 2;
 inline constexpr std::uint8_t kHolesVersion = 1;
 inline constexpr std::size_t kChecksumBytes = 8;
+
+/// The fields that head version 4 adds.
+struct Lifecycle {
+  /// The greatest cluster version that a block of this ledger has ever needed. It never falls.
+  ClusterVersion version = kFirstVersion;
+  Slot base = 0;  ///< For pruning: the slot of the checkpoint on which the blocks stand. Always 0.
+  Hash digest = {};  ///< Of that checkpoint.
+  Hash era = {};  ///< The hash of the block of the last restore or recovery; zeros: there was none.
+  Slot erased = 0;  ///< For redaction: values are erased up to this slot. Always 0.
+
+  /// Whether a program of cluster version 1 must keep out.
+  [[nodiscard]] bool gated() const { return *this != Lifecycle{}; }
+  friend bool operator==(const Lifecycle&, const Lifecycle&) = default;
+};
 
 /// Everything that the ledger remembers besides the blocks. It is part of every batch.
 struct HeadRecord {
@@ -54,6 +76,7 @@ struct HeadRecord {
   std::uint64_t commits = 0;  ///< The number of batches so far, including the creation.
   replica::LedgerHead head;
   Hash tip_hash;
+  Lifecycle lifecycle = {};
 
   friend bool operator==(const HeadRecord&, const HeadRecord&) = default;
 };
@@ -66,7 +89,7 @@ struct HeadRecord {
 
 [[nodiscard]] std::string EncodeHead(const HeadRecord& record);
 /// Errors don't name a path. Integrity, "its checksum does not fit"; Usage, naming both versions,
-/// if the checksum fits and the version is not this program's.
+/// if the checksum fits and the format or the cluster version is not this program's.
 [[nodiscard]] Result<HeadRecord> DecodeHead(std::string_view bytes);
 
 [[nodiscard]] std::string EncodeHoles(const std::vector<replica::Hole>& holes);
@@ -92,6 +115,10 @@ struct HeaderFacts {
 /// Shared with the guard, which stores the same registers.
 void WriteRegisters(Writer& writer, const replica::LedgerHead& head);
 [[nodiscard]] replica::LedgerHead ReadRegisters(Reader& reader);
+void WriteLifecycle(Writer& writer, const Lifecycle& lifecycle);
+[[nodiscard]] Lifecycle ReadLifecycle(Reader& reader);
+/// Usage, naming both versions, if this program does not speak the cluster version.
+[[nodiscard]] Status CheckSpoken(const Lifecycle& lifecycle);
 [[nodiscard]] std::string Checksum(std::string_view bytes);
 
 /// "commit 12, promised 3.1, accepted 3.1, tip 7, decided 6".

@@ -44,7 +44,9 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .behind_blocks = from.behind_blocks(),
           .signer_key = {CheckedHashOrNone(from.key(), check).value_or(Hash{}).bytes},
           .watched = from.watched(),
-          .forked = from.forked()};
+          .forked = from.forked(),
+          .speaks = std::max(from.speaks(), kFirstVersion),
+          .version = std::max(from.version(), kFirstVersion)};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

@@ -46,6 +46,8 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   }
   to->set_watched(from.watched);
   to->set_forked(from.forked);
+  to->set_speaks(from.speaks);
+  to->set_version(from.version);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {
