@@ -37,6 +37,7 @@ LAYERS = {
     "src/chain": 2,
     "src/kv": 2,
     "src/ops": 2,
+    "src/backup": 3,
     "src/replica": 3,
     "src/config": 3,
     "src/codec": 3,
@@ -60,7 +61,7 @@ LAYERS = {
     "src/cli": 11,
 }
 
-PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/replica")
+PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/backup", "src/replica")
 # How a process ends is told to a person, by common alone.
 IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(
@@ -73,7 +74,7 @@ IMPURE_HEADERS = re.compile(
 # A place is a folder or a file; the predicate for codec files is in allowed_at.
 PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
-    ("xxHash", re.compile(r"xxhash\.h"), ("storage",), 1),
+    ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/backup"), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/codec", "src/net", "src/door/etcd"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/keys", "src/chain", "src/net/wire/curve.cc"), None),

@@ -88,6 +88,21 @@ struct ReceiptCall {
   ClientId client = 0;      ///< The session of the caller, and
   Sequence sequence = 0;    ///< the request in it; 0: none.
   bool hash_only = false;   ///< Leave the value out.
+  /// To refresh a receipt: the encoded header of its block. The reply proves only this block, for which
+  /// the node needs nothing but its history. An older node sends the whole receipt.
+  std::string header = {};
+};
+
+/// One step of a backup. The reply is a BackupPart.
+struct BackupCall {
+  enum class Step : std::uint8_t {
+    kBlocks = 0,  ///< The decided blocks first..last; at least the first one.
+    kHeads = 1,  ///< The kept heads (replica/heads.h) of the sizes first..last, the smallest first.
+    kDone = 2,   ///< A backup up to the slot `last` is complete. The node notes the time.
+  };
+  Step step = Step::kBlocks;
+  Slot first = 0;
+  Slot last = 0;
 };
 
 /// What happened at this node? A client that asks again within two seconds or so misses nothing.
@@ -99,8 +114,9 @@ struct TraceCall {
   Micros within = 0;  ///< If the node is in another life now: how far back to begin.
 };
 
-using CallBody = std::variant<Hello, Write, Read, StaleRead, RangeCall, LeaseCall, StatusCall,
-                              ChainCall, FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall>;
+using CallBody =
+    std::variant<Hello, Write, Read, StaleRead, RangeCall, LeaseCall, StatusCall, ChainCall,
+                 FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall, BackupCall>;
 struct ClientCall {
   std::uint64_t id = 0;
   CallBody body;
@@ -129,6 +145,12 @@ struct ProofFile {
   std::string text;
 };
 
+/// Blocks in their encoded form, or notes of heads: each one as u32 length and bytes. The client verifies
+/// them. If they end early, it asks again for the rest.
+struct BackupPart {
+  std::string items;
+};
+
 struct TracePart {
   std::uint64_t life = 0;
   std::uint64_t last = 0;  ///< All wanted events up to this one have been sent.
@@ -141,7 +163,7 @@ inline constexpr std::size_t kMostTraceEvents = 50;
 
 /// Writes, reads and all errors are answered with an Answer.
 using ReplyBody = std::variant<Welcome, Answer, StatusReport, ChainPart, RangePart, FaultDone,
-                               TracePart, ProofFile>;
+                               TracePart, ProofFile, BackupPart>;
 struct ClientReply {
   /// The call's id. 0: the call could not be accepted, and the Answer says why.
   std::uint64_t id = 0;

@@ -87,6 +87,7 @@ class Judge {
                      call.view == View::kVersions ? KeyAfter(call.from) : call.to);
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
+  Status operator()(const BackupCall& /*call*/) const { return NeedAllKeys("a backup"); }
   /// A head tells only how much there is.
   Status operator()(const HeadCall& call) const {
     return call.recover ? NeedAdmin("a recovery of the keys") : Status::Ok();

@@ -68,5 +68,8 @@ struct StatusReport {
   std::optional<Hash> formed;      ///< Hash of block 1, once it is known as decided.
   std::string cluster_key;         ///< Who has it can check proofs; empty: nobody signs yet.
   Signers signers;                 ///< Who signs heads of the history now.
+  /// Seconds since the last backup that the node was told of, or else since the cluster formed.
+  std::optional<std::uint64_t> backup_age;
+  Slot backup_slot = 0;  ///< The last slot of that backup; 0: there was none.
 };
 }  // namespace cairn::api

@@ -2,6 +2,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "chain/block_format.h"
 #include "codec/client_codec.h"
 #include "codec/sender.h"
 #include "codec/shared_codec.h"
@@ -73,12 +74,23 @@ api::TraceCall Take(const wire::TraceCall& from, FieldCheck& check) {
 }
 
 api::ReceiptCall Take(wire::ReceiptCall* from, FieldCheck& check) {
+  check.Require(from->header().empty() || from->header().size() == chain::kHeaderBytes,
+                "it names a block by something that is no header");
   return {.slot = CheckedSlot(from->slot(), check),
           .index = from->index(),
           .key = from->key().empty() ? std::string() : CheckedKey(from->mutable_key(), check),
           .client = from->client(),
           .sequence = from->sequence(),
-          .hash_only = from->hash_only()};
+          .hash_only = from->hash_only(),
+          .header = std::move(*from->mutable_header())};
+}
+
+api::BackupCall Take(const wire::BackupCall& from, FieldCheck& check) {
+  check.Require(wire::BackupCall::Step_IsValid(from.step()),
+                "it asks for what this version does not know");
+  return {.step = static_cast<api::BackupCall::Step>(from.step()),
+          .first = CheckedSlot(from.first(), check),
+          .last = CheckedSlot(from.last(), check)};
 }
 
 /// The bound of a range: a key, or the first possible key after one.
@@ -140,6 +152,8 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
       return api::CallBody(api::HeadCall{CheckedSlot(call.head().slot(), check),
                                          CheckedSlot(call.head().older(), check),
                                          call.head().recover()});
+    case wire::Call::kBackup:
+      return api::CallBody(Take(call.backup(), check));
     case wire::Call::kReceipt:
       return api::CallBody(Take(call.mutable_receipt(), check));
     case wire::Call::BODY_NOT_SET:
@@ -204,6 +218,10 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
     report.notes.push_back(CheckedText(&note, check));
   }
   report.formed = CheckedHashOrNone(from->formed(), check);
+  if (from->backup_age() > 0) {
+    report.backup_age = from->backup_age() - 1;
+  }
+  report.backup_slot = CheckedSlot(from->backup_slot(), check);
   report.cluster_key = CheckedText(from->mutable_cluster_key(), check);
   if (!from->signers().empty()) {
     const Result<SignerList> signers = DecodeSigners(from->signers());
@@ -312,6 +330,8 @@ api::ReplyBody TakeBody(wire::Reply& reply, FieldCheck& check) {
       return api::FaultDone{CheckedText(reply.mutable_fault()->mutable_words(), check)};
     case wire::Reply::kTrace:
       return Take(reply.trace(), check);
+    case wire::Reply::kBackup:
+      return api::BackupPart{std::move(*reply.mutable_backup()->mutable_items())};
     case wire::Reply::kProof:
       return api::ProofFile{std::move(*reply.mutable_proof()->mutable_text())};
     case wire::Reply::BODY_NOT_SET:

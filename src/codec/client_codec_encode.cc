@@ -104,6 +104,14 @@ void Put(const api::ReceiptCall& from, wire::Call& call) {
   to->set_client(from.client);
   to->set_sequence(from.sequence);
   to->set_hash_only(from.hash_only);
+  to->set_header(from.header);
+}
+
+void Put(const api::BackupCall& from, wire::Call& call) {
+  wire::BackupCall* to = call.mutable_backup();
+  to->set_step(static_cast<wire::BackupCall::Step>(from.step));
+  to->set_first(from.first);
+  to->set_last(from.last);
 }
 
 void Put(const api::Welcome& from, wire::Reply& reply, BlockLoan& /*loan*/) {
@@ -162,6 +170,8 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   if (from.formed) {
     to->set_formed(ToBytes(*from.formed));
   }
+  to->set_backup_age(from.backup_age ? *from.backup_age + 1 : 0);
+  to->set_backup_slot(from.backup_slot);
   to->set_cluster_key(from.cluster_key);
   if (!from.signers.empty()) {
     to->set_signers(EncodeSigners(0, from.signers));
@@ -207,6 +217,10 @@ void Put(const api::FaultDone& from, wire::Reply& reply, BlockLoan& /*loan*/) {
 
 void Put(const api::ProofFile& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   reply.mutable_proof()->set_text(from.text);
+}
+
+void Put(const api::BackupPart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
+  reply.mutable_backup()->set_items(from.items);
 }
 
 void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {

@@ -147,6 +147,8 @@ template <typename Verb>
     return kSmall + verb.request.key.size() + verb.request.value.size();
   } else if constexpr (requires { verb.answer; }) {
     return LoadOf(verb.answer);
+  } else if constexpr (requires { verb.items; }) {
+    return kSmall + verb.items.size();
   } else if constexpr (requires { verb.text; }) {
     return kSmall + verb.text.size();
   } else if constexpr (requires { verb.key; }) {

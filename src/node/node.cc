@@ -237,6 +237,7 @@ Result<std::string> Node::DoFault(const api::FaultCall& call) {
 api::StatusReport Node::Report() const {
   api::StatusReport report;
   report.replica = replica_.Report();
+  service_.backups().Describe(&report);
   report.incarnation = memory_->directory.identity().incarnation;
   report.formed = formed_;
   report.cluster_key = replica_.heads().origin();
@@ -516,6 +517,8 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kSentToClients, with_clients.sent);
   set(Figure::kPeerConnections, with_peers.connections);
   set(Figure::kClientConnections, with_clients.connections);
+  set(Figure::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
+  set(Figure::kBackupSlot, report.backup_slot);
   set(Figure::kDenied, service_.denied());
   set(Figure::kDroppedFromPeers, peers_->dropped());
   set(Figure::kDroppedFromClients, door_->dropped());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chain/block_format.h"
+#include "common/coding.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
@@ -199,6 +200,40 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
     blocks.push_back(std::move(first).value());
   }
   return blocks;
+}
+
+Result<std::string> Ledger::ReadEncoded(Slot from, Slot to, std::size_t max_blocks,
+                                        std::size_t max_bytes) const {
+  to = std::min({to, head().tip, from + max_blocks - 1});
+  Writer blocks;
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  const std::unique_ptr<rocksdb::Iterator> at(impl_->db->NewIterator(options));
+  at->Seek(BlockKey(from));
+  for (Slot slot = from; slot <= to; ++slot, at->Next()) {
+    if (!at->Valid() || at->key() != BlockKey(slot) || HoleAt(impl_->holes, slot) != nullptr) {
+      break;
+    }
+    const std::string_view record = at->value().ToStringView();
+    if (slot > from && blocks.bytes().size() + LargeBlocks::LengthOf(record) > max_bytes) {
+      break;
+    }
+    if (record.starts_with(static_cast<char>(kBlockRecordVersion))) {
+      blocks.String(record.substr(1));
+    } else if (const Result<BlockPtr> block = impl_->Decode(slot, record); block.ok()) {
+      blocks.String(block.value()->encoded);  // Its file has no checksum.
+    } else {
+      break;
+    }
+  }
+  if (blocks.bytes().empty()) {
+    const Result<BlockPtr> first = Read(from);  // Read returns the error.
+    if (!first.ok()) {
+      return first.status();
+    }
+    blocks.String(first.value()->encoded);
+  }
+  return blocks.Take();
 }
 
 Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size_t max_blocks,

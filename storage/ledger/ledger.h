@@ -125,6 +125,11 @@ class Ledger {
       Slot from, Slot to, std::size_t max_blocks, std::size_t max_bytes,
       std::vector<std::shared_ptr<Block>>* spares = nullptr) const;
 
+  /// Like ReadRange, for a reader that verifies the blocks itself: each one as u32 length and its encoded
+  /// form. A block in the database is checked by RocksDB's checksum only, and is not decoded.
+  [[nodiscard]] Result<std::string> ReadEncoded(Slot from, Slot to, std::size_t max_blocks,
+                                                std::size_t max_bytes) const;
+
   /// Like ReadRange, but keeps the upper end of the range if not all of it fits or can be read: a peer
   /// fills a hole from the top down. The errors are those of the block at `to`.
   [[nodiscard]] Result<std::vector<BlockPtr>> ReadUpperEnd(Slot from, Slot to,

@@ -145,8 +145,9 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
+            api::BackupCall{api::BackupCall::Step::kHeads, AnySlot(), AnySlot()},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
-            api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true}};
+            api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
   }
 
   /// One reply of every type to a client.
@@ -177,6 +178,8 @@ class RandomMessages {
     report.longest_turn = Wide();
     report.notes = {Bytes(40), Bytes(20)};
     report.formed = AnyHash();
+    report.backup_age = AnySlot();
+    report.backup_slot = AnySlot();
     report.cluster_key = Bytes(70);
     report.signers = {{1, {Wide(), {AnyHash().bytes}}}, {3, {Wide(), {AnyHash().bytes}}}};
     return {
@@ -185,6 +188,7 @@ class RandomMessages {
         report,
         api::ChainPart{Chain(4), AnySlot(), AnySlot()},
         api::FaultDone{Bytes(40)},
+        api::BackupPart{Bytes(300)},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
                        std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent())},
         api::RangePart{{{Bytes(10), Bytes(50), AnySlot(), Wide(), Wide(), Wide(), Wide(), Wide()},
@@ -365,16 +369,18 @@ inline auto Fields(const api::StatusReport& m) {
   }
   return std::make_tuple(r.node, r.role, r.ballot, r.promised, r.accepted, r.decided, r.applied,
                          r.tip, r.tip_hash, r.leader, r.quorum, r.heard, r.missing, r.words,
-                         m.incarnation, links, m.dropped, m.verified, m.notes, m.formed,
-                         m.cluster_key, m.signers);
+                         m.backup_age, m.backup_slot, m.incarnation, links, m.dropped, m.verified,
+                         m.notes, m.formed, m.cluster_key, m.signers);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
 }
 inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older, m.recover); }
 inline auto Fields(const api::ReceiptCall& m) {
-  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only);
+  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header);
 }
+inline auto Fields(const api::BackupCall& m) { return std::tie(m.step, m.first, m.last); }
+inline auto Fields(const api::BackupPart& m) { return std::tie(m.items); }
 inline auto Fields(const api::ProofFile& m) { return std::tie(m.text); }
 inline auto Fields(const api::FaultDone& m) { return std::tie(m.words); }
 inline auto Fields(const api::TraceEvent& m) {

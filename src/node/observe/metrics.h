@@ -47,6 +47,8 @@ enum class Figure : std::uint8_t {
   kDiskFree,
   kDiskFull,
   kProofsLost,
+  kBackupAge,
+  kBackupSlot,
   kScrubPasses,
   kScrubVerified,
   kScrubBlocks,

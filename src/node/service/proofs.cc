@@ -160,6 +160,14 @@ Result<std::string> Proofs::Prove(const api::HeadCall& call, const api::Caller* 
 
 Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const api::Caller* caller) {
   const Result<chain::Archive> archive = ReadArchive();
+  if (archive.ok() && !call.header.empty()) {
+    chain::Proof block;
+    block.header = call.header;
+    block.slot = call.slot;
+    const Result<chain::Proof> proof =
+        chain::Refresh(archive.value(), std::move(block), replica_->heads().newest().note);
+    return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+  }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();

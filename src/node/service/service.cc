@@ -60,6 +60,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
           },
           [replica] { return replica->Learns(); }),
       proofs_(door, replica, durable),
+      backups_(replica, durable),
       next_token_(system::RandomBits()) {}
 
 void Service::TakeCallsWhilePaused(int most) {
@@ -214,6 +215,20 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
   return kMaxRangeBytes;
 }
 
+std::size_t Service::ServeBackup(door::InboundCall& call) {
+  // While the store changes, a backup gets the same small share of the time as a long range.
+  const Micros now = system::MonotonicNow();
+  if (ranges_.Postpone(call, now)) {
+    return 0;
+  }
+  const Micros began = system::ThreadTime();
+  Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body));
+  door_->Reply(call.address,
+               part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status()));
+  ranges_.Took(system::ThreadTime() - began, machine().applied(), now);
+  return kMaxCatchUpBytes;
+}
+
 std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
   return std::visit(
       [&](auto& body) -> std::size_t {
@@ -234,6 +249,8 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
           return reserved;
         } else if constexpr (std::is_same_v<Body, api::ReceiptCall>) {
           return proofs_.BeginReceipt(call, system::MonotonicNow());
+        } else if constexpr (std::is_same_v<Body, api::BackupCall>) {
+          return ServeBackup(call);
         } else if constexpr (std::is_same_v<Body, api::RangeCall>) {
           return ServeRange(call, time_is_up);
         } else {

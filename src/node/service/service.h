@@ -13,6 +13,7 @@
 #include "node/durable_state.h"
 #include "node/observe/metrics.h"
 #include "node/service/access.h"
+#include "node/service/backups.h"
 #include "node/service/held_writes.h"
 #include "node/service/past.h"
 #include "node/service/proofs.h"
@@ -62,6 +63,7 @@ class Service {
   [[nodiscard]] Slot watches_behind() const { return past_.behind(); }
   /// Calls that the key of their client does not allow.
   [[nodiscard]] std::uint64_t denied() const { return access_.denied(); }
+  [[nodiscard]] const Backups& backups() const { return backups_; }
 
  private:
   struct Open {
@@ -78,6 +80,7 @@ class Service {
   /// Reserves room for the answer.
   void BeginRead(door::InboundCall& call);
   std::size_t ServeOwed(door::InboundCall& call, const Past::TimeIsUp& time_is_up);
+  std::size_t ServeBackup(door::InboundCall& call);
   std::size_t ServeRange(door::InboundCall& call, const Past::TimeIsUp& time_is_up);
   [[nodiscard]] api::ReplyBody Serve(const api::Hello& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::StaleRead& call) const;
@@ -106,6 +109,7 @@ class Service {
   Snapshots snapshots_;
   Past past_;
   Proofs proofs_;
+  Backups backups_;
   replica::Token next_token_;
   SmallShare ahead_;
 };

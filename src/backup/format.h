@@ -1,0 +1,75 @@
+#pragma once
+// A backup file holds the blocks first..last of a chain, and a signed head that vouches for them.
+// A full backup begins at slot 0; an incremental one begins behind the file before it.
+//
+//   file    "cairnbak" | u8 version=1 | frames
+//   frame   u8 kind | u32 length | bytes | u64 XXH3 of these three, with the seed version - 1
+//
+//   1 start   string name | 32 hash of block 1 | u64 first slot | 32 its parent | u64 last slot
+//   2         reserved for a piece of a checkpoint
+//   3 block   as the chain encodes it (chain/block_format.h)
+//   4 head    a kept head (replica/heads.h), right behind its newest block, or before the first block
+//   5 proof   of a head whose newest block is the last one (chain/proof.h)
+//   6 end     u64 number of frames before it
+//
+// All versions keep the form of a frame. So the seed tells a newer file from a changed version byte.
+// docs/internals/backup-format.md has the rules.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+#include "common/types.h"
+
+namespace cairn::backup {
+
+inline constexpr std::string_view kMagic = "cairnbak";
+inline constexpr std::uint8_t kFileVersion = 1;
+
+enum class FrameKind : std::uint8_t { kStart = 1, kBlock = 3, kHead = 4, kProof = 5, kEnd = 6 };
+/// Bytes of a frame before its content, and behind it.
+inline constexpr std::size_t kFrameFrontBytes = 5;
+inline constexpr std::size_t kFrameBackBytes = 8;
+
+/// What a file says of itself in its first frame.
+struct Start {
+  std::string name = {};  ///< Of the cluster.
+  Hash formed = {};       ///< Hash of block 1.
+  Slot first = 0;
+  Hash parent = {};  ///< Hash of the block before `first`; zero in a full backup.
+  Slot last = 0;     ///< `first` - 1 if an incremental backup found no new block.
+
+  friend bool operator==(const Start&, const Start&) = default;
+};
+
+/// A head that leads verifiers from one list of signers to the next.
+struct KeptHead {
+  Slot size = 0;  ///< It covers the blocks below this slot.
+  std::string note = {};
+
+  friend bool operator==(const KeptHead&, const KeptHead&) = default;
+};
+
+/// Takes the next bytes of a file.
+using Sink = std::function<Status(std::string_view bytes)>;
+
+/// The bytes of one file.
+struct Source {
+  std::string name = {};  ///< For messages.
+  /// Fills the front of the buffer and returns the number of bytes; 0: the file has ended.
+  std::function<Result<std::size_t>(std::span<char> buffer)> read = {};
+};
+/// A source of bytes in memory.
+[[nodiscard]] Source SourceOf(std::string name, std::string bytes);
+
+[[nodiscard]] std::string EncodeStart(const Start& start);
+/// Integrity if the bytes are not what EncodeStart returns for a possible file.
+[[nodiscard]] Result<Start> DecodeStart(std::string_view bytes);
+/// `frame`: kind, length and content.
+[[nodiscard]] std::uint64_t FrameChecksum(std::string_view frame, std::uint8_t version);
+
+}  // namespace cairn::backup

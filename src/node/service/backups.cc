@@ -1,0 +1,111 @@
+#include "node/service/backups.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "common/coding.h"
+#include "common/limits.h"
+#include "storage/files/files.h"
+#include "system/clock.h"
+
+namespace cairn::node {
+namespace {
+
+constexpr std::size_t kBackupNoteBytes = 24;
+/// Small blocks cost a step of RocksDB each, whatever their bytes are.
+constexpr std::size_t kMostBackupBlocks = 1024;
+
+}  // namespace
+
+Backups::Backups(replica::Replica* replica, const DurableState* durable)
+    : replica_(replica), durable_(durable), path_(durable->directory.Sub("last-backup")) {
+  const Result<std::string> note = storage::ReadSmallFile(path_, kBackupNoteBytes);
+  Reader reader(note.ok() ? std::string_view(note.value()) : std::string_view());
+  const Slot slot = reader.U64();
+  const std::uint64_t seconds = reader.U64();
+  if (reader.U64() == ~(slot + seconds) && reader.AtEnd()) {
+    slot_ = slot;
+    since_ = seconds;
+  }
+}
+
+Result<api::BackupPart> Backups::Serve(const api::BackupCall& call) {
+  switch (call.step) {
+    case api::BackupCall::Step::kBlocks:
+      return Blocks(call.first, call.last);
+    case api::BackupCall::Step::kHeads:
+      return Heads(call.first, call.last);
+    case api::BackupCall::Step::kDone:
+      break;
+  }
+  return Note(call.last);
+}
+
+Result<api::BackupPart> Backups::Blocks(Slot first, Slot last) const {
+  if (first > last) {
+    return Status::Usage("the range of blocks ends before it begins");
+  }
+  // A replica that is ahead of its ledger may know another block as decided than the ledger has.
+  const paxos::Acceptor& acceptor = replica_->acceptor();
+  const Slot decided =
+      acceptor.changed() ? durable_->ledger->head().decided : acceptor.log().decided();
+  if (first > decided) {
+    return Status::Unavailable("this node has not reached slot " + std::to_string(first) +
+                               "; its newest is " + std::to_string(decided));
+  }
+  Result<std::string> blocks = durable_->ledger->ReadEncoded(first, std::min(last, decided),
+                                                             kMostBackupBlocks, kMaxCatchUpBytes);
+  if (!blocks.ok()) {
+    return Status::Unavailable(blocks.status().message());  // Damage starts the repair.
+  }
+  return api::BackupPart{std::move(blocks).value()};
+}
+
+Result<api::BackupPart> Backups::Heads(Slot first, Slot last) const {
+  if (replica_->heads().missing() != 0) {
+    return Status::Unavailable("this node lacks a block that names the keys of the members");
+  }
+  Writer notes;
+  for (const replica::HeadToKeep& head : replica_->heads().kept()) {
+    if (head.size >= first && head.size <= last && notes.bytes().size() < kMaxCatchUpBytes) {
+      notes.String(head.note);
+    }
+  }
+  return api::BackupPart{notes.Take()};
+}
+
+Result<api::BackupPart> Backups::Note(Slot last) {
+  if (last == 0) {
+    return Status::Usage("no backup ends at slot 0");
+  }
+  const std::uint64_t seconds = system::WallNow() / kSecond;
+  if (last == slot_ && since_ == seconds) {
+    return api::BackupPart{};
+  }
+  slot_ = last;
+  since_ = seconds;
+  const storage::FileDescriptor file(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  const Status written =
+      file.valid()
+          ? storage::WriteAt(file, path_,
+                             Writer().U64(last).U64(seconds).U64(~(last + seconds)).bytes(), 0)
+          : storage::SystemError("open", path_, errno);
+  return written.ok() ? Result<api::BackupPart>(api::BackupPart{}) : written;
+}
+
+void Backups::Describe(api::StatusReport* report) const {
+  if (!since_ && durable_->machine->applied() > 0) {
+    if (const Result<BlockPtr> formed = durable_->ledger->Read(1); formed.ok()) {
+      since_ = formed.value()->header.time / kSecond;
+    }
+  }
+  if (since_) {
+    report->backup_age = std::max(system::WallNow() / kSecond, *since_) - *since_;
+  }
+  report->backup_slot = slot_;
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,44 @@
+#pragma once
+// A node's part in a backup: it sends decided blocks and kept heads, and notes when a backup is complete.
+//
+// The client tells all nodes that it reaches, so the age of the last backup does not depend on the node
+// that served it. The note is the file `last-backup` in the data directory:
+//
+//   u64 last slot | u64 seconds since 1970 | u64 complement of their sum
+//
+// It is not synced. If it is lost or damaged, the node reports an older backup, never a newer one.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "api/call.h"
+#include "node/durable_state.h"
+#include "replica/replica.h"
+
+namespace cairn::node {
+
+class Backups {
+ public:
+  /// Owns none of the pointers.
+  Backups(replica::Replica* replica, const DurableState* durable);
+
+  /// Unavailable if this node lacks the first block; the client then asks again, or another node.
+  [[nodiscard]] Result<api::BackupPart> Serve(const api::BackupCall& call);
+  /// Sets the age and the slot of the last backup.
+  void Describe(api::StatusReport* report) const;
+
+ private:
+  [[nodiscard]] Result<api::BackupPart> Blocks(Slot first, Slot last) const;
+  [[nodiscard]] Result<api::BackupPart> Heads(Slot first, Slot last) const;
+  [[nodiscard]] Result<api::BackupPart> Note(Slot last);
+
+  replica::Replica* replica_;
+  const DurableState* durable_;
+  std::string path_;
+  Slot slot_ = 0;
+  /// Seconds since 1970: of the last backup, or else of block 1, once that has been read.
+  mutable std::optional<std::uint64_t> since_;
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,22 @@
+#pragma once
+// Backup files on a disk or on standard input, as sources for backup::SeriesReader.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "backup/format.h"
+#include "common/status.h"
+
+namespace cairn::offline {
+
+struct BackupFiles {
+  std::vector<backup::Source> sources = {};
+  std::uint64_t bytes = 0;  ///< Of all files, for a display of progress; 0: not known.
+};
+
+/// "-" is standard input. A file is open only while it is read. Usage if a file does not exist, is a
+/// directory or can't be read.
+[[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
+
+}  // namespace cairn::offline
