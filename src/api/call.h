@@ -12,6 +12,7 @@
 
 #include "api/answer.h"
 #include "api/lease.h"
+#include "api/manage.h"
 #include "api/range.h"
 #include "api/status_report.h"
 #include "api/trace.h"
@@ -116,7 +117,7 @@ struct TraceCall {
 
 using CallBody =
     std::variant<Hello, Write, Read, StaleRead, RangeCall, LeaseCall, StatusCall, ChainCall,
-                 FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall, BackupCall>;
+                 FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall, BackupCall, ManageCall>;
 struct ClientCall {
   std::uint64_t id = 0;
   CallBody body;

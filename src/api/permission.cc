@@ -100,6 +100,7 @@ class Judge {
     return call.renew ? NeedWriter("keeping a lease alive") : Status::Ok();
   }
   Status operator()(const FaultCall& /*call*/) const { return NeedAdmin("a fault"); }
+  Status operator()(const ManageCall& /*call*/) const { return NeedAdmin("managing the cluster"); }
   Status operator()(const ReloadCall& /*call*/) const { return NeedAdmin("a reload"); }
   Status operator()(const Write& call) const {
     const Request& request = call.request;

@@ -38,6 +38,8 @@ struct ReplicaStatus {
   ClusterVersion speaks = kFirstVersion;   ///< The greatest one that its program runs.
   /// The greatest one that all nodes run; 0 if it does not hear them all.
   ClusterVersion all_speak = 0;
+  bool leaving =
+      false;  ///< It is about to stop. Only its own doors learn this; others read `words`.
 };
 
 /// One waiting request, for printQueue.

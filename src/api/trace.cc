@@ -45,6 +45,7 @@ constexpr std::array<TraceRow, static_cast<std::size_t>(Verb::kLast) + 1> kRows 
     {Verb::kMoreBlocks, "more", kTraceBlocks, "ballot", "", "events"},
     {Verb::kMoreDisk, "more", kTraceDisk, "ballot", "", "events"},
     {Verb::kMoreHeartbeats, "more", kTraceHeartbeats, "ballot", "", "events"},
+    {Verb::kTakeOver, "TakeOver", kTracePeers, "ballot", "tip", ""},
 }};
 
 bool IsRange(const TraceEvent& event) { return event.first != 0 && event.first != event.slot; }

@@ -67,7 +67,9 @@ enum class TraceVerb : std::uint8_t {
   kMoreBlocks,
   kMoreDisk,
   kMoreHeartbeats,
-  kLast = kMoreHeartbeats,
+  // Messages that came with cluster version 2. An older client refuses these numbers.
+  kTakeOver,
+  kLast = kTakeOver,
 };
 
 struct TraceRow {

@@ -82,6 +82,8 @@ class Client {
   OperationResult GetEntry(const std::string& key, NodeId node);
   /// Asks how long a lease still lives, and may keep it alive. The value is as api/lease.h says.
   OperationResult AskLease(const api::LeaseCall& lease);
+  /// Has the leader bring about a state of the cluster. The result's value says what holds now.
+  OperationResult Manage(const api::ManageCall& call);
   /// A random id for a new lease.
   [[nodiscard]] api::LeaseId NewLeaseId() const { return api::LeaseIdFrom(environment_.random()); }
   /// Reads this node's own state, which may be old.

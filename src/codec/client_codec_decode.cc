@@ -138,6 +138,8 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
       return api::CallBody(api::LeaseCall{call.lease().id(), call.lease().renew()});
     case wire::Call::kRange:
       return api::CallBody(Take(call.mutable_range(), check));
+    case wire::Call::kManage:
+      return api::CallBody(CheckedManage(call.manage(), check));
     case wire::Call::kReload:
       return api::CallBody(api::ReloadCall{});
     case wire::Call::kStatus:

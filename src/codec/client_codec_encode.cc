@@ -68,6 +68,7 @@ void Put(const api::LeaseCall& from, wire::Call& call) {
   call.mutable_lease()->set_renew(from.renew);
 }
 void Put(const api::StatusCall& /*from*/, wire::Call& call) { call.mutable_status(); }
+void Put(const api::ManageCall& from, wire::Call& call) { Fill(from, call.mutable_manage()); }
 void Put(const api::ReloadCall& /*from*/, wire::Call& call) { call.mutable_reload(); }
 void Put(const api::ChainCall& from, wire::Call& call) {
   wire::ChainCall* to = call.mutable_chain();

@@ -335,6 +335,25 @@ Request CheckedRequest(wire::Request* from, FieldCheck& check) {
   return request;
 }
 
+void Fill(const api::ManageCall& from, wire::ManageCall* to) {
+  to->set_kind(static_cast<wire::ManageCall::Kind>(from.kind));
+  to->set_node(from.node);
+  to->set_version(from.version);
+  to->set_without(from.without);
+}
+
+api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
+  using Kind = api::ManageCall::Kind;
+  const bool is_known = from.kind() > 0 && from.kind() <= static_cast<int>(Kind::kLast);
+  check.Require(is_known, "it asks for what this version does not know");
+  check.Require(from.without() % 2 == 0 && from.without() >> (kMaxNodes + 1) == 0,
+                "it leaves out a node that no cluster can have");
+  return {.kind = is_known ? static_cast<Kind>(from.kind()) : Kind::kLead,
+          .node = CheckedNode(from.node(), check),
+          .version = from.version(),
+          .without = from.without()};
+}
+
 api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
   const int code = from->code();
   check.Require(code >= 0 && code <= static_cast<int>(Code::kLast),

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "api/answer.h"
+#include "api/manage.h"
 #include "codec/wire.h"
 #include "common/ballot.h"
 #include "common/block.h"
@@ -171,6 +172,7 @@ template <typename Verb>
 void Fill(const Ballot& from, wire::Ballot* to);
 void Fill(const Request& from, wire::Request* to);
 void Fill(const api::Answer& from, wire::Answer* to);
+void Fill(const api::ManageCall& from, wire::ManageCall* to);
 [[nodiscard]] std::string ToBytes(const Hash& hash);
 /// Empty if there is no author.
 [[nodiscard]] std::string ToBytes(const Author& author);
@@ -195,6 +197,7 @@ void Fill(const api::Answer& from, wire::Answer* to);
 [[nodiscard]] Request CheckedRequest(wire::Request* from, FieldCheck& check);
 /// Moves message and value out.
 [[nodiscard]] api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check);
+[[nodiscard]] api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check);
 /// As CheckedBlocks, for a field that must hold exactly one block. Null if it is refused.
 [[nodiscard]] BlockPtr CheckedOneBlock(const BlockLoan::Field& field, FieldCheck& check);
 /// Decodes and verifies blocks, each of which must follow the one before. Empty if one is refused.

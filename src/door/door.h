@@ -55,6 +55,8 @@ struct NodeFacts {
   NodeId leader = 0;       ///< 0: the node neither leads nor follows a leader.
   Revision revision = 0;   ///< Of the node's store.
   Revision compacted = 0;  ///< As in api::RangePart.
+  /// The node is about to stop: the door sends its clients elsewhere, and lets open calls end.
+  bool leaving = false;
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
@@ -107,6 +109,9 @@ class Door : public net::Port {
                    const std::function<bool()>& time_is_up) = 0;
   /// Whether Pay has work now.
   [[nodiscard]] virtual bool OwesNow() const = 0;
+
+  /// Once the node is leaving: whether clients still wait for responses that the door has not sent.
+  [[nodiscard]] virtual bool IsDraining() const { return false; }
 
   /// Calls that were invalid, or not meant for this node or its cluster.
   [[nodiscard]] virtual std::uint64_t dropped() const = 0;

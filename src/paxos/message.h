@@ -15,6 +15,7 @@
 //   Blocks    any -> node             decided blocks, in order
 //   Probe     leader -> follower      do you still follow me? (R9)
 //   ProbeAck  node -> leader          yes
+//   TakeOver  leader -> follower      stand for election now
 
 #include <cstdint>
 #include <vector>
@@ -47,6 +48,7 @@ struct Heartbeat {
   std::uint64_t forked = 0;
   ClusterVersion speaks = kFirstVersion;   ///< The greatest cluster version that the sender runs.
   ClusterVersion version = kFirstVersion;  ///< The cluster version that the sender has applied.
+  bool leaving = false;                    ///< The sender is about to stop.
 };
 
 struct Prepare {
@@ -121,6 +123,11 @@ struct Probe {
 struct ProbeAck {
   Ballot ballot;
   std::uint64_t number = 0;
+};
+
+struct TakeOver {
+  Ballot ballot;  ///< The leader's.
+  Slot tip = 0;   ///< Its newest slot, which is decided.
 };
 
 }  // namespace cairn::paxos

@@ -17,6 +17,8 @@ constexpr Micros kLeaseLook = kSecond / 10;
 constexpr std::size_t kMostEnded = 16'384;
 // The end of a lease scans the state for its keys. As bytes of a block: so a block has 256 at most.
 constexpr std::size_t kEndLoad = 4096;
+// Each turn looks at all open calls of admins.
+constexpr std::size_t kMostOfAdmins = 64;
 
 api::Answer AnswerOf(const Status& status) { return {status.code(), status.message(), 0, {}, 0}; }
 
@@ -42,6 +44,10 @@ void ClientRequests::FindReadPoint(Token token, const Author& author) {
 
 void ClientRequests::AskLease(Token token, const api::LeaseCall& lease, const Author& author) {
   Enqueue(token, Status::Ok(), {false, {.author = author}, core_.now, core_.now, 0, 0, lease});
+}
+
+void ClientRequests::Manage(Token token, const api::ManageCall& call, const Author& author) {
+  Enqueue(token, Status::Ok(), {false, {.author = author}, core_.now, core_.now, 0, 0, {}, call});
 }
 
 void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request) {
@@ -83,9 +89,11 @@ void ClientRequests::Forward(Token token) {
   if (known_leader_ != core_.options.self) {
     if (waiting.is_write) {
       core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
+    } else if (waiting.manage && core_.election.Last(known_leader_)->speaks < kSecondVersion) {
+      AnswerLocal(token, LeaderTooOld());
     } else {
       core_.SendEarly(known_leader_, ForwardRead{token, waiting.request.key, waiting.lease,
-                                                 waiting.request.author});
+                                                 waiting.request.author, waiting.manage});
     }
   } else if (!core_.leader) {
     Requeue({core_.options.self, token});  // this node stopped leading since the last tick
@@ -96,8 +104,15 @@ void ClientRequests::Forward(Token token) {
                 waiting.request.key,
                 core_.now,
                 waiting.lease,
-                waiting.request.author});
+                waiting.request.author,
+                waiting.manage});
   }
+}
+
+api::Answer ClientRequests::LeaderTooOld() const {
+  return AnswerOf(Status::Usage(
+      "the leader, node " + std::to_string(known_leader_) +
+      ", runs a program that is too old for this command: restart it with the new program first"));
 }
 
 void ClientRequests::Requeue(const Origin& origin) {
@@ -121,6 +136,10 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
   const api::Answer& answer = forward.answer;
   if (answer.code == Code::kUnavailable && answer.leader == 0) {
     Requeue({core_.options.self, forward.token});  // that node surely did not apply it: try again
+  } else if (waiting_.Find(forward.token)->manage && answer.code == Code::kOk &&
+             answer.value.empty()) {
+    // The leader went back to an older program, which takes the call for a read.
+    AnswerLocal(forward.token, LeaderTooOld());
   } else {
     Settle(forward.token, forward.answer);
   }
@@ -178,7 +197,7 @@ void ClientRequests::OnForwardRead(NodeId from, const ForwardRead& forward) {
   } else if (const Status room = CheckRoom(reads_.load(), forward.author); !room.ok()) {
     Reject(origin, room);
   } else {
-    reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author});
+    reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author, forward.manage});
   }
 }
 
@@ -303,6 +322,9 @@ void ClientRequests::OnStopLeading() {
   for (const Origin& origin : reads_.Clear()) {
     Requeue(origin);
   }
+  for (const Reads::Pending& call : std::exchange(of_admins_, {})) {
+    Requeue(call.origin);
+  }
 }
 
 void ClientRequests::RefuseWritesForWantOfRoom() {
@@ -330,6 +352,16 @@ void ClientRequests::ServeReads() {
     if (!read) {
       return;
     }
+    if (read->manage) {
+      made += kBesideValue;
+      if (of_admins_.size() < kMostOfAdmins) {
+        of_admins_.push_back(*read);
+      } else {
+        Reject(read->origin,
+               Status::Unavailable("too many commands of admins are open: try again in a moment"));
+      }
+      continue;
+    }
     api::Answer answer;
     if (read->lease) {
       answer.value =
@@ -349,6 +381,20 @@ void ClientRequests::ServeReads() {
     }
     Reply(read->origin, std::move(answer));
   }
+}
+
+void ClientRequests::ServeAdmins(
+    const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue) {
+  std::erase_if(of_admins_, [&](const Reads::Pending& call) {
+    if (core_.now - call.since >= core_.options.timing.expire) {
+      return true;  // the node of its client has given it up
+    }
+    std::optional<api::Answer> answer = pursue(call);
+    if (answer) {
+      Reply(call.origin, *answer);
+    }
+    return answer.has_value();
+  });
 }
 
 bool ClientRequests::HasReadyRead() const {

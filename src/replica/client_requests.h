@@ -37,6 +37,7 @@ class ClientRequests {
   void FindReadPoint(Token token, const Author& author);
   /// The answer's value is that of a LeaseCall (api/lease.h).
   void AskLease(Token token, const api::LeaseCall& lease, const Author& author);
+  void Manage(Token token, const api::ManageCall& call, const Author& author);
   /// `leader` leads in `ballot`; 0: no node leads. Forwards the waiting requests to the leader.
   void Follow(NodeId leader, const Ballot& ballot);
   void OnForwardAnswer(const ForwardAnswer& forward);
@@ -75,6 +76,8 @@ class ClientRequests {
   /// Answers reads that are confirmed and applied, as many as fit into a turn.
   void ServeReads();
   [[nodiscard]] bool HasReadyRead() const;
+  /// A call of an admin is confirmed like a read, and then stays open until `pursue` has its answer.
+  void ServeAdmins(const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue);
   void SetAnswerRoom(NodeId node, std::size_t bytes) { answer_room_[node] = bytes; }
 
   /// Ends leases that nobody keeps alive. Requires: this node leads, and has applied all that it
@@ -89,7 +92,8 @@ class ClientRequests {
 
   /// Whether no request waits here.
   [[nodiscard]] bool empty() const {
-    return waiting_.size() == 0 && proposals_.size() == 0 && reads_.size() == 0;
+    return waiting_.size() == 0 && proposals_.size() == 0 && reads_.size() == 0 &&
+           of_admins_.empty();
   }
   /// For printQueue.
   [[nodiscard]] std::vector<api::QueueEntry> Queue() const;
@@ -97,6 +101,7 @@ class ClientRequests {
  private:
   void Enqueue(Token token, Status status, WaitingRequest request);
   void Forward(Token token);
+  [[nodiscard]] api::Answer LeaderTooOld() const;
   void Requeue(const Origin& origin);
   void Propose(const Origin& origin, const Request& request);
   void Reply(const Origin& origin, api::Answer answer);
@@ -117,6 +122,7 @@ class ClientRequests {
   Waiting waiting_;
   Proposals proposals_;
   Reads reads_;
+  std::vector<Reads::Pending> of_admins_;
   LeaseClock lease_clock_;
   LeaseRights lease_rights_;
   Micros next_lease_look_ = 0;

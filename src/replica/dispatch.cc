@@ -36,6 +36,7 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const paxos::Blocks& message) { OnBlocks(from, message); },
           [&](const paxos::Probe& message) { OnProbe(from, incarnation, message); },
           [&](const paxos::ProbeAck& message) { OnProbeAck(from, incarnation, message); },
+          [&](const paxos::TakeOver& message) { OnTakeOver(from, incarnation, message); },
           [&](const ForwardWrite& message) { requests_.OnForwardWrite(from, message); },
           [&](const ForwardRead& message) { requests_.OnForwardRead(from, message); },
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },

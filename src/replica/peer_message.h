@@ -15,6 +15,7 @@
 
 #include "api/answer.h"
 #include "api/lease.h"
+#include "api/manage.h"
 #include "chain/checkpoint.h"
 #include "common/block.h"
 #include "paxos/message.h"
@@ -32,12 +33,13 @@ struct ForwardWrite {
   Request request;
 };
 
-/// A follower forwards a linearizable read to the leader, or a question about leases.
+/// A follower forwards a linearizable read to the leader, a question about leases, or an admin's call.
 struct ForwardRead {
   Token token = 0;
   std::string key = {};
   std::optional<api::LeaseCall> lease = {};
   Author author = {};  ///< Who asks.
+  std::optional<api::ManageCall> manage = {};
 };
 
 /// R7: "You remember more of me than I do: what is it, and which life does it accuse?" The sender
@@ -82,7 +84,7 @@ using Message =
     std::variant<paxos::Heartbeat, paxos::Prepare, paxos::Promise, paxos::Refuse, paxos::AcceptSync,
                  paxos::Accept, paxos::Accepted, paxos::Behind, paxos::Fetch, paxos::Blocks,
                  paxos::Probe, paxos::ProbeAck, ForwardWrite, ForwardRead, ForwardAnswer, AskMemory,
-                 TellMemory, AskHead, Cosigned, KeptHead>;
+                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver>;
 
 /// A message with its sender, as the network certifies it.
 struct Inbound {

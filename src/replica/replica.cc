@@ -149,6 +149,8 @@ void Replica::Apply(Effects* effects) {
   ApplyDecided();
   learner_.OnApplied();
   requests_.ServeReads();
+  requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
+  RunHandover();
   heads_.Run();
   core_.acceptor.Trim(core_.machine->applied(), core_.options.recent_blocks, kRecentBytes);
   HandOver(effects, &effects->after_apply);
@@ -253,6 +255,9 @@ void Replica::KeepLeading() {
     StopLeading();  // the others can go on without this disk
     return;
   }
+  if (handover_.active()) {
+    return;  // the successor's greater ballot is no reason to stand, and no block is sealed
+  }
   if (core_.now >= next_stand_ &&
       core_.election.SomeoneIsStuckAbove(core_.leader->ballot(), greatest_round_, core_.now)) {
     BeginElection();
@@ -271,8 +276,8 @@ void Replica::ConsiderElection() {
   const bool able = disks_.MayTake() || (disks_.HasNone() && !disks_.MajorityHasRoom() &&
                                          !core_.election.LongerNeighbour(core_.acceptor.accepted(),
                                                                          log.tip(), core_.now));
-  const bool may_stand = IsVoter() && able && !core_.BesideACluster() && !IsSatisfied() &&
-                         !core_.election.NeighbourContent(core_.now) &&
+  const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
+                         !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
                          core_.LinkedVoters() >= QuorumOf(core_.options.nodes.size());
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
@@ -337,6 +342,7 @@ void Replica::SendPrepares() {
 
 void Replica::StopLeading() {
   core_.leader.reset();
+  handover_.OnStopLeading();
   unsupported_since_ = 0;
   unled_since_ = 0;
   requests_.OnStopLeading();
@@ -344,17 +350,21 @@ void Replica::StopLeading() {
 
 paxos::Heartbeat Replica::Beat() const {
   const paxos::Log& log = core_.log();
+  // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
+  // that know no `leaving`, stand at once and do not defer to it.
+  const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
   return {.promised = core_.acceptor.promised(),
           .leading = core_.leader.has_value(),
           .satisfied = was_satisfied_,
-          .heard = core_.election.HeardMask(core_.now),
+          .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
           .accepted = core_.acceptor.accepted(),
           .tip = log.tip(),
           .decided = log.decided(),
           .full = !disks_.HasRoom(),
           .sent = core_.now,
           .signer_key = core_.options.key,
-          .watched = core_.now < watched_until_};
+          .watched = core_.now < watched_until_,
+          .leaving = handover_.leaving()};
 }
 
 void Replica::SendHeartbeats() {

@@ -19,9 +19,9 @@
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), memory.cc (which senders are
-// heeded), describe.cc (what people are told). Three objects do the rest: ClientRequests takes a
-// client's request to its answer, Learner fetches decided blocks from peers, Heads gathers signatures
-// of the history. They share Core and Disks (which disks are full).
+// heeded), describe.cc (what people are told), manage.cc (calls of admins). Four objects do the rest:
+// ClientRequests takes a client's request to its answer, Learner fetches decided blocks from peers,
+// Heads gathers signatures of the history, Handover finds a successor. They share Core and Disks (which disks are full).
 
 #include <map>
 #include <optional>
@@ -37,6 +37,7 @@
 #include "replica/core.h"
 #include "replica/disks.h"
 #include "replica/doubts.h"
+#include "replica/handover.h"
 #include "replica/heads.h"
 #include "replica/leadership.h"
 #include "replica/learner.h"
@@ -77,6 +78,17 @@ class Replica {
   void AskLease(Token token, const api::LeaseCall& lease, const Author& author = {}) {
     requests_.AskLease(token, lease, author);
   }
+
+  /// An admin names a wanted state of the cluster (api/manage.h).
+  void Manage(Token token, const api::ManageCall& call, const Author& author = {}) {
+    requests_.Manage(token, call, author);
+  }
+  /// This node is about to stop: it hands over if it leads, and stands no more. It still votes and
+  /// serves requests.
+  void Leave();
+  [[nodiscard]] bool leaving() const { return handover_.leaving(); }
+  /// After Leave: whether another node leads, or the others can't go on without this one anyway.
+  [[nodiscard]] bool HasLeft() const;
 
   /// Whether all clients must have keys. Then a leader refuses writes without an author.
   void RequireAuthors(bool required) { requests_.RequireAuthors(required); }
@@ -230,6 +242,13 @@ class Replica {
   bool NoteRound(const Ballot& ballot);
   void CountVotes();
 
+  // Calls of admins, and handing over (manage.cc).
+  /// Called in each turn of a leader for each open call, once a quorum has confirmed the leader and
+  /// the state has all that was decided then. Returns the answer; nothing keeps the call open.
+  [[nodiscard]] std::optional<api::Answer> Pursue(const Reads::Pending& call);
+  void RunHandover();
+  void OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer);
+
   // Who signs heads (signers.cc).
   void ProposeSigners();
   /// Whether an acceptor takes what the blocks say of signers.
@@ -259,6 +278,7 @@ class Replica {
   ClientRequests requests_;
   Learner learner_;
   Heads heads_;
+  Handover handover_{core_};
 
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;

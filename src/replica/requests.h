@@ -40,7 +40,8 @@ struct WaitingRequest {
   Micros parked_at = 0;
   NodeId handed_to = 0;       ///< The node that it was forwarded to (may be this one); 0: parked.
   std::uint32_t in_play = 0;  ///< Forwards that may still lead to its application.
-  std::optional<api::LeaseCall> lease = {};  ///< For questions about leases, which are reads.
+  std::optional<api::LeaseCall> lease = {};    ///< For questions about leases, which are reads.
+  std::optional<api::ManageCall> manage = {};  ///< For calls of admins, which travel like reads.
 };
 
 class Waiting {
@@ -141,6 +142,7 @@ class Reads {
     Micros since = 0;
     std::optional<api::LeaseCall> lease = {};
     Author author = {};
+    std::optional<api::ManageCall> manage = {};
   };
   /// Whether answers may be sent to the node now.
   using Open = std::function<bool(NodeId)>;

@@ -20,8 +20,8 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
-  return core_.leader && core_.Formed() && disks_.HasRoom() && requests_.queued() &&
-         log.tip() - log.decided() < core_.options.max_slots_in_flight &&
+  return core_.leader && !handover_.active() && core_.Formed() && disks_.HasRoom() &&
+         requests_.queued() && log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
 }
 

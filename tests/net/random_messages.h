@@ -105,12 +105,14 @@ class RandomMessages {
             replica::ForwardWrite{Wide(), AnyRequest()},
             replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor()},
             replica::ForwardRead{Wide(), "", api::LeaseCall{Wide(), true, AnyAuthor()}},
+            replica::ForwardRead{Wide(), "", {}, AnyAuthor(), api::ManageCall{.node = Node()}},
             replica::ForwardAnswer{Wide(), Answer()},
             replica::AskMemory{Wide()},
             replica::TellMemory{Wide(), Seen()},
             replica::AskHead{AnySlot(), AnySlot()},
             replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
-            replica::KeptHead{Bytes(300)}};
+            replica::KeptHead{Bytes(300)},
+            paxos::TakeOver{Ballot(), AnySlot()}};
   }
 
   api::TraceEvent AnyEvent() {
@@ -146,6 +148,7 @@ class RandomMessages {
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
             api::BackupCall{api::BackupCall::Step::kHeads, AnySlot(), AnySlot()},
+            api::ManageCall{api::ManageCall::Kind::kUpgrade, Node(), 2, 8},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
   }
@@ -300,7 +303,8 @@ inline auto Fields(const api::Answer& m) {
 }
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
-                  m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched);
+                  m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched,
+                  m.leaving);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -325,6 +329,8 @@ inline auto Fields(const paxos::Blocks& m) {
 }
 inline auto Fields(const paxos::Probe& m) { return std::tie(m.ballot, m.number); }
 inline auto Fields(const paxos::ProbeAck& m) { return std::tie(m.ballot, m.number); }
+inline auto Fields(const paxos::TakeOver& m) { return std::tie(m.ballot, m.tip); }
+inline auto Fields(const api::ManageCall& m) { return std::tie(m); }
 inline auto Fields(const replica::ForwardWrite& m) { return std::tie(m.token, m.request); }
 inline auto Fields(const replica::AskMemory& m) { return std::tie(m.number); }
 inline auto Fields(const replica::TellMemory& m) {
@@ -336,7 +342,7 @@ inline auto Fields(const replica::Cosigned& m) {
 }
 inline auto Fields(const replica::KeptHead& m) { return std::tie(m.note); }
 inline auto Fields(const replica::ForwardRead& m) {
-  return std::tie(m.token, m.key, m.lease, m.author);
+  return std::tie(m.token, m.key, m.lease, m.author, m.manage);
 }
 inline auto Fields(const replica::ForwardAnswer& m) {
   return std::tuple_cat(std::tie(m.token), Fields(m.answer));

@@ -53,6 +53,9 @@ struct Describer {
   std::string operator()(const paxos::ProbeAck& m) const {
     return "ProbeAck " + m.ballot.ToString() + " number " + std::to_string(m.number);
   }
+  std::string operator()(const paxos::TakeOver& m) const {
+    return "TakeOver " + m.ballot.ToString() + " tip " + std::to_string(m.tip);
+  }
   std::string operator()(const replica::ForwardWrite& m) const {
     return "ForwardWrite " + m.request.key;
   }

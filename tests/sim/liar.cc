@@ -94,6 +94,10 @@ class Liar {
     Ballot(&m.ballot);
     Number(&m.number);
   }
+  void operator()(paxos::TakeOver& m) {
+    Ballot(&m.ballot);
+    Number(&m.tip);
+  }
   void operator()(replica::ForwardWrite& m) { Any(&m.token); }
   void operator()(replica::ForwardRead& m) { Any(&m.token); }
   void operator()(replica::ForwardAnswer& m) { Any(&m.token); }

@@ -46,7 +46,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .watched = from.watched(),
           .forked = from.forked(),
           .speaks = std::max(from.speaks(), kFirstVersion),
-          .version = std::max(from.version(), kFirstVersion)};
+          .version = std::max(from.version(), kFirstVersion),
+          .leaving = from.leaving()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
@@ -116,6 +117,11 @@ paxos::ProbeAck Take(const wire::ProbeAck& from, FieldCheck& check) {
   return {.ballot = CheckedBallotNotNone(from.ballot(), check), .number = from.number()};
 }
 
+paxos::TakeOver Take(const wire::TakeOver& from, FieldCheck& check) {
+  return {.ballot = CheckedBallotNotNone(from.ballot(), check),
+          .tip = CheckedSlot(from.tip(), check)};
+}
+
 replica::ForwardWrite Take(wire::ForwardWrite* from, FieldCheck& check) {
   return {.token = from->token(), .request = CheckedRequest(from->mutable_request(), check)};
 }
@@ -127,7 +133,9 @@ replica::ForwardRead Take(wire::ForwardRead* from, FieldCheck& check) {
                        ? std::optional(api::LeaseCall{from->lease().id(), from->lease().renew(),
                                                       CheckedAuthor(from->lease().owner(), check)})
                        : std::nullopt,
-          .author = CheckedAuthor(from->author(), check)};
+          .author = CheckedAuthor(from->author(), check),
+          .manage = from->has_manage() ? std::optional(CheckedManage(from->manage(), check))
+                                       : std::nullopt};
 }
 
 replica::ForwardAnswer Take(wire::ForwardAnswer* from, FieldCheck& check) {
@@ -211,6 +219,8 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return Message(Take(message.probe(), check));
     case PeerMessage::kProbeAck:
       return Message(Take(message.probe_ack(), check));
+    case PeerMessage::kTakeOver:
+      return Message(Take(message.take_over(), check));
     case PeerMessage::kForwardWrite:
       return Message(Take(message.mutable_forward_write(), check));
     case PeerMessage::kForwardRead:

@@ -45,6 +45,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
     to->set_key(ToBytes(Hash{from.signer_key.bytes}));
   }
   to->set_watched(from.watched);
+  to->set_leaving(from.leaving);
   to->set_forked(from.forked);
   to->set_speaks(from.speaks);
   to->set_version(from.version);
@@ -130,6 +131,12 @@ void Put(const paxos::ProbeAck& from, PeerMessage& message, BlockLoan& /*loan*/)
   to->set_number(from.number);
 }
 
+void Put(const paxos::TakeOver& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::TakeOver* to = message.mutable_take_over();
+  Fill(from.ballot, to->mutable_ballot());
+  to->set_tip(from.tip);
+}
+
 void Put(const replica::ForwardWrite& from, PeerMessage& message, BlockLoan& /*loan*/) {
   wire::ForwardWrite* to = message.mutable_forward_write();
   to->set_token(from.token);
@@ -146,6 +153,9 @@ void Put(const replica::ForwardRead& from, PeerMessage& message, BlockLoan& /*lo
     to->mutable_lease()->set_owner(ToBytes(from.lease->owner));
   }
   to->set_author(ToBytes(from.author));
+  if (from.manage) {
+    Fill(*from.manage, to->mutable_manage());
+  }
 }
 
 void Put(const replica::ForwardAnswer& from, PeerMessage& message, BlockLoan& /*loan*/) {

@@ -21,17 +21,29 @@ constexpr std::size_t kMostKept = 8 * kKeptASecond;
 /// A client that has not called for this long has gone.
 constexpr Micros kClientPatience = 3 * kSecond;
 
-template <TraceVerb verb, typename Message>
-constexpr bool kNames =
-    std::is_same_v<std::variant_alternative_t<static_cast<std::size_t>(verb), replica::Message>,
-                   Message>;
-static_assert(kNames<TraceVerb::kHeartbeat, paxos::Heartbeat> &&
-                  kNames<TraceVerb::kPromise, paxos::Promise> &&
-                  kNames<TraceVerb::kAccepted, paxos::Accepted> &&
-                  kNames<TraceVerb::kProbeAck, paxos::ProbeAck> &&
-                  kNames<TraceVerb::kKeptHead, replica::KeptHead> &&
-                  std::variant_size_v<replica::Message> ==
-                      static_cast<std::size_t>(TraceVerb::kDecided),
+/// The verb of a message, by its place in replica::Message. The events within a node stand between
+/// the first messages and the later ones.
+constexpr TraceVerb VerbOfMessage(std::size_t place) {
+  constexpr auto kFirstEvent = static_cast<std::size_t>(TraceVerb::kDecided);
+  constexpr auto kEvents = static_cast<std::size_t>(TraceVerb::kTakeOver) - kFirstEvent;
+  return static_cast<TraceVerb>(place < kFirstEvent ? place : place + kEvents);
+}
+
+template <TraceVerb verb, typename Message, std::size_t place = 0>
+constexpr bool Names() {
+  if constexpr (std::is_same_v<std::variant_alternative_t<place, replica::Message>, Message>) {
+    return VerbOfMessage(place) == verb;
+  } else {
+    return Names<verb, Message, place + 1>();
+  }
+}
+static_assert(Names<TraceVerb::kHeartbeat, paxos::Heartbeat>() &&
+                  Names<TraceVerb::kPromise, paxos::Promise>() &&
+                  Names<TraceVerb::kAccepted, paxos::Accepted>() &&
+                  Names<TraceVerb::kProbeAck, paxos::ProbeAck>() &&
+                  Names<TraceVerb::kKeptHead, replica::KeptHead>() &&
+                  Names<TraceVerb::kTakeOver, paxos::TakeOver>() &&
+                  VerbOfMessage(std::variant_size_v<replica::Message> - 1) == TraceVerb::kLast,
               "the messages of a trace are in the order of replica::Message");
 
 template <typename Verb>
@@ -72,7 +84,7 @@ void FillIn(const Verb& verb, TraceEvent* event) {
 
 TraceEvent EventOf(const replica::Message& message) {
   TraceEvent event;
-  event.verb = static_cast<TraceVerb>(message.index());
+  event.verb = VerbOfMessage(message.index());
   std::visit([&](const auto& verb) { FillIn(verb, &event); }, message);
   return event;
 }

@@ -30,6 +30,8 @@ Status Access::Admit(door::InboundCall* call) {
     commands_.Warn(who() + " commands a fault");
   } else if (std::holds_alternative<api::ReloadCall>(call->body)) {
     commands_.Warn(who() + " has the keys and clients read again");
+  } else if (std::holds_alternative<api::ManageCall>(call->body)) {
+    commands_.Warn(who() + " manages the cluster");
   } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
     receipt->client = SessionOf(caller.author, receipt->client);
   } else if (write != nullptr) {

@@ -242,6 +242,9 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
         } else if constexpr (std::is_same_v<Body, api::LeaseCall>) {
           replica_->AskLease(Begin(call, Asked::kLease), body, AuthorOf(call));
           return kAnswerBytes;
+        } else if constexpr (std::is_same_v<Body, api::ManageCall>) {
+          replica_->Manage(Begin(call, Asked::kRead), body, AuthorOf(call));
+          return kAnswerBytes;
         } else if constexpr (std::is_same_v<Body, api::HeadCall>) {
           const replica::Token token = next_token_++;
           const std::size_t reserved = proofs_.BeginHead(token, call, system::MonotonicNow());

@@ -8,7 +8,7 @@ const STILL = matchMedia('(prefers-reduced-motion: reduce)');
 const MARKS = {
   Accept: 'block', AcceptSync: 'block', Blocks: 'block',
   Accepted: 'vote', Promise: 'vote', ProbeAck: 'vote',
-  Prepare: 'election', Refuse: 'election',
+  Prepare: 'election', Refuse: 'election', TakeOver: 'election',
   ForwardWrite: 'request', ForwardRead: 'request', ForwardAnswer: 'request', Fetch: 'request',
 };
 

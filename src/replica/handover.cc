@@ -1,0 +1,136 @@
+#include "replica/handover.h"
+
+#include <algorithm>
+#include <string>
+
+namespace cairn::replica {
+namespace {
+
+/// How long writes wait for a successor. It is longer if the nodes are far apart.
+constexpr Micros kHandoverTime = 500'000;
+/// Round trips of a handover: the last block, TakeOver, and the election.
+constexpr Micros kHandoverTrips = 3;
+
+std::string NodeNamed(NodeId node) { return "node " + std::to_string(node); }
+
+}  // namespace
+
+std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
+  const auto refuse = [](const Status& why) {
+    return api::Answer{why.code(), why.message(), 0, {}, 0};
+  };
+  const std::string name = NodeNamed(node);
+  if (std::ranges::find(core_.options.nodes, node) == core_.options.nodes.end()) {
+    return refuse(Status::Usage("the cluster has no " + name + "; `cairn status` shows the nodes"));
+  }
+  if (node == core_.options.self) {
+    if (leaving_) {
+      return refuse(Status::Unavailable(name + " is stopping"));
+    }
+    return active() ? std::nullopt
+                    : std::optional(
+                          api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0});
+  }
+  if (failed_ == node && failed_at_ > since) {
+    return refuse(Status::Other(name + " did not take over in time, and " +
+                                NodeNamed(core_.options.self) +
+                                " goes on leading; look at `cairn status` and try again"));
+  }
+  if (const Status fit = CheckFit(node); !fit.ok()) {
+    return refuse(fit);
+  }
+  if (!KnowsTakeOver(node)) {
+    return refuse(Status::Usage(name + " runs a program that is too old to take over; upgrade it, "
+                                       "or name another node"));
+  }
+  if (Reached(node) + core_.options.recent_blocks < core_.log().decided()) {
+    return refuse(Status::Unavailable(name + " is still catching up"));
+  }
+  if (!active()) {
+    Begin(node);
+  }
+  return std::nullopt;
+}
+
+void Handover::Begin(NodeId to) {
+  const Micros time = core_.AtLeast(kHandoverTime / kHandoverTrips) * kHandoverTrips;
+  attempt_ = {to, core_.now + time, 0};
+}
+
+bool Handover::Run() {
+  const bool must_go = leaving_ && OthersCanGoOn();
+  if (must_go && !attempt_) {
+    Begin(0);
+  }
+  if (!attempt_) {
+    return false;
+  }
+  const bool is_lost = attempt_->to != 0 && !CheckFit(attempt_->to).ok();
+  if (is_lost || core_.now >= attempt_->until) {
+    failed_ = attempt_->to;
+    failed_at_ = core_.now;
+    attempt_.reset();
+    return must_go;
+  }
+  const paxos::Log& log = core_.log();
+  if (core_.machine->applied() < log.tip()) {
+    return false;  // Only this leader can answer the writes in its blocks without another block.
+  }
+  const NodeId to = attempt_->to != 0 ? attempt_->to : Successor();
+  if (to == 0) {
+    return must_go;
+  }
+  if (Reached(to) >= log.tip() && core_.now >= attempt_->tell_at) {
+    attempt_->to = to;
+    attempt_->tell_at = core_.now + core_.AtLeast(core_.options.timing.heartbeat);
+    core_.Send(to, paxos::TakeOver{core_.leader->ballot(), log.tip()});
+  }
+  return false;
+}
+
+bool Handover::OthersCanGoOn() const {
+  const auto fit = std::ranges::count_if(core_.election.peers(),
+                                         [this](NodeId node) { return CheckFit(node).ok(); });
+  return static_cast<std::size_t>(fit) >= QuorumOf(core_.options.nodes.size());
+}
+
+Status Handover::CheckFit(NodeId node) const {
+  const auto unfit = [node](const char* why) { return Status::Unavailable(NodeNamed(node) + why); };
+  if (!core_.election.Linked(node, core_.now)) {
+    return unfit(" is not connected to the leader");
+  }
+  const std::vector<NodeId> forgetful = core_.Forgetful();
+  if (std::ranges::find(forgetful, node) != forgetful.end()) {
+    return unfit(" has no vote until a block readmits it");
+  }
+  const paxos::Heartbeat& last = *core_.election.Last(node);
+  if (last.leaving) {
+    return unfit(" is stopping");
+  }
+  return last.full ? unfit(" has a full disk") : Status::Ok();
+}
+
+bool Handover::KnowsTakeOver(NodeId node) const {
+  return core_.options.speaks >= kSecondVersion &&
+         core_.election.Last(node)->speaks >= kSecondVersion;
+}
+
+Slot Handover::Reached(NodeId node) const {
+  // A node sends no Accepted for blocks that it has fetched.
+  return std::max(core_.leader->AcceptedBy(node, core_.election.IncarnationOf(node)),
+                  core_.election.Last(node)->decided);
+}
+
+NodeId Handover::Successor() const {
+  NodeId best = 0;
+  for (const NodeId node : core_.election.peers()) {
+    if (CheckFit(node).ok() && KnowsTakeOver(node) &&
+        Reached(node) + core_.options.recent_blocks >= core_.log().decided() &&
+        (best == 0 || Reached(node) >= Reached(best))) {
+      best = node;
+    }
+  }
+  return best;
+}
+
+}  // namespace cairn::replica
