@@ -66,6 +66,12 @@ std::string Describe(const Situation& situation) {
       return node +
              " was a member of a cluster that had formed, and has lost the chain: it learns it "
              "from a node that has it, and never takes part in forming a new cluster";
+    case Kind::kOtherEra:
+      return "no majority: " + node + " and " + other +
+             " are of different eras, so they refuse each other. One of them runs on a data "
+             "directory from before `cairn restore` or `cairn recover`. Stop that one, move its "
+             "directory away, and start it with the one that the command made, or with an empty "
+             "one";
     case Kind::kNotHeeded:
       return "the chain has replaced " + node +
              " as it is in this data directory (by `cairn recover`, or because it had lost its "

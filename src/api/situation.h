@@ -28,6 +28,7 @@ struct Situation {
   enum class Kind : std::uint8_t {
     kTooOld,            ///< Its program does not run the cluster version.
     kLostChain,         ///< It was a member of a formed cluster and has no chain.
+    kOtherEra,          ///< It has no majority, and `other` is of another era.
     kNotHeeded,         ///< A peer says that the chain has replaced it for good.
     kDoubted,           ///< `other` remembers more of it than it does itself (R7).
     kReplaced,          ///< The chain names another incarnation of it.

@@ -53,7 +53,7 @@ struct LinkStatus {
   NodeId peer = 0;
   /// "up", "silent" (nothing heard lately), "cut" (failLink), "replaced" (the peer uses an
   /// incarnation that the chain has replaced, and is not heeded), "forked" (the two nodes have decided
-  /// different chains).
+  /// different chains), "other era" (one of them is from before a restore or recovery).
   std::string state;
 };
 struct StatusReport {
@@ -73,5 +73,6 @@ struct StatusReport {
   /// Seconds since the last backup that the node was told of, or else since the cluster formed.
   std::optional<std::uint64_t> backup_age;
   Slot backup_slot = 0;  ///< The last slot of that backup; 0: there was none.
+  Hash era = {};         ///< The hash of the block of the last restore or recovery; zeros: none.
 };
 }  // namespace cairn::api

@@ -173,6 +173,9 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   }
   to->set_backup_age(from.backup_age ? *from.backup_age + 1 : 0);
   to->set_backup_slot(from.backup_slot);
+  if (!from.era.IsZero()) {
+    to->set_era(ToBytes(from.era));
+  }
   to->set_cluster_key(from.cluster_key);
   if (!from.signers.empty()) {
     to->set_signers(EncodeSigners(0, from.signers));

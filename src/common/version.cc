@@ -29,19 +29,23 @@ std::optional<ClusterVersion> VersionOf(const Request& request) {
   return known && r.AtEnd() ? std::optional(version) : std::nullopt;
 }
 
-Request SkipRequest(Revision to) {
+Request SkipRequest(Revision to, Slot doubted) {
   Writer w;
-  w.U8(kLifecycleFormat).U64(to);
+  w.U8(kLifecycleFormat).U64(to).U64(doubted);
   return {.op = Op::kSkip, .value = w.bytes()};
 }
 
-std::optional<Revision> SkipOf(const Request& request) {
+std::optional<Revision> SkipOf(const Request& request, Slot* doubted) {
   if (request.op != Op::kSkip || request.client != 0) {
     return std::nullopt;
   }
   Reader r(request.value);
   const bool known = r.U8() == kLifecycleFormat;
   const Revision to = r.U64();
+  const Slot blocks = r.U64();
+  if (doubted != nullptr) {
+    *doubted = blocks;
+  }
   return known && r.AtEnd() ? std::optional(to) : std::nullopt;
 }
 

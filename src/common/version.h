@@ -3,7 +3,7 @@
 // it never falls. Old rules stay in the program, because old blocks are replayed.
 //
 //   kVersion   u8 1 | u32 cluster version
-//   kSkip      u8 1 | u64 revision to which the store moves
+//   kSkip      u8 1 | u64 revision to which the store moves | u64 blocks in doubt
 
 #include <cstdint>
 #include <optional>
@@ -27,9 +27,10 @@ inline constexpr ClusterVersion kNewestVersion = kSecondVersion;
 /// Empty unless the request is a well-formed kVersion. The version may be above kNewestVersion.
 [[nodiscard]] std::optional<ClusterVersion> VersionOf(const Request& request);
 
-[[nodiscard]] Request SkipRequest(Revision to);
+/// `doubted`: so many blocks right below this one were kept though nobody knew them as decided.
+[[nodiscard]] Request SkipRequest(Revision to, Slot doubted = 0);
 /// Empty unless the request is a well-formed kSkip.
-[[nodiscard]] std::optional<Revision> SkipOf(const Request& request);
+[[nodiscard]] std::optional<Revision> SkipOf(const Request& request, Slot* doubted = nullptr);
 
 /// The least version that a program must speak to read this.
 [[nodiscard]] ClusterVersion VersionNeeded(const Request& request);

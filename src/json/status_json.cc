@@ -19,7 +19,7 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
   json["reachable"] = report != nullptr;
   for (const char* field : {"role", "ballot", "promised", "accepted", "decided", "applied", "tip",
                             "tip_hash", "links", "goal", "lost", "full", "verified", "sessions",
-                            "longest_turn_us", "notes", "formed", "cluster_key"}) {
+                            "longest_turn_us", "notes", "formed", "cluster_key", "era"}) {
     json[field] = nullptr;
   }
   if (report != nullptr) {
@@ -44,6 +44,9 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
     json["longest_turn_us"] = report->longest_turn;
     json["notes"] = report->notes;
     json["formed"] = report->formed ? text::Json(report->formed->Hex()) : text::Json(nullptr);
+    if (!report->era.IsZero()) {
+      json["era"] = report->era.Hex();
+    }
     if (!report->cluster_key.empty()) {
       json["cluster_key"] = report->cluster_key;
     }

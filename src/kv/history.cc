@@ -30,6 +30,15 @@ Entry Shown(const api::RangeCall& call, Entry entry) {
   return entry;
 }
 
+/// The skip that has left out the revision of a read, or behind which a watch may have seen lost changes.
+const Skip* SkipOver(const StateMachine& machine, const api::RangeCall& call) {
+  if (call.view != api::View::kChanges) {
+    return machine.skips().Over(call.revision);
+  }
+  const Skip* const skip = machine.skips().Doubting(call.revision);
+  return skip == nullptr && call.place > 0 ? machine.skips().Doubting(call.revision + 1) : skip;
+}
+
 }  // namespace
 
 bool IsIn(const api::RangeCall& range, std::string_view key) {
@@ -41,6 +50,12 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   Forget();
   read_blocks_ = read_bytes_ = 0;
   const bool is_change = call.view == api::View::kChanges;
+  if (const Skip* const skip = SkipOver(*machine_, call)) {
+    return Status(Code::kCompacted, "the cluster was restored to revision " +
+                                        std::to_string(skip->from) + " and went on at revision " +
+                                        std::to_string(skip->to) +
+                                        ": what it had in between is lost, so read the keys again");
+  }
   if (call.view != api::View::kVersions && !call.goes_on &&
       call.revision + (is_change ? 1 : 0) < machine_->compacted()) {
     return Status(Code::kCompacted, "the past was compacted up to revision " +
@@ -62,6 +77,11 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   }
   CAIRN_CHECK(false, "the present is not read from the history");
   return Status::Other("");
+}
+
+Revision History::FirstAfter(const api::RangeCall& call) const {
+  const Skip* const skip = SkipOver(*machine_, call);
+  return std::max(machine_->compacted(), skip == nullptr ? 0 : skip->to + 1);
 }
 
 Result<const Changes*> History::ChangesIn(Slot slot) {

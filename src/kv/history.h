@@ -35,12 +35,14 @@ class History {
   [[nodiscard]] Result<const Changes*> ChangesIn(Slot slot);
   /// The first part of what the call asks for, within the limits.
   /// FutureRevision if the store has not reached the revision of a kAt, and Compacted if the call begins
-  /// below the revision that was compacted. Versions end with the one that the key had there. An error of
+  /// below the revision that was compacted, or at one that was skipped. Versions end with the one that the key had there. An error of
   /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied;
   /// a call for recent changes may also succeed when it is repeated.
   /// Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call,
                                             const PartLimits& limits = {});
+  /// The revision that an answer names if Read has said Compacted.
+  [[nodiscard]] Revision FirstAfter(const api::RangeCall& call) const;
 
  private:
   /// A block that was read, and what it changed.

@@ -83,6 +83,9 @@ Status CheckFormat(const Table& table) {
   if (compacted && !api::DecodeCompaction(*compacted)) {
     return Status::Integrity("the record of the key-value state of its compaction is damaged");
   }
+  if (!Skips::IsWhole(table)) {
+    return Status::Integrity("the record of the key-value state of skipped revisions is damaged");
+  }
   return (!incarnations || DecodeIncarnations(*incarnations)) &&
                  (!replaced || DecodeReplaced(*replaced)) &&
                  (!signers || DecodeSigners(*signers).ok())
@@ -158,6 +161,9 @@ Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
   }
   if (request.op == Op::kVersion) {
     return ApplyVersion(request, slot);
+  }
+  if (request.op == Op::kSkip) {
+    return ApplySkip(request, slot);
   }
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr || !row->of_clients) {
@@ -289,6 +295,22 @@ Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
     table_->Put(kVersionKey, Writer().U32(version_).bytes());
   }
   return {Code::kOk, slot};
+}
+
+Outcome StateMachine::ApplySkip(const Request& request, Slot slot) {
+  Slot doubted = 0;
+  const std::optional<Revision> to = SkipOf(request, &doubted);
+  // The effects of the block begin with the new revision, so no request of a client may come first.
+  Effects none;
+  none.Begin(revision_);
+  if (!to || doubted >= slot || version_ < kSecondVersion || effects_.bytes() != none.bytes()) {
+    return {Code::kUsage, slot};
+  }
+  const Revision sure = doubted == 0 ? revision_ : Reader(EffectsOf(slot - doubted)).Varint();
+  skips_.Add({slot, sure, revision_, std::max(*to, revision_ + 1)});
+  revision_ = skips_.all().back().to;
+  effects_.Begin(revision_);
+  return {Code::kOk, slot, revision_};
 }
 
 bool StateMachine::IsReplaced(NodeId node, Incarnation incarnation) const {

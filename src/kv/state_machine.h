@@ -9,6 +9,7 @@
 // way.
 //
 // The store has a revision: 1 when it is empty, and one more after each request that changed it.
+// Only kSkip moves it further.
 //
 // In the table:
 //   "a"                  u8 format version of the whole table=5, u64 applied slot, hash of its
@@ -18,6 +19,7 @@
 //                        incarnation each, the last kMaxReplaced
 //   "e" slot (8, BE)     the effects of the block (see changes.h)
 //   "f"                  u64 the first revision that can be read, after the first kCompact
+//   "g"                  the revisions that were skipped (see skips.h)
 //   "h"                  u64 the session horizon (see sessions.h)
 //   "i"                  the keys that sign heads, as EncodeSigners writes them (common/signers.h)
 //   "k" key              the entry of the key (see record.h)
@@ -43,6 +45,7 @@
 #include "kv/recent_deletions.h"
 #include "kv/recent_results.h"
 #include "kv/sessions.h"
+#include "kv/skips.h"
 #include "kv/store.h"
 #include "kv/table.h"
 
@@ -81,6 +84,8 @@ class StateMachine {
 
   /// The store can be read as it was from this revision on (api/compaction.h); 0: as it ever was.
   [[nodiscard]] Revision compacted() const { return compacted_; }
+
+  [[nodiscard]] const Skips& skips() const { return skips_; }
 
   /// The rules for the next request.
   [[nodiscard]] ClusterVersion version() const { return version_; }
@@ -127,11 +132,13 @@ class StateMachine {
   Outcome ApplyIncarnations(const Request& request, Slot slot);
   Outcome ApplySigners(const Request& request, Slot slot);
   Outcome ApplyVersion(const Request& request, Slot slot);
+  Outcome ApplySkip(const Request& request, Slot slot);
 
   Table* table_;
   Store store_;
   Leases leases_;
   Sessions sessions_;
+  Skips skips_{table_};
   RecentResults results_;
   RecentDeletions deletions_;
   Effects effects_;  // of the present block

@@ -21,6 +21,10 @@ Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetw
 
 void Driver::Turn() {
   replica::Effects effects = replica_->TakeEffects();
+  if (effects.era) {
+    ledger_->SetEra(*effects.era);
+    peers_->SetEra(*effects.era);
+  }
   stops_.SendWhatIsDue();
   Send(effects.before_sync);
   if (effects.write.needed) {

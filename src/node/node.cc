@@ -48,6 +48,8 @@ std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
   return ids;
 }
 
+std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "era " + era.Hex(); }
+
 replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory) {
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
@@ -124,6 +126,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
   settings_.AdmitCallers();
   memory->recovered.blocks.clear();
+  peers_->SetEra(replica_.era());
   LearnIdentity();
 }
 
@@ -240,6 +243,7 @@ api::StatusReport Node::Report() const {
   service_.backups().Describe(&report);
   report.incarnation = memory_->directory.identity().incarnation;
   report.formed = formed_;
+  report.era = replica_.era();
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
   for (const config::NodeAddress& node : cluster().nodes) {
@@ -415,6 +419,17 @@ void Node::TellOfStrangers() {
             "says is heeded. If it does not begin anew within seconds, stop it, move its data "
             "directory away, and start it with the one that the chain knows, or with an empty one",
             stranger.node, at, incarnation);
+        break;
+      case Kind::kOtherEra:
+        if (stranger.era.IsZero()) {  // A program without eras learns only so that it is left out.
+          peers_->TellReplaced(stranger.node, stranger.incarnation);
+        }
+        spdlog::error(
+            "node {} at {} is of {}, and this node of {}: they refuse each other. Stop the one "
+            "that runs on a data directory from before the last `cairn restore` or `cairn "
+            "recover`, move that directory away, and start the node with the one that the command "
+            "made, or with an empty one",
+            stranger.node, at, EraText(stranger.era), EraText(replica_.era()));
         break;
       case Kind::kForked:
       case Kind::kSaysForked:

@@ -87,6 +87,14 @@ void Watch::AskChanges() {
 
 void Watch::TakeChanges() {
   part_ = std::move(call_->part());
+  // The node has passed the revision of which a part was put out, and has no change of it: a restore lost it.
+  const Revision next = part_.entries.empty() ? part_.revision + 1 : part_.entries[0].revision;
+  if (position_.skip != 0 && next > position_.revision + 1) {
+    compacted_ = std::max(compacted_, next);
+    return End({Code::kCompacted, "the cluster was restored, and has lost revision " +
+                                      std::to_string(position_.revision + 1) +
+                                      ": read the keys again"});
+  }
   query_.after = position_;
   ready_ = done_ = std::min<std::size_t>(position_.skip, part_.entries.size());
   bytes_ = 0;

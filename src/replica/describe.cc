@@ -23,6 +23,14 @@ api::Situation Replica::Assess() const {
   const std::size_t quorum = QuorumOf(there.nodes);
   const NodeId doubter = doubts_.Peer(core_.now);
   const NodeId leader = core_.LeaderHint();
+  const auto foreign = std::ranges::find_if(there.missing, [this](NodeId node) {
+    return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
+  });
+  if (foreign != there.missing.end() && there.connected < quorum) {
+    there.kind = Kind::kOtherEra;
+    there.other = *foreign;
+    return there;
+  }
   there.other = doubter != 0 ? doubter : leader;
   there.kind = core_.MustNotForm()                                 ? Kind::kLostChain
                : core_.now < replaced_until_                       ? Kind::kNotHeeded
@@ -49,6 +57,7 @@ const char* Replica::LinkTo(NodeId node) const {
   const auto as = [&](Stranger::Kind kind) { return strangers_.Hears(kind, node, core_.now); };
   return as(Stranger::Kind::kSaysForked) ? "forked"
          : Hears(node)                   ? "up"
+         : as(Stranger::Kind::kOtherEra) ? "other era"
          : as(Stranger::Kind::kReplaced) ? "replaced"
          : as(Stranger::Kind::kForked)   ? "forked"
                                          : "silent";

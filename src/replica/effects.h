@@ -93,6 +93,8 @@ struct HeadToKeep {
 };
 
 struct Effects {
+  /// The node has taken this era (era.h). Before step 1 the ledger records it, and messages name it.
+  std::optional<Hash> era;
   std::vector<Outbound> before_sync;
   LedgerWrite write;
   std::vector<Outbound> after_sync;

@@ -32,8 +32,11 @@ bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Inca
 
 bool Replica::Heeds(const Inbound& inbound) {
   const auto [node, incarnation] = std::pair(inbound.from, inbound.incarnation);
+  if (!SharesEra(inbound)) {
+    return false;
+  }
   if (core_.machine->IsReplaced(node, incarnation)) {
-    // That node may know another chain as decided (after `cairn recover`), and vote for it.
+    // After a recovery that began no era, that node may know another chain as decided.
     strangers_.Note({Stranger::Kind::kReplaced, node, incarnation, inbound.stamp.life, 0},
                     core_.now);
     const auto* ask = std::get_if<AskMemory>(&inbound.message);
@@ -68,6 +71,20 @@ bool Replica::Heeds(const Inbound& inbound) {
   return false;
 }
 
+bool Replica::SharesEra(const Inbound& inbound) {
+  const paxos::Heartbeat* const last = core_.election.Last(inbound.from);
+  const Era::Verdict verdict =
+      era_.Judge(inbound, core_.log().tip() == 0, last != nullptr && last->satisfied, core_.now);
+  if (verdict == Era::Verdict::kTaken) {
+    core_.effects.era = era_.hash();
+  } else if (verdict == Era::Verdict::kOther) {
+    strangers_.Note({Stranger::Kind::kOtherEra, inbound.from, inbound.incarnation,
+                     inbound.stamp.life, 0, inbound.era},
+                    core_.now);
+  }
+  return verdict == Era::Verdict::kHeed || verdict == Era::Verdict::kTaken;
+}
+
 bool Replica::IsForked(const Inbound& inbound) {
   const auto* blocks = std::get_if<paxos::Blocks>(&inbound.message);
   const auto* promise = std::get_if<paxos::Promise>(&inbound.message);
@@ -79,7 +96,9 @@ bool Replica::IsForked(const Inbound& inbound) {
   return known != forked_.end() && known->second == inbound.stamp.life;
 }
 
-/// Only a leader says so, and only if no node that it hears has heard the successor lately.
+/// Only a leader says so, and only if no node that it hears has heard the successor lately. A node
+/// of this node's era is not from before a recovery. Without an era only the chain can tell, because older
+/// programs recovered a cluster without beginning one.
 bool Replica::MayReturn(NodeId node, Incarnation incarnation) const {
   const paxos::Election& election = core_.election;
   const auto hears_it = [&](NodeId other) {
@@ -88,7 +107,7 @@ bool Replica::MayReturn(NodeId node, Incarnation incarnation) const {
   return core_.leader && IsSatisfied() &&
          core_.now - std::max(leads_since_, election.HeardAt(node)) >= kSuccessorSilent &&
          std::ranges::none_of(election.peers(), hears_it) &&
-         (!core_.machine->IsFromBeforeARecovery(node, incarnation) ||
+         (!era().IsZero() || !core_.machine->IsFromBeforeARecovery(node, incarnation) ||
           LeadsByReadmissions(heads_.lists(), node, incarnation, core_.machine->incarnations()));
 }
 

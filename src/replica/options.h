@@ -53,6 +53,7 @@ struct Recovered {
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.
   std::uint64_t commits = 0;     ///< Of the ledger, over all lives of the directory.
   KnownHeads heads = {};
+  Hash era = {};  ///< See era.h.
 };
 
 }  // namespace cairn::replica

@@ -93,9 +93,10 @@ struct Inbound {
   Message message;
   Stamp stamp = {};  ///< Of the sender's memory.
   Seen seen = {};    ///< What the sender remembers of this node.
+  Hash era = {};     ///< The sender's (era.h).
 };
 
-/// A message to a peer. The network adds sender, incarnation, cluster, version, the stamp of the
+/// A message to a peer. The network adds sender, incarnation, cluster, era, version, the stamp of the
 /// ledger, and what Replica::SeenOf says of the receiver.
 struct Outbound {
   NodeId to = 0;

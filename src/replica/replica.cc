@@ -34,6 +34,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                }),
       heads_(core_, recovered.heads),
       greatest_round_(core_.acceptor.promised().round),
+      era_(recovered.era, now),
       peer_memory_(core_.options.timing.silence),
       doubts_(core_.options.timing.expire, core_.options.timing.heartbeat),
       strangers_(2 * core_.options.timing.silence),

@@ -37,6 +37,7 @@
 #include "replica/core.h"
 #include "replica/disks.h"
 #include "replica/doubts.h"
+#include "replica/era.h"
 #include "replica/handover.h"
 #include "replica/heads.h"
 #include "replica/leadership.h"
@@ -160,6 +161,8 @@ class Replica {
     return {core_.options.life, commits, began_.began};
   }
   [[nodiscard]] Seen SeenOf(NodeId node) const { return peer_memory_.Of(node); }
+  /// Each message names it, too.
+  [[nodiscard]] const Hash& era() const { return era_.hash(); }
   /// What this node hears of the other one, in the words of api::LinkStatus.
   [[nodiscard]] const char* LinkTo(NodeId node) const;
   /// Senders that claim to be a node and are not heeded, since the last call.
@@ -205,6 +208,7 @@ class Replica {
 
   // Memory (memory.cc).
   [[nodiscard]] bool Heeds(const Inbound& inbound);
+  [[nodiscard]] bool SharesEra(const Inbound& inbound);
   [[nodiscard]] bool IsForked(const Inbound& inbound);
   [[nodiscard]] bool MayReturn(NodeId node, Incarnation incarnation) const;
   void AskToReturn();
@@ -306,6 +310,7 @@ class Replica {
   Repetition accepted_;
   Repetition tip_said_;  // behind the blocks, as a leader
   bool was_satisfied_ = false;
+  Era era_;
   PeerMemory peer_memory_;
   Doubts doubts_;
   Strangers strangers_;

@@ -24,7 +24,7 @@ Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& ne
   return heard;
 }
 
-/// Whether `cairn recover` has given all nodes new directories since the last list.
+/// Whether `cairn recover` of an older program has given all nodes new directories since the last list.
 bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& heard) {
   return std::ranges::none_of(known, [&](const auto& each) {
     const auto& [node, signer] = each;
@@ -89,6 +89,10 @@ bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
   const Slot first = blocks.front()->slot();
   for (Slot slot = core_.machine->applied() + 1; slot < first + blocks.size(); ++slot) {
     const BlockPtr block = slot < first ? core_.log().At(slot) : blocks[slot - first];
+    // A closing block names the keys of the incarnations that it brings itself.
+    for (const auto& [node, incarnation] : IncarnationsIn(*block)) {
+      who[node] = incarnation;
+    }
     for (const Request& request : block->requests) {
       if (!NamesSigners(request)) {
         continue;
@@ -97,9 +101,6 @@ bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
         return false;
       }
       known = SignersAfter(known, slot, request.value).value();
-    }
-    for (const auto& [node, incarnation] : IncarnationsIn(*block)) {
-      who[node] = incarnation;
     }
   }
   return true;

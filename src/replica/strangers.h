@@ -19,12 +19,14 @@ struct Stranger {
     kSecondLife,   ///< Another life of the same node is heard: `heard`.
     kForked,       ///< It knows other blocks as decided than this node.
     kSaysForked,   ///< It says the same of this node, and does not heed it.
+    kOtherEra,     ///< It is of `era`, and this node is not (era.h).
   };
   Kind kind = Kind::kReplaced;
   NodeId node = 0;
   Incarnation incarnation = 0;
   std::uint64_t life = 0;
   std::uint64_t heard = 0;  ///< The life that is heeded; 0: none.
+  Hash era = {};
 };
 
 class Strangers {

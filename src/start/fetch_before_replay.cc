@@ -56,6 +56,9 @@ class BlockFetcher {
       if (!message) {
         break;
       }
+      if (message->era != ledger_->era()) {
+        continue;
+      }
       if (const auto* fetch = std::get_if<paxos::Fetch>(&message->message)) {
         Serve(message->from, *fetch);
       } else if (const auto* blocks = std::get_if<paxos::Blocks>(&message->message)) {
@@ -158,6 +161,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   if (!network.ok()) {
     return network.status();
   }
+  network.value()->SetEra(ledger->era());
   auto door = door::ClientDoor::Open(node::DoorOptions(cluster, directory.identity()));
   if (!door.ok()) {
     return door.status();

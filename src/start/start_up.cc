@@ -192,6 +192,17 @@ Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
   return Status::Ok();
 }
 
+/// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
+void RecallEra(node::DurableState* memory) {
+  const std::vector<kv::Skip>& skips = memory->machine->skips().all();
+  if (memory->ledger->era().IsZero() && !skips.empty()) {
+    if (const Result<BlockPtr> closing = memory->ledger->Read(skips.back().slot); closing.ok()) {
+      memory->ledger->SetEra(closing.value()->hash);
+    }
+  }
+  memory->recovered.era = memory->ledger->era();
+}
+
 std::string ShortHash(const Hash& hash) { return hash.Hex().substr(0, 12); }
 
 }  // namespace
@@ -245,6 +256,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status replayed = Replay(of, &memory.recovered, talk.progress); !replayed.ok()) {
     return SalvageNext(memory.directory.path(), replayed, talk);
   }
+  RecallEra(&memory);
   if (Status opened = OpenHistory(&memory, talk); !opened.ok()) {
     return opened;
   }

@@ -50,6 +50,7 @@ class Outbox {
   void Heard(NodeId id, bool echoes);
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
+  void SetEra(const Hash& era) { header_.era = era; }
   /// Whether the last Connect named the peer.
   [[nodiscard]] bool Knows(NodeId id) const { return peers_.contains(id); }
 

@@ -201,6 +201,9 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
   if (header.cluster.formed) {
     envelope.set_formed(ToBytes(*header.cluster.formed));
   }
+  if (!header.era.IsZero()) {
+    envelope.set_era(ToBytes(header.era));
+  }
   envelope.set_from(header.from);
   envelope.set_to(header.to);
   envelope.set_incarnation(header.incarnation);

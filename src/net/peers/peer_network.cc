@@ -265,7 +265,8 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
                           .incarnation = said.incarnation,
                           .message = std::get<replica::Message>(std::move(taken)),
                           .stamp = said.stamp,
-                          .seen = said.seen};
+                          .seen = said.seen,
+                          .era = said.era};
 }
 
 void PeerNetwork::Impl::HearFault(NodeId peer, const LinkFault& fault) {
@@ -354,6 +355,8 @@ void PeerNetwork::SetFormed(const Hash& block_1) {
   impl_->membership.cluster.formed = block_1;
   impl_->outbox->SetFormed(block_1);
 }
+
+void PeerNetwork::SetEra(const Hash& era) { impl_->outbox->SetEra(era); }
 
 void PeerNetwork::FailLink(NodeId peer) { impl_->SetLink(peer, true); }
 void PeerNetwork::FixLink(NodeId peer) { impl_->SetLink(peer, false); }

@@ -144,6 +144,10 @@ void Past::Follow(const TimeIsUp& time_is_up) {
       blocked_by_ = changes.status();
       return;
     }
+    // A node that catches up may hold watches whose revisions turn out to be skipped: all ask again.
+    while (changes.value()->before() != followed_revision_ && !watches_.empty()) {
+      Wake(watches_.begin()->first, followed_revision_);
+    }
     WakeWatchersOf(*changes.value());
     ++followed_;
     followed_revision_ = changes.value()->revision();
@@ -157,8 +161,7 @@ bool Past::Lags(const Status& read) const {
   return read.code() == Code::kUnavailable && index_->slot() < durable_->machine->applied();
 }
 
-void Past::Refuse(const door::ReturnAddress& to, const Status& why) {
-  const Revision first = why.code() == Code::kCompacted ? durable_->machine->compacted() : 0;
+void Past::Refuse(const door::ReturnAddress& to, const Status& why, Revision first) {
   // What this node's disk does not give, another node has, and this one after its repair.
   const bool is_of_the_disk = why.code() == Code::kIntegrity || why.code() == Code::kOther;
   const bool has_peers = durable_->machine->incarnations().size() > 1;
@@ -200,7 +203,8 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
     const Micros until = now + Micros{range.wait_ms} * 1000;
     Keep(std::move(call), until);
   } else if (!part.ok()) {
-    Refuse(call.address, part.status());
+    const bool is_gone = part.status().code() == Code::kCompacted;
+    Refuse(call.address, part.status(), is_gone ? history_->FirstAfter(range) : 0);
   } else if (is_up_to_date && !range.stale && !learns_()) {
     Refuse(call.address,
            Status::Unavailable("this node hears of no leader, or its disk is full, so it may not "

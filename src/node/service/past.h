@@ -66,7 +66,8 @@ class Past {
   [[nodiscard]] bool Follows(Micros now) const { return !watches_.empty() || now < follows_until_; }
   [[nodiscard]] bool Lags(const Status& read) const;
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
-  void Refuse(const door::ReturnAddress& to, const Status& why);
+  /// `first`: the revision that an answer names if it says kCompacted.
+  void Refuse(const door::ReturnAddress& to, const Status& why, Revision first = 0);
   void Keep(door::InboundCall call, Micros until);
   void Wake(Id id, Revision from);
   void EndWait(Id id);
