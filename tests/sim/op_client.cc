@@ -98,6 +98,7 @@ void OpClient::Wrote(const OpDriver& driver, const Begun& begun, const api::Answ
   } else if (!ops::WasRecorded(answer)) {
     refused_.push_back(name);
   } else {
+    ++acknowledged_;
     answers_->AddWrite(name.first, name.second, answer, begun.called, world_->now());
     for (const AnswerCheck::Name& earlier : begun.abandoned) {
       world_->Note(Situation::kWriteAfterAbandoned);
