@@ -46,6 +46,8 @@ constexpr std::array<TraceRow, static_cast<std::size_t>(Verb::kLast) + 1> kRows 
     {Verb::kMoreDisk, "more", kTraceDisk, "ballot", "", "events"},
     {Verb::kMoreHeartbeats, "more", kTraceHeartbeats, "ballot", "", "events"},
     {Verb::kTakeOver, "TakeOver", kTracePeers, "ballot", "tip", ""},
+    {Verb::kAskAges, "AskAges", kTracePeers, "ballot", "", ""},
+    {Verb::kTellAges, "TellAges", kTracePeers, "ballot", "", ""},
 }};
 
 bool IsRange(const TraceEvent& event) { return event.first != 0 && event.first != event.slot; }

@@ -69,7 +69,9 @@ enum class TraceVerb : std::uint8_t {
   kMoreHeartbeats,
   // Messages that came with cluster version 2. An older client refuses these numbers.
   kTakeOver,
-  kLast = kTakeOver,
+  kAskAges,
+  kTellAges,
+  kLast = kTellAges,
 };
 
 struct TraceRow {

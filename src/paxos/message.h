@@ -118,6 +118,8 @@ struct Blocks {
 struct Probe {
   Ballot ballot;
   std::uint64_t number = 0;
+  /// The leases whose keep-alives the round confirms (replica/lease_times.h).
+  std::vector<std::uint64_t> renewed = {};
 };
 
 struct ProbeAck {

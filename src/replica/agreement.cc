@@ -321,7 +321,8 @@ void Replica::SpreadProbe() {
   const bool few = requests_.reads().size() <= kFewRequests;
   for (const NodeId node : core_.election.peers()) {
     if (core_.election.Heard(node, core_.now) && (!few || probe_quorum_.Asks(node))) {
-      core_.SendEarly(node, paxos::Probe{core_.leader->ballot(), core_.leader->probe()});
+      core_.SendEarly(
+          node, paxos::Probe{core_.leader->ballot(), core_.leader->probe(), requests_.renewed()});
     }
   }
 }
@@ -358,6 +359,7 @@ void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& 
   // decided anything with its vote.
   if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
       !Doubted()) {
+    requests_.lease_times().Vouch(probe.renewed);
     core_.Send(from, paxos::ProbeAck{probe.ballot, probe.number});
   } else {
     core_.refusal = api::Refusal::kOtherBallot;

@@ -297,17 +297,33 @@ Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) co
 
 Status ClientRequests::FullDisks() const { return Status::Full(api::Describe(situation_().full)); }
 
-void ClientRequests::EndLeases() {
+void ClientRequests::BeginRound() {
+  reads_.BeginRound(core_.log().decided());
+  renewed_.clear();
+  const auto& leases = core_.machine->leases().all();
+  for (Reads::Pending& read : reads_.in_round()) {
+    if (!read.lease || !read.lease->renew || read.lease->id == 0) {
+      continue;
+    }
+    const auto lease = leases.find(read.lease->id);
+    if (lease == leases.end() || read.lease->owner.IsNone() ||
+        read.lease->owner == lease->second.owner) {
+      renewed_.push_back(read.lease->id);
+    } else {
+      read.lease.reset();  // The lease is another client's: the answer names none.
+    }
+  }
+  lease_times_.Vouch(renewed_);
+}
+
+void ClientRequests::LookAtLeases() {
   if (core_.now < next_lease_look_) {
     return;
   }
   next_lease_look_ = core_.now + kLeaseLook;
-  if (!disks_.RoomForWrites()) {
-    return;
-  }
   // Writes of clients wait behind these. Even a full queue leaves room for some.
   const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
-  for (const api::LeaseEnd& end : lease_clock_.Look(core_.machine->leases(), core_.now, most)) {
+  for (const api::LeaseEnd& end : lease_times_.Look(disks_.RoomForWrites() ? most : 0)) {
     // Nobody waits for an answer: no client has the token 0 at this node.
     proposals_.Add({core_.options.self, 0},
                    {0, end.id, 0, 0, Op::kRevoke, {}, api::EncodeRevoke(end)});
@@ -315,7 +331,8 @@ void ClientRequests::EndLeases() {
 }
 
 void ClientRequests::OnStopLeading() {
-  lease_clock_.Stop();
+  lease_times_.OnStopLeading();
+  reads_.AdmitLeases(false);
   for (const Origin& origin : proposals_.Clear()) {
     Requeue(origin);
   }
@@ -331,7 +348,7 @@ void ClientRequests::RefuseWritesForWantOfRoom() {
   for (const Origin& origin : proposals_.ClearQueue()) {
     Reject(origin, FullDisks());
   }
-  lease_clock_.Withdraw([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });
+  lease_times_.Withdraw([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });
 }
 
 void ClientRequests::RefuseReadsForWantOfRoom() {
@@ -364,8 +381,7 @@ void ClientRequests::ServeReads() {
     }
     api::Answer answer;
     if (read->lease) {
-      answer.value =
-          api::EncodeLeases(lease_clock_.Answer(*read->lease, core_.machine->leases(), core_.now));
+      answer.value = api::EncodeLeases(lease_times_.Answer(*read->lease));
     } else if (auto entry = core_.machine->store().GetLatest(read->key)) {
       answer.value = std::move(entry->value);
     } else if (!read->key.empty()) {

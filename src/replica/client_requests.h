@@ -17,8 +17,8 @@
 #include "replica/batch_delay.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/lease_clock.h"
 #include "replica/lease_rights.h"
+#include "replica/lease_times.h"
 #include "replica/requests.h"
 
 namespace cairn::replica {
@@ -80,13 +80,20 @@ class ClientRequests {
   void ServeAdmins(const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue);
   void SetAnswerRoom(NodeId node, std::size_t bytes) { answer_room_[node] = bytes; }
 
-  /// Ends leases that nobody keeps alive. Requires: this node leads, and has applied all that it
-  /// adopted.
-  void EndLeases();
+  [[nodiscard]] LeaseTimes& lease_times() { return lease_times_; }
+  /// Begins a quorum round for the reads that wait (Reads::BeginRound), and notes its keep-alives.
+  void BeginRound();
+  /// The leases that the last round keeps alive.
+  [[nodiscard]] const std::vector<api::LeaseId>& renewed() const { return renewed_; }
+  /// Notes new leases. A leader ends those that nobody keeps alive.
+  void LookAtLeases();
 
   // Time.
 
-  void Advance() { batch_delay_.Advance(core_.now); }
+  void Advance() {
+    batch_delay_.Advance(core_.now);
+    lease_times_.Advance();
+  }
   /// Blocks were decided and are about to be applied.
   void OnDecided() { batch_delay_.Decided(proposals_.size()); }
 
@@ -123,7 +130,8 @@ class ClientRequests {
   Proposals proposals_;
   Reads reads_;
   std::vector<Reads::Pending> of_admins_;
-  LeaseClock lease_clock_;
+  LeaseTimes lease_times_{core_};
+  std::vector<api::LeaseId> renewed_;
   LeaseRights lease_rights_;
   Micros next_lease_look_ = 0;
   bool requires_authors_ = false;

@@ -37,6 +37,14 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const paxos::Probe& message) { OnProbe(from, incarnation, message); },
           [&](const paxos::ProbeAck& message) { OnProbeAck(from, incarnation, message); },
           [&](const paxos::TakeOver& message) { OnTakeOver(from, incarnation, message); },
+          [&](const AskAges& message) {
+            if (!Doubted()) {
+              requests_.lease_times().OnAskAges(from, message);
+            }
+          },
+          [&](const TellAges& message) {
+            requests_.lease_times().OnTellAges(from, incarnation, message);
+          },
           [&](const ForwardWrite& message) { requests_.OnForwardWrite(from, message); },
           [&](const ForwardRead& message) { requests_.OnForwardRead(from, message); },
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },

@@ -37,6 +37,12 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
         if constexpr (std::is_same_v<Verb, ForwardAnswer>) {
           bytes += verb.answer.value.size();
         }
+        if constexpr (std::is_same_v<Verb, paxos::Probe>) {
+          bytes += verb.renewed.size() * sizeof(api::LeaseId);
+        }
+        if constexpr (std::is_same_v<Verb, TellAges>) {
+          bytes += verb.page.ages.size() * sizeof(LeaseAge);
+        }
         return bytes;
       },
       message);

@@ -15,40 +15,41 @@ Micros TimeOf(const kv::Leases::Lease& lease) { return lease.seconds * kSecond; 
 
 }  // namespace
 
-LeaseClock::End& LeaseClock::End::For(const kv::Leases::Lease& lease, Micros now) {
+LeaseClock::Age& LeaseClock::Age::For(const kv::Leases::Lease& lease, Micros now) {
   if (granted != lease.granted) {
-    *this = {lease.granted, now + TimeOf(lease)};
+    *this = {lease.granted, now};
   }
   return *this;
 }
 
 void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
-  std::erase_if(ends_,
-                [&](const auto& end) { return end.second.at == 0 && !is_sealed(end.first); });
+  std::erase_if(ages_, [&](const auto& age) {
+    return age.second.ended_in == term_ && !is_sealed(age.first);
+  });
 }
 
 std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now,
                                             std::size_t most) {
   std::vector<api::LeaseEnd> overdue;
   auto lease = leases.all().lower_bound(next_);
-  auto known = ends_.lower_bound(next_);  // Both are in the order of ids, so nothing is searched.
+  auto known = ages_.lower_bound(next_);  // Both are in the order of ids, so nothing is searched.
   for (std::size_t left = kALook; left > 0 && lease != leases.all().end(); --left, ++lease) {
-    while (known != ends_.end() && known->first < lease->first) {
-      known = ends_.erase(known);  // That lease has ended.
+    while (known != ages_.end() && known->first < lease->first) {
+      known = ages_.erase(known);  // That lease has ended.
     }
-    if (known == ends_.end() || known->first != lease->first) {
-      known = ends_.try_emplace(known, lease->first);
+    if (known == ages_.end() || known->first != lease->first) {
+      known = ages_.try_emplace(known, lease->first);
     }
-    End& end = known++->second.For(lease->second, now);
-    if (end.at != 0 && end.at <= now && most > 0) {
+    Age& age = known++->second.For(lease->second, now);
+    if (age.ended_in != term_ && age.At(now) >= TimeOf(lease->second) && most > 0) {
       most -= std::min<std::size_t>(most, 1 + lease->second.keys);
-      end.at = 0;
-      overdue.push_back({lease->first, end.granted});
+      age.ended_in = term_;
+      overdue.push_back({lease->first, age.granted});
     }
   }
   next_ = lease == leases.all().end() ? 0 : lease->first;
   if (next_ == 0) {
-    ends_.erase(known, ends_.end());
+    ages_.erase(known, ages_.end());
   }
   return overdue;
 }
@@ -57,10 +58,10 @@ std::vector<api::LeaseState> LeaseClock::Answer(const api::LeaseCall& call,
                                                 const kv::Leases& leases, Micros now) {
   std::vector<api::LeaseState> found;
   const auto add = [&](api::LeaseId id, const kv::Leases::Lease& lease) {
-    End& end = ends_[id].For(lease, now);
-    if (end.at != 0 && (call.owner.IsNone() || call.owner == lease.owner)) {
-      end.at = call.renew && call.id == id ? now + TimeOf(lease) : end.at;
-      found.push_back({id, lease.seconds, end.at > now ? end.at - now : 0});
+    Age& age = ages_[id].For(lease, now);
+    if (age.ended_in != term_ && (call.owner.IsNone() || call.owner == lease.owner)) {
+      age.since = call.renew && call.id == id ? now : age.since;
+      found.push_back({id, lease.seconds, TimeOf(lease) - std::min(TimeOf(lease), age.At(now))});
     }
   };
   if (call.id != 0) {
@@ -75,6 +76,33 @@ std::vector<api::LeaseState> LeaseClock::Answer(const api::LeaseCall& call,
     }
   }
   return found;
+}
+
+void LeaseClock::Renew(api::LeaseId id, Micros now) {
+  if (const auto known = ages_.find(id); known != ages_.end()) {
+    known->second.since = now;
+  }
+}
+
+void LeaseClock::Set(const LeaseAge& lease, Micros now) {
+  ages_.insert_or_assign(lease.id, Age{lease.granted, now - lease.age});
+}
+
+void LeaseClock::Credit(api::LeaseId id, Micros time, Micros now) {
+  if (const auto known = ages_.find(id); known != ages_.end()) {
+    known->second.since = std::min(now, known->second.since + time);
+  }
+}
+
+AgePage LeaseClock::Page(api::LeaseId from, Micros now) const {
+  AgePage page;
+  auto known = ages_.lower_bound(from);
+  for (; known != ages_.end() && page.ages.size() < kMostAges; ++known) {
+    page.ages.push_back(
+        {known->first, known->second.granted, std::min(known->second.At(now), kGreatestAge)});
+  }
+  page.next = known == ages_.end() ? 0 : known->first;
+  return page;
 }
 
 }  // namespace cairn::replica

@@ -1,16 +1,17 @@
 #pragma once
-// How long each lease still lives: the leader's own knowledge, which no block has.
+// When each lease was last kept alive, as this node knows it. No block has that knowledge.
 //
 // A keep-alive is no request of the chain. The leader notes it, and answers only after the quorum
 // round of a linearizable read (R9), so that a deposed leader confirms nothing. When nobody kept a
 // lease alive in time, the leader proposes its end: a kRevoke of client 0. So the store stays a
 // function of the chain (R11).
 //
-// A new leader does not know what the old one has confirmed. It gives every lease its full time, from
-// when all that it adopted is decided and applied; only then does it confirm keep-alives. So an end
-// that an older leader has sealed either stands in the adopted log, and the lease is gone before a
-// keep-alive is answered, or it can never be decided. A lease therefore never ends before its time; it
-// ends later by the time without a leader.
+// A lease's age is the time since its grant or its last keep-alive. An age that is too small is safe:
+// the lease ends later. So a lease of which a node knows nothing has the age 0, from when the node
+// first sees it. At cluster version 1 only the leader keeps ages, and a new leader knows none. From
+// version 2 on all nodes keep them; lease_times.h says how, and why no lease ends early.
+//
+// `now` is the node's lease time (lease_times.h) throughout.
 
 #include <functional>
 #include <map>
@@ -18,36 +19,51 @@
 
 #include "api/lease.h"
 #include "kv/leases.h"
+#include "replica/lease_messages.h"
 
 namespace cairn::replica {
 
 class LeaseClock {
  public:
-  /// Forgets all times: this node no longer leads.
-  void Stop() { ends_.clear(); }
+  /// Forgets all ages.
+  void Forget() { ages_.clear(); }
+  /// This node no longer leads: it keeps the ages, and forgets which ends it has proposed.
+  void StepDown() { ++term_; }
   /// Proposed ends were dropped: their leases have their full time again. An end that `is_sealed` may
   /// still be decided, so its lease stays as good as gone.
   void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed);
   /// Looks at some of the leases; a few calls look at all. New ones have their full time from now on.
   /// Returns those whose time is over, until they and their keys are `most`. Each is returned once; from
-  /// then on it is as good as gone. Requires: this node leads, and has applied all that it adopted.
+  /// then on it is as good as gone. Requires, unless `most` is 0: this node leads and knows the ages.
   [[nodiscard]] std::vector<api::LeaseEnd> Look(const kv::Leases& leases, Micros now,
                                                 std::size_t most);
   /// Answers a confirmed call: the lease, or all of them; empty if there is none.
   [[nodiscard]] std::vector<api::LeaseState> Answer(const api::LeaseCall& call,
                                                     const kv::Leases& leases, Micros now);
 
- private:
-  struct End {
-    Slot granted = 0;
-    Micros at = 0;  // 0: it is proposed
+  /// Somebody keeps the lease alive.
+  void Renew(api::LeaseId id, Micros now);
+  /// Replaces what is known of the lease. Requires: `now` is not below the age.
+  void Set(const LeaseAge& lease, Micros now);
+  /// Makes the lease younger by `time`.
+  void Credit(api::LeaseId id, Micros time, Micros now);
+  /// The known ages from the id `from` on, as many as fit into a message.
+  [[nodiscard]] AgePage Page(api::LeaseId from, Micros now) const;
 
-    /// Starts the lease's time, unless this is its end already. An id may be granted again.
-    End& For(const kv::Leases::Lease& lease, Micros now);
+ private:
+  struct Age {
+    Slot granted = 0;
+    Micros since = 0;
+    std::uint64_t ended_in = 0;  // the term in which this node proposed the end; 0: none
+
+    /// Starts the lease's time, unless this is its age already. An id may be granted again.
+    Age& For(const kv::Leases::Lease& lease, Micros now);
+    [[nodiscard]] Micros At(Micros now) const { return now > since ? now - since : 0; }
   };
 
-  std::map<api::LeaseId, End> ends_;
-  api::LeaseId next_ = 0;  // where the next look begins
+  std::map<api::LeaseId, Age> ages_;
+  api::LeaseId next_ = 0;   // where the next look begins
+  std::uint64_t term_ = 1;  // counts this node's terms as a leader
 };
 
 }  // namespace cairn::replica

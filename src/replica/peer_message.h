@@ -19,6 +19,7 @@
 #include "chain/checkpoint.h"
 #include "common/block.h"
 #include "paxos/message.h"
+#include "replica/lease_messages.h"
 #include "replica/peer_memory.h"
 
 namespace cairn::replica {
@@ -84,7 +85,7 @@ using Message =
     std::variant<paxos::Heartbeat, paxos::Prepare, paxos::Promise, paxos::Refuse, paxos::AcceptSync,
                  paxos::Accept, paxos::Accepted, paxos::Behind, paxos::Fetch, paxos::Blocks,
                  paxos::Probe, paxos::ProbeAck, ForwardWrite, ForwardRead, ForwardAnswer, AskMemory,
-                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver>;
+                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges>;
 
 /// A message with its sender, as the network certifies it.
 struct Inbound {

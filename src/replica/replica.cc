@@ -55,15 +55,14 @@ void Replica::Tick(Micros now, Micros wall) {
   if (core_.leader) {
     AskAll();
     KeepLeading();
-    if (core_.leader && core_.leader->HasApplied(core_.log(), core_.machine->applied())) {
-      requests_.EndLeases();
-    }
     if (StuckOnFullDisks()) {
       requests_.RefuseReadsForWantOfRoom();
     }
   } else {
     ConsiderElection();
   }
+  requests_.lease_times().Tick(core_.leader && IsSatisfied());
+  requests_.LookAtLeases();
   if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
     SendPrepares();
   }

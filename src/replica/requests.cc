@@ -197,11 +197,15 @@ std::vector<api::QueueEntry> Proposals::Describe() const {
 
 void Reads::Add(Pending read) {
   load_.Add(read.author, SizeOf(read));
-  waiting_.push_back(std::move(read));
+  if (read.lease) {
+    of_leases_.push_back(std::move(read));
+  } else {
+    waiting_.push_back(std::move(read));
+  }
 }
 
 std::size_t Reads::size() const {
-  std::size_t size = waiting_.size() + in_round_.size();
+  std::size_t size = waiting_.size() + of_leases_.size() + in_round_.size();
   for (const auto& [node, reads] : confirmed_) {
     size += reads.size();
   }
@@ -212,6 +216,11 @@ void Reads::BeginRound(Slot decided) {
   CAIRN_CHECK(in_round_.empty(), "reads are confirmed by one round at a time");
   in_round_ = std::move(waiting_);
   waiting_.clear();
+  for (std::size_t left = kMostRenewals; admits_leases_ && left > 0 && !of_leases_.empty();
+       --left) {
+    in_round_.push_back(std::move(of_leases_.front()));
+    of_leases_.pop_front();
+  }
   round_slot_ = decided;
 }
 
@@ -258,6 +267,10 @@ std::optional<Reads::Pending> Reads::TakeReady(Slot applied, const Open& open) {
 }
 
 void Reads::Forget(Micros oldest) {
+  while (!of_leases_.empty() && of_leases_.front().since < oldest) {
+    load_.Remove(of_leases_.front().author, SizeOf(of_leases_.front()));
+    of_leases_.pop_front();
+  }
   std::vector<NodeId> nodes;
   nodes.reserve(confirmed_.size());
   for (const auto& [node, reads] : confirmed_) {
@@ -278,11 +291,13 @@ std::vector<Origin> Reads::Clear() {
     }
   };
   take(waiting_);
+  take(of_leases_);
   take(in_round_);
   for (const auto& [node, reads] : confirmed_) {
     take(reads);
   }
   waiting_.clear();
+  of_leases_.clear();
   in_round_.clear();
   confirmed_.clear();
   load_.Clear();

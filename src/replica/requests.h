@@ -148,13 +148,19 @@ class Reads {
   using Open = std::function<bool(NodeId)>;
 
   void Add(Pending read);
-  [[nodiscard]] bool waiting() const { return !waiting_.empty(); }
+  /// Whether calls about leases may join a round. They wait until a leader knows the leases' ages.
+  void AdmitLeases(bool admitted) { admits_leases_ = admitted; }
+  /// Whether a round would have reads.
+  [[nodiscard]] bool waiting() const {
+    return !waiting_.empty() || (admits_leases_ && !of_leases_.empty());
+  }
   [[nodiscard]] std::size_t size() const;
   /// Of all reads that are here.
   [[nodiscard]] const QueueLoad& load() const { return load_; }
-  /// Begins a round for all reads that wait now; they read at slot `decided` or later. Requires: no
-  /// read is in a round.
+  /// Begins a round for all reads that wait now; they read at slot `decided` or later. It takes
+  /// kMostRenewals calls about leases at most. Requires: no read is in a round.
   void BeginRound(Slot decided);
+  [[nodiscard]] std::vector<Pending>& in_round() { return in_round_; }
   /// The round is confirmed.
   void EndRound();
   /// Takes a confirmed read whose slot `applied` has reached. The open nodes take turns.
@@ -163,8 +169,8 @@ class Reads {
   [[nodiscard]] bool HasReady(Slot applied, const Open& open) const {
     return NextReady(applied, open) != 0;
   }
-  /// Forgets the confirmed reads from before `oldest`: the nodes that sent them have given them up,
-  /// and a node that takes no answers must not fill the memory.
+  /// Forgets the confirmed reads and the waiting calls about leases from before `oldest`: the nodes
+  /// that sent them have given them up, and a node that takes no answers must not fill the memory.
   void Forget(Micros oldest);
   /// This node no longer leads. Returns who waited.
   std::vector<Origin> Clear();
@@ -174,6 +180,8 @@ class Reads {
   Pending TakeFirst(NodeId node);
 
   std::vector<Pending> waiting_;
+  std::deque<Pending> of_leases_;
+  bool admits_leases_ = false;
   std::vector<Pending> in_round_;
   std::map<NodeId, std::deque<Pending>> confirmed_;  // by origin; none is empty
   NodeId served_ = 0;                                // the node that was served last

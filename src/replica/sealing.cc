@@ -90,11 +90,13 @@ void Replica::ApplyDecided() {
 
 void Replica::StartProbe() {
   Reads& reads = requests_.reads();
+  requests_.lease_times().Run();
+  reads.AdmitLeases(requests_.lease_times().Serves());
   if (!core_.leader || !core_.Formed() || !reads.waiting() || core_.leader->ProbeUnderWay() ||
       !core_.leader->Ready(core_.log())) {
     return;
   }
-  reads.BeginRound(core_.log().decided());
+  requests_.BeginRound();
   const std::uint64_t number = core_.leader->StartProbe();
   SpreadProbe();
   // Alone, this node is a quorum.

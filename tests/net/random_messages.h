@@ -100,7 +100,7 @@ class RandomMessages {
             paxos::Behind{Ballot(), Ballot(), AnySlot(), AnySlot()},
             paxos::Fetch{AnySlot(), AnySlot(), true},
             paxos::Blocks{Chain(5), AnySlot(), true},
-            paxos::Probe{Ballot(), Wide()},
+            paxos::Probe{Ballot(), Wide(), {Wide(), Wide()}},
             paxos::ProbeAck{Ballot(), Wide()},
             replica::ForwardWrite{Wide(), AnyRequest()},
             replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor()},
@@ -112,7 +112,14 @@ class RandomMessages {
             replica::AskHead{AnySlot(), AnySlot()},
             replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
             replica::KeptHead{Bytes(300)},
-            paxos::TakeOver{Ballot(), AnySlot()}};
+            paxos::TakeOver{Ballot(), AnySlot()},
+            replica::AskAges{Ballot(), Wide(), Wide()},
+            replica::TellAges{
+                Ballot(),
+                Wide(),
+                Ballot(),
+                Ballot(),
+                {{{1, AnySlot(), 7}, {Wide() | 2U, AnySlot(), replica::kGreatestAge}}, Wide()}}};
   }
 
   api::TraceEvent AnyEvent() {
@@ -327,7 +334,11 @@ inline auto Fields(const paxos::Fetch& m) { return std::tie(m.from, m.last, m.by
 inline auto Fields(const paxos::Blocks& m) {
   return std::make_tuple(m.decided, m.by_hash, Fields(m.blocks));
 }
-inline auto Fields(const paxos::Probe& m) { return std::tie(m.ballot, m.number); }
+inline auto Fields(const paxos::Probe& m) { return std::tie(m.ballot, m.number, m.renewed); }
+inline auto Fields(const replica::AskAges& m) { return std::tie(m.ballot, m.number, m.from); }
+inline auto Fields(const replica::TellAges& m) {
+  return std::tie(m.ballot, m.number, m.covers, m.vouched, m.page);
+}
 inline auto Fields(const paxos::ProbeAck& m) { return std::tie(m.ballot, m.number); }
 inline auto Fields(const paxos::TakeOver& m) { return std::tie(m.ballot, m.tip); }
 inline auto Fields(const api::ManageCall& m) { return std::tie(m); }

@@ -33,7 +33,7 @@ TEST_F(LeaseClockTest, ANewLeaderGivesEveryLeaseItsFullTime) {
   EXPECT_EQ(Overdue(100 * kSecond), Ids{});
   EXPECT_EQ(Overdue(102 * kSecond - 1), Ids{});
   EXPECT_EQ(Overdue(102 * kSecond), Ids{1});
-  clock_.Stop();
+  clock_.Forget();
   EXPECT_EQ(Overdue(200 * kSecond), Ids{});
   EXPECT_EQ(Overdue(201 * kSecond), Ids{});
 }

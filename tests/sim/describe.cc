@@ -56,6 +56,12 @@ struct Describer {
   std::string operator()(const paxos::TakeOver& m) const {
     return "TakeOver " + m.ballot.ToString() + " tip " + std::to_string(m.tip);
   }
+  std::string operator()(const replica::AskAges& m) const {
+    return "AskAges " + m.ballot.ToString() + " from " + std::to_string(m.from);
+  }
+  std::string operator()(const replica::TellAges& m) const {
+    return "TellAges " + m.ballot.ToString() + " leases " + std::to_string(m.page.ages.size());
+  }
   std::string operator()(const replica::ForwardWrite& m) const {
     return "ForwardWrite " + m.request.key;
   }

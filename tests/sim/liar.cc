@@ -98,6 +98,16 @@ class Liar {
     Ballot(&m.ballot);
     Number(&m.tip);
   }
+  void operator()(replica::AskAges& m) {
+    Ballot(&m.ballot);
+    Any(&m.number);
+    Any(&m.from);
+  }
+  void operator()(replica::TellAges& m) {
+    Ballot(&m.ballot);
+    Any(&m.number);
+    Any(&m.page.next);
+  }
   void operator()(replica::ForwardWrite& m) { Any(&m.token); }
   void operator()(replica::ForwardRead& m) { Any(&m.token); }
   void operator()(replica::ForwardAnswer& m) { Any(&m.token); }

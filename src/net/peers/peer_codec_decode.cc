@@ -110,7 +110,11 @@ paxos::Blocks Take(const wire::Blocks& from, FieldCheck& check) {
 }
 
 paxos::Probe Take(const wire::Probe& from, FieldCheck& check) {
-  return {.ballot = CheckedBallotNotNone(from.ballot(), check), .number = from.number()};
+  check.Require(std::cmp_less_equal(from.renewed_size(), replica::kMostRenewals),
+                "it renews too many leases");
+  return {.ballot = CheckedBallotNotNone(from.ballot(), check),
+          .number = from.number(),
+          .renewed = {from.renewed().begin(), from.renewed().end()}};
 }
 
 paxos::ProbeAck Take(const wire::ProbeAck& from, FieldCheck& check) {
@@ -120,6 +124,29 @@ paxos::ProbeAck Take(const wire::ProbeAck& from, FieldCheck& check) {
 paxos::TakeOver Take(const wire::TakeOver& from, FieldCheck& check) {
   return {.ballot = CheckedBallotNotNone(from.ballot(), check),
           .tip = CheckedSlot(from.tip(), check)};
+}
+
+replica::AskAges Take(const wire::AskAges& from, FieldCheck& check) {
+  return {.ballot = CheckedBallotNotNone(from.ballot(), check),
+          .number = from.number(),
+          .from = from.from()};
+}
+
+replica::TellAges Take(const wire::TellAges& from, FieldCheck& check) {
+  replica::TellAges told{.ballot = CheckedBallotNotNone(from.ballot(), check),
+                         .number = from.number(),
+                         .covers = CheckedBallot(from.covers(), check),
+                         .vouched = CheckedBallot(from.vouched(), check),
+                         .page = {.next = from.next()}};
+  check.Require(std::cmp_less_equal(from.ids_size(), replica::kMostAges) &&
+                    from.granted_size() == from.ids_size() && from.ages_size() == from.ids_size(),
+                "its lists of leases have wrong lengths");
+  for (int i = 0; check.ok() && i < from.ids_size(); ++i) {
+    check.Require(i == 0 || from.ids(i - 1) < from.ids(i), "its leases are out of order");
+    check.Require(from.ages(i) <= replica::kGreatestAge, "a lease in it is older than any can be");
+    told.page.ages.push_back({from.ids(i), CheckedSlot(from.granted(i), check), from.ages(i)});
+  }
+  return told;
 }
 
 replica::ForwardWrite Take(wire::ForwardWrite* from, FieldCheck& check) {
@@ -222,6 +249,10 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return Message(Take(message.probe_ack(), check));
     case PeerMessage::kTakeOver:
       return Message(Take(message.take_over(), check));
+    case PeerMessage::kAskAges:
+      return Message(Take(message.ask_ages(), check));
+    case PeerMessage::kTellAges:
+      return Message(Take(message.tell_ages(), check));
     case PeerMessage::kForwardWrite:
       return Message(Take(message.mutable_forward_write(), check));
     case PeerMessage::kForwardRead:

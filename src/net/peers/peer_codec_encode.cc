@@ -123,6 +123,7 @@ void Put(const paxos::Probe& from, PeerMessage& message, BlockLoan& /*loan*/) {
   wire::Probe* to = message.mutable_probe();
   Fill(from.ballot, to->mutable_ballot());
   to->set_number(from.number);
+  to->mutable_renewed()->Add(from.renewed.begin(), from.renewed.end());
 }
 
 void Put(const paxos::ProbeAck& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -135,6 +136,27 @@ void Put(const paxos::TakeOver& from, PeerMessage& message, BlockLoan& /*loan*/)
   wire::TakeOver* to = message.mutable_take_over();
   Fill(from.ballot, to->mutable_ballot());
   to->set_tip(from.tip);
+}
+
+void Put(const replica::AskAges& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::AskAges* to = message.mutable_ask_ages();
+  Fill(from.ballot, to->mutable_ballot());
+  to->set_number(from.number);
+  to->set_from(from.from);
+}
+
+void Put(const replica::TellAges& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::TellAges* to = message.mutable_tell_ages();
+  Fill(from.ballot, to->mutable_ballot());
+  to->set_number(from.number);
+  Fill(from.covers, to->mutable_covers());
+  Fill(from.vouched, to->mutable_vouched());
+  for (const replica::LeaseAge& lease : from.page.ages) {
+    to->add_ids(lease.id);
+    to->add_granted(lease.granted);
+    to->add_ages(lease.age);
+  }
+  to->set_next(from.page.next);
 }
 
 void Put(const replica::ForwardWrite& from, PeerMessage& message, BlockLoan& /*loan*/) {
