@@ -38,6 +38,11 @@ Result<Start> DecodeStart(std::string_view bytes) {
              : Status::Integrity("the first frame does not describe a backup");
 }
 
+Status NeedsNewerProgram(const std::string& sign) {
+  return Status::Usage(sign +
+                       ". This is no damage: use the newer release of cairn that the cluster runs");
+}
+
 std::uint64_t FrameChecksum(std::string_view frame, std::uint8_t version) {
   return XXH3_64bits_withSeed(frame.data(), frame.size(), version - std::uint64_t{1});
 }

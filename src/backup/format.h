@@ -69,6 +69,8 @@ struct Source {
 [[nodiscard]] std::string EncodeStart(const Start& start);
 /// Integrity if the bytes are not what EncodeStart returns for a possible file.
 [[nodiscard]] Result<Start> DecodeStart(std::string_view bytes);
+/// Usage, for a file that is sound and that this program can't read. `sign`: how that shows.
+[[nodiscard]] Status NeedsNewerProgram(const std::string& sign);
 /// `frame`: kind, length and content.
 [[nodiscard]] std::uint64_t FrameChecksum(std::string_view frame, std::uint8_t version);
 

@@ -1,0 +1,53 @@
+#include "backup/contents.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chain/block_format.h"
+#include "chain/record.h"
+#include "common/coding.h"
+#include "common/version.h"
+
+namespace cairn::backup {
+namespace {
+
+ClusterVersion RaisedBy(const Request& request) {
+  return request.op == Op::kVersion ? VersionOf(request).value_or(kFirstVersion) : kFirstVersion;
+}
+
+/// The block that raises the version may also hold requests that this program does not know.
+ClusterVersion RaisedByUndecodable(std::string_view encoded) {
+  ClusterVersion version = kFirstVersion;
+  Reader records(encoded);
+  (void)records.Raw(chain::kHeaderBytes);
+  while (records.ok() && records.left() > 0) {
+    if (const Result<Request> request = chain::DecodeRecord(records.String()); request.ok()) {
+      version = std::max(version, RaisedBy(request.value()));
+    }
+  }
+  return version;
+}
+
+}  // namespace
+
+Result<BlockPtr> ReadBlock(std::string_view encoded, std::shared_ptr<Block> spare) {
+  Result<BlockPtr> block = chain::DecodeBlock(encoded, std::move(spare));
+  ClusterVersion version = block.ok() ? kFirstVersion : RaisedByUndecodable(encoded);
+  if (block.ok()) {
+    for (const Request& request : block.value()->requests) {
+      version = std::max(version, RaisedBy(request));
+    }
+  }
+  return version <= kNewestVersion
+             ? std::move(block)
+             : NeedsNewerProgram("the chain has cluster version " + std::to_string(version) +
+                                 ", and this program runs version " +
+                                 std::to_string(kNewestVersion) + " at most");
+}
+
+Result<chain::Head> ReadHead(std::string_view note) {
+  const Result<chain::Note> parsed = chain::ParseNote(note);
+  return parsed.ok() ? chain::ParseHead(parsed->text) : parsed.status();
+}
+
+}  // namespace cairn::backup

@@ -1,0 +1,19 @@
+#pragma once
+// Reads the contents of frames. The client that makes a backup and the reader of files both do that.
+
+#include <memory>
+#include <string_view>
+
+#include "backup/format.h"
+#include "chain/checkpoint.h"
+#include "common/block.h"
+
+namespace cairn::backup {
+
+/// Like chain::DecodeBlock, but Usage if the block raises the cluster version above this program's.
+[[nodiscard]] Result<BlockPtr> ReadBlock(std::string_view encoded,
+                                         std::shared_ptr<Block> spare = nullptr);
+/// What the note of a head says. Its signatures are not checked.
+[[nodiscard]] Result<chain::Head> ReadHead(std::string_view note);
+
+}  // namespace cairn::backup

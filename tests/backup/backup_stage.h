@@ -1,0 +1,153 @@
+#pragma once
+// A chain of 20 blocks and backups of it. Nodes 1-3 sign from slot 2 on. Node 3 has a new key at slot 6,
+// and node 1 at slot 12, so a proof of the newest blocks needs the kept heads of the sizes 7 and 13.
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "backup/file_writer.h"
+#include "chain/block_format.h"
+#include "chain/checkpoint.h"
+#include "chain/proof_check.h"
+#include "chain/proof_maker.h"
+#include "common/coding.h"
+#include "tests/chain/history_levels.h"
+#include "tests/chain/signing.h"
+
+namespace cairn::backup {
+
+class BackupStage {
+ public:
+  static constexpr Slot kLast = 19;
+
+  /// Another `formed` makes another cluster of the same name. Another `value` makes another history
+  /// from slot 9 on. `extra` stands in block 15.
+  explicit BackupStage(const std::string& formed = "formed", const std::string& value = "value",
+                       const std::vector<Request>& extra = {}) {
+    Add(chain::MakeGenesis({"stage", {1, 2, 3}, 100}));
+    Append({{7, 1, 1, 0, Op::kPut, "form", formed}});
+    Identify({{1, "1"}, {2, "2"}, {3, "3"}});
+    origin_ = chain::OriginOf(blocks_.back()->hash);
+    for (Slot slot = 3; slot <= kLast; ++slot) {
+      if (slot == 6 || slot == 12) {
+        Identify({{slot == 6 ? 3 : 1, std::to_string(slot)}});
+        kept_[slot + 1] = NoteOf(slot + 1, names_.at(slot - 1));
+        archive_.heads.push_back(kept_[slot + 1]);
+      } else if (slot == 15 && !extra.empty()) {
+        Append(extra);
+      } else {
+        Append({{7, slot, 1, 0, Op::kPut, "key", slot < 9 ? "value" : value}});
+      }
+    }
+    archive_.history = chain::FromLevels(history_.Read());
+  }
+  BackupStage(const BackupStage&) = delete;
+  BackupStage& operator=(const BackupStage&) = delete;
+
+  [[nodiscard]] const Block& At(Slot slot) const { return *blocks_.at(slot); }
+  [[nodiscard]] chain::Trusted trusted() const { return {origin_, {}}; }
+  [[nodiscard]] const std::map<Slot, std::string>& kept() const { return kept_; }
+
+  [[nodiscard]] Start StartOf(Slot first, Slot last) const {
+    return {"stage", At(1).hash, first, first == 0 ? Hash{} : At(first - 1).hash, last};
+  }
+  [[nodiscard]] std::string ProofOf(Slot last) const {
+    return chain::FormatProof(
+        chain::ProveHead(archive_, At(last), 0, NoteOf(last + 1, names_.at(last))).value());
+  }
+  /// The head of `size` blocks, signed with the keys of these names.
+  [[nodiscard]] std::string NoteOf(Slot size, const std::map<NodeId, std::string>& names) const {
+    const chain::Head head{origin_, size, history_.roots[size]};
+    chain::Note note{chain::FormatHead(head), {}};
+    for (const auto& [node, name] : names) {
+      const chain::SignerSeed seed = chain::SeedOf(name);
+      note.signatures.push_back(
+          chain::LineOf(chain::VerifierOf(origin_, node, chain::PublicHalf(seed)),
+                        chain::Cosign(head, seed, 100)));
+    }
+    return chain::FormatNote(note);
+  }
+
+  [[nodiscard]] std::string File(Slot first = 0, Slot last = kLast) const {
+    std::string file;
+    FileWriter writer(
+        [&file](std::string_view bytes) {
+          file += bytes;
+          return Status::Ok();
+        },
+        StartOf(first, last));
+    for (Slot slot = 0; slot <= last; ++slot) {
+      if (slot >= first) {
+        (void)writer.AddBlock(At(slot).encoded);
+      }
+      if (kept_.contains(slot + 1)) {
+        (void)writer.AddHead(kept_.at(slot + 1));
+      }
+    }
+    (void)writer.Finish(ProofOf(last));
+    return file;
+  }
+
+ private:
+  void Add(BlockPtr block) {
+    history_.Append(block->hash);
+    blocks_.push_back(std::move(block));
+    names_.push_back(names_.empty() ? std::map<NodeId, std::string>() : names_.back());
+  }
+  void Append(std::vector<Request> requests) {
+    Add(chain::Seal(blocks_.size(), blocks_.back()->hash, 1000 + blocks_.size(),
+                    std::move(requests)));
+  }
+  void Identify(const std::map<NodeId, std::string>& changed) {
+    Signers signers;
+    for (const auto& [node, name] : changed) {
+      signers[node] = {blocks_.size() * 10 + node, chain::PublicHalf(chain::SeedOf(name))};
+    }
+    Append({MakeIdentifyRequest(archive_.changes.empty() ? 0 : archive_.changes.back()->slot(),
+                                signers)});
+    archive_.changes.push_back(blocks_.back());
+    for (const auto& [node, name] : changed) {
+      names_.back()[node] = name;
+    }
+  }
+
+  std::vector<BlockPtr> blocks_;
+  std::vector<std::map<NodeId, std::string>> names_;  // of the keys, by slot
+  std::map<Slot, std::string> kept_;
+  chain::History history_;
+  chain::Archive archive_;
+  std::string origin_;
+};
+
+/// The kinds and contents of the frames of a file, for changes that keep the checksums right.
+using StageFrames = std::vector<std::pair<FrameKind, std::string>>;
+
+inline StageFrames FramesOf(std::string_view file) {
+  StageFrames frames;
+  Reader reader(file);
+  (void)reader.Raw(kMagic.size() + 1);
+  while (reader.ok() && reader.left() > 0) {
+    const auto kind = static_cast<FrameKind>(reader.U8());
+    frames.emplace_back(kind, reader.String());
+    (void)reader.U64();
+  }
+  return frames;
+}
+
+/// The last frame gets the right count, if it is an end.
+inline std::string FileOf(StageFrames frames, std::uint8_t version = kFileVersion) {
+  if (!frames.empty() && frames.back().first == FrameKind::kEnd) {
+    frames.back().second = Writer().U64(frames.size() - 1).bytes();
+  }
+  Writer file;
+  file.Raw(kMagic).U8(version);
+  for (const auto& [kind, content] : frames) {
+    const std::string frame = Writer().U8(static_cast<std::uint8_t>(kind)).String(content).bytes();
+    file.Raw(frame).U64(FrameChecksum(frame, version));
+  }
+  return file.Take();
+}
+
+}  // namespace cairn::backup
