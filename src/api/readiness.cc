@@ -7,7 +7,7 @@ std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report) {
   const bool member = status.role != "forming" && status.role != "learner";
   const bool sees_quorum = status.quorum && status.leader != 0;
   return {
-      {"member", member ? "" : status.words},
+      {"member", member && !status.leaving ? "" : status.words},
       {"quorum", sees_quorum ? "" : status.words},
       {"caught-up", status.goal <= status.applied + kNewsBehind
                         ? ""

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/admin/bench.h"
+#include "cli/admin/member.h"
 #include "cli/admin/trace.h"
 #include "cli/admin/verify_cluster.h"
 #include "cli/data/key_commands.h"
@@ -202,6 +203,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddLeaseCommands(app, context);
   AddProofCommands(app, context);
   AddViews(app, context);
+  AddMemberCommands(app, context);
   AddFaults(app, context);
   AddShell(app, context);
   AddBench(app, global, exit_code, context->streams);

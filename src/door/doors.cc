@@ -105,6 +105,10 @@ void Doors::SetFacts(const NodeFacts& facts) {
   }
 }
 
+bool Doors::IsDraining() const {
+  return std::ranges::any_of(doors_, [](const auto& door) { return door->IsDraining(); });
+}
+
 void Doors::ListHurried(std::vector<ReturnAddress>* calls) {
   for (std::size_t at = 0; at < doors_.size(); ++at) {
     std::size_t next = calls->size();

@@ -41,6 +41,7 @@ class Doors final : public Door {
   void Pay(const std::function<std::size_t(InboundCall&)>& serve,
            const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool OwesNow() const override;
+  [[nodiscard]] bool IsDraining() const override;
   [[nodiscard]] net::Traffic traffic() const override;
   [[nodiscard]] std::uint64_t dropped() const override;
   [[nodiscard]] std::uint64_t unsent() const override;

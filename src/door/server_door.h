@@ -22,6 +22,13 @@ class ServerDoor : public Bridge {
   [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override {
     return server_->TryCertificate(files);
   }
+  void SetFacts(const NodeFacts& facts) override {
+    Bridge::SetFacts(facts);
+    if (facts.leaving && !std::exchange(drains_, true)) {
+      server_->Drain();
+    }
+  }
+  [[nodiscard]] bool IsDraining() const override { return server_->draining(); }
   [[nodiscard]] net::Traffic traffic() const override { return server_->traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override { return server_->refused(); }
 
@@ -44,6 +51,7 @@ class ServerDoor : public Bridge {
  private:
   Runner runner_{this};
   std::unique_ptr<net::http::Server> server_;
+  bool drains_ = false;
 };
 
 }  // namespace cairn::door

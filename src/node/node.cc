@@ -137,7 +137,8 @@ int Node::WaitMs() const {
   if (replica_.IsBatching()) {
     return kShortWaitMs;
   }
-  if (!replica_.IsIdle() || service_.AwaitsTicks() || driver_.stops().late()) {
+  if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
+      driver_.stops().late()) {
     return kWaitMs;
   }
   const Micros due = replica_.NextHeartbeat();
@@ -163,7 +164,9 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   last_turn_ = now;
   replica_.Advance(replica_now_, system::WallNow());
   TakeMessages(began);
-  if (replica_now_ - last_tick_ >= kTickEvery) {
+  // A tick hands waiting requests to a new leader.
+  const NodeId leader = replica_.LeaderHint();
+  if (std::exchange(ticked_leader_, leader) != leader || replica_now_ - last_tick_ >= kTickEvery) {
     last_tick_ = replica_now_;
     if (service_.watches() > 0) {
       replica_.NoteWatched();
@@ -189,6 +192,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   if (replica_.IsIdle() || service_.watches() > 0) {  // A watch that falls behind needs the index.
     service_.WorkAhead();
   }
+  departure_.Look(now);
   trace_.Turned(now);
   const Micros took = system::ThreadTime() - began;
   longest_turn_ = std::max(longest_turn_, took);

@@ -12,6 +12,7 @@
 #include "config/cluster.h"
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
+#include "node/departure.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
 #include "node/head_signer.h"
@@ -25,6 +26,7 @@
 #include "node/service/service.h"
 #include "node/settings.h"
 #include "replica/replica.h"
+#include "system/clock.h"
 
 namespace cairn::node {
 
@@ -44,6 +46,10 @@ class Node {
   [[nodiscard]] const std::optional<std::string>& must_restart() const {
     return memory_watch_.must_restart();
   }
+
+  /// Begins to stop (departure.h). Call RunOnce until HasLeft.
+  void Leave() { departure_.Begin(system::MonotonicNow()); }
+  [[nodiscard]] bool HasLeft() const { return departure_.over() || driver_.stops().paused(); }
 
   /// Reads the keys, the clients, their rights and the certificate again. A client that is no
   /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
@@ -118,7 +124,9 @@ class Node {
   HeadSigner signer_;
   Service service_;
   Driver driver_;
-  Micros longest_turn_ = 0;  // in processor time
+  Departure departure_{&replica_, &service_};
+  NodeId ticked_leader_ = 0;  // the leader at the last tick
+  Micros longest_turn_ = 0;   // in processor time
   std::string last_words_;
 };
 

@@ -107,7 +107,9 @@ api::ReplicaStatus Replica::Report() const {
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
   status.full = !disks_.HasRoom();
-  status.words = api::Describe(Assess());
+  status.leaving = handover_.leaving();
+  status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
+                                : api::Describe(Assess());
   return status;
 }
 

@@ -295,6 +295,14 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
   }
 }
 
+/// Runs the node until it has handed over and finished its calls. A second signal ends that.
+void Depart(node::Node* node, Signals& signals) {
+  node->Leave();
+  for (bool hurry = false; !hurry && !node->HasLeft() && !node->must_restart();) {
+    hurry = node->RunOnce({signals.fd()}) && signals.TakeStop();
+  }
+}
+
 }  // namespace
 
 int RunServer(const ServerCommand& command) {
@@ -352,8 +360,14 @@ int RunServer(const ServerCommand& command) {
     keeper.Restore();
     start::RestartNow(*why);
   }
-  spdlog::info("stops cleanly");
   manager.Stopping();
+  Depart(node->get(), signals);
+  if (const auto& why = node.value()->must_restart()) {
+    spdlog::warn("stops, and its next start deals with this: {}", *why);
+    keeper.Restore();
+    ::_exit(0);  // The node has given up its data, so nothing may be written.
+  }
+  spdlog::info("stops cleanly");
   if (Status flushed = remembered.state->Flush(); !flushed.ok()) {
     return Complain(flushed);
   }

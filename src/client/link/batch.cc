@@ -54,7 +54,7 @@ std::vector<OperationResult> Batch::Run(const std::vector<Operation>& operations
     Ask(link);
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
-    if (!follow) {
+    if (!Over() && !follow && !(route_.Usable(node) && link.IsBroken())) {
       pause_ = NextPause(pause_);
       Listen(link, std::min(Deadline(), Now() + pause_));
     }
@@ -104,7 +104,7 @@ bool Batch::Converse(Link& link) {
     if (const auto reply = link.Receive(std::min(heard + options_.try_timeout, Now() + kSlice))) {
       heard = Now();
       Take(link, *reply);
-    } else if (Now() - heard >= options_.try_timeout) {
+    } else if (Now() - heard >= options_.try_timeout || link.IsBroken()) {
       return false;
     }
   }

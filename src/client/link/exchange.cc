@@ -30,7 +30,8 @@ OperationResult Exchange::Run(const api::CallBody& call, const std::function<voi
     Try(link, call, prepare);
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
-    if (!follow) {
+    // A broken connection says nothing about the other nodes, so the next one is asked at once.
+    if (!settled_ && !follow && !(route_.Usable(node) && link.IsBroken())) {
       pause = NextPause(pause);
       Listen(link, std::min(deadline_, began + pause));
     }
@@ -72,7 +73,7 @@ bool Exchange::Ask(Link& link, const api::CallBody& body) {
   const Transmission sent{link.node(), id.value()};
   tracker_.Sent();
   open_.insert(sent);
-  link.Listen(until, [&](const api::ClientReply& reply) {
+  link.Await(until, [&](const api::ClientReply& reply) {
     return Take(link, reply) || open_.count(sent) == 0 || !link.greeted();
   });
   return settled_ || open_.count(sent) == 0;

@@ -11,6 +11,10 @@ namespace {
 
 /// For this long a node that was silent is asked only after the others.
 constexpr Micros kQuietTime = 2'000'000;
+/// A wait for a reply looks at the connection after a short time, and then ever less often. A
+/// look costs system calls, and most replies come sooner.
+constexpr Micros kFirstConnectionLook = 5'000;
+constexpr Micros kLongestConnectionLook = 80'000;
 
 }  // namespace
 
@@ -73,6 +77,7 @@ void Link::Note(const api::ClientReply& reply) {
     refusal_ = CheckWelcome(address_, *welcome);
     greeted_ = refusal_.ok();
     if (greeted_) {
+      was_greeted_ = true;
       quiet_until_ = 0;
       view_->Learn(*welcome);
     }
@@ -87,10 +92,23 @@ void Link::Listen(Micros until, const Take& take) {
   }
 }
 
+void Link::Await(Micros until, const Take& take) {
+  bool enough = false;
+  Micros look = kFirstConnectionLook;
+  do {
+    Listen(std::min(until, environment_->now() + look),
+           [&](const api::ClientReply& reply) { return enough = take(reply); });
+    look = std::min(2 * look, kLongestConnectionLook);
+  } while (!enough && environment_->now() < until && !IsBroken());
+}
+
+bool Link::IsBroken() { return was_greeted_ && !Connected(); }
+
 bool Link::Connected() { return transport_ != nullptr && transport_->Connected(); }
 
 void Link::Close() {
   transport_.reset();
+  was_greeted_ = false;
   greeted_ = false;
   quiet_until_ = 0;
 }
@@ -103,7 +121,8 @@ void Link::Greet(const Options& options, Micros until, const Take& take) {
   refusal_ = Status::Ok();
   for (Micros now = began; !enough && !greeted_ && refusal_.ok() && now < until;
        now = environment_->now()) {
-    if (now >= began + options.connect_timeout && !Connected()) {
+    // A connection that broke is being made again in the background: other nodes answer sooner.
+    if ((now >= began + options.connect_timeout && !Connected()) || (sent && IsBroken())) {
       return;
     }
     if (!sent) {

@@ -38,7 +38,11 @@ class Link {
   /// Passes replies to `take` until the time `until`, or until `take` returns true. Replies that
   /// have already come are passed on even if no time is left.
   void Listen(Micros until, const Take& take);
+  /// Like Listen, but ends when the connection breaks: no reply can come then.
+  void Await(Micros until, const Take& take);
   [[nodiscard]] bool Connected();
+  /// Looks whether the node has answered on this link before, and its connection is gone now.
+  [[nodiscard]] bool IsBroken();
   /// Closes the connection; the next Send opens a new one. Replies to earlier calls are lost.
   void Close();
 
@@ -67,6 +71,7 @@ class Link {
   std::uint64_t last_id_ = 0;
   std::optional<std::uint64_t> hello_;  // id of the last one
   bool greeted_ = false;
+  bool was_greeted_ = false;  // at any time since the transport was opened
   Status refusal_;
   Micros quiet_until_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "door/etcd/members.h"
 
+#include <algorithm>
 #include <string>
 
 namespace cairn::door::etcd {
@@ -34,6 +35,26 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
       response->add_errors("etcdserver: no leader");
     }
     return Refusal();
+  });
+}
+
+Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
+              etcdserverpb::MoveLeaderResponse* response) {
+  const Port& port = job->port();
+  const auto target = std::ranges::find_if(port.facts.members, [&](const Member& member) {
+    return port.MemberIdOf(member.id) == request.targetid();
+  });
+  if (target == port.facts.members.end()) {
+    return Refuse(GrpcCode::kFailedPrecondition, "bad leader transferee");
+  }
+  auto* const call = job->Make<ops::Call>(
+      api::ManageCall{.kind = api::ManageCall::Kind::kLead, .node = target->id});
+  return job->Run(nullptr, [=] {
+    const Status& status = call->status();
+    // The usual text, "no leader", would hide why the target can't lead.
+    return status.ok()                           ? job->HeadNow(response->mutable_header())
+           : status.code() == Code::kUnavailable ? Refuse(GrpcCode::kUnavailable, status.message())
+                                                 : RefusalOf(status);
   });
 }
 

@@ -15,6 +15,9 @@ Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
               etcdserverpb::MemberListResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::StatusRequest& request,
               etcdserverpb::StatusResponse* response);
+/// Unlike in etcd, any node takes this call.
+Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
+              etcdserverpb::MoveLeaderResponse* response);
 /// What a client calls first if it has a name and a password. Its token is the password.
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
               etcdserverpb::AuthenticateResponse* response);

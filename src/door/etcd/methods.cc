@@ -56,6 +56,8 @@ std::span<const Method> Methods() {
       Row<AlarmRequest, AlarmResponse>("maintenance/alarm", "Maintenance/Alarm"),
       Row<DefragmentRequest, DefragmentResponse>("maintenance/defragment",
                                                  "Maintenance/Defragment"),
+      Row<MoveLeaderRequest, MoveLeaderResponse>("maintenance/transfer-leadership",
+                                                 "Maintenance/MoveLeader"),
       Row<HashRequest, HashResponse>("maintenance/hash", "Maintenance/Hash"),
       Row<HashKVRequest, HashKVResponse>("maintenance/hashkv", "Maintenance/HashKV"),
       Row<AuthenticateRequest, AuthenticateResponse>("auth/authenticate", "Auth/Authenticate",

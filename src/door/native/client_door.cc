@@ -193,6 +193,10 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
     Refuse(call.id, why);
     return std::nullopt;
   }
+  if (facts_.leaving && !std::holds_alternative<api::StatusCall>(call.body.value())) {
+    Refuse(call.id, Status::Unavailable("the node is stopping"), facts_.leader);
+    return std::nullopt;
+  }
   ReturnAddress client = AddressOf(call.id);
   client.bytes = BytesOf(call.body.value());
   Account& account = accounts_[client.connection];
@@ -218,10 +222,11 @@ ReturnAddress ClientDoor::AddressOf(std::uint64_t call_id) const {
   return address;
 }
 
-void ClientDoor::Refuse(std::uint64_t call_id, const Status& why) {
+void ClientDoor::Refuse(std::uint64_t call_id, const Status& why, NodeId leader) {
   api::Answer answer;
   answer.code = why.code();
   answer.message = why.message();
+  answer.leader = leader;
   replies_.Add(AddressOf(call_id), answer);
   if (++refused_ % kRefusalsAtOnce == 0) {
     Flush();

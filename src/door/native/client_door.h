@@ -50,6 +50,7 @@ class ClientDoor final : public Door {
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void SetCallers(Callers callers, bool plain_links) override;
   void SetFormed(const Hash& block_1) override;
+  void SetFacts(const NodeFacts& facts) override { facts_ = facts; }
   [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
   void Await(ReturnAddress* to, std::size_t bytes) override;
   void Owe(InboundCall call) override;
@@ -74,7 +75,7 @@ class ClientDoor final : public Door {
   void OpenFrame();
   std::optional<InboundCall> TakeCall();
   [[nodiscard]] ReturnAddress AddressOf(std::uint64_t call_id) const;
-  void Refuse(std::uint64_t call_id, const Status& why);
+  void Refuse(std::uint64_t call_id, const Status& why, NodeId leader = 0);
   [[nodiscard]] bool Overdrawn(std::uint64_t connection, const Account& account) const;
   void Weigh(std::uint64_t connection);
   void TakeNews();
@@ -88,6 +89,7 @@ class ClientDoor final : public Door {
   std::unique_ptr<net::Listener> port_;
   std::optional<keys::LinkKeys> key_;
   Callers callers_;
+  NodeFacts facts_;
   net::Membership membership_;
   net::WarnLimiter limiter_;
   ReplyQueue replies_;

@@ -199,6 +199,12 @@ void Connection::Drain() {
   }
 }
 
+void Connection::Dismiss() {
+  if (protocol_ != nullptr) {
+    protocol_->Dismiss();
+  }
+}
+
 void Connection::Close() {
   if (!socket_) {
     return;

@@ -39,6 +39,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// See Protocol. `or_close`: a socket that has taken nothing since then is closed.
   void DropUnread(Micros since, std::size_t keep, bool or_close);
   void Drain();
+  void Dismiss();
   /// Ends all streams. The connection uses the server no more.
   void Close();
   [[nodiscard]] const Client& client() const { return client_; }

@@ -142,6 +142,9 @@ class Http1 final : public Protocol {
     client_->wake();
   }
 
+  /// HTTP/1.x can announce the end only in a response.
+  void Dismiss() override { is_dismissed_ = true; }
+
  private:
   void BeginRequest() {
     stream_ = std::make_shared<Stream>(client_, 11, [this] { client_->wake(); });
@@ -279,7 +282,7 @@ class Http1 final : public Protocol {
     const bool is_old = stream_->request().version == 10;
     chunked_ = !output.has_length && !is_old;
     // After a refusal the connection may still hold bytes of the refused request.
-    last_ = last_ || output.refused || (!output.has_length && is_old);
+    last_ = last_ || is_dismissed_ || output.refused || (!output.has_length && is_old);
     out->append(std::exchange(probed_, false) ? "" : kStatusLine);
     out->append(std::to_string(reply.status)).append(" ");
     out->append(
@@ -303,6 +306,7 @@ class Http1 final : public Protocol {
   Micros ended_at_ = 0;  // the client sends no more
   bool chunked_ = false;
   bool probed_ = false;
+  bool is_dismissed_ = false;
   bool last_ = false;  // no further request is read
   bool over_ = false;
 };

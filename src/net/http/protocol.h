@@ -35,6 +35,8 @@ class Protocol {
   virtual void DropUnread(Micros since, std::size_t keep) = 0;
   /// Takes no new request, and ends after the open ones.
   virtual void Drain() = 0;
+  /// Like Drain, but a request that may be under way is served or can be repeated safely.
+  virtual void Dismiss() { Drain(); }
 };
 
 }  // namespace cairn::net::http

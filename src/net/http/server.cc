@@ -78,14 +78,31 @@ class Server::Listener {
     AwaitClients();
   }
 
-  /// Calls `done` when nothing on the loop refers to this object any more.
-  void Stop(Loop::Job done) {
+  void Drain() {
+    if (drains_until_ != 0) {
+      return;
+    }
+    if (started_ && socket_) {
+      Accept();  // The close would reset the connections that wait in the kernel's queue.
+    }
     listening = false;
     socket_.reset();
+    retry_.Cancel();
+    drains_until_ = Loop::now() + kStopTime;
+    ForEach([](Connection& connection) { connection.Dismiss(); });
+  }
+
+  /// Calls `done` when nothing on the loop refers to this object any more.
+  void Stop(Loop::Job done) {
+    Drain();
     stopped_ = std::move(done);
     ForEach([](Connection& connection) { connection.Drain(); });
-    retry_ = loop()->After(open_.empty() ? 0 : kStopTime, [this] { Finish(); });
+    const Micros until = drains_until_;
+    retry_ = loop()->After(open_.empty() ? 0 : until - std::min(until, Loop::now()),
+                           [this] { Finish(); });
   }
+
+  [[nodiscard]] bool draining() const { return count_ > 0 && Loop::now() < drains_until_; }
 
   [[nodiscard]] Loop* loop() const { return site_.loop; }
   [[nodiscard]] const ServerOptions& options() const { return site_.options; }
@@ -242,6 +259,7 @@ class Server::Listener {
   std::map<Connection*, std::shared_ptr<Connection>> open_;
   std::atomic<std::size_t> count_ = 0;  // of those
   std::size_t surplus_ = 0;             // among those
+  std::atomic<Micros> drains_until_ = 0;
   bool started_ = false;
   bool sheds_ = false;
   Loop::Job stopped_;
@@ -271,6 +289,10 @@ void Server::Start() {
   listener_->loop()->Call([this] { listener_->Start(); });
 }
 
+void Server::Drain() {
+  listener_->loop()->Call([this] { listener_->Drain(); });
+}
+
 void Server::Stop() {
   std::call_once(listener_->stop_once, [this] {
     const auto stopped = std::make_shared<std::promise<void>>();
@@ -286,6 +308,7 @@ Result<std::function<void()>> Server::TryCertificate(const keys::TlsFiles& files
 }
 
 bool Server::listening() const { return listener_->listening; }
+bool Server::draining() const { return listener_->draining(); }
 Traffic Server::traffic() const { return listener_->traffic(); }
 std::uint64_t Server::refused() const { return listener_->refused; }
 

@@ -29,7 +29,9 @@ class Server {
 
   /// Begins to serve, unless it does already.
   void Start();
-  /// Closes the port, sends GOAWAY, and gives open exchanges a moment to end. Then it ends the rest
+  /// Closes the port, and tells clients to go: by GOAWAY, or in the next response. Exchanges go on.
+  void Drain();
+  /// Drains, and gives open exchanges a moment from then on to end. Then it ends the rest
   /// (Exchange::OnGone) and closes all connections. No callback runs after it returns.
   void Stop();
   /// Reads and tests a certificate and its key, and returns a function that puts them to use. Usage
@@ -38,6 +40,8 @@ class Server {
 
   // These are for any thread.
   [[nodiscard]] bool listening() const;
+  /// Whether that moment lasts, and connections are open.
+  [[nodiscard]] bool draining() const;
   [[nodiscard]] Traffic traffic() const;
   /// Connections that got no service because there were too many.
   [[nodiscard]] std::uint64_t refused() const;

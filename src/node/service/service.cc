@@ -121,11 +121,17 @@ void Service::TellFacts() {
   const door::NodeFacts facts{.term = replica_->acceptor().promised().round,
                               .leader = replica_->LeaderHint(),
                               .revision = machine().revision(),
-                              .compacted = machine().compacted()};
+                              .compacted = machine().compacted(),
+                              .leaving = leaves_};
   if (facts != facts_) {
     facts_ = facts;
     door_->SetFacts(facts);
   }
+}
+
+bool Service::HasOpenCalls() const {
+  return !calls_.empty() || !held_.empty() || AwaitsTicks() || door_->OwesNow() ||
+         door_->IsDraining() || !replica_->Queue().empty();
 }
 
 void Service::BeginRead(door::InboundCall& call) {
@@ -258,6 +264,12 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
           return ServeRange(call, time_is_up);
         } else {
           api::ReplyBody reply = Serve(body);
+          if (auto* trace = std::get_if<api::TracePart>(&reply);
+              trace != nullptr && call.address.speaks < kSecondVersion) {
+            std::erase_if(trace->events, [](const api::TraceEvent& event) {
+              return event.verb >= api::TraceVerb::kTakeOver;
+            });
+          }
           if (call.caller != nullptr) {
             MaskFor(*call.caller, &reply);
           }

@@ -55,6 +55,10 @@ class Service {
   [[nodiscard]] bool HasWork() const { return past_.HasWork(); }
   /// Whether a call waits for what the next ticks bring: heads, or time for a part of a long range.
   [[nodiscard]] bool AwaitsTicks() const { return proofs_.waiting() || ranges_.has_postponed(); }
+  /// The node is about to stop: the doors send their clients elsewhere. Open calls go on.
+  void Leave() { leaves_ = true; }
+  /// Whether a call other than a watch has no reply yet, or a door has not sent one.
+  [[nodiscard]] bool HasOpenCalls() const;
   /// Passes an answer of the replica on to its client.
   void Answer(replica::LocalAnswer answer);
   /// Requests that wait for an answer of the replica; watches that wait for a change.
@@ -102,6 +106,7 @@ class Service {
   /// Calls kept while paused. The door limits how many a client may have open.
   std::vector<door::InboundCall> kept_;
   door::NodeFacts facts_;
+  bool leaves_ = false;
   HeldWrites held_;
   Micros applies_until_ = 0;  // Writes that await their application here are expected until then.
   Access access_;

@@ -1,0 +1,13 @@
+#pragma once
+// `cairn member`: the verbs that change the roles of nodes.
+
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "cli/verb.h"
+
+namespace cairn::cli {
+
+void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context);
+
+}  // namespace cairn::cli
