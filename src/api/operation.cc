@@ -93,7 +93,7 @@ Status CheckOperation(Op op, std::string_view key, std::string_view value) {
   }
   if (value.size() > kMaxValueBytes) {
     return TooLong(IsTransaction(op) ? "request with its keys, values and options" : "value",
-                   value.size(), kMaxValueBytes, "1 MiB");
+                   value.size(), kMaxValueBytes, "1,552 KiB");
   }
   if (!row->has_value && !value.empty()) {
     return Status::Usage("a " + NameOf(op) + " has no value");

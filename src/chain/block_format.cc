@@ -285,8 +285,14 @@ BlockPtr Mask(const BlockPtr& block, const std::function<bool(const Request&)>& 
   if (std::ranges::all_of(block->requests, may_see)) {
     return block;
   }
-  const std::vector<PlacedRecord> records = RecordsOf(block->requests, block->encoded);
-  const std::vector<Hash> leaves = LeavesOf(*block);
+  std::vector<PlacedRecord> records;
+  Reader r(std::string_view(block->encoded).substr(kHeaderBytes));
+  for (const Request& request : block->requests) {
+    records.push_back(request.op == Op::kHidden
+                          ? PlacedRecord{r.String()}
+                          : PlacedRecord{r.String(), request.value.size(), CommittedForm(request)});
+  }
+  const std::vector<Hash> leaves = RequestLeaves(records);
   const auto masked = std::make_shared<Block>();
   masked->header = block->header;
   masked->hash = block->hash;

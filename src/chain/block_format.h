@@ -63,7 +63,8 @@ struct GenesisParameters {
 /// The leaves below the block's requests root.
 [[nodiscard]] std::vector<Hash> LeavesOf(const Block& block);
 /// The block as somebody sees it who may not see all of its requests: each of the others is its leaf of
-/// the Merkle tree (Op::kHidden, the value is the leaf), so that the block still verifies.
+/// the Merkle tree (Op::kHidden, the value is the leaf), so that the block still verifies. It may be
+/// masked already.
 [[nodiscard]] BlockPtr Mask(const BlockPtr& block,
                             const std::function<bool(const Request&)>& may_see);
 /// As DecodeBlock, for blocks that may be masked. No such block may enter a chain.

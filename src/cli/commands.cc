@@ -7,6 +7,7 @@
 #include "cli/admin/bench.h"
 #include "cli/admin/member.h"
 #include "cli/admin/trace.h"
+#include "cli/admin/upgrade.h"
 #include "cli/admin/verify_cluster.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
@@ -204,6 +205,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddProofCommands(app, context);
   AddViews(app, context);
   AddMemberCommands(app, context);
+  AddUpgrade(app, context);
   AddFaults(app, context);
   AddShell(app, context);
   AddBench(app, global, exit_code, context->streams);

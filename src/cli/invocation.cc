@@ -18,7 +18,7 @@ Result<std::string> ReadInput(const Invocation& verb, const std::string& what) {
              ? std::move(value)
              : Status::Usage(what + " on standard input has more than " +
                              std::to_string(kMaxValueBytes) +
-                             " bytes (1 MiB), the limit; nothing was sent");
+                             " bytes (1,552 KiB), the limit; nothing was sent");
 }
 
 int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,

@@ -65,6 +65,13 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
                    "in the cluster file)")
       ->type_name("ADDRESS")
       ->envname("CAIRN_LISTEN");
+  server
+      ->add_option("--cluster-version", command->forms,
+                   "A new cluster forms with this version at most, so that older programs can "
+                   "still run it; no effect once it has formed (default: the newest)")
+      ->check(CLI::Range(kFirstVersion, kNewestVersion).description(""))
+      ->type_name("N")
+      ->envname("CAIRN_CLUSTER_VERSION");
   server->add_flag("--trace{all}", command->trace,
                    "Log each message, decision and sync; --trace=KINDS: peers, blocks, disk, "
                    "heartbeats, with commas");

@@ -24,9 +24,12 @@ inline constexpr std::uint32_t kWireVersion = 3;
 /// Bytes of one frame, envelope included. The socket closes a connection that exceeds it.
 inline constexpr std::size_t kMaxPeerFrameBytes = kMaxPeerMessageBytes + 4096;
 inline constexpr std::size_t kMaxCallFrameBytes = kMaxClientMessageBytes;
-/// The largest reply is a part of the chain: a catch-up chunk, or one block beyond it.
+/// The largest reply is a change with the entry that it replaces. A part of the chain, which is a
+/// catch-up chunk or one block beyond it, is smaller.
 inline constexpr std::size_t kMaxReplyFrameBytes =
-    kMaxCatchUpBytes + kMaxEncodedBlockBytes + std::size_t{64} * 1024;
+    2 * (kMaxKeyBytes + kMaxValueBytes) + std::size_t{64} * 1024;
+static_assert(kMaxReplyFrameBytes >=
+              kMaxCatchUpBytes + kMaxEncodedBlockBytes + std::size_t{64} * 1024);
 /// Messages of one frame. A frame with more is refused before its messages are parsed.
 inline constexpr std::size_t kMaxBatch = 4096;
 /// Bytes. A message that would make a frame larger than this begins the next frame. That frame may

@@ -36,6 +36,8 @@ struct ReturnAddress {
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
   bool old_client = false;  ///< It speaks version 2 of cairn's protocol.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that the client reads.
+  /// Set for the transaction of an older client: whether its branches `then` and `otherwise` write.
+  std::optional<std::pair<bool, bool>> txn_writes = {};
 };
 
 struct InboundCall {

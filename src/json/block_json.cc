@@ -45,6 +45,9 @@ text::Json ValueJson(const Request& request) {
       request.op == Op::kCompact && first) {
     return {{"revision", *first}};
   }
+  if (const std::optional<ClusterVersion> version = VersionOf(request)) {
+    return {{"cluster_version", *version}};
+  }
   return text::BytesJson(request.value);
 }
 

@@ -17,9 +17,11 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
   text::Json json;
   json["id"] = node;
   json["reachable"] = report != nullptr;
-  for (const char* field : {"role", "ballot", "promised", "accepted", "decided", "applied", "tip",
-                            "tip_hash", "links", "goal", "lost", "full", "verified", "sessions",
-                            "longest_turn_us", "notes", "formed", "cluster_key", "era"}) {
+  for (const char* field :
+       {"role",     "ballot",          "promised",        "accepted", "decided", "applied",
+        "tip",      "tip_hash",        "links",           "goal",     "lost",    "full",
+        "verified", "sessions",        "longest_turn_us", "notes",    "formed",  "cluster_key",
+        "era",      "cluster_version", "speaks"}) {
     json[field] = nullptr;
   }
   if (report != nullptr) {
@@ -36,6 +38,8 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
     for (const api::LinkStatus& link : report->links) {
       json["links"][std::to_string(link.peer)] = link.state;
     }
+    json["cluster_version"] = status.version;
+    json["speaks"] = status.speaks;
     json["goal"] = status.goal;
     json["lost"] = status.lost;
     json["full"] = status.full;
@@ -60,6 +64,7 @@ text::Json LiveNodeJson(NodeId node, const api::StatusReport* report) {
     json["words"] = report->replica.words;
     json["leader"] = report->replica.leader;
     json["quorum"] = report->replica.quorum;
+    json["all_speak"] = report->replica.all_speak;
     json["ready"] = api::WhyNotReady(*report).empty();
   }
   return json;

@@ -172,6 +172,10 @@ Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
   if (request.client == 0 && request.op == Op::kRevoke) {
     return ApplyLease(request, place, slot);
   }
+  if (VersionNeeded(request) > version_) {
+    effects_.Nothing(place);
+    return {Code::kUsage, slot, revision_};
+  }
   if (std::optional<Outcome> known = sessions_.Begin(request, slot, header.time)) {
     effects_.Nothing(place);
     return *known;

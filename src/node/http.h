@@ -24,6 +24,7 @@ struct Surroundings {
   /// The node's state, a hundred times a second, for the fields of the log.
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
   std::uint16_t dev_port = 0;  ///< Where `cairn dev` serves the page; 0: it does not run.
+  ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
 };
 
 /// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.

@@ -50,10 +50,12 @@ std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
 
 std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "era " + era.Hex(); }
 
-replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory) {
+replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
+                                ClusterVersion forms) {
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
                                                      IdsOf(cluster), system::RandomBits());
+  options.forms = forms;
   options.was_member = identity.formed.has_value();
   options.key = chain::PublicHalf(memory.seed);
   return options;
@@ -92,8 +94,8 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       door_(std::move(door)),
       last_turn_(system::MonotonicNow()),
       replica_now_(last_turn_),
-      replica_(ReplicaOptions(cluster, *memory), memory->recovered, memory->machine.get(),
-               last_turn_),
+      replica_(ReplicaOptions(cluster, *memory, surroundings.forms), memory->recovered,
+               memory->machine.get(), last_turn_),
       trace_(
           &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
       news_([](const std::string& line) { spdlog::info(line); }),
@@ -516,6 +518,8 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kHasQuorum, status.quorum);
   set(Figure::kReady, api::WhyNotReady(report).empty());
   set(Figure::kBallotRound, status.ballot.round);
+  set(Figure::kClusterVersion, status.version);
+  set(Figure::kSpokenVersion, status.speaks);
   set(Figure::kTipSlot, status.tip);
   set(Figure::kDecidedSlot, status.decided);
   set(Figure::kAppliedSlot, status.applied);

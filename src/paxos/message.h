@@ -46,9 +46,10 @@ struct Heartbeat {
   bool watched = false;  ///< Clients of the sender wait for changes: the leader tells it at once.
   /// The receiver's life, if the sender ignores it because their chains differ (R5); else 0.
   std::uint64_t forked = 0;
-  ClusterVersion speaks = kFirstVersion;   ///< The greatest cluster version that the sender runs.
-  ClusterVersion version = kFirstVersion;  ///< The cluster version that the sender has applied.
-  bool leaving = false;                    ///< The sender is about to stop.
+  ClusterVersion speaks = kFirstVersion;  ///< The greatest cluster version that the sender runs.
+  /// The cluster version that the sender has applied; if nothing is decided, the one that it would form.
+  ClusterVersion version = kFirstVersion;
+  bool leaving = false;  ///< The sender is about to stop.
 };
 
 struct Prepare {

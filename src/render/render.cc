@@ -139,6 +139,10 @@ std::string RequestText(const Request& request, const std::string& author) {
   if (NamesSigners(request)) {
     return IdentifyText(request);
   }
+  if (const std::optional<ClusterVersion> version = VersionOf(request)) {
+    return "cluster version " + std::to_string(*version) +
+           (author.empty() ? "" : "  (by " + author + ")");
+  }
   if (row != nullptr && !row->of_clients) {
     return FormText(request);
   }
@@ -210,6 +214,9 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
     rows.push_back(NodeRow(report));
   }
   std::string text = Table(rows) + summary.words + "\n";
+  if (!summary.version_words.empty()) {
+    text += summary.version_words + "\n";
+  }
   if (summary.formed) {
     text += "cluster identity: " + summary.formed->Hex() + " (the hash of block 1)\n";
   }
@@ -232,6 +239,8 @@ text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summ
   text::Json json;
   json["leader"] = summary.leader == 0 ? text::Json(nullptr) : text::Json(summary.leader);
   json["quorum"] = summary.quorum;
+  json["cluster_version"] =
+      summary.version == 0 ? text::Json(nullptr) : text::Json(summary.version);
   json["nodes"] = text::Json::array();
   for (const client::NodeReport& report : reports) {
     json["nodes"].push_back(json::NodeJson(report.node, report.report ? &*report.report : nullptr));

@@ -176,6 +176,43 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
   }
 }
 
+void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* summary) {
+  ClusterVersion newest = 0;
+  for (const client::NodeReport& report : reports) {
+    if (report.report && report.report->replica.applied > 0) {
+      summary->version = std::max(summary->version, report.report->replica.version);
+      newest = std::max(newest, report.report->replica.speaks);
+    }
+  }
+  if (summary->version == 0) {
+    return;
+  }
+  std::vector<NodeId> able;
+  std::vector<NodeId> outdated;
+  for (const client::NodeReport& report : reports) {
+    if (report.report && report.report->replica.speaks >= newest) {
+      able.push_back(report.node);
+    } else if (report.report && report.report->replica.speaks < summary->version) {
+      outdated.push_back(report.node);
+    }
+  }
+  std::string& words = summary->version_words;
+  words = "cluster version " + std::to_string(summary->version);
+  const std::string can_run = " can run " + std::to_string(newest);
+  if (newest > summary->version && able.size() < reports.size()) {
+    words += "; only " + text::NodesText(able) + can_run + " so far";
+  } else if (newest > summary->version) {
+    words += (able.size() == 1 ? "; its node" : "; all " + std::to_string(able.size()) + " nodes") +
+             can_run + ": cairn upgrade";
+  }
+  for (const NodeId node : outdated) {
+    summary->warnings.push_back("TOO OLD: the program of node " + std::to_string(node) +
+                                " does not run cluster version " +
+                                std::to_string(summary->version) +
+                                ", so that node takes no block: start it with the new program.");
+  }
+}
+
 }  // namespace
 
 Summary Summarize(const std::vector<client::NodeReport>& reports) {
@@ -189,6 +226,7 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
                     : summary.quorum         ? Status::Ok()
                                              : Status::Unavailable(summary.words);
   CompareClusters(reports, &summary);
+  CompareVersions(reports, &summary);
   for (const client::NodeReport& report : reports) {
     if (report.report && summary.cluster_key.empty()) {
       summary.cluster_key = report.report->cluster_key;

@@ -20,7 +20,9 @@ struct Summary {
   /// The hash of block 1, which distinguishes clusters of the same name. Nothing if no node knows
   /// it, or if the nodes that know it disagree.
   std::optional<Hash> formed;
-  std::string cluster_key;  ///< With which proofs are checked; empty: no node knows it.
+  ClusterVersion version = 0;  ///< The cluster version; 0: no node of a formed cluster answers.
+  std::string version_words;   ///< The version, and the next step towards a greater one.
+  std::string cluster_key;     ///< With which proofs are checked; empty: no node knows it.
   /// Warnings about nodes of different clusters, and about nodes with different blocks at one slot.
   /// The latter is an alarm if both nodes know their block as decided, because that must never
   /// happen (R5).

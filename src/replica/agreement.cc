@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "replica/replica.h"
+#include "replica/upgrade.h"
 
 namespace cairn::replica {
 namespace {
@@ -273,7 +274,8 @@ void Replica::ProposeForming() {
     }
   }
   if (sure) {
-    ExtendForCluster(MakeFormRequest(all));
+    core_.acceptor.Extend(Seal(FormingRequests(core_, all)));
+    AskAll();
   }
 }
 

@@ -6,6 +6,7 @@
 #include "api/operation.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/upgrade.h"
 
 namespace cairn::replica {
 namespace {
@@ -27,8 +28,11 @@ api::Answer AnswerOf(const Status& status) { return {status.code(), status.messa
 // --- at the node where the client is connected
 
 void ClientRequests::Submit(Token token, Request request) {
-  const Status status = api::CheckRequest(request);
-  Enqueue(token, status, {true, std::move(request), core_.now, core_.now, 0, 0});
+  Status status = api::CheckRequest(request);
+  if (status.ok()) {
+    status = CheckVersion(request, core_.options.speaks);
+  }
+  Enqueue(token, std::move(status), {true, std::move(request), core_.now, core_.now, 0, 0});
 }
 
 void ClientRequests::Read(Token token, std::string key, const Author& author) {
@@ -87,7 +91,12 @@ void ClientRequests::Forward(Token token) {
   waiting_.HandTo(token, known_leader_);
   const WaitingRequest& waiting = *waiting_.Find(token);
   if (known_leader_ != core_.options.self) {
-    if (waiting.is_write) {
+    // The leader knows the cluster version best, but an older one would drop the request.
+    if (const Status spoken =
+            CheckVersion(waiting.request, core_.election.Last(known_leader_)->speaks);
+        !spoken.ok()) {
+      Settle(token, AnswerOf(spoken));
+    } else if (waiting.is_write) {
       core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
     } else if (waiting.manage && core_.election.Last(known_leader_)->speaks < kSecondVersion) {
       AnswerLocal(token, LeaderTooOld());
@@ -148,7 +157,8 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
 void ClientRequests::Settle(Token token, api::Answer answer) {
   const WaitingRequest& waiting = *waiting_.Find(token);
   const bool did_nothing = answer.code == Code::kFull || answer.code == Code::kUnavailable ||
-                           answer.code == Code::kUnknownOutcome || answer.code == Code::kDenied;
+                           answer.code == Code::kUnknownOutcome || answer.code == Code::kDenied ||
+                           (answer.code == Code::kUsage && answer.slot == 0);
   if (did_nothing && waiting.is_write && waiting.in_play > 1) {
     answer = Refusal(true);  // another leader may still have it in a block
   }
@@ -220,6 +230,8 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
   } else if (const auto outcome =
                  core_.machine->Recall(request.client, request.sequence, request.author)) {
     Reply(origin, OutcomeAnswer(request, *outcome));  // R10: a retry gets the first answer
+  } else if (!NextBlockHas(core_, VersionNeeded(request))) {
+    Reject(origin, CheckVersion(request, core_.machine->version()));
   } else if (!disks_.RoomForWrites()) {
     Reject(origin, FullDisks());
   } else if (!core_.machine->HasRoomFor(request, core_.BlockTime())) {

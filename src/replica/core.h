@@ -69,8 +69,6 @@ struct Core {
   Micros now;                                  ///< Monotonic.
   Micros wall = 0;                             ///< The time of day.
   Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
-  /// The greatest cluster version of which a peer has sent a block that this node can't read; 0: none.
-  ClusterVersion unread = 0;
 
  private:
   std::uint64_t random_;

@@ -4,6 +4,7 @@
 
 #include "common/limits.h"
 #include "replica/replica.h"
+#include "replica/upgrade.h"
 
 namespace cairn::replica {
 
@@ -32,7 +33,10 @@ api::Situation Replica::Assess() const {
     return there;
   }
   there.other = doubter != 0 ? doubter : leader;
-  there.kind = core_.MustNotForm()                                 ? Kind::kLostChain
+  there.speaks = core_.options.speaks;
+  there.needed = UnspokenVersion(core_).value_or(0);
+  there.kind = there.needed != 0                                   ? Kind::kTooOld
+               : core_.MustNotForm()                               ? Kind::kLostChain
                : core_.now < replaced_until_                       ? Kind::kNotHeeded
                : doubter != 0                                      ? Kind::kDoubted
                : !IsVoter()                                        ? Kind::kReplaced
@@ -107,6 +111,9 @@ api::ReplicaStatus Replica::Report() const {
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
   status.full = !disks_.HasRoom();
+  status.version = core_.machine->version();
+  status.speaks = core_.options.speaks;
+  status.all_speak = SpokenByAll(core_);
   status.leaving = handover_.leaving();
   status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
                                 : api::Describe(Assess());

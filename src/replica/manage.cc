@@ -2,6 +2,7 @@
 // (handover.h).
 
 #include "replica/replica.h"
+#include "replica/upgrade.h"
 
 namespace cairn::replica {
 
@@ -12,7 +13,21 @@ std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
     case api::ManageCall::Kind::kUpgrade:
       break;
   }
-  return api::Answer{Code::kUsage, "this node can't upgrade the cluster", 0, {}, 0};
+  const ClusterVersion version = call.manage->version;
+  if (core_.machine->version() >= version) {
+    return UpgradedAnswer(core_);
+  }
+  if (NextBlockHas(core_, version) || handover_.active()) {
+    return std::nullopt;
+  }
+  const Status allowed = disks_.HasRoom() && disks_.RoomForWrites()
+                             ? CheckUpgrade(core_, *call.manage)
+                             : Status::Full(api::Describe(Assess().full));
+  if (!allowed.ok()) {
+    return api::Answer{allowed.code(), allowed.message(), 0, {}, 0};
+  }
+  ExtendForCluster(VersionRequest(version, call.author));
+  return std::nullopt;
 }
 
 void Replica::RunHandover() {

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/upgrade.h"
 
 namespace cairn::replica {
 namespace {
@@ -83,6 +84,9 @@ void Replica::Step(const Inbound& inbound) {
     return;
   }
   core_.refusal = api::Refusal::kNone;
+  if (VersionToRead(inbound.message) > core_.options.speaks) {
+    return;  // like a message that this program can't decode
+  }
   if (!Heeds(inbound)) {
     core_.refusal = api::Refusal::kReplaced;
     return;
@@ -364,6 +368,8 @@ paxos::Heartbeat Replica::Beat() const {
           .sent = core_.now,
           .signer_key = core_.options.key,
           .watched = core_.now < watched_until_,
+          .speaks = core_.options.speaks,
+          .version = VersionToTell(core_),
           .leaving = handover_.leaving()};
 }
 

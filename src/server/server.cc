@@ -347,8 +347,9 @@ int RunServer(const ServerCommand& command) {
     return Complain(memory.status());
   }
   node::DurableState remembered = std::move(memory).value();
-  auto node = node::Node::Open(cluster.value(), command.id, &remembered,
-                               {.log = RecentLog, .changed = NoteState, .dev_port = DevPort()});
+  auto node = node::Node::Open(
+      cluster.value(), command.id, &remembered,
+      {.log = RecentLog, .changed = NoteState, .dev_port = DevPort(), .forms = command.forms});
   if (!node.ok()) {
     return Complain(node.status());
   }

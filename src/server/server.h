@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/types.h"
+#include "common/version.h"
 #include "server/log.h"
 
 namespace cairn::cli {
@@ -16,6 +17,7 @@ struct ServerCommand {
   std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
   LogStyle log = {};
   std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
+  ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
 };
 
 /// The variable by which `cairn dev` tells its nodes the port of its page.

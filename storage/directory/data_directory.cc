@@ -109,13 +109,11 @@ Result<std::optional<Identity>> OwnerOfLedger(const std::string& path, const Ide
   if (!fragments.ok()) {
     return fragments.status();
   }
+  if (Status known = fragments->CheckKnown(); !known.ok()) {
+    return known;
+  }
   if (fragments->heads().empty()) {
-    return fragments->foreign_version().ok()
-               ? Result<std::optional<Identity>>(std::optional<Identity>())
-               : Status::Usage("the ledger " + path +
-                               "/ledger is not usable: " + fragments->foreign_version().message() +
-                               ". Start the program that wrote it, or name another directory with "
-                               "--data.");
+    return std::optional<Identity>();
   }
   const HeadRecord& head = fragments->heads().front();
   Identity owner = wanted;

@@ -43,8 +43,9 @@ class LedgerFragments {
 
   /// Every head with a valid checksum, the one with the most commits first.
   [[nodiscard]] const std::vector<HeadRecord>& heads() const { return heads_; }
-  /// Set if a head with a valid checksum was left out because of its format version.
-  [[nodiscard]] const Status& foreign_version() const { return foreign_version_; }
+  /// Usage if a head with a valid checksum was left out because of its format or its cluster version. Older
+  /// heads may be readable then, but the blocks of the newer program would look like damage.
+  [[nodiscard]] Status CheckKnown() const;
   /// The end of the logs can't be read, though it was synced: the newest head may be lost.
   [[nodiscard]] bool lost_the_last() const { return lost_the_last_; }
   /// Exactly one record, which can't be read, stands behind the last readable one of the logs.

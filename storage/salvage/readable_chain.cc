@@ -21,6 +21,9 @@ Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& le
   if (!fragments.ok()) {
     return fragments.status();
   }
+  if (Status known = fragments->CheckKnown(); !known.ok()) {
+    return known;
+  }
   std::unique_ptr<ReadableChain> readable(
       new ReadableChain(ledger, std::make_unique<LedgerFragments>(std::move(fragments).value())));
   const std::vector<HeadRecord>& heads = readable->fragments_->heads();

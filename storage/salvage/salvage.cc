@@ -127,11 +127,6 @@ Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
         std::to_string(options.node) + " of the one with the genesis block " + genesis->hash.Hex() +
         ". Put it back where it came from, and this node's own in its place.");
   }
-  if (!fragments.foreign_version().ok()) {
-    return Status::Usage(
-        "the ledger " + ledger + " is not usable: " + fragments.foreign_version().message() +
-        ". Start the program that wrote it, or name another directory with --data.");
-  }
   *forgotten = "nothing in the ledger " + ledger + " says any more what this node has promised";
   return std::optional<HeadRecord>();
 }
@@ -197,6 +192,18 @@ Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::strin
   return readable->value_or(HeadRecord());
 }
 
+/// Repairs and a new era change the lifecycle and not the number of commits, so the head that counts
+/// as the newest may lack them.
+void CompleteLifecycle(const LedgerFragments& fragments, HeadRecord* record) {
+  Lifecycle& lifecycle = record->lifecycle;
+  for (const HeadRecord& head : fragments.heads()) {
+    if (head.incarnation == record->incarnation && head.commits == record->commits) {
+      lifecycle.version = std::max(lifecycle.version, head.lifecycle.version);
+      lifecycle.era = lifecycle.era.IsZero() ? head.lifecycle.era : lifecycle.era;
+    }
+  }
+}
+
 Status Swap(const std::string& directory, const AtStep& at_step, std::string* quarantined) {
   const std::string built = directory + "/" + kBuilt;
   at_step("name the salvaged ledger");
@@ -230,12 +237,16 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
     return opened.status();
   }
   LedgerFragments fragments = std::move(opened).value();
+  if (Status known = fragments.CheckKnown(); !known.ok()) {
+    return known;
+  }
   Salvaged salvaged;
   const auto head = NewestHead(fragments, directory, genesis, options, &salvaged.forgotten);
   if (!head.ok() || !salvaged.forgotten.empty()) {
     return head.ok() ? Result<Salvaged>(salvaged) : Result<Salvaged>(head.status());
   }
-  const HeadRecord& record = head.value();
+  HeadRecord record = head.value();
+  CompleteLifecycle(fragments, &record);
   at_step("build the salvaged ledger");
   for (const Status& status : {DeleteTree(building), MakeDirectories(building)}) {
     if (!status.ok()) {
@@ -247,6 +258,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
     return fragments.Find(slot, hash);
   });
   while (BlockPtr block = walk.Next()) {
+    record.lifecycle.version = std::max(record.lifecycle.version, VersionNeeded(*block));
     if (Status added = builder.Add(block); !added.ok()) {
       return added;
     }

@@ -131,7 +131,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto put_words = std::make_shared<Words>();
   CLI::App* put = AddVerb(app, context, "put", "Write VALUE under KEY", put_words, Put);
   AddBytes(put, "KEY", &put_words->key, "1 to 4096 bytes");
-  AddBytes(put, "VALUE", &put_words->value, "up to 1 MiB; - reads standard input to its end");
+  AddBytes(put, "VALUE", &put_words->value, "up to 1.5 MiB; - reads standard input to its end");
   put->add_flag("--if-absent", put_words->condition.absent,
                 "only if there is no KEY; else exit code 3");
   put->add_option_function<std::string>(

@@ -64,7 +64,7 @@ class Client {
   struct Reply {
     Outcome outcome = Outcome::kOk;
     std::string message;  ///< A sentence for a person, unless ok.
-    std::string value;    ///< Gets only: any bytes, at most 1 MiB.
+    std::string value;    ///< Gets only: any bytes, at most 1,552 KiB.
     /// The block in which a write was decided, or at which a get has read.
     std::uint64_t slot = 0;
     unsigned leader = 0;  ///< The current leader; 0: not known.
@@ -78,7 +78,7 @@ class Client {
     enum class Kind : std::uint8_t { kPut, kDel, kGet };
     Kind kind = Kind::kPut;
     std::string key;    ///< 1 to 4,096 bytes of any kind.
-    std::string value;  ///< Puts only: at most 1 MiB.
+    std::string value;  ///< Puts only: at most 1,552 KiB; 1 MiB in cluster version 1.
   };
 
   struct Entry {
@@ -124,7 +124,7 @@ class Client {
   };
 
   /// If all comparisons hold, the steps in `then` run, else those in `otherwise`: as a whole, at most
-  /// once. Up to 128 of each, and 1 MiB in all.
+  /// once. Up to 128 of each, and as many bytes in all as one value may have.
   struct Transaction {
     std::vector<Compare> compares = {};
     std::vector<Step> then = {};

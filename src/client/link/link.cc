@@ -15,6 +15,8 @@ constexpr Micros kQuietTime = 2'000'000;
 /// look costs system calls, and most replies come sooner.
 constexpr Micros kFirstConnectionLook = 5'000;
 constexpr Micros kLongestConnectionLook = 80'000;
+/// For this long a Welcome tells which program a node runs.
+constexpr Micros kWelcomeHolds = 100'000;
 
 }  // namespace
 
@@ -35,13 +37,33 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
     told_ = true;
   }
   const std::uint64_t id = ++last_id_;
+  const auto* const write = std::get_if<api::Write>(&body);
+  if (write != nullptr && VersionNeeded(write->request) > speaks_) {
+    RefuseAsTooNew(id, VersionNeeded(write->request));
+    return id;
+  }
   if (Status status = transport_->Send(id, body); !status.ok()) {
     return status;
   }
   return id;
 }
 
+void Link::RefuseAsTooNew(std::uint64_t id, ClusterVersion needed) {
+  const Status why = NeedsVersion(
+      "node " + std::to_string(node()) + " runs an older program, and a request of more than 1 MiB",
+      needed);
+  // The node may run another program by now: then the write is sent again, after another Hello.
+  greeted_ = environment_->now() < welcomed_at_ + kWelcomeHolds;
+  const Code code = greeted_ ? why.code() : Code::kUnavailable;
+  unsent_.push_back({id, api::Answer{code, why.message(), 0, {}, 0}, node(), view_->formed});
+}
+
 std::optional<api::ClientReply> Link::Receive(Micros until) {
+  if (!unsent_.empty()) {
+    api::ClientReply refusal = std::move(unsent_.front());
+    unsent_.pop_front();
+    return refusal;
+  }
   const Micros now = environment_->now();
   const Micros wait = until > now ? until - now : 0;
   if (transport_ == nullptr) {
@@ -79,6 +101,8 @@ void Link::Note(const api::ClientReply& reply) {
     if (greeted_) {
       was_greeted_ = true;
       quiet_until_ = 0;
+      speaks_ = welcome->speaks;
+      welcomed_at_ = environment_->now();
       view_->Learn(*welcome);
     }
   }

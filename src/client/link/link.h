@@ -6,6 +6,7 @@
 // so that the client can report why no node served it.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -28,7 +29,8 @@ class Link {
   [[nodiscard]] NodeId node() const { return address_.id; }
   [[nodiscard]] const config::NodeAddress& address() const { return address_; }
 
-  /// Returns the id of the call. Not ok: surely not sent.
+  /// Returns the id of the call. Not ok: surely not sent. A write that is too large for the node's
+  /// program would make it close the connection, so Receive returns a refusal in its name.
   Result<std::uint64_t> Send(const api::CallBody& body);
   /// Returns the next reply, and waits for it until the time `until`. Replies to a Hello are also
   /// processed here.
@@ -62,6 +64,7 @@ class Link {
 
  private:
   void Note(const api::ClientReply& reply);
+  void RefuseAsTooNew(std::uint64_t id, ClusterVersion needed);
 
   config::NodeAddress address_;
   const Environment* environment_;
@@ -71,7 +74,10 @@ class Link {
   std::uint64_t last_id_ = 0;
   std::optional<std::uint64_t> hello_;  // id of the last one
   bool greeted_ = false;
-  bool was_greeted_ = false;  // at any time since the transport was opened
+  bool was_greeted_ = false;                // at any time since the transport was opened
+  ClusterVersion speaks_ = kNewestVersion;  // the node, by its last Welcome
+  Micros welcomed_at_ = 0;
+  std::deque<api::ClientReply> unsent_;  // refusals of writes that the node could not read
   Status refusal_;
   Micros quiet_until_ = 0;
 };

@@ -138,7 +138,8 @@ void Job::TakeOutput() {
 }
 
 void Job::TakeEnd() {
-  // An op refuses its own arguments only for their size, because the procedures have checked the rest.
+  // An op refuses its own arguments only for their size, as does a cluster of version 1: the procedures
+  // have checked the rest.
   const Status& status = source_->status();
   if (Refusal refusal = status.code() == Code::kUsage ? TooLarge() : RefusalOf(status);
       !refusal.ok()) {

@@ -16,7 +16,7 @@
 namespace cairn::door::etcd {
 
 /// The largest transaction, as base64 and with what stands around it.
-inline constexpr std::size_t kMostRequestBytes = std::size_t{2} << 20;
+inline constexpr std::size_t kMostRequestBytes = (std::size_t{2048} + 64) * 1024;
 
 struct Member {
   NodeId id = 0;

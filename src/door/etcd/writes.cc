@@ -16,6 +16,9 @@
 namespace cairn::door::etcd {
 namespace {
 
+/// The default of etcd's --max-request-bytes.
+constexpr std::size_t kEtcdRequestBytes = std::size_t{1536} * 1024;
+
 /// What the lists of one transaction share, wherever they stand.
 struct Translation {
   /// Comparisons and operations that may still come. Each of the three outermost lists has its own limit.
@@ -79,7 +82,7 @@ Refusal CheckPut(const etcdserverpb::PutRequest& put) {
   if (put.ignore_lease() && put.lease() != 0) {
     return Invalid("lease is provided");
   }
-  return put.value().size() > kMaxValueBytes ? TooLarge() : Refusal();
+  return put.ByteSizeLong() > kEtcdRequestBytes ? TooLarge() : Refusal();
 }
 
 api::TxnPut PutOf(const etcdserverpb::PutRequest& put) {
@@ -163,6 +166,9 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   }
   if (api::CountOf(transaction) > kMaxTxnOperations) {
     return TooMany();
+  }
+  if (request.ByteSizeLong() > kEtcdRequestBytes) {
+    return TooLarge();
   }
   if (api::WritesTwice(transaction.then, true) || api::WritesTwice(transaction.otherwise, true)) {
     return Invalid("duplicate key given in txn request");

@@ -173,6 +173,7 @@ void ClientDoor::OpenFrame() {
     return;
   }
   said_.old_client = opened->version == net::kOldClientVersion;
+  said_.speaks = opened->speaks;
   Status allowed = net::ClientAllowed(opened.value(), membership_);
   if (allowed.ok() && decoder_.left() == 0) {
     allowed = Status::Usage("it holds no call");
@@ -199,6 +200,9 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
   }
   ReturnAddress client = AddressOf(call.id);
   client.bytes = BytesOf(call.body.value());
+  if (client.speaks < kSecondVersion) {
+    client.txn_writes = WritingBranches(call.body.value());
+  }
   Account& account = accounts_[client.connection];
   ++account.calls;
   account.bytes += client.bytes;
@@ -239,6 +243,8 @@ void ClientDoor::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
     ++lost_;  // the client will ask again if it still exists
   } else if (to.old_client && std::holds_alternative<api::ChainPart>(body)) {
     replies_.Add(to, ForOldClient(std::get<api::ChainPart>(body)));
+  } else if (const std::optional<api::ReplyBody> older = InOlderTerms(to, body)) {
+    replies_.Add(to, *older);
   } else {
     replies_.Add(to, body);
   }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "common/limits.h"
 #include "common/types.h"
 #include "keys/tls_files.h"
 #include "net/http/exchange.h"
@@ -34,7 +35,7 @@ struct ServerOptions {
   std::size_t most_connections = 10'000;
   std::size_t most_streams = 20'000;  ///< Open exchanges; one HTTP/2 connection has a quarter.
   /// Of one body: a value, with room for what may stand around it.
-  std::size_t most_body_bytes = (std::size_t{1} << 20) + 16 * 1024;
+  std::size_t most_body_bytes = kMaxValueBytes + 16 * 1024;
   /// Of all requests. Large bodies wait while they fill half of it; beyond it a request gets a 503.
   std::size_t most_request_bytes = std::size_t{64} << 20;
   /// Of all unread replies. Exchange::WhenRoom waits while half of it is in use; beyond it the server

@@ -12,7 +12,7 @@ namespace {
 
 // A handler may write more while less than this is unsent.
 constexpr std::size_t kRoomBytes = 64 * 1024;
-constexpr char kBodyTooLarge[] = "a value has 1 MiB at most; nothing was read or changed";
+constexpr char kBodyTooLarge[] = "a value has 1,552 KiB at most; nothing was read or changed";
 
 /// RFC 9110, section 5.6.7. The names do not depend on the locale.
 std::string DateNow() {

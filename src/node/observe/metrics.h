@@ -19,6 +19,8 @@ enum class Figure : std::uint8_t {
   kHasQuorum,
   kReady,
   kBallotRound,
+  kClusterVersion,
+  kSpokenVersion,
   kTipSlot,
   kDecidedSlot,
   kAppliedSlot,

@@ -41,6 +41,22 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
                           " has no such request");
 }
 
+/// Whether a client that speaks that cluster version can check the receipt.
+Status CheckReadable(const Request& request, const api::ReceiptCall& call, ClusterVersion speaks) {
+  if (VersionNeeded(request) <= speaks) {
+    return Status::Ok();
+  }
+  if (request.value.size() <= kMaxValueBytesAtFirst) {
+    return Status::Usage(
+        "this kind of request is newer than this client: use the program that the nodes run");
+  }
+  return call.hash_only
+             ? Status::Ok()
+             : Status(Code::kTooLarge,
+                      "the request has more than 1 MiB, which this client can't read: use "
+                      "--hash-only, or the program that the nodes run");
+}
+
 Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
   return std::visit([](const auto& each) { return each.slot; }, call);
 }
@@ -116,8 +132,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
             "program that can prove things"
           : "no majority of the members has signed a head in time");
   if (waiting.asked && heads.newest().size > slot) {
-    file = std::visit([&](const auto& call) { return Prove(call, waiting.caller.get()); },
-                      waiting.call);
+    file = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);
   } else if (now - waiting.since < kHeadPatience) {
     return false;
   }
@@ -146,7 +161,7 @@ Result<chain::Archive> Proofs::ReadArchive() {
   return archive;
 }
 
-Result<std::string> Proofs::Prove(const api::HeadCall& call, const api::Caller* /*caller*/) {
+Result<std::string> Proofs::Prove(const api::HeadCall& call, const Waiting& /*waiting*/) {
   const replica::GatheredHead& head = replica_->heads().newest();
   const Result<chain::Archive> archive = ReadArchive();
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
@@ -158,7 +173,8 @@ Result<std::string> Proofs::Prove(const api::HeadCall& call, const api::Caller* 
   return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
 }
 
-Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const api::Caller* caller) {
+Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& waiting) {
+  const api::Caller* const caller = waiting.caller.get();
   const Result<chain::Archive> archive = ReadArchive();
   if (archive.ok() && !call.header.empty()) {
     chain::Proof block;
@@ -181,6 +197,12 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const api::Calle
       !api::MaySee(*caller, requests[place.value()])) {
     return Status::Denied("this request is not within the prefixes of \"" + caller->name +
                           "\": its receipt is for who may read all of its keys");
+  }
+  if (place.value() < requests.size()) {
+    const Status readable = CheckReadable(requests[place.value()], call, waiting.from.speaks);
+    if (!readable.ok()) {
+      return readable;
+    }
   }
   const Result<chain::Proof> proof =
       chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only,

@@ -48,8 +48,8 @@ class Proofs {
   std::size_t Begin(Waiting&& waiting);
   /// True if the call was answered.
   bool Answer(Waiting& waiting, Micros now);
-  [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const api::Caller* caller);
-  [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, const api::Caller* caller);
+  [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const Waiting& waiting);
+  [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, const Waiting& waiting);
   /// What this node keeps for proofs. Unavailable if a block is missing.
   [[nodiscard]] Result<chain::Archive> ReadArchive();
 

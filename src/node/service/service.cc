@@ -304,7 +304,7 @@ void Service::Answer(replica::LocalAnswer answer) {
 api::ReplyBody Service::Serve(const api::Hello& /*call*/) const {
   const api::ReplicaStatus status = replica_->Report();
   return api::Welcome{identity().node, cluster_name_, identity().cluster, status.decided,
-                      status.leader};
+                      status.leader,   status.speaks, status.version};
 }
 
 api::ReplyBody Service::Serve(const api::StaleRead& call) const {

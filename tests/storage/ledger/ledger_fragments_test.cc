@@ -104,7 +104,7 @@ TEST_F(LedgerFragmentsTest, AHeadOfAnotherFormatVersionIsNoHeadAndIsToldOf) {
   MakeTables();
   const LedgerFragments fragments = Open();
   EXPECT_TRUE(fragments.heads().empty());
-  EXPECT_EQ(fragments.foreign_version().code(), Code::kUsage);
+  EXPECT_EQ(fragments.CheckKnown().code(), Code::kUsage);
 }
 
 TEST_F(LedgerFragmentsTest, ATableThatIsDamagedIsNamedAndTheRestIsFound) {

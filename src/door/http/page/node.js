@@ -61,6 +61,7 @@ export class NodePanel {
         row('decided', count(now.decided), 'The newest block that it knows as decided by a majority'),
         row('applied', count(now.applied), 'The block up to which its keys and values are'),
         row('ballot', now.ballot ?? 'none', 'Round and node of the election that its leader has won'),
+        row('version', versionOf(now), 'The cluster version: which rules apply, and which programs can run the cluster'),
         row('hash', h('code', {}, now.tip_hash.slice(0, 12)), 'Equal hashes mean equal chains')),
       now.notes.map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
@@ -112,6 +113,11 @@ export class NodePanel {
           last.map((line) => h('li', { class: line.level },
             h('time', { title: clock(line.time / 1000) }, since(line.time - began)), h('span', {}, line.text)))));
   }
+}
+
+/** A node of an older program does not name the version. */
+function versionOf({ cluster_version: version = 1, all_speak: all = 0 }) {
+  return all > version ? `${version}; all nodes can run ${all}: cairn upgrade` : String(version);
 }
 
 /** "+0.03 s", "+2 min". */

@@ -1,0 +1,66 @@
+#include "cli/admin/upgrade.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/version.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+client::OperationResult AskForUpgrade(client::Client* client, const std::vector<NodeId>& without) {
+  api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = kNewestVersion};
+  const std::vector<config::NodeAddress>& nodes = client->cluster().nodes;
+  for (const NodeId node : without) {
+    if (std::ranges::find(nodes, node, &config::NodeAddress::id) == nodes.end()) {
+      return client::ResultOf(Status::Usage("the cluster has no node " + std::to_string(node) +
+                                            "; `cairn status` shows the nodes"));
+    }
+    call.without |= 1U << node;
+  }
+  return client->Manage(call);
+}
+
+int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
+  const ClusterVersion before = Summarize(verb.client->StatusOfAll()).version;
+  const client::OperationResult result = AskForUpgrade(verb.client, without);
+  const ClusterVersion after = std::max(before, kNewestVersion);
+  const bool changed = result.ok() && after > before;
+  if (verb.json) {
+    text::Json json = OperationJson({"upgrade", {}, {}}, result, false);
+    json["cluster_version"] = result.ok() ? text::Json(after) : text::Json(nullptr);
+    json["changed"] = changed;
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else if (!result.ok()) {
+    *verb.streams.err << "cairn upgrade: " << result.message << "\n";
+  } else if (changed) {
+    *verb.streams.err << "There is no way back: from now on, every node needs a program that runs "
+                      << "cluster version " << after << ".\n";
+    *verb.streams.out << "cluster version " << after
+                      << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))
+                      << "\n";
+  } else {
+    *verb.streams.out << "cluster version " << after << " already; nothing was changed\n";
+  }
+  return Written(verb.streams, result.code);
+}
+
+}  // namespace
+
+void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto without = std::make_shared<std::vector<NodeId>>();
+  CLI::App* command = AddVerb(
+      app, context, "upgrade",
+      "Raise the cluster version once all nodes run the new program; there is no way back",
+      std::make_shared<Words>(),
+      [without](const Invocation& verb, const Words&) { return RunUpgrade(verb, *without); });
+  command
+      ->add_option("--without", *without,
+                   "go on although this node is down; it returns only with the new program")
+      ->delimiter(',')
+      ->check(CLI::Range(NodeId{1}, static_cast<NodeId>(kMaxNodes)).description(""))
+      ->type_name("N");
+}
+
+}  // namespace cairn::cli
