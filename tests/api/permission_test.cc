@@ -104,6 +104,8 @@ TEST(PermissionTest, EveryPartOfATransactionCounts) {
 
 // Attack 19.
 TEST(PermissionTest, OnlyAnAdminCommandsFaults) {
+  EXPECT_TRUE(May(kAdmin, ManageCall{}));
+  EXPECT_FALSE(May(kWriter, ManageCall{}));
   EXPECT_TRUE(May(kAdmin, FaultCall{}));
   EXPECT_FALSE(May(kWriter, FaultCall{}));
   EXPECT_FALSE(May(kReader, FaultCall{}));

@@ -27,6 +27,9 @@ TEST(ReadinessTest, ANodeIsReadyOnceItCanDoAllItsWork) {
   StatusReport behind = Healthy();
   behind.replica.goal = 1000;
   EXPECT_EQ(WhyNotReady(behind), "it has applied 90 of 1000 blocks");
+  StatusReport leaving = Healthy();
+  leaving.replica.leaving = true;
+  EXPECT_NE(WhyNotReady(leaving), "");
   StatusReport full = Healthy();
   full.replica.full = true;
   EXPECT_NE(WhyNotReady(full), "");

@@ -61,6 +61,10 @@ class Striker {
         return FillDisks();
       case FaultKind::kLie:
         return Lie();
+      case FaultKind::kHandOver:
+        return HandOver();
+      case FaultKind::kTerminate:
+        return Terminate();
       case FaultKind::kCount:
         break;
     }
@@ -147,6 +151,16 @@ class Striker {
                [world = world_, id = Any()] { world->KillFor(id, 100'000); });
   }
 
+  void HandOver() {
+    const NodeId at = Any();
+    world_->Manage(at, {.node = Any()}, [](const api::Answer& /*answer*/) {});
+  }
+
+  void Terminate() {
+    const NodeId id = dice_.Chance(0.7) ? LeaderOrAny() : Any();
+    world_->Terminate(id, dice_.Between(10'000, 500'000));
+  }
+
   void RollingRestart() {
     Micros at = world_->now();
     for (const NodeId id : world_->ids()) {
@@ -186,6 +200,20 @@ void DrawLabour(Plan* plan) {
   if (random.Chance(0.15)) {
     plan->world.labour.slowness = random.Between(1, 8);
     plan->questions = random.Chance(0.5) ? 8'192 : 0;
+  }
+}
+
+/// In some plans leaders hand over, mostly right before another fault. Uses its own random numbers.
+void DrawHandovers(Plan* plan) {
+  Random random(plan->seed * 32'452'843 + 5);
+  const std::size_t others = random.Chance(0.4) ? plan->faults.size() : 0;
+  for (std::size_t i = 0; i < others; ++i) {
+    if (random.Chance(0.3)) {
+      const Micros ahead = random.Below(random.Chance(0.7) ? 10'000 : 200'000);
+      const Micros at = plan->faults[i].at - std::min(plan->faults[i].at, ahead);
+      const FaultKind kind = random.Chance(0.7) ? FaultKind::kHandOver : FaultKind::kTerminate;
+      plan->faults.push_back({plan->faults.size(), kind, at, random.Next()});
+    }
   }
 }
 
@@ -254,6 +282,7 @@ Plan PlanOf(std::uint64_t seed) {
     plan.world.max_sessions = 1000;  // or its clients would be refused for lack of room
   }
   DrawLabour(&plan);
+  DrawHandovers(&plan);
   return plan;
 }
 

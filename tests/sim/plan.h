@@ -36,7 +36,9 @@ struct Fault {
     kDuel,
     kFullDisks,
     kLie,
-    kCount,
+    kCount,  ///< Of the kinds above, which PlanOf draws alike.
+    kHandOver,
+    kTerminate,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;

@@ -75,6 +75,8 @@ class World {
   void MakeStand(NodeId node);
   /// Kills the node, and starts it again after `duration`.
   void KillFor(NodeId node, Micros duration);
+  /// SIGTERM: the node hands over, finishes its calls and stops. It starts again after `down_for`.
+  void Terminate(NodeId node, Micros down_for);
   /// Sets how far the node's wall clock is ahead of the true time; a smaller offset sets it back.
   void JumpClock(NodeId node, Micros offset);
   /// For `duration`, each sync of the node takes `sync`.
@@ -130,6 +132,7 @@ class World {
   /// An empty key asks for a read point.
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
+  bool Manage(NodeId node, const api::ManageCall& call, OnAnswer on_answer);
   /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
   void WantHead(NodeId node, bool recover = false);
   /// Sends `times` requests for all blocks at once.
@@ -202,6 +205,7 @@ class World {
     std::map<NodeId, replica::Outbound> beats;  // the last heartbeat to each node
     bool moved_out = false;                     // its address is that of its copy
     bool was_leading = false;
+    bool terminates = false;
     std::optional<replica::Effects> syncing;  // a write is under way
     Inbox inbox;                              // waits for the write or the pause
     Micros worked = 0;                        // processor time used in this turn
@@ -213,6 +217,7 @@ class World {
 
   bool RunOne();
   void ScheduleTick(NodeId id);
+  void AwaitDeparture(NodeId id, Micros until, Micros down_for);
   void Happen(NodeId id, std::function<void(replica::Replica&)> event, Share share = Share::kOwn,
               std::size_t bytes = 0);
   void Turn(NodeId id);

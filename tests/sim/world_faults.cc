@@ -23,7 +23,7 @@ void World::Kill(NodeId id) {
   node.calls.clear();
   node.kill_at_commit.reset();
   node.paused_until = 0;
-  node.was_leading = false;
+  node.was_leading = node.terminates = false;
   if (std::ranges::none_of(nodes_.ids(), [this](NodeId other) { return Up(other); })) {
     situations_.Note(Situation::kAllNodesDown);
   }
@@ -237,6 +237,9 @@ void World::EndAllFaults() {
   for (const NodeId id : ids_) {
     Node& node = nodes_.at(id);
     node.kill_at_commit.reset();
+    if (node.terminates) {
+      Kill(id);
+    }
     FillDisk(id, 0);
     Start(id);
     if (node.disk.rotten() && !node.holes_known) {

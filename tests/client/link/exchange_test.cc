@@ -34,6 +34,29 @@ TEST_F(ExchangeTest, ANodeThatRefusesToGreetIsNoMoreThanASilentOne) {
   }
 }
 
+TEST_F(ExchangeTest, ABrokenConnectionCostsMilliseconds) {
+  ASSERT_TRUE(client_.Put("k", "v").ok());
+  fake_.nodes[1].up = false;
+  for (int i = 0; i < 3; ++i) {
+    const Micros began = fake_.now;
+    EXPECT_EQ(client_.Put("k", "v").node, 2U);
+    EXPECT_LE(fake_.now - began, 10'000U);
+    fake_.now += 3 * kSecond;  // then the preferred node is tried again
+  }
+  fake_.nodes[1].up = true;
+  EXPECT_EQ(client_.Put("k", "v").node, 1U);
+}
+
+TEST_F(ExchangeTest, ACommandNamesTheNodeThatIsTooOldForIt) {
+  fake_.nodes[1].answer = [](const api::CallBody&) {
+    return FakeCluster::Failed(Code::kUsage, "it is of no verb that this version knows");
+  };
+  const OperationResult result = client_.Manage({.node = 2});
+  EXPECT_EQ(result.code, Code::kUsage);
+  EXPECT_TRUE(result.message.starts_with("node 1 runs a program that is too old"))
+      << result.message;
+}
+
 TEST_F(ExchangeTest, ABadGreetingSettlesNothingThatIsUnderWay) {
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
   fake_.nodes[1].answer = [](const api::CallBody&) { return std::nullopt; };

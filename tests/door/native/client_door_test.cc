@@ -45,6 +45,13 @@ class ClientDoorTest : public ::testing::Test {
                                           .value();
 };
 
+TEST_F(ClientDoorTest, ANodeThatLeavesTakesOnlyQuestionsForItsStatus) {
+  port_->SetFacts({.leader = 2, .leaving = true});
+  net::testing::Stranger client(number_);
+  client.Say({Frame(1, {api::Read{"k"}, api::Hello{}, api::StatusCall{}})});
+  EXPECT_TRUE(std::holds_alternative<api::StatusCall>(Take(1).at(0).body));
+}
+
 TEST_F(ClientDoorTest, QuestionsOfAllConnectionsAreServedInTurn) {
   net::testing::Stranger greedy(number_);
   greedy.Say({Frame(1, std::vector<api::CallBody>(1000, api::ChainCall{}))});
