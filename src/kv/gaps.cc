@@ -1,5 +1,6 @@
 #include "kv/gaps.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace cairn::kv {
@@ -11,11 +12,10 @@ constexpr std::size_t kMostGaps = 1024;
 }  // namespace
 
 void Gaps::Add(std::string from, std::string to) {
-  if (const auto before = gaps_.find(from); before != gaps_.end()) {
-    from = std::move(gaps_.extract(before).mapped());
-  }
-  if (const auto behind = gaps_.upper_bound(to); behind != gaps_.end() && behind->second == to) {
-    to = std::move(gaps_.extract(behind).key());
+  for (auto met = gaps_.lower_bound(from); met != gaps_.end() && met->second <= to;
+       met = gaps_.erase(met)) {
+    from = std::min(from, met->second);
+    to = std::max(to, met->first);
   }
   Keep(std::move(from), std::move(to));
 }

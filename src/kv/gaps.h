@@ -11,8 +11,7 @@ namespace cairn::kv {
 
 class Gaps {
  public:
-  /// No key from `from` on and before `to` has an entry. Requires: from < to, and the span overlaps
-  /// no known gap.
+  /// No key from `from` on and before `to` has an entry. Requires: from < to.
   void Add(std::string from, std::string to);
   /// The key has an entry now.
   void Fill(std::string_view key) {

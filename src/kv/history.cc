@@ -1,6 +1,7 @@
 #include "kv/history.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -91,6 +92,7 @@ Result<const Changes*> History::ChangesIn(Slot slot) {
 }
 
 void History::Forget() {
+  pieces_.clear();
   while (told_bytes_ > limits_.kept_bytes && told_.size() > 1) {
     told_bytes_ -= told_.begin()->second.bytes;
     told_.erase(told_.begin());
@@ -118,6 +120,15 @@ Result<History::Told*> History::Tell(Slot slot) {
   return &told_.emplace(slot, std::move(told)).first->second;
 }
 
+const Piece& History::PieceOf(Slot slot, std::size_t number) {
+  std::unique_ptr<const Piece>& piece = pieces_[{slot, number}];
+  if (piece == nullptr) {
+    piece = machine_->PieceOf(slot, number);
+    read_bytes_ += piece->bytes();
+  }
+  return *piece;
+}
+
 bool History::HasToldEnough() const {
   return read_blocks_ >= limits_.blocks || read_bytes_ >= limits_.block_bytes;
 }
@@ -129,9 +140,13 @@ Result<Entry> History::EntryOf(std::string_view key, const Version& version) {
   }
   Entry entry = WithoutValue(key, version);
   entry.time = told.value()->block->header.time;
-  entry.author = told.value()->changes.all().at(version.place).author;
+  const Changes& changes = told.value()->changes;
+  const std::vector<Change>& all = changes.all();
+  entry.author = version.place < all.size()
+                     ? all[version.place].author
+                     : changes.pieces().at(version.place - all.size()).author;
   if (!version.deleted()) {
-    entry.value = told.value()->changes.all().at(version.place).value;
+    entry.value = all.at(version.place).value;
   }
   return entry;
 }
@@ -295,19 +310,29 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
     part.place = call.place;  // The caller may have it from a node that is ahead.
     return part;
   }
-  const Result<std::vector<Place>> places = FindChanges(call, &part);
-  if (Status found = places.ok() ? FindAges(places.value()) : places.status(); !found.ok()) {
-    return found;
+  const Result<std::vector<Found>> found = FindChanges(call, &part);
+  if (!found.ok()) {
+    return found.status();
   }
-  for (const auto& [slot, i] : places.value()) {
-    const Told& told = told_.at(slot);
-    const Change& change = told.changes.all()[i];
-    part.entries.push_back(Shown(call, {std::string(change.key), std::string(change.value), slot,
-                                        change.revision, told.ages[i].created, told.ages[i].version,
-                                        change.lease, told.block->header.time, change.author}));
+  std::vector<Place> places;
+  for (const Found& one : found.value()) {
+    if (one.in_piece == nullptr) {
+      places.emplace_back(one.slot, one.at);
+    }
+  }
+  if (Status aged = FindAges(places); !aged.ok()) {
+    return aged;
+  }
+  for (const Found& one : found.value()) {
+    const Told& told = told_.at(one.slot);
+    const Change& change = one.change;
+    const Age age = one.in_piece == nullptr ? told.ages[one.at] : Age{change.revision, 0};
+    part.entries.push_back(Shown(
+        call, {std::string(change.key), std::string(change.value), one.slot, change.revision,
+               age.created, age.version, change.lease, told.block->header.time, change.author}));
   }
   if (call.with_previous && !part.entries.empty()) {
-    if (Status added = AddPrevious(call, places.value(), &part); !added.ok()) {
+    if (Status added = AddPrevious(call, found.value(), &part); !added.ok()) {
       return added;
     }
   }
@@ -315,21 +340,21 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
   return part;
 }
 
-Status History::AddPrevious(const api::RangeCall& call, const std::vector<Place>& places,
+Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
                             api::RangePart* part) {
   read_blocks_ = read_bytes_ = 0;  // One large block must not leave nothing for these.
-  std::vector<Replaced> replaced(places.size());
-  const Result<Slot> searched = SearchReplaced(places, &replaced);
+  std::vector<Replaced> replaced(found.size());
+  const Result<Slot> searched = SearchReplaced(found, &replaced);
   if (!searched.ok()) {
     return searched.status();
   }
   std::size_t bytes = 0;
   std::size_t n = 0;
-  for (; n < places.size() && bytes < limits_.bytes; ++n) {
+  for (; n < found.size() && bytes < limits_.bytes; ++n) {
     if (n > 0 && replaced[n].exists && !replaced[n].place && HasToldEnough()) {
       break;
     }
-    Result<Entry> previous = PreviousOf(places[n], replaced[n], searched.value());
+    Result<Entry> previous = PreviousOf(found[n], replaced[n], searched.value());
     if (!previous.ok() && n == 0) {
       return previous.status();
     }
@@ -345,28 +370,37 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Place>
     shown.author = {};
     part->previous.push_back(std::move(shown));
   }
-  if (n < places.size()) {
-    const std::vector<Change>& changes = told_.at(places[n].first).changes.all();
-    const Revision revision = part->entries[n].revision;
-    const auto first = std::ranges::lower_bound(changes, revision, {}, &Change::revision);
-    part->revision = revision - 1;
-    part->place = static_cast<std::uint32_t>(places[n].second -
-                                             static_cast<std::size_t>(first - changes.begin()));
+  if (n < found.size()) {
+    part->revision = found[n].change.revision - 1;
+    part->place = found[n].of_revision;
     part->entries.resize(n);
   }
   return Status::Ok();
 }
 
-Result<Slot> History::SearchReplaced(const std::vector<Place>& places,
+Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
                                      std::vector<Replaced>* replaced) {
   std::unordered_map<std::string_view, Replaced*> sought;
-  std::size_t n = places.size();    // The search has not yet passed so many.
+  std::size_t n = found.size();     // The search has not yet passed so many.
   std::size_t of_unknown_slot = 0;  // Of the sought ones, those that have not created their keys.
   const auto needs_search = [&](Slot slot) {
     return of_unknown_slot > 0 && slot > index_->slot() &&
            (told_.contains(slot) || !HasToldEnough());
   };
-  Slot slot = places.back().first;
+  const auto seek = [&](std::string_view key, Replaced* one) {
+    sought.emplace(key, one);
+    of_unknown_slot += one->age.version != 1 ? 1 : 0;
+  };
+  // What a change has replaced is a put, so the search need not look into pieces.
+  const auto pass_pieces = [&](Slot slot, std::size_t at) {
+    for (; n > 0 && found[n - 1].in_piece != nullptr && found[n - 1].slot == slot &&
+           found[n - 1].at == at;
+         --n) {
+      (*replaced)[n - 1].age = found[n - 1].in_piece->age;
+      seek(found[n - 1].change.key, &(*replaced)[n - 1]);
+    }
+  };
+  Slot slot = found.back().slot;
   for (; n > 0 || needs_search(slot); --slot) {
     const Result<Told*> told = Tell(slot);
     if (!told.ok()) {
@@ -376,13 +410,15 @@ Result<Slot> History::SearchReplaced(const std::vector<Place>& places,
     const std::span<const Age> deleted = machine_->deletions().Find(slot);
     std::size_t deletes = 0;  // from this change to the end of the block
     for (std::size_t i = changes.size(); i-- > 0 && (n > 0 || !sought.empty());) {
+      pass_pieces(slot, i + 1);
       deletes += changes[i].is_delete ? 1 : 0;
       if (const auto key = sought.find(changes[i].key); key != sought.end()) {
         key->second->place = {slot, i};
         of_unknown_slot -= key->second->age.version != 1 ? 1 : 0;
         sought.erase(key);
       }
-      if (n == 0 || places[n - 1] != Place(slot, i)) {
+      if (n == 0 || found[n - 1].in_piece != nullptr ||
+          Place(found[n - 1].slot, found[n - 1].at) != Place(slot, i)) {
         continue;
       }
       Replaced& one = (*replaced)[--n];
@@ -393,20 +429,20 @@ Result<Slot> History::SearchReplaced(const std::vector<Place>& places,
         one.age = deleted[deleted.size() - deletes];
       }
       if (one.exists) {
-        sought.emplace(changes[i].key, &one);
-        of_unknown_slot += one.age.version != 1 ? 1 : 0;
+        seek(changes[i].key, &one);
       }
     }
+    pass_pieces(slot, 0);
   }
   return slot + 1;
 }
 
-Result<Entry> History::PreviousOf(const Place& change, Replaced replaced, Slot searched) {
+Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot searched) {
   if (!replaced.exists) {
     return Entry{};
   }
-  const Changes& changes = told_.at(change.first).changes;
-  const std::string_view key = changes.all()[change.second].key;
+  const Changes& changes = told_.at(change.slot).changes;
+  const std::string_view key = change.change.key;
   if (!replaced.place && searched <= index_->slot() + 1) {
     const std::optional<Version> version = index_->Find(key, changes.before());
     CAIRN_CHECK(version && !version->deleted(), "the index has what a change has replaced");
@@ -440,10 +476,9 @@ Result<Entry> History::PreviousOf(const Place& change, Replaced replaced, Slot s
                        replaced.age.version, all[i].lease});
 }
 
-Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& call,
+Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& call,
                                                          api::RangePart* part) {
-  std::vector<Place> found;
-  std::size_t bytes = 0;
+  Finding finding;
   // Half of the blocks' bytes are left for counting back.
   for (Slot slot = SlotAfter(call.revision);
        slot <= machine_->applied() && 2 * read_bytes_ < limits_.block_bytes; ++slot) {
@@ -451,32 +486,71 @@ Result<std::vector<History::Place>> History::FindChanges(const api::RangeCall& c
     if (!told.ok()) {
       return told.status();
     }
-    const Changes& changes = told.value()->changes;
-    const std::size_t most = slot <= index_->slot() && !call.with_previous
-                                 ? limits_.entries
-                                 : std::min(limits_.entries, limits_.counted_back);
-    Revision last = 0;
-    std::uint32_t place = 0;  // among the changes of the revision
-    for (std::size_t i = 0; i < changes.all().size(); ++i) {
-      const Change& change = changes.all()[i];
-      place = change.revision == last ? place + 1 : 0;
-      last = change.revision;
-      const bool sent = change.revision <= call.revision ||
-                        (change.revision == call.revision + 1 && place < call.place);
-      if (sent || !IsIn(call, change.key)) {
-        continue;
-      }
-      if (found.size() >= most || bytes >= limits_.bytes) {
-        part->revision = change.revision - 1;
-        part->place = place;
-        return found;
-      }
-      bytes += change.key.size() + change.value.size();
-      found.emplace_back(slot, i);
+    if (!FindIn(slot, told.value()->changes, call, &finding, part)) {
+      break;
     }
-    part->revision = std::max(part->revision, changes.revision());
+    part->revision = std::max(part->revision, told.value()->changes.revision());
   }
-  return found;
+  return std::move(finding.found);
+}
+
+bool History::FindIn(Slot slot, const Changes& changes, const api::RangeCall& call,
+                     Finding* finding, api::RangePart* part) {
+  const std::size_t most = slot <= index_->slot() && !call.with_previous
+                               ? limits_.entries
+                               : std::min(limits_.entries, limits_.counted_back);
+  Revision last = 0;
+  std::uint32_t passed = 0;  // changes of that revision
+  // Passes so many changes of the revision, and returns the place of the first one in it.
+  const auto pass = [&](Revision revision, std::uint32_t count) {
+    passed = (std::exchange(last, revision) == revision ? passed : 0) + count;
+    return passed - count;
+  };
+  const auto is_sent = [&call](Revision revision, std::uint32_t place) {
+    return revision <= call.revision || (revision == call.revision + 1 && place < call.place);
+  };
+  const auto end_before = [part](Revision revision, std::uint32_t place) {
+    part->revision = revision - 1;
+    part->place = place;
+    return false;
+  };
+  const auto add = [&](const Found& one) {
+    if (is_sent(one.change.revision, one.of_revision) || !IsIn(call, one.change.key)) {
+      return true;
+    }
+    if (finding->found.size() >= most || finding->bytes >= limits_.bytes) {
+      return end_before(one.change.revision, one.of_revision);
+    }
+    finding->bytes += one.change.key.size() + one.change.value.size();
+    finding->found.push_back(one);
+    return true;
+  };
+  const auto add_piece = [&](std::size_t number) {
+    const PieceSpan& span = changes.pieces()[number];
+    std::uint32_t place = pass(span.revision, span.keys);
+    if (is_sent(span.revision, place + span.keys - 1) || !span.Meets(call.from, call.to)) {
+      return true;
+    }
+    if (!pieces_.empty() && 2 * read_bytes_ >= limits_.block_bytes) {
+      return end_before(span.revision, place);
+    }
+    return std::ranges::all_of(PieceOf(slot, number).all(), [&](const Piece::Deleted& deleted) {
+      return add({slot, span.at, span.Of(deleted.key), place++, &deleted});
+    });
+  };
+  const std::vector<Change>& all = changes.all();
+  std::size_t number = 0;  // of the next piece
+  for (std::size_t i = 0; i <= all.size(); ++i) {
+    while (number < changes.pieces().size() && changes.pieces()[number].at == i) {
+      if (!add_piece(number++)) {
+        return false;
+      }
+    }
+    if (i < all.size() && !add({slot, i, all[i], pass(all[i].revision, 1)})) {
+      return false;
+    }
+  }
+  return true;
 }
 
 Status History::FindAges(const std::vector<Place>& places) {
@@ -500,9 +574,26 @@ Status History::FindAges(const std::vector<Place>& places) {
   return CountBack(std::move(keys), first);
 }
 
+Status History::CountBackOver(Slot slot, std::size_t number,
+                              const std::vector<std::string_view>& sorted,
+                              std::unordered_map<std::string_view, Age>* keys) {
+  const PieceSpan& span = told_.at(slot).changes.pieces()[number];
+  for (auto key = std::ranges::lower_bound(sorted, span.first);
+       key != sorted.end() && *key <= span.last; ++key) {
+    if (read_bytes_ >= limits_.block_bytes && !pieces_.contains({slot, number})) {
+      return IndexLags();
+    }
+    if (const Piece::Deleted* const deleted = PieceOf(slot, number).Find(*key)) {
+      keys->at(*key) = deleted->age;
+    }
+  }
+  return Status::Ok();
+}
+
 Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot first) {
   const Table& table = machine_->store().table();
   const std::uint64_t load_until = table.loaded_bytes() + kMostLoadedBytes;
+  std::vector<std::string_view> sorted;  // the keys, once a block has pieces
   for (Slot slot = machine_->applied(); slot >= first; --slot) {
     const Result<Told*> told =
         read_bytes_ < limits_.block_bytes || told_.contains(slot) ? Tell(slot) : IndexLags();
@@ -512,7 +603,26 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
     const std::vector<Change>& changes = told.value()->changes.all();
     const std::span<const Age> deleted = machine_->deletions().Find(slot);
     std::size_t deletes = 0;  // from this change to the end of the block
+    const std::vector<PieceSpan>& pieces = told.value()->changes.pieces();
+    if (!pieces.empty() && sorted.empty()) {
+      std::ranges::transform(keys, std::back_inserter(sorted),
+                             [](const auto& one) { return one.first; });
+      std::ranges::sort(sorted);
+    }
+    std::size_t number = pieces.size();  // The count has not yet passed so many.
+    const auto pass_pieces = [&](std::size_t at) {
+      Status status;
+      while (status.ok() && number > 0 && pieces[number - 1].at == at) {
+        status = CountBackOver(slot, --number, sorted, &keys);
+      }
+      return status;
+    };
     for (std::size_t i = changes.size(); i-- > 0;) {
+      if (number > 0) {
+        if (Status passed = pass_pieces(i + 1); !passed.ok()) {
+          return passed;
+        }
+      }
       deletes += changes[i].is_delete ? 1 : 0;
       const auto key = keys.find(changes[i].key);
       if (key == keys.end()) {
@@ -540,6 +650,9 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
       }
       told.value()->ages[i] = age;
       --age.version;
+    }
+    if (Status passed = slot > first ? pass_pieces(0) : Status::Ok(); !passed.ok()) {
+      return passed;
     }
   }
   return Status::Ok();

@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <unordered_map>
 #include <utility>
@@ -54,6 +55,19 @@ class History {
   };
   /// Of a change: its slot, and its place in that block.
   using Place = std::pair<Slot, std::size_t>;
+  /// A change of a part.
+  struct Found {
+    Slot slot = 0;
+    std::size_t at = 0;  // in Changes::all(); if it lies in a piece, PieceSpan::at
+    Change change = {};
+    std::uint32_t of_revision = 0;  // its place among the changes of its revision
+    const Piece::Deleted* in_piece = nullptr;
+  };
+  /// The changes of a part so far.
+  struct Finding {
+    std::vector<Found> found = {};
+    std::size_t bytes = 0;
+  };
   /// What is known of the version that a change has replaced.
   struct Replaced {
     bool exists = true;
@@ -68,21 +82,30 @@ class History {
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
   /// Finds the changes of the first part, and sets where the part ends.
-  [[nodiscard]] Result<std::vector<Place>> FindChanges(const api::RangeCall& call,
+  [[nodiscard]] Result<std::vector<Found>> FindChanges(const api::RangeCall& call,
                                                        api::RangePart* part);
+  /// Adds those of one block. False if the part ends in it.
+  bool FindIn(Slot slot, const Changes& changes, const api::RangeCall& call, Finding* finding,
+              api::RangePart* part);
   /// Gives the entries of these changes their previous ones, and ends the part where that is too much.
-  [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Place>& places,
+  [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
                                    api::RangePart* part);
   /// Looks for what the changes have replaced, in their blocks and then back towards the end of the
   /// index. Returns the earliest block that it has searched.
-  [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<Place>& places,
+  [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<Found>& found,
                                             std::vector<Replaced>* replaced);
   /// Unavailable if only the index can tell, and it ends before `searched`.
-  [[nodiscard]] Result<Entry> PreviousOf(const Place& change, Replaced replaced, Slot searched);
+  [[nodiscard]] Result<Entry> PreviousOf(const Found& change, Replaced replaced, Slot searched);
   /// Makes the ages of these changes known, by the index or by the state.
   [[nodiscard]] Status FindAges(const std::vector<Place>& places);
   /// Counts the ages of these keys back from the state, as far as the block at `first`.
   [[nodiscard]] Status CountBack(std::unordered_map<std::string_view, Age> keys, Slot first);
+  /// Gives those of the keys that a piece has deleted the ages that they had then. `sorted`: the same keys.
+  [[nodiscard]] Status CountBackOver(Slot slot, std::size_t number,
+                                     const std::vector<std::string_view>& sorted,
+                                     std::unordered_map<std::string_view, Age>* keys);
+  /// Reads the piece, unless this call has done so.
+  [[nodiscard]] const Piece& PieceOf(Slot slot, std::size_t number);
   /// Reads the block, unless this object still has it.
   [[nodiscard]] Result<Told*> Tell(Slot slot);
   /// Forgets the oldest blocks that are more than what is kept between calls.
@@ -98,7 +121,8 @@ class History {
   ReadBlock read_;
   std::map<Slot, Told> told_;
   std::size_t told_bytes_ = 0;
-  PartLimits limits_;  // of this part
+  std::map<Place, std::unique_ptr<const Piece>> pieces_;  // of this part, by slot and number
+  PartLimits limits_;                                     // of this part
   std::size_t read_blocks_ = 0;
   std::size_t read_bytes_ = 0;
 };

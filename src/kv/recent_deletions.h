@@ -14,7 +14,7 @@ namespace cairn::kv {
 
 class RecentDeletions {
  public:
-  /// `ages`: of all keys that the block deleted, in order.
+  /// `ages`: of the keys that the block deleted, in order, but for those in pieces (piece.h).
   void Add(Slot slot, std::vector<Age> ages) {
     if (ages.empty()) {
       return;

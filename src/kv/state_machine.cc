@@ -9,7 +9,6 @@
 #include "common/check.h"
 #include "common/coding.h"
 #include "common/roster.h"
-#include "kv/transaction.h"
 
 namespace cairn::kv {
 namespace {
@@ -25,8 +24,6 @@ constexpr std::string_view kVersionKey = "v";
 // Replaced incarnations that are remembered. Directories are rarely lost, so older incarnations
 // than these are long gone.
 constexpr std::size_t kMaxReplaced = 1000;
-
-std::string EffectsKey(Slot slot) { return "e" + OrderedU64(slot); }
 
 using Replaced = std::deque<std::pair<NodeId, Incarnation>>;
 
@@ -94,9 +91,16 @@ Status CheckFormat(const Table& table) {
                    "the record of the key-value state that says who is who is damaged");
 }
 
-StateMachine::StateMachine(Table* table, std::uint64_t max_sessions, Micros session_rest)
-    : table_(table), store_(table), leases_(table), sessions_(table, max_sessions, session_rest) {
+StateMachine::StateMachine(Table* table, std::uint64_t max_sessions, Micros session_rest,
+                           std::size_t piece_keys)
+    : table_(table),
+      store_(table),
+      leases_(table, piece_keys),
+      sessions_(table, max_sessions, session_rest),
+      effects_(table, piece_keys) {
   Load();
+  applied_revision_ = revision_;
+  applied_compacted_ = compacted_;
 }
 
 void StateMachine::Load() {
@@ -127,31 +131,70 @@ void StateMachine::Load() {
 }
 
 std::vector<Outcome> StateMachine::Apply(const Block& block) {
+  CAIRN_CHECK(!paused(), "a block that has paused goes on with a budget");
+  KeyBudget whole;
+  BeginBlock(block);
+  ApplyRequests(block, &whole);
+  return EndBlock(block);
+}
+
+std::optional<std::vector<Outcome>> StateMachine::Apply(const BlockPtr& block, KeyBudget* budget) {
+  const bool goes_on = paused();
+  if (goes_on) {
+    CAIRN_CHECK(block->hash == paused_->hash, "the block that has paused goes on");
+  } else {
+    BeginBlock(*block);
+    paused_ = block;
+  }
+  // A long block fills the table's memory, whose former content may still be on its way to the disk.
+  if (!ApplyRequests(*paused_, budget) || (goes_on && budget->IsLimited() && table_->MayWait())) {
+    return std::nullopt;
+  }
+  return EndBlock(*std::exchange(paused_, nullptr));
+}
+
+void StateMachine::BeginBlock(const Block& block) {
   CAIRN_CHECK(block.slot() == applied_ + 1, "blocks are applied in order, without a gap");
   CAIRN_CHECK(applied_ == 0 || block.header.parent == applied_hash_,
               "a block is applied on its parent");
-  std::vector<Outcome> outcomes;
-  outcomes.reserve(block.requests.size());
+  outcomes_.reserve(block.requests.size());
   table_->BeginBlock(block);
-  effects_.Begin(revision_);
+  effects_.Begin(block.slot(), revision_);
   results_.Trim();
-  for (std::size_t place = 0; place < block.requests.size(); ++place) {
-    outcomes.push_back(ApplyRequest(block.requests[place], place, block.header));
+}
+
+bool StateMachine::ApplyRequests(const Block& block, KeyBudget* budget) {
+  for (std::size_t place = outcomes_.size(); place < block.requests.size(); ++place) {
+    const Request& request = block.requests[place];
+    std::optional<Outcome> outcome =
+        transaction_ || ending_ ? std::nullopt : ApplyRequest(request, place, block.header);
+    if (!outcome) {
+      outcome = Continue(request, block.slot(), budget);
+    }
+    if (!outcome) {
+      return false;
+    }
+    outcomes_.push_back(*outcome);
   }
-  table_->Put(EffectsKey(block.slot()), effects_.bytes());
-  deletions_.Add(block.slot(), store_.TakeDeleted());
+  return true;
+}
+
+std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
+  deletions_.Add(block.slot(), effects_.End());
   sessions_.EndBlock();
   applied_ = block.slot();
   applied_hash_ = block.hash;
+  applied_revision_ = revision_;
+  applied_compacted_ = compacted_;
   Writer w;
   w.U8(kTableVersion).U64(applied_).Digest(applied_hash_).U64(revision_);
   table_->Put(kAppliedKey, w.bytes());
   table_->EndBlock();
-  return outcomes;
+  return std::exchange(outcomes_, {});
 }
 
-Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
-                                   const BlockHeader& header) {
+std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::size_t place,
+                                                  const BlockHeader& header) {
   const Slot slot = header.slot;
   if (NamesIncarnations(request)) {
     return ApplyIncarnations(request, slot);
@@ -167,7 +210,7 @@ Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
   }
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr || !row->of_clients) {
-    return {Code::kUsage, slot};
+    return Outcome{Code::kUsage, slot};
   }
   if (request.client == 0 && request.op == Op::kRevoke) {
     return ApplyLease(request, place, slot);
@@ -180,12 +223,15 @@ Outcome StateMachine::ApplyRequest(const Request& request, std::size_t place,
     effects_.Nothing(place);
     return *known;
   }
-  const Outcome outcome = ApplyOperation(request, place, slot);
-  sessions_.Record(request, outcome);
+  const std::optional<Outcome> outcome = ApplyOperation(request, place, slot);
+  if (outcome) {
+    sessions_.Record(request, *outcome);
+  }
   return outcome;
 }
 
-Outcome StateMachine::ApplyOperation(const Request& request, std::size_t place, Slot slot) {
+std::optional<Outcome> StateMachine::ApplyOperation(const Request& request, std::size_t place,
+                                                    Slot slot) {
   if (api::IsTransaction(request.op)) {
     return ApplyTransaction(request, place, slot);
   }
@@ -197,52 +243,89 @@ Outcome StateMachine::ApplyOperation(const Request& request, std::size_t place, 
   }
   if (request.op == Op::kPut) {
     store_.Put(request.key, request.value, 0, {slot, ++revision_});
-    return {Code::kOk, slot, revision_};
+    return Outcome{Code::kOk, slot, revision_};
   }
-  if (!store_.Delete(request.key)) {
+  const std::optional<Age> age = store_.Delete(request.key);
+  if (!age) {
     effects_.Nothing(place);
-    return {Code::kNotFound, slot, revision_};
+    return Outcome{Code::kNotFound, slot, revision_};
   }
-  return {Code::kOk, slot, ++revision_};
+  effects_.DeletedItsKey(*age);
+  return Outcome{Code::kOk, slot, ++revision_};
 }
 
-Outcome StateMachine::ApplyTransaction(const Request& request, std::size_t place, Slot slot) {
-  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, std::size_t place,
+                                                      Slot slot) {
+  Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
   if (!transaction.ok()) {
     effects_.Nothing(place);
-    return {Code::kUsage, slot, revision_};
+    return Outcome{Code::kUsage, slot, revision_};
   }
-  const Applied applied =
-      kv::Apply(transaction.value(), request, {slot, revision_ + 1}, compacted_, &store_, &leases_);
-  revision_ += applied.changed ? 1 : 0;
-  applied.changed ? effects_.Transaction(place, applied.result.succeeded, applied.effects)
-                  : effects_.Nothing(place);
-  if (applied.code == Code::kOk || applied.code == Code::kConditionFailed) {
-    results_.Add(request.client, request.sequence, api::EncodeResult(applied.result));
-  }
-  return {applied.code, slot, revision_};
+  transaction_ = std::make_unique<TransactionRun>(std::move(transaction).value(),
+                                                  TransactionRun::Setting{&request,
+                                                                          place,
+                                                                          {slot, revision_ + 1},
+                                                                          compacted_,
+                                                                          version_,
+                                                                          &skips_,
+                                                                          &store_,
+                                                                          &leases_,
+                                                                          &effects_});
+  return std::nullopt;
 }
 
-Outcome StateMachine::ApplyLease(const Request& request, std::size_t place, Slot slot) {
+std::optional<Outcome> StateMachine::ApplyLease(const Request& request, std::size_t place,
+                                                Slot slot) {
   if (request.op == Op::kLease) {
     effects_.Nothing(place);
     const bool full = !leases_.HasRoomFor(request.author);
     const bool granted =
         !full && leases_.Grant(api::DecodeGrant(request.value).value(), slot, request.author);
-    return {granted ? Code::kOk : full ? Code::kTooLarge : Code::kConditionFailed, slot, revision_};
+    return Outcome{granted ? Code::kOk
+                   : full  ? Code::kTooLarge
+                           : Code::kConditionFailed,
+                   slot, revision_};
   }
   const auto [id, granted] = api::DecodeRevoke(request.value).value();
   if (!leases_.IsFor(request, id) || (granted != 0 && leases_.all().at(id).granted != granted)) {
     effects_.Nothing(place);
-    return {Code::kNoLease, slot, revision_};
+    return Outcome{Code::kNoLease, slot, revision_};
   }
-  const std::vector<std::string> deleted = leases_.End(id, &store_);
-  if (deleted.empty()) {
-    effects_.Nothing(place);
-    return {Code::kOk, slot, revision_};
+  effects_.BeginEndOfLease(place, version_);
+  ending_ = id;
+  return std::nullopt;
+}
+
+std::optional<Outcome> StateMachine::Continue(const Request& request, Slot slot,
+                                              KeyBudget* budget) {
+  Code code = Code::kOk;
+  if (ending_) {
+    if (!leases_.End(*ending_, &store_, &effects_, budget)) {
+      return std::nullopt;
+    }
+    ending_.reset();
+    if (effects_.EndDelete() > 0) {
+      ++revision_;
+    } else {
+      effects_.Withdraw();
+    }
+  } else {
+    const std::optional<Applied> applied = transaction_->Continue(budget);
+    if (!applied) {
+      return std::nullopt;
+    }
+    transaction_.reset();
+    revision_ += applied->changed ? 1 : 0;
+    code = applied->code;
+    if (code == Code::kOk || code == Code::kConditionFailed) {
+      results_.Add(request.client, request.sequence, api::EncodeResult(applied->result));
+    }
   }
-  effects_.Ended(place, deleted);
-  return {Code::kOk, slot, ++revision_};
+  const Outcome outcome{code, slot, revision_};
+  if (request.client != 0) {
+    sessions_.Record(request, outcome);
+  }
+  return outcome;
 }
 
 Outcome StateMachine::ApplyCompaction(const Request& request, std::size_t place, Slot slot) {
@@ -305,15 +388,13 @@ Outcome StateMachine::ApplySkip(const Request& request, Slot slot) {
   Slot doubted = 0;
   const std::optional<Revision> to = SkipOf(request, &doubted);
   // The effects of the block begin with the new revision, so no request of a client may come first.
-  Effects none;
-  none.Begin(revision_);
-  if (!to || doubted >= slot || version_ < kSecondVersion || effects_.bytes() != none.bytes()) {
+  if (!to || doubted >= slot || version_ < kSecondVersion || !effects_.AreNone(revision_)) {
     return {Code::kUsage, slot};
   }
   const Revision sure = doubted == 0 ? revision_ : Reader(EffectsOf(slot - doubted)).Varint();
   skips_.Add({slot, sure, revision_, std::max(*to, revision_ + 1)});
   revision_ = skips_.all().back().to;
-  effects_.Begin(revision_);
+  effects_.Begin(slot, revision_);
   return {Code::kOk, slot, revision_};
 }
 
@@ -339,7 +420,7 @@ bool StateMachine::IsFromBeforeARecovery(NodeId node, Incarnation incarnation) c
 }
 
 std::string StateMachine::EffectsOf(Slot slot) const {
-  std::optional<std::string> effects = table_->Get(EffectsKey(slot));
+  std::optional<std::string> effects = table_->Get(Effects::RowKey(slot));
   CAIRN_CHECK(effects.has_value(), "the effects of every applied block are recorded");
   return *std::move(effects);
 }

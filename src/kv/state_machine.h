@@ -11,13 +11,16 @@
 // The store has a revision: 1 when it is empty, and one more after each request that changed it.
 // Only kSkip moves it further.
 //
+// A delete or the end of a lease may have any number of keys, so Apply may pause in the middle of a
+// block. Where it pauses changes no result. The table's blocks stay whole, so a crash replays the block.
+//
 // In the table:
 //   "a"                  u8 format version of the whole table=5, u64 applied slot, hash of its
 //                        block, u64 revision
 //   "c"                  which incarnation each node has, from the cluster's own requests (R7)
 //   "d"                  incarnations that were replaced, oldest first: u32 node and u64
 //                        incarnation each, the last kMaxReplaced
-//   "e" slot (8, BE)     the effects of the block (see changes.h)
+//   "e" slot (8, BE)     the effects of the block (see changes.h), and their pieces (see piece.h)
 //   "f"                  u64 the first revision that can be read, after the first kCompact
 //   "g"                  the revisions that were skipped (see skips.h)
 //   "h"                  u64 the session horizon (see sessions.h)
@@ -30,16 +33,19 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/block.h"
+#include "common/check.h"
 #include "common/signers.h"
 #include "common/status.h"
 #include "common/version.h"
 #include "kv/changes.h"
+#include "kv/key_budget.h"
 #include "kv/leases.h"
 #include "kv/outcome.h"
 #include "kv/recent_deletions.h"
@@ -48,6 +54,7 @@
 #include "kv/skips.h"
 #include "kv/store.h"
 #include "kv/table.h"
+#include "kv/transaction.h"
 
 namespace cairn::kv {
 
@@ -69,21 +76,33 @@ struct Position {
 class StateMachine {
  public:
   /// Loads the state from the table. An empty table is the state at genesis: applied() is 0, and
-  /// genesis counts as applied. `table` is not owned and must outlive this object.
-  StateMachine(Table* table, std::uint64_t max_sessions, Micros session_rest = kSessionRest);
+  /// genesis counts as applied. `table` is not owned and must outlive this object. The simulator sets
+  /// a small `piece_keys`, so that a few keys make pieces and sweeps. Equal tables need equal ones.
+  StateMachine(Table* table, std::uint64_t max_sessions, Micros session_rest = kSessionRest,
+               std::size_t piece_keys = kPieceKeys);
 
   /// Applies the block at applied() + 1 and returns an outcome for each of its requests. Requires:
   /// its parent is the block at applied(). Calls the table's EndBlock once, at the end.
   std::vector<Outcome> Apply(const Block& block);
+  /// The same, but it returns nothing if it has paused, because the budget is spent or the table is
+  /// busy. The next call, with the same block, goes on.
+  std::optional<std::vector<Outcome>> Apply(const BlockPtr& block, KeyBudget* budget);
+  /// Whether the block after applied() is half applied. Then the store must not be read, and the leases
+  /// and sessions are those after some of its requests.
+  [[nodiscard]] bool paused() const { return paused_ != nullptr; }
 
-  [[nodiscard]] const Store& store() const { return store_; }
-  [[nodiscard]] std::optional<Entry> Get(std::string_view key) const { return store_.Get(key); }
+  /// These two require: not paused.
+  [[nodiscard]] const Store& store() const {
+    CAIRN_CHECK(!paused(), "no read sees half a block");
+    return store_;
+  }
+  [[nodiscard]] std::optional<Entry> Get(std::string_view key) const { return store().Get(key); }
   [[nodiscard]] const Leases& leases() const { return leases_; }
   /// The store's revision after the block at applied().
-  [[nodiscard]] Revision revision() const { return revision_; }
+  [[nodiscard]] Revision revision() const { return applied_revision_; }
 
   /// The store can be read as it was from this revision on (api/compaction.h); 0: as it ever was.
-  [[nodiscard]] Revision compacted() const { return compacted_; }
+  [[nodiscard]] Revision compacted() const { return applied_compacted_; }
 
   [[nodiscard]] const Skips& skips() const { return skips_; }
 
@@ -92,6 +111,10 @@ class StateMachine {
 
   /// What was recorded of the block when it was applied (changes.h). Requires: 0 < slot <= applied().
   [[nodiscard]] std::string EffectsOf(Slot slot) const;
+  /// Requires: those effects have a piece with this number.
+  [[nodiscard]] std::unique_ptr<const Piece> PieceOf(Slot slot, std::size_t number) const {
+    return std::make_unique<const Piece>(*table_, slot, number);
+  }
   [[nodiscard]] const RecentDeletions& deletions() const { return deletions_; }
 
   /// The remembered outcome of a request, if it was applied and is still remembered (R10).
@@ -123,11 +146,19 @@ class StateMachine {
 
  private:
   void Load();
-  /// `place`: in the block.
-  Outcome ApplyRequest(const Request& request, std::size_t place, const BlockHeader& header);
-  Outcome ApplyOperation(const Request& request, std::size_t place, Slot slot);
-  Outcome ApplyTransaction(const Request& request, std::size_t place, Slot slot);
-  Outcome ApplyLease(const Request& request, std::size_t place, Slot slot);
+  void BeginBlock(const Block& block);
+  /// Applies the requests that have no outcome yet. False if it has paused.
+  bool ApplyRequests(const Block& block, KeyBudget* budget);
+  std::vector<Outcome> EndBlock(const Block& block);
+  /// `place`: in the block. These return nothing if they have begun a transaction or the end of a lease,
+  /// which Continue carries out.
+  std::optional<Outcome> ApplyRequest(const Request& request, std::size_t place,
+                                      const BlockHeader& header);
+  std::optional<Outcome> ApplyOperation(const Request& request, std::size_t place, Slot slot);
+  std::optional<Outcome> ApplyTransaction(const Request& request, std::size_t place, Slot slot);
+  std::optional<Outcome> ApplyLease(const Request& request, std::size_t place, Slot slot);
+  /// Returns nothing if it has paused.
+  std::optional<Outcome> Continue(const Request& request, Slot slot, KeyBudget* budget);
   Outcome ApplyCompaction(const Request& request, std::size_t place, Slot slot);
   Outcome ApplyIncarnations(const Request& request, Slot slot);
   Outcome ApplySigners(const Request& request, Slot slot);
@@ -141,10 +172,19 @@ class StateMachine {
   Skips skips_{table_};
   RecentResults results_;
   RecentDeletions deletions_;
-  Effects effects_;  // of the present block
+  // Of the present block.
+  Effects effects_;
+  std::vector<Outcome> outcomes_;
+  BlockPtr paused_;
+  std::unique_ptr<TransactionRun> transaction_;  // the one that has begun
+  std::optional<api::LeaseId> ending_;           // the lease whose end has begun
+  // After the last request.
   Revision revision_ = 1;
   Revision compacted_ = 0;
   ClusterVersion version_ = kFirstVersion;
+  // After the last whole block.
+  Revision applied_revision_ = 1;
+  Revision applied_compacted_ = 0;
   Slot applied_ = 0;
   Hash applied_hash_;
   std::map<NodeId, Incarnation> incarnations_;

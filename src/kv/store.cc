@@ -1,12 +1,17 @@
 #include "kv/store.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace cairn::kv {
 namespace {
 
 /// A scan remembers a gap when it has stepped over so many erased entries.
 constexpr std::size_t kErasedOfAGap = 1024;
+/// A delete reads so many keys at most, or steps over so many erased entries, and then erases what it has read.
+constexpr std::size_t kDeletedAtATime = 2048;
+/// A look-up in the files of a table takes as long as a scan of so many entries.
+constexpr std::size_t kEntriesOfALookUp = 8;
 
 std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
 
@@ -71,14 +76,85 @@ void Store::Put(std::string_view key, std::string_view value, std::uint64_t leas
                 value);
 }
 
-bool Store::Delete(std::string_view key) {
+std::optional<Age> Store::Delete(std::string_view key) {
   const std::optional<RecordHead> head = GetHead(key);
   if (!head) {
-    return false;
+    return std::nullopt;
   }
-  deleted_.push_back({head->created, head->version});
-  table_->Erase(TableKey(key));
+  Erase(key);
+  return Age{head->created, head->version};
+}
+
+bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
+                       const std::function<bool(const EntryView&)>& admit) {
+  if (!keys->to) {
+    bool is_admitted = false;
+    ScanHeads(*keys, [&](const EntryView& entry) { return is_admitted = admit(entry); });
+    if (is_admitted) {
+      Erase(keys->from);
+    }
+    return true;
+  }
+  while (keys->to->empty() || keys->from < *keys->to) {
+    if (budget->IsSpent()) {
+      return false;
+    }
+    std::vector<std::string> admitted;
+    std::optional<std::string> rest;
+    const auto see = [&](const EntryView& entry) {
+      if (budget->IsSpent() || admitted.size() == kDeletedAtATime) {
+        rest = entry.key;
+        return false;
+      }
+      budget->SpendEntry(entry.key.size() + entry.record.size());
+      if (!admit(entry)) {
+        return false;
+      }
+      admitted.emplace_back(entry.key);
+      return true;
+    };
+    if (auto gave_up =
+            ScanBetweenGaps(keys->from, *keys->to, see, kDeletedAtATime / kErasedOfAGap)) {
+      budget->Spend(kDeletedAtATime);
+      rest = std::move(gave_up);
+    }
+    for (const std::string& key : admitted) {
+      Erase(key);
+    }
+    if (!rest) {
+      break;
+    }
+    gaps_.Add(std::exchange(keys->from, *rest), *rest);
+  }
   return true;
+}
+
+std::vector<std::optional<RecordHead>> Store::GetHeads(const std::vector<std::string>& keys,
+                                                       KeyBudget* budget) const {
+  std::vector<std::optional<RecordHead>> heads(keys.size());
+  std::size_t known = 0;
+  if (keys.size() > kEntriesOfALookUp) {
+    std::size_t seen = 0;
+    bool is_dense = true;
+    const auto see = [&](const EntryView& entry) {
+      budget->SpendEntry(entry.record.size());
+      while (keys[known] < entry.key) {
+        ++known;
+      }
+      if (keys[known] == entry.key) {
+        heads[known++] = entry.Head();
+      }
+      return is_dense = ++seen <= (known + 1) * kEntriesOfALookUp;
+    };
+    if (!ScanBetweenGaps(keys.front(), api::KeyAfter(keys.back()), see, 1) && is_dense) {
+      return heads;
+    }
+  }
+  for (; known < keys.size(); ++known) {
+    budget->Spend(kEntriesOfALookUp);
+    heads[known] = GetHead(keys[known]);
+  }
+  return heads;
 }
 
 std::optional<Entry> Store::Get(std::string_view key) const {
@@ -104,13 +180,13 @@ void Store::ScanHeads(const api::KeySpan& keys,
 }
 
 bool Store::PassErased(std::string_view from, std::string_view to, std::size_t most) const {
-  return ScanBetweenGaps(
+  return !ScanBetweenGaps(
       from, to, [](const EntryView&) { return false; }, 1 + most / kErasedOfAGap);
 }
 
-bool Store::ScanBetweenGaps(std::string_view from, std::string_view to,
-                            const std::function<bool(const EntryView&)>& visit,
-                            std::size_t most_scans) const {
+std::optional<std::string> Store::ScanBetweenGaps(
+    std::string_view from, std::string_view to, const std::function<bool(const EntryView&)>& visit,
+    std::size_t most_scans) const {
   bool goes_on = true;
   std::string at(from);
   std::string empty_from;  // no entry was seen from here on
@@ -122,21 +198,21 @@ bool Store::ScanBetweenGaps(std::string_view from, std::string_view to,
   for (; most_scans > 0; --most_scans) {
     const Gaps::Stretch stretch = gaps_.From(at);
     if (!to.empty() && stretch.from >= to) {
-      return true;
+      return std::nullopt;
     }
     const bool last = stretch.to.empty() || (!to.empty() && to <= stretch.to);
     empty_from = stretch.from;
     const std::string rest = ScanSomeEntries(*table_, stretch.from, last ? to : stretch.to, see,
                                              {.heads_only = true, .most_erased = kErasedOfAGap});
     if (!goes_on || (last && rest.empty())) {
-      return true;
+      return std::nullopt;
     }
     at = rest.empty() ? stretch.to : std::max(rest, empty_from);
     if (empty_from < at) {
       gaps_.Add(empty_from, at);
     }
   }
-  return false;
+  return at;
 }
 
 Entry Store::Load(const EntryView& entry) const {

@@ -5,12 +5,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "api/range.h"
 #include "api/transaction.h"
 #include "kv/gaps.h"
+#include "kv/key_budget.h"
 #include "kv/record.h"
 #include "kv/table.h"
 
@@ -29,6 +29,10 @@ struct EntryView {
   /// Requires: the value is not placed (Store::Load).
   [[nodiscard]] Entry Copy() const;
   [[nodiscard]] Entry WithoutValue() const;
+  [[nodiscard]] RecordHead Head() const {
+    std::string_view value;
+    return DecodeRecord(record, &value);
+  }
   /// Of the key and the record, with its value even if that is placed.
   [[nodiscard]] std::size_t bytes() const { return key.size() + WholeSize(record); }
 };
@@ -56,14 +60,21 @@ class Store {
   };
 
   void Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at);
-  /// False if there is no such key.
-  bool Delete(std::string_view key);
-  /// How old the keys were that were deleted since the last call, in the order of their deletion.
-  [[nodiscard]] std::vector<Age> TakeDeleted() { return std::exchange(deleted_, {}); }
+  /// Returns how old the key was; nothing if there is no such key.
+  std::optional<Age> Delete(std::string_view key);
+  /// Deletes a key without a look at its entry.
+  void Erase(std::string_view key) { table_->Erase(TableKey(key)); }
+  /// Deletes the entries of the span in order, until `admit` refuses one. False if it has paused, because
+  /// the budget is spent: then the span is what is left. `admit` may call Load.
+  bool DeleteSome(api::KeySpan* keys, KeyBudget* budget,
+                  const std::function<bool(const EntryView& entry)>& admit);
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
   /// Like Get, without the value, which it avoids loading.
   [[nodiscard]] std::optional<RecordHead> GetHead(std::string_view key) const;
+  /// GetHead of each key. Requires: they ascend. Keys that lie close together are read by one scan.
+  [[nodiscard]] std::vector<std::optional<RecordHead>> GetHeads(
+      const std::vector<std::string>& keys, KeyBudget* budget) const;
   /// About the bytes of the value; 0 if there is no such key. Cheaper than reading it.
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const;
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
@@ -86,14 +97,14 @@ class Store {
 
  private:
   std::string_view TableKey(std::string_view key);
-  /// False if it has stopped after `most_scans` scans of the table.
-  bool ScanBetweenGaps(std::string_view from, std::string_view to,
-                       const std::function<bool(const EntryView& entry)>& visit,
-                       std::size_t most_scans = ~std::size_t{0}) const;
+  /// Returns where the rest begins if it has stopped after `most_scans` scans of the table.
+  std::optional<std::string> ScanBetweenGaps(
+      std::string_view from, std::string_view to,
+      const std::function<bool(const EntryView& entry)>& visit,
+      std::size_t most_scans = ~std::size_t{0}) const;
 
   Table* table_;
   mutable Gaps gaps_;
-  std::vector<Age> deleted_;
   std::string key_;  // Kept only to reuse its memory.
 };
 

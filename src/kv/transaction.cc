@@ -50,14 +50,65 @@ bool Holds(const Compare& compare, const Entry& entry) {
 struct Budget {
   std::int64_t keys = kMaxTxnKeys;
   std::int64_t bytes = kMaxTxnBytes;
+
+  /// False if the entry exceeds it. Values count whether or not they are loaded, because nodes differ in
+  /// where they keep them (R11).
+  bool Take(const EntryView& entry) {
+    bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
+    return --keys >= 0 && bytes >= 0;
+  }
 };
 constexpr Budget kNoLimit = {INT64_MAX, INT64_MAX};
 
-/// One run of a transaction.
-class Run {
+}  // namespace
+
+class TransactionRun::Run {
  public:
-  Run(const Request& request, const Store::At& at, Revision compacted, Store* store, Leases* leases)
-      : request_(request), at_(at), compacted_(compacted), store_(store), leases_(leases) {}
+  Run(Transaction transaction, const Setting& setting)
+      : transaction_(std::move(transaction)),
+        request_(*setting.request),
+        place_(setting.place),
+        at_(setting.at),
+        compacted_(setting.compacted),
+        version_(setting.version),
+        skips_(setting.skips),
+        store_(setting.store),
+        leases_(setting.leases),
+        effects_(setting.effects) {}
+
+  std::optional<Applied> Continue(KeyBudget* budget) {
+    if (!std::exchange(has_begun_, true)) {
+      const std::optional<bool> holds = Choose(transaction_);
+      if (const Code refused = holds ? Check() : Code::kTooLarge; refused != Code::kOk) {
+        effects_->Nothing(place_);
+        return Applied{.code = refused};
+      }
+      holds_ = holds.value_or(false);
+      effects_->BeginTransaction(place_, holds_, version_);
+    }
+    while (parts_.size() < chosen_.size()) {
+      if (!Do(chosen_[parts_.size()], budget)) {
+        return std::nullopt;
+      }
+    }
+    if (!changed_) {
+      effects_->Withdraw();
+    }
+    return Applied{
+        holds_ ? Code::kOk : Code::kConditionFailed, changed_, {holds_, std::move(parts_)}};
+  }
+
+ private:
+  struct Chosen {
+    const TxnOperation* operation;
+    bool held;  // The comparisons, if it is a transaction.
+  };
+  /// A delete that has begun.
+  struct Deleting {
+    api::KeySpan rest = {};
+    Budget limit = {};
+    TxnPart part = {};
+  };
 
   /// Finds out which operations run. Returns whether the comparisons hold, or nothing if the ranges have
   /// too many keys.
@@ -88,7 +139,8 @@ class Run {
     for (const Chosen& chosen : chosen_) {
       if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
         code = CheckPut(*put, &attached);
-      } else if (const auto* const del = std::get_if<TxnDelete>(chosen.operation)) {
+      } else if (const auto* const del = std::get_if<TxnDelete>(chosen.operation);
+                 del != nullptr && version_ < kSecondVersion) {
         const bool within = Visit(del->keys, &checks_, [](const EntryView&) { return true; });
         code = within ? Code::kOk : Code::kTooLarge;
       }
@@ -98,31 +150,38 @@ class Run {
     }
     for (const Chosen& chosen : chosen_) {
       const auto* const get = std::get_if<TxnGet>(chosen.operation);
-      if (get != nullptr && get->revision != 0 &&
-          (get->revision < compacted_ || get->revision >= at_.revision)) {
-        return get->revision < compacted_ ? Code::kCompacted : Code::kFutureRevision;
+      const Revision revision = get == nullptr ? 0 : get->revision;
+      if (revision != 0 && (revision < compacted_ || skips_->Over(revision) != nullptr)) {
+        return Code::kCompacted;
+      }
+      if (revision >= at_.revision) {
+        return Code::kFutureRevision;
       }
     }
     return Code::kOk;
   }
 
-  std::vector<TxnPart> Do(bool cuts_deletes) {
-    of_a_delete_ = cuts_deletes ? Budget{} : kNoLimit;  // Check has counted their keys
-    std::vector<TxnPart> parts;
-    for (const Chosen& chosen : chosen_) {
-      if (std::holds_alternative<Transaction>(*chosen.operation)) {
-        effects_.Chose(chosen.held);
-        parts.push_back({.count = chosen.held ? 1U : 0U});
-      } else {
-        parts.push_back(std::visit(*this, *chosen.operation));
-      }
+  /// Adds the operation's part. False if it has paused.
+  bool Do(const Chosen& chosen, KeyBudget* budget) {
+    if (const auto* const del = std::get_if<TxnDelete>(chosen.operation)) {
+      return Delete(*del, budget);
     }
-    return parts;
+    if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
+      if (put->lease != 0 && version_ >= kSecondVersion &&
+          !leases_->Sweep(put->lease, *store_, budget)) {
+        return false;
+      }
+      parts_.push_back(Put(*put));
+    } else if (const auto* const get = std::get_if<TxnGet>(chosen.operation)) {
+      parts_.push_back(Get(*get));
+    } else {
+      effects_->Chose(chosen.held);
+      parts_.push_back({.count = chosen.held ? 1U : 0U});
+    }
+    return true;
   }
 
-  TxnPart operator()(const Transaction& /*within*/) { return {}; }
-
-  TxnPart operator()(const TxnGet& get) {
+  TxnPart Get(const TxnGet& get) {
     TxnPart part;
     if (get.revision != 0) {
       part.more = true;
@@ -143,7 +202,7 @@ class Run {
     return part;
   }
 
-  TxnPart operator()(const TxnPut& put) {
+  TxnPart Put(const TxnPut& put) {
     TxnPart part;
     std::optional<Entry> entry;  // The same transaction may have deleted the key meanwhile.
     if (put.previous || put.keep_value || put.keep_lease) {
@@ -158,10 +217,10 @@ class Run {
     const std::string& value = put.keep_value && entry ? entry->value : put.value;
     const api::LeaseId lease = put.keep_lease && entry ? entry->lease : put.lease;
     if (put.keep_value) {
-      effects_.KeptValue(value);
+      effects_->KeptValue(value);
     }
     if (put.keep_lease) {
-      effects_.KeptLease(lease);
+      effects_->KeptLease(lease);
     }
     store_->Put(put.key, value, lease, at_);
     if (lease != 0) {
@@ -171,34 +230,32 @@ class Run {
     return part;
   }
 
-  TxnPart operator()(const TxnDelete& del) {
-    TxnPart part;
-    std::vector<std::string> keys;
-    Budget budget = of_a_delete_;
-    Visit(del.keys, &budget, [&](const EntryView& entry) {
-      keys.emplace_back(entry.key);
-      if (del.previous) {
-        Add(entry, true, &part);
-      }
-      return true;
-    });
-    for (const std::string& key : keys) {
-      store_->Delete(key);
+  bool Delete(const TxnDelete& del, KeyBudget* budget) {
+    if (!deleting_) {
+      const bool is_cut = transaction_.cuts_deletes && version_ < kSecondVersion;
+      deleting_ = Deleting{del.keys, is_cut ? Budget{} : kNoLimit};
     }
-    part.count = keys.size();
-    changed_ = changed_ || !keys.empty();
-    effects_.Deleted(keys);
-    return part;
+    Deleting& deleting = *deleting_;
+    const auto admit = [&](const EntryView& entry) {
+      if (!deleting.limit.Take(entry)) {
+        return false;
+      }
+      if (del.previous) {
+        Add(entry, true, &deleting.part);
+      }
+      const RecordHead head = entry.Head();
+      effects_->Deleted(entry.key, {head.created, head.version});
+      return true;
+    };
+    if (!store_->DeleteSome(&deleting.rest, budget, admit)) {
+      return false;
+    }
+    deleting.part.count = effects_->EndDelete();
+    changed_ = changed_ || deleting.part.count > 0;
+    parts_.push_back(std::move(deleting.part));
+    deleting_.reset();
+    return true;
   }
-
-  [[nodiscard]] bool changed() const { return changed_; }
-  [[nodiscard]] TxnEffects TakeEffects() { return std::move(effects_); }
-
- private:
-  struct Chosen {
-    const TxnOperation* operation;
-    bool held;  // The comparisons, if it is a transaction.
-  };
 
   /// Nothing if the ranges have too many keys.
   std::optional<bool> Compares(const std::vector<Compare>& compares) {
@@ -225,7 +282,7 @@ class Run {
     if (put.lease != 0 && !leases_->IsFor(request_, put.lease)) {
       return Code::kNoLease;
     }
-    if (put.lease != 0 &&
+    if (put.lease != 0 && version_ < kSecondVersion &&
         !leases_->MakeRoom(put.lease, ++(*attached)[put.lease], *store_, at_.slot)) {
       return Code::kTooLarge;
     }
@@ -235,14 +292,12 @@ class Run {
     return !within ? Code::kTooLarge : found ? Code::kOk : Code::kNotFound;
   }
 
-  /// Visits the entries until `visit` returns false. False if the budget was used up before that. Values
-  /// count whether or not they are loaded, because nodes differ in where they keep them (R11).
+  /// Visits the entries until `visit` returns false. False if the budget was used up before that.
   bool Visit(const api::KeySpan& keys, Budget* budget,
              const std::function<bool(const EntryView&)>& visit) {
     bool within = true;
     store_->ScanHeads(keys, [&](const EntryView& entry) {
-      budget->bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
-      within = --budget->keys >= 0 && budget->bytes >= 0;
+      within = budget->Take(entry);
       return within && visit(entry);
     });
     return within;
@@ -260,38 +315,35 @@ class Run {
     }
   }
 
+  const Transaction transaction_;
   const Request& request_;
+  std::size_t place_;
   Store::At at_;
   Revision compacted_;
+  ClusterVersion version_;
+  const Skips* skips_;
   Store* store_;
   Leases* leases_;
+  Effects* effects_;
+  bool has_begun_ = false;
+  bool holds_ = false;
   bool changed_ = false;
   std::vector<Chosen> chosen_;
-  TxnEffects effects_;
+  std::vector<TxnPart> parts_;  // of the operations that are done
+  std::optional<Deleting> deleting_;
   bool too_many_ = false;
   Budget checks_;  // for Choose and Check
   Budget gets_;
-  Budget of_a_delete_;
   std::size_t result_bytes_ = 0;
 };
 
-}  // namespace
+TransactionRun::TransactionRun(Transaction transaction, const Setting& setting)
+    : run_(std::make_unique<Run>(std::move(transaction), setting)) {}
 
-Applied Apply(const api::Transaction& transaction, const Request& request, const Store::At& at,
-              Revision compacted, Store* store, Leases* leases) {
-  Run run(request, at, compacted, store, leases);
-  const std::optional<bool> holds = run.Choose(transaction);
-  if (!holds) {
-    return {.code = Code::kTooLarge};
-  }
-  if (const Code refused = run.Check(); refused != Code::kOk) {
-    return {.code = refused};
-  }
-  Applied applied{.code = *holds ? Code::kOk : Code::kConditionFailed};
-  applied.result = {.succeeded = *holds, .parts = run.Do(transaction.cuts_deletes)};
-  applied.changed = run.changed();
-  applied.effects = run.TakeEffects();
-  return applied;
+TransactionRun::~TransactionRun() = default;
+
+std::optional<Applied> TransactionRun::Continue(KeyBudget* budget) {
+  return run_->Continue(budget);
 }
 
 }  // namespace cairn::kv

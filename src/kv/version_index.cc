@@ -82,6 +82,7 @@ VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table
     slot_ = r.U64();
     hash_ = r.Digest();
     revision_ = r.U64();
+    pieces_ = r.AtEnd() ? 0 : r.U32();
     CAIRN_CHECK(r.AtEnd(), "the index says where it stands");
   } else {
     filter_.resize(filter_bits);
@@ -102,42 +103,69 @@ bool VersionIndex::Note(std::string_view key) {
   return may_have;
 }
 
-void VersionIndex::Add(const Block& block, const Changes& changes) {
-  CAIRN_CHECK(block.slot() == slot_ + 1, "blocks are added in order");
-  std::uint32_t place = 0;
-  std::string of_block;
-  for (const Change& change : changes.all()) {
-    const std::string newest_key = NewestKey(change.key);
-    // In a table that has outgrown its memory, this search costs more than all the rest.
-    const std::optional<std::string> newest =
-        !change.is_delete && Note(change.key) ? table_->Get(newest_key) : std::nullopt;
-    Version version{.revision = change.revision,
-                    .slot = block.slot(),
-                    .place = place++,
-                    .created = change.revision,
-                    .version = change.is_delete ? 0U : 1U,
-                    .lease = change.lease};
-    if (newest) {
-      Reader r(*newest);
-      const Revision created = r.U64();
-      const std::uint64_t count = r.U64();
-      version.created = count > 0 ? created : version.created;
-      version.version += count;
-    }
-    Writer w;
-    table_->Put(newest_key, w.U64(version.created).U64(version.version).bytes());
-    const std::string encoded = Encode(version);
-    table_->Put(VersionsOf(change.key) + OrderedU64(~change.revision), encoded);
-    char numbers[2 * kMaxVarintBytes];
-    char* const end = PutVarint(version.revision - version.created, numbers);
-    of_block.append(numbers, PutVarint(version.version, end));
+Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t place) {
+  const std::string newest_key = NewestKey(change.key);
+  // In a table that has outgrown its memory, this search costs more than all the rest.
+  const std::optional<std::string> newest =
+      !change.is_delete && Note(change.key) ? table_->Get(newest_key) : std::nullopt;
+  Version version{.revision = change.revision,
+                  .slot = slot,
+                  .place = static_cast<std::uint32_t>(place),
+                  .created = change.revision,
+                  .version = change.is_delete ? 0U : 1U,
+                  .lease = change.lease};
+  if (newest) {
+    Reader r(*newest);
+    const Revision created = r.U64();
+    const std::uint64_t count = r.U64();
+    version.created = count > 0 ? created : version.created;
+    version.version += count;
   }
-  table_->Put(BlockKey(block.slot()), of_block);
-  slot_ = block.slot();
-  hash_ = block.hash;
-  revision_ = changes.revision();
   Writer w;
-  table_->Put(kPositionKey, w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_).bytes());
+  table_->Put(newest_key, w.U64(version.created).U64(version.version).bytes());
+  table_->Put(VersionsOf(change.key) + OrderedU64(~change.revision), Encode(version));
+  return version;
+}
+
+void VersionIndex::Add(const Block& block, const StateMachine& machine) {
+  do {
+    AddSome(block, machine);
+  } while (slot_ < block.slot());
+}
+
+void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
+  const Slot slot = block.slot();
+  CAIRN_CHECK(slot == slot_ + 1, "blocks are added in order");
+  const Changes changes(block, machine.EffectsOf(slot));
+  const std::vector<PieceSpan>& pieces = changes.pieces();
+  const bool is_last = pieces_ == pieces.size();
+  const std::size_t begin = pieces_ == 0 ? 0 : pieces.at(pieces_ - 1).at;
+  const std::size_t end = is_last ? changes.all().size() : pieces.at(pieces_).at;
+  if (pieces_ == 0 || begin < end) {
+    std::string of_block = pieces_ == 0 ? std::string() : table_->Get(BlockKey(slot)).value_or("");
+    for (std::size_t place = begin; place < end; ++place) {
+      const Version version = AddChange(changes.all()[place], slot, place);
+      char numbers[2 * kMaxVarintBytes];
+      char* const middle = PutVarint(version.revision - version.created, numbers);
+      of_block.append(numbers, PutVarint(version.version, middle));
+    }
+    table_->Put(BlockKey(slot), of_block);
+  }
+  if (is_last) {
+    slot_ = slot;
+    hash_ = block.hash;
+    revision_ = changes.revision();
+    pieces_ = 0;
+  } else {
+    const std::unique_ptr<const Piece> piece = machine.PieceOf(slot, pieces_);
+    for (const Piece::Deleted& deleted : piece->all()) {
+      AddChange(pieces[pieces_].Of(deleted.key), slot, changes.all().size() + pieces_);
+    }
+    ++pieces_;
+  }
+  Writer w;
+  w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_);
+  table_->Put(kPositionKey, (pieces_ == 0 ? w : w.U32(pieces_)).bytes());
   table_->EndBlock();
 }
 

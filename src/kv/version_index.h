@@ -7,12 +7,13 @@
 // node works on it when it is idle, or when a client asks for what it has: so it costs a put nothing.
 //
 // In its own table:
-//   "a"                                u8 format version=2, u64 slot, hash of the block, u64 revision
+//   "a"                                u8 format version=2, u64 slot, hash of the block, u64 revision;
+//                                      unless it is 0: u32 pieces of the next block that were added
 //   "n" key                            of its newest version: u64 created, or at which it was deleted;
 //                                      u64 version, 0: deleted
 //   "v" key' ~revision (8, BE)         a version; key' as FoundationDB's tuples write it: 00 becomes
 //                                      00 FF, and 00 01 ends it
-//   "b" slot (8, BE)                   the versions that the block made: for each of its changes
+//   "b" slot (8, BE)                   the versions that the block made: for each of Changes::all()
 //                                      varint revision - created | varint version, 0: deleted
 // A version: varint slot | varint place among the changes of its block | varint revision - created |
 //            varint version, 0: deleted | varint lease
@@ -26,6 +27,7 @@
 
 #include "kv/changes.h"
 #include "kv/record.h"
+#include "kv/state_machine.h"
 #include "kv/table.h"
 
 namespace cairn::kv {
@@ -33,7 +35,7 @@ namespace cairn::kv {
 struct Version {
   Revision revision = 0;
   Slot slot = 0;
-  std::uint32_t place = 0;  ///< Among the changes of the block.
+  std::uint32_t place = 0;  ///< Among Changes::all() of the block; beyond these, among its pieces.
   Revision created = 0;
   std::uint64_t version = 0;  ///< 0: the key was deleted.
   std::uint64_t lease = 0;
@@ -51,8 +53,11 @@ class VersionIndex {
   /// False if the table has another format.
   [[nodiscard]] static bool IsKnown(const Table& table);
 
-  /// Adds the block at slot() + 1.
-  void Add(const Block& block, const Changes& changes);
+  /// Adds the block at slot() + 1, which the machine has applied.
+  void Add(const Block& block, const StateMachine& machine);
+  /// The same, but only up to the end of the next piece of its effects, if there is one. Until slot()
+  /// is the block's, the index must be asked only about revisions up to revision().
+  void AddSome(const Block& block, const StateMachine& machine);
 
   /// The last block that was added, and its hash.
   [[nodiscard]] Slot slot() const { return slot_; }
@@ -78,12 +83,14 @@ class VersionIndex {
  private:
   /// False if the index surely does not have the key yet.
   bool Note(std::string_view key);
+  Version AddChange(const Change& change, Slot slot, std::size_t place);
 
   Table* table_;
   std::vector<bool> filter_;  // of all keys in the index; empty: there is none
   Slot slot_ = 0;
   Hash hash_;
   Revision revision_ = 1;
+  std::uint32_t pieces_ = 0;  // of the next block that were added
 };
 
 }  // namespace cairn::kv

@@ -93,8 +93,8 @@ StateReplay::Entry StateReplay::Describe(const std::string& key) const {
     case 'd':
       return {"who is who", roster_slot_};
     case 'e':
-      if (key.size() == 1 + sizeof(Slot)) {
-        const Slot slot = ParseOrderedU64(std::string_view(key).substr(1));
+      if (key.size() >= 1 + sizeof(Slot)) {
+        const Slot slot = ParseOrderedU64(std::string_view(key).substr(1, sizeof(Slot)));
         return {"the effects of block " + std::to_string(slot), slot};
       }
       break;

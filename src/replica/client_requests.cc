@@ -335,7 +335,8 @@ void ClientRequests::LookAtLeases() {
   next_lease_look_ = core_.now + kLeaseLook;
   // Writes of clients wait behind these. Even a full queue leaves room for some.
   const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
-  for (const api::LeaseEnd& end : lease_times_.Look(disks_.RoomForWrites() ? most : 0)) {
+  for (const api::LeaseEnd& end :
+       lease_times_.Look(disks_.RoomForWrites() && !core_.machine->paused() ? most : 0)) {
     // Nobody waits for an answer: no client has the token 0 at this node.
     proposals_.Add({core_.options.self, 0},
                    {0, end.id, 0, 0, Op::kRevoke, {}, api::EncodeRevoke(end)});
@@ -376,7 +377,7 @@ bool ClientRequests::TakesAnswers(NodeId node) const {
 
 void ClientRequests::ServeReads() {
   const auto takes = [this](NodeId node) { return TakesAnswers(node); };
-  for (std::size_t made = 0; made < kBytesATurn;) {
+  for (std::size_t made = 0; made < kBytesATurn && !core_.machine->paused();) {
     const std::optional<Reads::Pending> read = reads_.TakeReady(core_.machine->applied(), takes);
     if (!read) {
       return;

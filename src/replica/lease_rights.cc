@@ -99,13 +99,18 @@ std::vector<LeaseRights::Refused> LeaseRights::Sift(std::vector<Request>* batch,
   }
   const auto judge = [&](const Request& end) {
     const api::LeaseId id = api::DecodeRevoke(end.value).value().id;
+    const auto known = callers_.find(end.author);
+    const api::Caller* const caller = known == callers_.end() ? nullptr : &known->second;
     std::vector<std::string> keys;
-    if (machine.leases().IsFor(end, id)) {
-      keys = machine.leases().KeysOf(id, machine.store());
+    if (machine.leases().IsFor(end, id) && (caller == nullptr || !caller->prefixes.empty())) {
+      if (auto key = machine.leases().KeyOutside(
+              id, caller == nullptr ? std::vector<std::string>() : caller->prefixes,
+              machine.store())) {
+        keys.push_back(*std::move(key));
+      }
     }
     ahead.AppendTo(&keys, id, end.author);
-    const auto caller = callers_.find(end.author);
-    return MayDelete(caller == callers_.end() ? nullptr : &caller->second, keys);
+    return MayDelete(caller, keys);
   };
   for (Request& request : std::exchange(*batch, {})) {
     if (Status allowed = IsLimitedEnd(request) ? judge(request) : Status::Ok(); allowed.ok()) {

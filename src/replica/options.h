@@ -32,6 +32,8 @@ struct Options {
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
   ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
+  /// Keys that a turn deletes before it pauses (kv/key_budget.h); not 0.
+  std::size_t keys_a_turn = 4096;
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,

@@ -22,6 +22,7 @@ bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
   return core_.leader && !handover_.active() && core_.Formed() && disks_.HasRoom() &&
          requests_.queued() && log.tip() - log.decided() < core_.options.max_slots_in_flight &&
+         !core_.machine->paused() &&
          log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
 }
 
@@ -76,13 +77,20 @@ void Replica::ApplyDecided() {
   }
   std::size_t requests = 0;
   std::size_t bytes = 0;
-  while (MustApply() && requests < kRequestsATurn && bytes < kBytesATurn) {
+  kv::KeyBudget keys(core_.options.keys_a_turn);
+  // What has waited for a block gets its turn before the next one can pause.
+  const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : core_.log().decided();
+  while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
+         !keys.IsSpent()) {
     const BlockPtr block = core_.log().At(core_.machine->applied() + 1);
     CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
-    const std::vector<kv::Outcome> outcomes = core_.machine->Apply(*block);
-    requests += outcomes.size();
+    const std::optional<std::vector<kv::Outcome>> outcomes = core_.machine->Apply(block, &keys);
+    if (!outcomes) {
+      return;
+    }
+    requests += outcomes->size();
     bytes += block->encoded.size();
-    requests_.OnApplied(*block, outcomes);
+    requests_.OnApplied(*block, *outcomes);
     heads_.OnApplied(*block);
     core_.effects.applied.push_back({block->slot(), block->hash});
   }

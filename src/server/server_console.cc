@@ -220,6 +220,10 @@ Page Console::PrintKvStore(const Arguments& /*arguments*/) {
 
 Page Console::EntriesPage() {
   Page page;
+  if (node_->machine().paused()) {
+    page.more = true;
+    return page;
+  }
   std::size_t count = 0;
   node_->machine().store().Scan(next_key_, "", [&](const api::Entry& entry) {
     if (count == kEntriesAPage || page.text.size() > kPageBytes) {

@@ -265,12 +265,14 @@ void State::Put(std::string_view key, std::string_view value) { impl_->active->P
 void State::Erase(std::string_view key) { impl_->active->Erase(key); }
 
 void State::BeginBlock(const Block& block) {
+  impl_->in_block = true;
   if (impl_->options.places_values) {
     impl_->placed.BeginBlock(block);
   }
 }
 
 void State::EndBlock() {
+  impl_->in_block = false;
   impl_->placed.EndBlock();
   if (impl_->trouble->any()) {
     impl_->Fail("write", impl_->trouble->first());
@@ -306,7 +308,7 @@ bool State::MayWait() const {
 Status State::Flush() {
   impl_->active->Settle();
   rocksdb::Status status = impl_->PickUp(true);
-  if (status.ok() && !impl_->active->empty()) {
+  if (status.ok() && !impl_->active->empty() && !impl_->in_block) {
     impl_->Freeze();
     status = impl_->PickUp(true);
   }

@@ -103,10 +103,10 @@ class State final : public kv::Table {
   /// The part of a rebuild that suits a running node: files are merged less often.
   void DeferMerges(bool defer);
   /// Whether the end of one of the next blocks may have to wait for the writer.
-  [[nodiscard]] bool MayWait() const;
+  [[nodiscard]] bool MayWait() const override;
 
-  /// Writes the overlays durably, so that a start after a clean stop replays nothing. Requires: no
-  /// block is half applied.
+  /// Writes the overlays durably, so that a start after a clean stop replays nothing. If a block is
+  /// half applied, the active overlay is left out, and the next start replays its blocks.
   Status Flush();
 
   /// Reads every file and compares all checksums. May be called on any thread, concurrently with

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/check.h"
 #include "storage/state/state.h"
 #include "storage/state/state_impl.h"
 
@@ -100,6 +101,7 @@ std::string State::ScanSome(std::string_view from, std::string_view to, const Vi
 }
 
 std::unique_ptr<const kv::TableView> State::Snapshot() {
+  CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
   impl_->active->Settle();
   return std::make_unique<Kept>(impl_.get());
 }

@@ -19,16 +19,19 @@ TEST(ChangesTest, ABlockIsReadWithItsEffects) {
                                       {1, 2, 0, 0, Op::kDel, "absent", ""},
                                       {1, 3, 0, 0, Op::kTxn, "", txn},
                                       {1, 4, 0, 0, Op::kDel, "d", ""}});
-  Effects effects;
-  effects.Begin(10);
+  MemoryTable table;
+  Effects effects(&table);
+  effects.Begin(7, 10);
   effects.Nothing(1);
-  TxnEffects within;
-  within.Deleted({"a", "b"});
-  within.Chose(false);
-  within.KeptValue("3");
-  within.KeptLease(5);
-  effects.Transaction(2, false, within);
-  const Changes changes(*block, effects.bytes());
+  effects.BeginTransaction(2, false, kFirstVersion);
+  effects.Deleted("a", {2, 1});
+  effects.Deleted("b", {3, 1});
+  EXPECT_EQ(effects.EndDelete(), 2U);
+  effects.Chose(false);
+  effects.KeptValue("3");
+  effects.KeptLease(5);
+  EXPECT_EQ(effects.End().size(), 2U);
+  const Changes changes(*block, table.Get(Effects::RowKey(7)).value());
   std::string text;
   for (const Change& change : changes.all()) {
     text += std::to_string(change.revision) + (change.is_delete ? " del " : " put ") +

@@ -50,7 +50,7 @@ class HistoryTest : public ::testing::Test {
                                        1000 + machine_.applied(), std::move(requests));
     machine_.Apply(*block);
     if (block->slot() <= indexed_) {
-      index_.Add(*block, Changes(*block, machine_.EffectsOf(block->slot())));
+      index_.Add(*block, machine_);
     }
     chain_.push_back(block);
     return block;
@@ -93,7 +93,7 @@ class HistoryTest : public ::testing::Test {
       if (!part.ok()) {
         ASSERT_EQ(part.status().code(), Code::kUnavailable);
         const Block& block = *chain_.at(index_.slot());
-        index_.Add(block, Changes(block, machine_.EffectsOf(block.slot())));
+        index_.Add(block, machine_);
         continue;
       }
       ASSERT_EQ(part->previous.size(), part->entries.size());
@@ -345,7 +345,7 @@ TEST_F(HistoryTest, APutBeforeAForgottenDeletionWaitsForTheIndex) {
   const StateMachine restarted(&table_, 10);
   History history(&restarted, &index_, [this](Slot slot) { return chain_.at(slot - 1); });
   EXPECT_EQ(history.Read({.view = api::View::kChanges}).status().code(), Code::kUnavailable);
-  index_.Add(*chain_[0], Changes(*chain_[0], machine_.EffectsOf(1)));
+  index_.Add(*chain_[0], machine_);
   EXPECT_EQ(history.Read({.view = api::View::kChanges})->entries.at(0).version, 1U);
 }
 

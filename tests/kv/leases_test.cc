@@ -15,6 +15,13 @@ class LeasesTest : public ::testing::Test {
       leases_.Attach(lease, key);
     }
   }
+  /// Returns the number of keys that it has deleted.
+  std::uint64_t End(Leases* leases, api::LeaseId id) {
+    Effects effects(&table_);
+    KeyBudget whole;
+    EXPECT_TRUE(leases->End(id, &store_, &effects, &whole));
+    return effects.EndDelete();
+  }
 
   MemoryTable table_;
   Store store_{&table_};
@@ -31,11 +38,13 @@ TEST_F(LeasesTest, ItsEndDeletesTheKeysThatStillBelongToIt) {
   Put("taken over", 8);
   Put("set free", ~0ULL);
   Put("set free", 0);
-  EXPECT_EQ(leases_.End(~0ULL, &store_), std::vector<std::string>{"mine"});
+  EXPECT_EQ(End(&leases_, ~0ULL), 1U);
   EXPECT_FALSE(leases_.Has(~0ULL));
   EXPECT_FALSE(store_.Get("mine").has_value());
   EXPECT_TRUE(store_.Get("taken over").has_value());
-  EXPECT_EQ(leases_.End(8, &store_), std::vector<std::string>{"taken over"});
+  EXPECT_EQ(End(&leases_, 8), 1U);
+  EXPECT_FALSE(store_.Get("taken over").has_value());
+  EXPECT_TRUE(store_.Get("set free").has_value());
 }
 
 TEST_F(LeasesTest, SurvivesARestart) {
@@ -44,7 +53,7 @@ TEST_F(LeasesTest, SurvivesARestart) {
   Leases again(&table_);
   EXPECT_TRUE(again.Has(7));
   EXPECT_EQ(again.all().at(7).keys, 1U);
-  EXPECT_EQ(again.End(7, &store_).size(), 1U);
+  EXPECT_EQ(End(&again, 7), 1U);
   EXPECT_TRUE(Leases(&table_).all().empty());
 }
 
@@ -60,7 +69,7 @@ TEST_F(LeasesTest, OneAuthorHasHalfOfTheLeasesAtMost) {
     EXPECT_TRUE(each.HasRoomFor(polite));
     EXPECT_TRUE(each.HasRoomFor({}));
   }
-  leases_.End(1, &store_);
+  End(&leases_, 1);
   EXPECT_TRUE(leases_.HasRoomFor(greedy));
   // Without keys only the whole counts.
   for (api::LeaseId id = 1; leases_.HasRoomFor({}); ++id) {
@@ -69,7 +78,7 @@ TEST_F(LeasesTest, OneAuthorHasHalfOfTheLeasesAtMost) {
   EXPECT_EQ(leases_.all().size(), kMaxLeases);
 }
 
-TEST_F(LeasesTest, ALeaseHasABoundedNumberOfKeys) {
+TEST_F(LeasesTest, AtTheFirstVersionALeaseHasABoundedNumberOfKeys) {
   leases_.Grant({7, 5}, 1);
   for (std::uint32_t i = 0; i < kMaxLeaseKeys; ++i) {
     ASSERT_TRUE(leases_.MakeRoom(7, 1, store_, 5));
@@ -82,6 +91,36 @@ TEST_F(LeasesTest, ALeaseHasABoundedNumberOfKeys) {
   EXPECT_FALSE(leases_.MakeRoom(7, 2, store_, 5)) << "a block looks at all keys once at most";
   EXPECT_TRUE(leases_.MakeRoom(7, 2, store_, 6)) << "keys that left it make room";
   EXPECT_FALSE(leases_.MakeRoom(7, 3, store_, 6));
+}
+
+TEST_F(LeasesTest, IsSweptWhenItsRecordsHaveDoubled) {
+  Leases leases(&table_, 4);
+  leases.Grant({7, 5}, 1);
+  std::vector<std::uint32_t> records;
+  for (int i = 0; i < 12; ++i) {
+    KeyBudget budget(1);
+    while (!leases.Sweep(7, store_, &budget)) {
+      budget = KeyBudget(1);
+    }
+    const std::string key = "key" + std::to_string(i);
+    store_.Put(key, "", i < 3 ? 7 : 0, {1, ++revision_});  // All but three leave it.
+    leases.Attach(7, key);
+    records.push_back(leases.all().at(7).keys);
+    leases = Leases(&table_, 4);
+  }
+  EXPECT_EQ(records, (std::vector<std::uint32_t>{1, 2, 3, 4, 4, 5, 6, 4, 5, 6, 4, 5}));
+}
+
+TEST_F(LeasesTest, FindsAKeyOutsideOfPrefixes) {
+  leases_.Grant({7, 5}, 1);
+  for (const char* key : {"a/1", "a/2", "b", "c/1", "\xff\xff"}) {
+    Put(key, 7);
+  }
+  EXPECT_EQ(leases_.KeyOutside(7, {}, store_), "a/1");
+  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/", "\xff"}, store_), "b");
+  Put("b", 0);
+  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/", "\xff"}, store_), std::nullopt);
+  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/"}, store_), "\xff\xff");
 }
 
 }  // namespace

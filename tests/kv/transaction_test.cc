@@ -19,8 +19,19 @@ using api::TxnPut;
 class TransactionTest : public ::testing::Test {
  protected:
   Applied Do(const api::Transaction& transaction) {
-    Applied applied =
-        Apply(transaction, Request{}, {9, revision_ + 1}, compacted_, &store_, &leases_);
+    const Request request;
+    Effects effects(&table_);
+    KeyBudget whole;
+    TransactionRun run(transaction, {&request,
+                                     0,
+                                     {9, revision_ + 1},
+                                     compacted_,
+                                     version_,
+                                     &skips_,
+                                     &store_,
+                                     &leases_,
+                                     &effects});
+    Applied applied = run.Continue(&whole).value();
     revision_ += applied.changed ? 1 : 0;
     return applied;
   }
@@ -35,6 +46,8 @@ class TransactionTest : public ::testing::Test {
   Leases leases_{&table_};
   Revision revision_ = 1;
   Revision compacted_ = 0;
+  Skips skips_{&table_};
+  ClusterVersion version_ = kFirstVersion;
 };
 
 TEST_F(TransactionTest, RunsOneBranchAsAWhole) {
@@ -192,6 +205,29 @@ TEST_F(TransactionTest, GetsHaveALimitOfTheirOwnWhateverIsDeleted) {
   EXPECT_EQ(applied.result.parts.at(0), (api::TxnPart{3'000, false}));
   EXPECT_EQ(applied.result.parts.at(2), (api::TxnPart{kMaxTxnKeys - 3'000, true}));
   EXPECT_EQ(applied.result.parts.at(3).count, 3'000U);
+}
+
+TEST_F(TransactionTest, AtTheSecondVersionOnlyDeletesHaveNoLimit) {
+  version_ = kSecondVersion;
+  Fill(kMaxTxnKeys + 1);
+  const api::KeySpan all{"key", "kez"};
+  EXPECT_EQ(
+      Do({.compares = {{all, Compare::Field::kVersion, Compare::Relation::kEqual, {}, 1}}}).code,
+      Code::kTooLarge);
+  const Applied applied =
+      Do({.then = {TxnGet{.keys = all, .count_only = true}, TxnDelete{all}}, .cuts_deletes = true});
+  EXPECT_EQ(applied.result.parts,
+            (std::vector<api::TxnPart>{{kMaxTxnKeys, true}, {kMaxTxnKeys + 1}}));
+}
+
+TEST_F(TransactionTest, ASkippedRevisionCannotBeRead) {
+  skips_.Add({.slot = 5, .sure = 3, .from = 3, .to = revision_ = 100});
+  const auto read = [this](Revision at) {
+    return Do({.then = {TxnGet{.keys = {"a", {}}, .revision = at}}}).code;
+  };
+  EXPECT_EQ(read(3), Code::kOk);
+  EXPECT_EQ(read(4), Code::kCompacted);
+  EXPECT_EQ(read(100), Code::kOk);
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ TEST(VersionIndexTest, KeysOfAnyBytesKeepTheirVersionsApart) {
   }
   const BlockPtr block = chain::Seal(1, Hash{}, 1, requests);
   machine.Apply(*block);
-  index.Add(*block, Changes(*block, machine.EffectsOf(1)));
+  index.Add(*block, machine);
   for (std::size_t i = 0; i < keys.size(); ++i) {
     int versions = 0;
     index.Visit(keys[i], 100, [&](const Version& version) {
@@ -61,7 +61,7 @@ TEST(VersionIndexTest, NeitherANewKeyNorADeletionIsSearchedFor) {
     const BlockPtr block = chain::Seal(machine.applied() + 1, machine.applied_hash(), 1, requests);
     machine.Apply(*block);
     for (VersionIndex* index : {&plain, &filtered}) {
-      index->Add(*block, Changes(*block, machine.EffectsOf(block->slot())));
+      index->Add(*block, machine);
     }
   };
   write_all(Op::kPut);

@@ -30,7 +30,7 @@ class FakeNode {
     chain_.push_back(chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                  1000 + machine_.applied(), {request}));
     const kv::Outcome outcome = machine_.Apply(*chain_.back()).at(0);
-    index_.Add(*chain_.back(), kv::Changes(*chain_.back(), machine_.EffectsOf(machine_.applied())));
+    index_.Add(*chain_.back(), machine_);
     return {outcome.code,
             api::DescribeOutcome(outcome.code),
             outcome.slot,

@@ -79,7 +79,7 @@ Past::Past(World* world, NodeId node)
 void Past::IndexUpTo(Slot slot) {
   while (index_.slot() < slot) {
     const BlockPtr block = disk_->Read(index_.slot() + 1);
-    index_.Add(*block, kv::Changes(*block, machine_->EffectsOf(block->slot())));
+    index_.Add(*block, *machine_);
   }
 }
 

@@ -125,7 +125,7 @@ bool Past::CatchUp(const TimeIsUp& time_is_up) {
       blocked_by_ = block.status();
       return false;
     }
-    index_->Add(*block.value(), kv::Changes(*block.value(), machine.EffectsOf(slot)));
+    index_->AddSome(*block.value(), machine);
     if (time_is_up()) {
       break;
     }
@@ -260,7 +260,7 @@ bool Past::CanSpareIndex() {
       newest = &range;
     }
   }
-  return newest != nullptr && history_->Read(*newest).ok();
+  return newest != nullptr && !durable_->machine->paused() && history_->Read(*newest).ok();
 }
 
 void Past::WorkAhead(const TimeIsUp& time_is_up) {
@@ -355,10 +355,26 @@ void Past::WakeWatchersOf(const kv::Changes& changes) {
     const auto [first, last] = watches_of_key_.equal_range(change.key);
     std::for_each(first, last, [&woken](const auto& one) { woken.push_back(one.second); });
   }
+  // The span of a long delete wakes its watches. One whose keys it has missed goes back to waiting.
+  std::vector<kv::PieceSpan> deletes;
+  for (const kv::PieceSpan& piece : changes.pieces()) {
+    if (deletes.empty() || deletes.back().place != piece.place) {
+      deletes.push_back(piece);
+    }
+    deletes.back().first = std::min(deletes.back().first, piece.first);
+    deletes.back().last = std::max(deletes.back().last, piece.last);
+  }
+  for (const kv::PieceSpan& span : deletes) {
+    std::for_each(watches_of_key_.lower_bound(span.first), watches_of_key_.upper_bound(span.last),
+                  [&woken](const auto& one) { woken.push_back(one.second); });
+  }
   std::ranges::sort(keys);
   for (const auto& [id, range] : watched_ranges_) {
     const auto key = std::ranges::lower_bound(keys, range.from);
-    if (key != keys.end() && kv::IsIn(range, *key)) {
+    const auto meets = [&of = range](const kv::PieceSpan& span) {
+      return span.Meets(of.from, of.to);
+    };
+    if ((key != keys.end() && kv::IsIn(range, *key)) || std::ranges::any_of(deletes, meets)) {
       woken.push_back(id);
     }
   }

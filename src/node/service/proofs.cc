@@ -33,6 +33,15 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
     const auto last = std::find_if(all.rbegin(), all.rend(), [&call](const kv::Change& change) {
       return change.key == call.key;
     });
+    const auto after =
+        static_cast<std::size_t>(all.rend() - last);  // later pieces stand from here on
+    const std::vector<kv::PieceSpan>& pieces = changes.pieces();
+    for (std::size_t i = pieces.size(); i-- > 0 && pieces[i].at >= after;) {
+      if (pieces[i].MayHave(call.key) &&
+          machine.PieceOf(block.slot(), i)->Find(call.key) != nullptr) {
+        return pieces[i].place;
+      }
+    }
     if (last != all.rend()) {
       return last->place;
     }

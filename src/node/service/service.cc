@@ -29,6 +29,11 @@ Author AuthorOf(const door::InboundCall& call) {
   return call.caller == nullptr ? Author{} : call.caller->author;
 }
 
+bool ReadsTheStore(const api::CallBody& call) {
+  return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call);
+}
+
 /// Hides what the caller may not see of blocks.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -100,7 +105,8 @@ void Service::Handle(door::InboundCall&& call) {
   }
   if (auto* write = std::get_if<api::Write>(&call.body)) {
     replica_->Submit(Begin(call, Asked::kWrite), std::move(write->request));
-  } else if (std::holds_alternative<api::Read>(call.body) && door_->HasRoom(call.address)) {
+  } else if (std::holds_alternative<api::Read>(call.body) && door_->HasRoom(call.address) &&
+             !machine().paused()) {
     BeginRead(call);
   } else {
     // Answered from durable data at the end of the turn, once there is room for a reply.
@@ -153,6 +159,11 @@ void Service::AnswerQuestions() {
   }
   ranges_.Serve(machine().applied(), now);
   snapshots_.Forget(now);
+  if (!machine().paused()) {
+    for (door::InboundCall& call : std::exchange(after_block_, {})) {
+      door_->Owe(std::move(call));
+    }
+  }
   const auto time_limit = [](Micros limit) {
     return [work = system::WorkLimit(limit)]() mutable { return work.IsOver(); };
   };
@@ -236,6 +247,10 @@ std::size_t Service::ServeBackup(door::InboundCall& call) {
 }
 
 std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
+  if (machine().paused() && ReadsTheStore(call.body)) {
+    after_block_.push_back(std::move(call));
+    return 0;
+  }
   return std::visit(
       [&](auto& body) -> std::size_t {
         using Body = std::decay_t<decltype(body)>;

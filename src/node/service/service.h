@@ -105,6 +105,8 @@ class Service {
   std::unordered_map<replica::Token, Open> calls_;
   /// Calls kept while paused. The door limits how many a client may have open.
   std::vector<door::InboundCall> kept_;
+  std::vector<door::InboundCall>
+      after_block_;  // Reads that wait for the end of a half-applied block.
   door::NodeFacts facts_;
   bool leaves_ = false;
   HeldWrites held_;

@@ -58,7 +58,7 @@ class MemoryNode {
     const BlockPtr block = chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                        1000 + machine_.applied(), {write.request});
     const kv::Outcome outcome = machine_.Apply(*block).front();
-    index_.Add(*block, kv::Changes(*block, machine_.EffectsOf(block->slot())));
+    index_.Add(*block, machine_);
     chain_.push_back(block);
     return api::Answer{.code = outcome.code,
                        .message = {},

@@ -78,7 +78,7 @@ class EmptiedStore {
       }
       chain_.push_back(chain::Seal(machine_.applied() + 1, machine_.applied_hash(), 1, requests));
       machine_.Apply(*chain_.back());
-      index_.Add(*chain_.back(), kv::Changes(*chain_.back(), machine_.EffectsOf(chain_.size())));
+      index_.Add(*chain_.back(), machine_);
     }
     ASSERT_TRUE(state_->Flush().ok() && versions_->Flush().ok());
   }
