@@ -42,10 +42,6 @@ const Skip* SkipOver(const StateMachine& machine, const api::RangeCall& call) {
 
 }  // namespace
 
-bool IsIn(const api::RangeCall& range, std::string_view key) {
-  return key >= range.from && (range.to.empty() || key < range.to);
-}
-
 Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimits& limits) {
   limits_ = limits;
   Forget();
@@ -478,79 +474,25 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
 
 Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& call,
                                                          api::RangePart* part) {
-  Finding finding;
   // Half of the blocks' bytes are left for counting back.
-  for (Slot slot = SlotAfter(call.revision);
-       slot <= machine_->applied() && 2 * read_bytes_ < limits_.block_bytes; ++slot) {
+  const auto has_room = [this] { return 2 * read_bytes_ < limits_.block_bytes; };
+  const auto read_piece = [&](Slot slot, std::size_t number) {
+    return pieces_.empty() || has_room() ? &PieceOf(slot, number) : nullptr;
+  };
+  ChangeFinder finder(&call, limits_.bytes, read_piece, part);
+  for (Slot slot = SlotAfter(call.revision); slot <= machine_->applied() && has_room(); ++slot) {
     const Result<Told*> told = Tell(slot);
     if (!told.ok()) {
       return told.status();
     }
-    if (!FindIn(slot, told.value()->changes, call, &finding, part)) {
+    const bool is_cheap = slot <= index_->slot() && !call.with_previous;
+    const std::size_t most =
+        std::min(limits_.entries, is_cheap ? limits_.entries : limits_.counted_back);
+    if (!finder.AddBlock(slot, told.value()->changes, most)) {
       break;
     }
-    part->revision = std::max(part->revision, told.value()->changes.revision());
   }
-  return std::move(finding.found);
-}
-
-bool History::FindIn(Slot slot, const Changes& changes, const api::RangeCall& call,
-                     Finding* finding, api::RangePart* part) {
-  const std::size_t most = slot <= index_->slot() && !call.with_previous
-                               ? limits_.entries
-                               : std::min(limits_.entries, limits_.counted_back);
-  Revision last = 0;
-  std::uint32_t passed = 0;  // changes of that revision
-  // Passes so many changes of the revision, and returns the place of the first one in it.
-  const auto pass = [&](Revision revision, std::uint32_t count) {
-    passed = (std::exchange(last, revision) == revision ? passed : 0) + count;
-    return passed - count;
-  };
-  const auto is_sent = [&call](Revision revision, std::uint32_t place) {
-    return revision <= call.revision || (revision == call.revision + 1 && place < call.place);
-  };
-  const auto end_before = [part](Revision revision, std::uint32_t place) {
-    part->revision = revision - 1;
-    part->place = place;
-    return false;
-  };
-  const auto add = [&](const Found& one) {
-    if (is_sent(one.change.revision, one.of_revision) || !IsIn(call, one.change.key)) {
-      return true;
-    }
-    if (finding->found.size() >= most || finding->bytes >= limits_.bytes) {
-      return end_before(one.change.revision, one.of_revision);
-    }
-    finding->bytes += one.change.key.size() + one.change.value.size();
-    finding->found.push_back(one);
-    return true;
-  };
-  const auto add_piece = [&](std::size_t number) {
-    const PieceSpan& span = changes.pieces()[number];
-    std::uint32_t place = pass(span.revision, span.keys);
-    if (is_sent(span.revision, place + span.keys - 1) || !span.Meets(call.from, call.to)) {
-      return true;
-    }
-    if (!pieces_.empty() && 2 * read_bytes_ >= limits_.block_bytes) {
-      return end_before(span.revision, place);
-    }
-    return std::ranges::all_of(PieceOf(slot, number).all(), [&](const Piece::Deleted& deleted) {
-      return add({slot, span.at, span.Of(deleted.key), place++, &deleted});
-    });
-  };
-  const std::vector<Change>& all = changes.all();
-  std::size_t number = 0;  // of the next piece
-  for (std::size_t i = 0; i <= all.size(); ++i) {
-    while (number < changes.pieces().size() && changes.pieces()[number].at == i) {
-      if (!add_piece(number++)) {
-        return false;
-      }
-    }
-    if (i < all.size() && !add({slot, i, all[i], pass(all[i].revision, 1)})) {
-      return false;
-    }
-  }
-  return true;
+  return finder.Take();
 }
 
 Status History::FindAges(const std::vector<Place>& places) {
@@ -574,20 +516,23 @@ Status History::FindAges(const std::vector<Place>& places) {
   return CountBack(std::move(keys), first);
 }
 
-Status History::CountBackOver(Slot slot, std::size_t number,
-                              const std::vector<std::string_view>& sorted,
-                              std::unordered_map<std::string_view, Age>* keys) {
-  const PieceSpan& span = told_.at(slot).changes.pieces()[number];
-  for (auto key = std::ranges::lower_bound(sorted, span.first);
-       key != sorted.end() && *key <= span.last; ++key) {
-    if (read_bytes_ >= limits_.block_bytes && !pieces_.contains({slot, number})) {
-      return IndexLags();
-    }
-    if (const Piece::Deleted* const deleted = PieceOf(slot, number).Find(*key)) {
-      keys->at(*key) = deleted->age;
+bool History::CountBackOver(Slot slot, std::size_t at, std::size_t* number,
+                            const std::vector<std::string_view>& sorted,
+                            std::unordered_map<std::string_view, Age>* keys) {
+  const std::vector<PieceSpan>& pieces = told_.at(slot).changes.pieces();
+  while (*number > 0 && pieces[*number - 1].at == at) {
+    const PieceSpan& span = pieces[--*number];
+    for (auto key = std::ranges::lower_bound(sorted, span.first);
+         key != sorted.end() && *key <= span.last; ++key) {
+      if (read_bytes_ >= limits_.block_bytes && !pieces_.contains({slot, *number})) {
+        return false;
+      }
+      if (const Piece::Deleted* const deleted = PieceOf(slot, *number).Find(*key)) {
+        keys->at(*key) = deleted->age;
+      }
     }
   }
-  return Status::Ok();
+  return true;
 }
 
 Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot first) {
@@ -610,18 +555,9 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
       std::ranges::sort(sorted);
     }
     std::size_t number = pieces.size();  // The count has not yet passed so many.
-    const auto pass_pieces = [&](std::size_t at) {
-      Status status;
-      while (status.ok() && number > 0 && pieces[number - 1].at == at) {
-        status = CountBackOver(slot, --number, sorted, &keys);
-      }
-      return status;
-    };
     for (std::size_t i = changes.size(); i-- > 0;) {
-      if (number > 0) {
-        if (Status passed = pass_pieces(i + 1); !passed.ok()) {
-          return passed;
-        }
+      if (number > 0 && !CountBackOver(slot, i + 1, &number, sorted, &keys)) {
+        return IndexLags();
       }
       deletes += changes[i].is_delete ? 1 : 0;
       const auto key = keys.find(changes[i].key);
@@ -651,8 +587,8 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
       told.value()->ages[i] = age;
       --age.version;
     }
-    if (Status passed = slot > first ? pass_pieces(0) : Status::Ok(); !passed.ok()) {
-      return passed;
+    if (slot > first && !CountBackOver(slot, 0, &number, sorted, &keys)) {
+      return IndexLags();
     }
   }
   return Status::Ok();

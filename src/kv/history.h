@@ -18,6 +18,7 @@
 
 #include "api/range.h"
 #include "common/status.h"
+#include "kv/change_finder.h"
 #include "kv/part_limits.h"
 #include "kv/state_machine.h"
 #include "kv/version_index.h"
@@ -55,19 +56,7 @@ class History {
   };
   /// Of a change: its slot, and its place in that block.
   using Place = std::pair<Slot, std::size_t>;
-  /// A change of a part.
-  struct Found {
-    Slot slot = 0;
-    std::size_t at = 0;  // in Changes::all(); if it lies in a piece, PieceSpan::at
-    Change change = {};
-    std::uint32_t of_revision = 0;  // its place among the changes of its revision
-    const Piece::Deleted* in_piece = nullptr;
-  };
-  /// The changes of a part so far.
-  struct Finding {
-    std::vector<Found> found = {};
-    std::size_t bytes = 0;
-  };
+  using Found = FoundChange;
   /// What is known of the version that a change has replaced.
   struct Replaced {
     bool exists = true;
@@ -84,9 +73,6 @@ class History {
   /// Finds the changes of the first part, and sets where the part ends.
   [[nodiscard]] Result<std::vector<Found>> FindChanges(const api::RangeCall& call,
                                                        api::RangePart* part);
-  /// Adds those of one block. False if the part ends in it.
-  bool FindIn(Slot slot, const Changes& changes, const api::RangeCall& call, Finding* finding,
-              api::RangePart* part);
   /// Gives the entries of these changes their previous ones, and ends the part where that is too much.
   [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
                                    api::RangePart* part);
@@ -100,10 +86,11 @@ class History {
   [[nodiscard]] Status FindAges(const std::vector<Place>& places);
   /// Counts the ages of these keys back from the state, as far as the block at `first`.
   [[nodiscard]] Status CountBack(std::unordered_map<std::string_view, Age> keys, Slot first);
-  /// Gives those of the keys that a piece has deleted the ages that they had then. `sorted`: the same keys.
-  [[nodiscard]] Status CountBackOver(Slot slot, std::size_t number,
-                                     const std::vector<std::string_view>& sorted,
-                                     std::unordered_map<std::string_view, Age>* keys);
+  /// Passes those of the first `number` pieces that stand at `at`. Keys that they have deleted get the ages
+  /// that they had then. `sorted`: the same keys. False if the part has read enough.
+  [[nodiscard]] bool CountBackOver(Slot slot, std::size_t at, std::size_t* number,
+                                   const std::vector<std::string_view>& sorted,
+                                   std::unordered_map<std::string_view, Age>* keys);
   /// Reads the piece, unless this call has done so.
   [[nodiscard]] const Piece& PieceOf(Slot slot, std::size_t number);
   /// Reads the block, unless this object still has it.
@@ -126,8 +113,5 @@ class History {
   std::size_t read_blocks_ = 0;
   std::size_t read_bytes_ = 0;
 };
-
-/// Whether the range has the key.
-[[nodiscard]] bool IsIn(const api::RangeCall& range, std::string_view key);
 
 }  // namespace cairn::kv

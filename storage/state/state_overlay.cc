@@ -12,7 +12,7 @@
 namespace cairn::storage {
 namespace {
 
-constexpr std::size_t kFirstPlaces = 1024;
+constexpr std::size_t kFirstPlaces = 16;  // of a shard
 constexpr std::size_t kPieceBytes = std::size_t{256} << 10;
 /// Notes keep their memory up to this size, which a block with a large value needs: the first touch of new
 /// memory takes longer than all other work on it.
@@ -51,33 +51,45 @@ void Copy(char* to, std::string_view bytes) {
 
 }  // namespace
 
-Overlay::Overlay(bool sorts) : places_(kFirstPlaces), sorts_(sorts) {}
+Overlay::Overlay(bool sorts) : sorts_(sorts) {
+  for (Shard& shard : shards_) {
+    shard.places.resize(kFirstPlaces);
+    shard.room = kFirstPlaces / 2;
+  }
+}
 
-/// The index of the key, or the free place where it belongs.
+/// The index of the key in its shard, or the free place where it belongs.
 std::size_t Overlay::PlaceOf(std::string_view key, std::size_t hash) const {
-  const std::size_t mask = places_.size() - 1;
+  const std::vector<Place>& places = shards_[ShardOf(hash)].places;
+  const std::size_t mask = places.size() - 1;
   std::size_t at = hash & mask;
-  while (places_[at].entry != nullptr &&
-         (places_[at].hash != hash || places_[at].entry->key() != key)) {
+  while (places[at].entry != nullptr &&
+         (places[at].hash != hash || places[at].entry->key() != key)) {
     at = (at + 1) & mask;
   }
   return at;
 }
 
-void Overlay::Grow() {
-  std::vector<Place> old(places_.size() * 2);
-  old.swap(places_);
+void Overlay::Grow(std::size_t index) {
+  std::vector<Place>& places = shards_[index].places;
+  std::vector<Place> old(places.size() * 2);
+  old.swap(places);
   held_bytes_ += old.size() * sizeof(Place);
-  const std::size_t mask = places_.size() - 1;
+  const std::size_t mask = places.size() - 1;
+  std::size_t entries = 0;
   for (const Place& place : old) {
     if (place.entry != nullptr) {
       std::size_t at = place.hash & mask;
-      while (places_[at].entry != nullptr) {
+      while (places[at].entry != nullptr) {
         at = (at + 1) & mask;
       }
-      places_[at] = place;
+      places[at] = place;
+      ++entries;
     }
   }
+  // All shards fill at one rate. They grow at loads from 3/8 to 5/8, and so at different times.
+  const std::size_t shards = shards_.size();
+  shards_[index].room = places.size() * (3 * shards + 2 * index) / (8 * shards) - entries;
 }
 
 char* Overlay::Allocate(std::size_t bytes) {
@@ -109,29 +121,32 @@ Overlay::Entry* Overlay::NewEntry(std::string_view key, std::size_t room) {
 /// The key's entry, new or existing, with room for a value of that size. A new one gets `spare` more.
 Overlay::Entry* Overlay::EntryFor(std::string_view key, std::size_t hash, std::size_t value_bytes,
                                   std::size_t spare) {
+  Shard& shard = shards_[ShardOf(hash)];
+  std::vector<Place>& places = shard.places;
   std::size_t at = PlaceOf(key, hash);
-  if (places_[at].entry == nullptr) {
-    if ((count_ + 1) * 2 > places_.size()) {
-      Grow();
+  if (places[at].entry == nullptr) {
+    if (shard.room == 0) {
+      Grow(ShardOf(hash));
       at = PlaceOf(key, hash);
     }
     ++count_;
-    places_[at] = {hash, NewEntry(key, value_bytes + spare)};
-    unsorted_.push_back(places_[at].entry);
-  } else if (const Entry* const old = places_[at].entry; old->marks_ != marks_) {
-    places_[at].entry = NewEntry(key, value_bytes + spare);
-    before_.emplace(places_[at].entry, old);
+    --shard.room;
+    places[at] = {hash, NewEntry(key, value_bytes + spare)};
+    unsorted_.push_back(places[at].entry);
+  } else if (const Entry* const old = places[at].entry; old->marks_ != marks_) {
+    places[at].entry = NewEntry(key, value_bytes + spare);
+    before_.emplace(places[at].entry, old);
     held_bytes_ += kBeforeBytes;
   } else if (old->room_ < value_bytes) {
     // The value has grown and may grow again, as a session does. The old bytes are freed only with
     // the overlay.
-    places_[at].entry = NewEntry(key, value_bytes + value_bytes / 2);
+    places[at].entry = NewEntry(key, value_bytes + value_bytes / 2);
     if (auto before = before_.extract(old)) {
-      before.key() = places_[at].entry;
+      before.key() = places[at].entry;
       before_.insert(std::move(before));
     }
   }
-  return places_[at].entry;
+  return places[at].entry;
 }
 
 void Overlay::Note(std::string_view key, std::string_view value, Change change) {
@@ -173,16 +188,18 @@ Overlay::Entry* Overlay::Write(std::string_view key, std::size_t hash, std::stri
 }
 
 void Overlay::Settle() {
-  const std::size_t mask = places_.size() - 1;
   for (const Noted& noted : noted_) {
-    __builtin_prefetch(&places_[noted.hash & mask]);
+    const std::vector<Place>& places = shards_[ShardOf(noted.hash)].places;
+    __builtin_prefetch(&places[noted.hash & (places.size() - 1)]);
   }
   for (const Noted& noted : noted_) {
+    const std::vector<Place>& places = shards_[ShardOf(noted.hash)].places;
+    const std::size_t mask = places.size() - 1;
     std::size_t at = noted.hash & mask;
-    while (places_[at].entry != nullptr && places_[at].hash != noted.hash) {
+    while (places[at].entry != nullptr && places[at].hash != noted.hash) {
       at = (at + 1) & mask;
     }
-    if (const Entry* const entry = places_[at].entry) {
+    if (const Entry* const entry = places[at].entry) {
       const auto* const bytes = reinterpret_cast<const char*>(entry);
       __builtin_prefetch(bytes);
       __builtin_prefetch(bytes + 64);
@@ -203,7 +220,7 @@ void Overlay::Settle() {
 }
 
 const Overlay::Entry* Overlay::Find(std::string_view key, std::size_t hash) const {
-  return places_[PlaceOf(key, hash)].entry;
+  return shards_[ShardOf(hash)].places[PlaceOf(key, hash)].entry;
 }
 
 const Overlay::Entry* Overlay::Find(std::string_view key) const {
@@ -224,9 +241,11 @@ std::vector<const Overlay::Entry*> Overlay::Sorted() const {
   CAIRN_CHECK(noted_.empty(), "an overlay is read when its changes are made");
   std::vector<const Entry*> sorted;
   sorted.reserve(count_);
-  for (const Place& place : places_) {
-    if (place.entry != nullptr) {
-      sorted.push_back(place.entry);
+  for (const Shard& shard : shards_) {
+    for (const Place& place : shard.places) {
+      if (place.entry != nullptr) {
+        sorted.push_back(place.entry);
+      }
     }
   }
   std::sort(sorted.begin(), sorted.end(), ComesBefore);
@@ -263,6 +282,9 @@ Overlay::Cursor::Cursor(const Overlay* overlay, std::string_view from, std::stri
   overlay->Order();
   const auto key = [](const Entry* entry) { return entry->key(); };
   for (const Run& run : overlay->runs_) {
+    if (run.back()->key() < from || (!to.empty() && run.front()->key() >= to)) {
+      continue;
+    }
     const auto begin = std::ranges::lower_bound(run, from, {}, key);
     const auto end = to.empty() ? run.end() : std::ranges::lower_bound(run, to, {}, key);
     if (begin < end) {

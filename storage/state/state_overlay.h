@@ -10,9 +10,13 @@
 // half the cost of applying a block. So changes are noted first and made in batches, after all
 // their places have been prefetched.
 //
+// A long delete brings millions of entries into one overlay. So the hash table consists of shards, which
+// grow one at a time.
+//
 // A cursor can walk an overlay as it was at a mark. A mark costs nothing. The first change of a key
 // after it leaves the old entry in place.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -124,6 +128,12 @@ class Overlay {
     Entry* entry = nullptr;
   };
 
+  struct Shard {
+    std::vector<Place> places;  // Open addressing; the size is a power of two.
+    std::size_t room = 0;       // for more entries, before it grows
+  };
+  static constexpr int kShardBits = 6;
+
   struct Noted {
     std::size_t hash = 0;
     std::size_t offset = 0;  // In noted_bytes_: the key, then the value.
@@ -134,6 +144,9 @@ class Overlay {
 
   void Note(std::string_view key, std::string_view value, Change change);
   void Make(const Noted& noted);
+  [[nodiscard]] static std::size_t ShardOf(std::size_t hash) {
+    return hash >> (8 * sizeof(hash) - kShardBits);
+  }
   [[nodiscard]] std::size_t PlaceOf(std::string_view key, std::size_t hash) const;
   Entry* Write(std::string_view key, std::size_t hash, std::string_view head,
                std::string_view value, std::size_t spare);
@@ -143,10 +156,10 @@ class Overlay {
   Entry* EntryFor(std::string_view key, std::size_t hash, std::size_t value_bytes,
                   std::size_t spare);
   Entry* NewEntry(std::string_view key, std::size_t room);
-  void Grow();
+  void Grow(std::size_t index);
   char* Allocate(std::size_t bytes);
 
-  std::vector<Place> places_;  // Open addressing; the size is a power of two.
+  std::array<Shard, std::size_t{1} << kShardBits> shards_;
   std::vector<Noted> noted_;
   std::string noted_bytes_;
   std::size_t count_ = 0;

@@ -9,6 +9,11 @@ namespace {
 
 class LeaseClockTest : public ::testing::Test {
  protected:
+  void End(api::LeaseId id) {
+    kv::Effects effects(&table_);
+    kv::KeyBudget whole;
+    leases_.End(id, &store_, &effects, &whole);
+  }
   LeaseClockTest() {
     leases_.Grant({1, 2}, 5);
     leases_.Grant({2, 10}, 5);
@@ -68,7 +73,7 @@ TEST_F(LeaseClockTest, TwoLooksSeeAllLeasesThatThereMayBe) {
 TEST_F(LeaseClockTest, ALeaseKeepsItsTimeWhileOthersComeAndGo) {
   leases_.Grant({4, 10}, 5);
   EXPECT_EQ(Overdue(0), Ids{});
-  leases_.End(1, &store_);
+  End(1);
   leases_.Grant({3, 10}, 6);
   EXPECT_EQ(Overdue(5 * kSecond), Ids{});
   EXPECT_EQ(Overdue(10 * kSecond), (Ids{2, 4}));
@@ -78,7 +83,7 @@ TEST_F(LeaseClockTest, ALeaseKeepsItsTimeWhileOthersComeAndGo) {
 TEST_F(LeaseClockTest, AnIdThatIsGrantedAgainHasATimeOfItsOwn) {
   EXPECT_EQ(Overdue(0), Ids{});
   EXPECT_EQ(Overdue(3 * kSecond), Ids{1});
-  leases_.End(1, &store_);
+  End(1);
   leases_.Grant({1, 60}, 8);
   EXPECT_EQ(Overdue(4 * kSecond), Ids{});
   EXPECT_EQ(clock_.Answer({1, false}, leases_, 5 * kSecond).at(0).left, 59 * kSecond);
