@@ -217,7 +217,7 @@ std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::s
   }
   if (VersionNeeded(request) > version_) {
     effects_.Nothing(place);
-    return {Code::kUsage, slot, revision_};
+    return Outcome{Code::kUsage, slot, revision_};
   }
   if (std::optional<Outcome> known = sessions_.Begin(request, slot, header.time)) {
     effects_.Nothing(place);

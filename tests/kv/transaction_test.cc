@@ -158,7 +158,20 @@ TEST_F(TransactionTest, DoesWhatTheModelDoes) {
       request.value = api::EncodeTransaction(transaction);
       const Revision before = model.revision();
       const StoreModel::Answer expected = model.Apply(request, slot);
-      const Applied applied = Apply(transaction, request, {slot, before + 1}, 0, &store, &leases);
+      const Skips skips(&table);
+      Effects effects(&table);
+      KeyBudget whole;
+      const Applied applied = TransactionRun(transaction, {&request,
+                                                           0,
+                                                           {slot, before + 1},
+                                                           0,
+                                                           kFirstVersion,
+                                                           &skips,
+                                                           &store,
+                                                           &leases,
+                                                           &effects})
+                                  .Continue(&whole)
+                                  .value();
       ASSERT_EQ(applied.result, expected.result) << "seed " << seed << ", slot " << slot;
       ASSERT_EQ(applied.code, expected.code);
       ASSERT_EQ(applied.changed, expected.revision > before);
