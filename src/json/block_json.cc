@@ -7,6 +7,7 @@
 #include "api/operation.h"
 #include "api/transaction_format.h"
 #include "common/coding.h"
+#include "common/version.h"
 #include "json/transaction_json.h"
 #include "text/text.h"
 

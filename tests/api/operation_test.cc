@@ -35,7 +35,7 @@ TEST(OperationTest, ARequestAtTheLimitsIsTakenAndOneByteMoreIsNot) {
   EXPECT_EQ(CheckRequest(PutOf(key + "k", "")).message(),
             "the key has 4097 bytes, the limit is 4096 (4 KiB)");
   EXPECT_EQ(CheckRequest(PutOf("k", value + "v")).message(),
-            "the value has 1048577 bytes, the limit is 1048576 (1 MiB)");
+            "the value has 1589249 bytes, the limit is 1589248 (1,552 KiB)");
   EXPECT_EQ(CheckRequest(PutOf("", "v")).code(), Code::kUsage);
 }
 

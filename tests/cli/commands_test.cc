@@ -81,7 +81,7 @@ TEST_F(CommandsTest, ADashAsValueIsStandardInputToItsEnd) {
   EXPECT_EQ(LastWrite().value.size(), kMaxValueBytes);
   EXPECT_EQ(RunHere({"put", "k", "-"}, std::string(kMaxValueBytes + 1, 'v')), 2);
   EXPECT_EQ(err_,
-            "cairn put: the value on standard input has more than 1048576 bytes (1 MiB), "
+            "cairn put: the value on standard input has more than 1589248 bytes (1,552 KiB), "
             "the limit; nothing was sent\n");
 }
 

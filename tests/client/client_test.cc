@@ -288,7 +288,7 @@ TEST_F(ClientTest, KeepsToTheLimitsToTheByte) {
   EXPECT_EQ(client_.Put(key + "k", "v").message,
             "the key has 4097 bytes, the limit is 4096 (4 KiB); nothing was sent");
   EXPECT_EQ(client_.Put("k", value + "v").message,
-            "the value has 1048577 bytes, the limit is 1048576 (1 MiB); nothing was sent");
+            "the value has 1589249 bytes, the limit is 1589248 (1,552 KiB); nothing was sent");
   EXPECT_EQ(client_.Get("").code, Code::kUsage);
   EXPECT_EQ(client_.Del(key + "k").code, Code::kUsage);
   EXPECT_EQ(fake_.order.size(), 2U);

@@ -21,7 +21,7 @@ struct FakeNode {
   bool up = true;     ///< False: there is no connection, and sent calls wait forever.
   bool mute = false;  ///< Connected, but sends nothing.
   Micros delay = 0;   ///< Before each answer except a Welcome.
-  api::Welcome welcome;
+  api::Welcome welcome{.cluster_name = {}, .cluster = {}, .speaks = kNewestVersion};
   /// The answer to Hello in place of the Welcome, and to all other calls.
   std::optional<api::Answer> refuses;
   NodeId speaks_as = 0;        ///< The node id in its replies; 0: its own.

@@ -23,7 +23,7 @@ from raw_client import (
 MOST = (1 << 64) - 1
 EXTREMES = (0, 1, 1024, (1 << 56) - 1, 1 << 56, 1 << 63, MOST)
 KEYS = (b"", b"\0", b"\xff" * 4096, b"x" * 4097, b"x" * 65536)
-VALUES = (b"", b"v" * (1 << 20), b"v" * ((1 << 20) + 1))
+VALUES = (b"", b"v" * (1552 << 10), b"v" * ((1552 << 10) + 1))
 NUMBERS = ("client", "sequence", "first_open", "session_base", "op")
 BESIDE = {f"beside{number}": f"value {number}" for number in range(10)}
 FIRST_STRANGER = 1 << 40

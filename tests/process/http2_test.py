@@ -71,7 +71,7 @@ class Http2(WithTokens, ProcessTest):
             self.assertEqual(page["next"], following)
         beyond = json.loads(self.curl("/keys?prefix=billing/&from=z", "admin")[3])
         self.assertEqual((beyond["entries"], beyond["next"]), ([], None))
-        file.write_text("v" * (2**20 + 1))
+        file.write_text("v" * ((1552 << 10) + 1))
         self.assertEqual(self.curl("/put?key=a", "admin", "--data-binary", f"@{file}")[1], 400)
 
     def test_events_are_streamed_until_the_clients_are_reloaded(self):

@@ -17,11 +17,17 @@ class OldClient(ProcessTest):
         return dict(raw.fields_of(frame))[1], verb, list(raw.fields_of(body))
 
     def test_a_client_of_version_2_is_served_in_its_version(self):
+        for cluster_version in (1, 2):
+            with self.subTest(cluster_version=cluster_version):
+                self.assert_served(cluster_version)
+
+    def assert_served(self, cluster_version):
         cluster = self.make_cluster(1)
         new = raw.header_of(cluster)
         self.assertEqual(new[:2], b"\x08\x03")
         old = b"\x08\x02" + new[2:]
-        client = raw.RawClient(cluster.form().client_port(1), old)
+        cluster.form(lambda _: ["env", f"CAIRN_CLUSTER_VERSION={cluster_version}"])
+        client = raw.RawClient(cluster.client_port(1), old)
         self.addCleanup(client.close)
 
         def ask(call, verb):
@@ -35,8 +41,10 @@ class OldClient(ProcessTest):
         self.assertNotIn(1, written, "an error code")
         for read in (raw.get, raw.stale):
             self.assertEqual(dict(ask(read("k"), ANSWER))[4], b"v")
-        # Block 2 names the keys that sign heads, which that release can't decode.
-        self.assertEqual([number for number, _ in ask(raw.chain(0, 9), CHAIN)].count(1), 2)
+        # Block 2 names the keys that sign heads, which that release can't decode; nor can it decode a
+        # cluster version in block 1.
+        blocks = [number for number, _ in ask(raw.chain(0, 9), CHAIN)].count(1)
+        self.assertEqual(blocks, 2 if cluster_version == 1 else 1)
         self.assertIn(b"newer than this client", dict(ask(raw.chain(2, 9), ANSWER))[2])
         ask(raw.chain(written[3], written[3]), CHAIN)
 

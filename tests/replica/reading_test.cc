@@ -118,7 +118,7 @@ TEST(ReadingTest, ANodeThatTakesNoAnswersHoldsUpNobodyElse) {
 TEST(ReadingTest, ATurnReadsNoMoreThanItHasTimeFor) {
   OneNode node;
   const Ballot ballot = node.Lead();
-  node->Submit(1, PutOf(7, 1, "key", std::string(kMaxValueBytes, 'v')));
+  node->Submit(1, PutOf(7, 1, "key", std::string(kMaxValueBytesAtFirst, 'v')));
   node.Turns();
   AcceptAll(node, ballot);
   node.Forget();

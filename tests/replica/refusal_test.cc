@@ -31,7 +31,8 @@ TEST(RefusalTest, LimitsAreRefusedInWords) {
 TEST(RefusalTest, WhatIsExactlyAtTheLimitIsTaken) {
   OneNode node;
   const Ballot ballot = node.Lead();
-  node->Submit(1, PutOf(7, 1, std::string(kMaxKeyBytes, 'k'), std::string(kMaxValueBytes, 'v')));
+  node->Submit(
+      1, PutOf(7, 1, std::string(kMaxKeyBytes, 'k'), std::string(kMaxValueBytesAtFirst, 'v')));
   node.Turns();
   AcceptAll(node, ballot);
   ASSERT_EQ(node.answers.size(), 1U);

@@ -74,7 +74,7 @@ TEST(ServingTest, ATurnSealsAndAppliesNoMoreThanItHasTimeFor) {
   OneNode node;
   const Ballot ballot = node.Lead();
   for (Sequence sequence = 1; sequence <= 3; ++sequence) {
-    node->Submit(sequence, PutOf(7, sequence, "key", std::string(kMaxValueBytes, 'v')));
+    node->Submit(sequence, PutOf(7, sequence, "key", std::string(kMaxValueBytesAtFirst, 'v')));
   }
   for (std::size_t turns = 1; turns <= 3; ++turns) {
     EXPECT_TRUE(node->HasWork());
@@ -211,7 +211,7 @@ TEST(ServingTest, WhatWaitsIsHandedToTheNextLeader) {
 TEST(ServingTest, WhatWaitsIsHandedOnByAndBy) {
   OneNode node;
   for (Sequence sequence = 1; sequence <= 3; ++sequence) {
-    node->Submit(sequence, PutOf(7, sequence, "key", std::string(kMaxValueBytes, 'v')));
+    node->Submit(sequence, PutOf(7, sequence, "key", std::string(kMaxValueBytesAtFirst, 'v')));
   }
   (void)node.Follow(3);  // two ticks
   EXPECT_EQ(node.Said<ForwardWrite>(3).size(), 2U);

@@ -141,7 +141,7 @@ TEST_F(BenchTest, WrongWordsAreRefused) {
   EXPECT_EQ(RunHere({"--clients", "0"}), 2);
   EXPECT_EQ(RunHere({"--clients", "4,x"}), 2);
   EXPECT_EQ(RunHere({"--rate", "-1"}), 2);
-  EXPECT_EQ(RunHere({"--value-size", "1048577"}), 2);
+  EXPECT_EQ(RunHere({"--value-size", "1589249"}), 2);
   EXPECT_EQ(RunHere({"--keys", "0"}), 2);
 }
 

@@ -192,7 +192,8 @@ TEST_F(HttpDoorTest, AWriteMayDependOnTheRevisionOfTheKey) {
 
 TEST_F(HttpDoorTest, RefusesWritesThatNoBlockCouldHold) {
   EXPECT_EQ(Post(port_, "/put", "value").find("HTTP/1.1 400"), 0U) << "there is no key";
-  EXPECT_EQ(Post(port_, "/put?key=a", std::string((1 << 20) + 1, 'v')).find("HTTP/1.1 400"), 0U);
+  EXPECT_EQ(Post(port_, "/put?key=a", std::string(kMaxValueBytes + 1, 'v')).find("HTTP/1.1 400"),
+            0U);
   EXPECT_EQ(Post(port_, "/fault?do=nonsense", "").find("HTTP/1.1 400"), 0U);
 }
 

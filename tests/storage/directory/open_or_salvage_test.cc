@@ -248,12 +248,12 @@ TEST_F(OpenOrSalvageTest, AnotherClustersLedgerIsRefusedAndLeftAlone) {
 
 TEST_F(OpenOrSalvageTest, ANewerProgramsLedgerIsRefusedAndLeftAlone) {
   std::string head = LedgerEditor(node_).Get(HeadKey());
-  head[0] = 4;
+  head[0] = 5;
   head.resize(head.size() - kChecksumBytes);
   LedgerEditor(node_).Put(HeadKey(), head + Checksum(head));
   const Status status = Open(node_).status();
   EXPECT_EQ(status.code(), Code::kUsage);
-  EXPECT_NE(status.message().find("version 4, and this program knows versions up to 3"),
+  EXPECT_NE(status.message().find("version 5, and this program knows versions up to 4"),
             std::string::npos)
       << status.message();
   EXPECT_FALSE(fs::exists(node_ + "/quarantine"));

@@ -127,7 +127,7 @@ TEST(GuardTest, NamesBothVersionsOfANewerFile) {
   WriteFile(dir.Sub("guard"), content + Checksum(content));
   const Status status = Guard::Open(dir.Sub("guard")).status();
   EXPECT_EQ(status.code(), Code::kUsage);
-  EXPECT_NE(status.message().find("version 3, and this program knows versions up to 1"),
+  EXPECT_NE(status.message().find("version 3, and this program knows versions up to 2"),
             std::string::npos)
       << status.message();
 }

@@ -67,10 +67,10 @@ std::string OfVersion(std::string record, char version) {
 TEST(SchemaTest, OtherVersionsAreRefusedWithBoth) {
   const Status newer = DecodeHead(OfVersion(EncodeHead(Sample()), 9)).status();
   EXPECT_EQ(newer.message(),
-            "the head record has format version 9, and this program knows versions up to 3");
+            "the head record has format version 9, and this program knows versions up to 4");
   EXPECT_EQ(newer.code(), Code::kUsage);
   EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(Sample()), 1)).status().message(),
-            "the head record has format version 1, and this program knows only versions 2 to 3");
+            "the head record has format version 1, and this program knows only versions 2 to 4");
   EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(Sample()), 2)).value(), Sample());
   EXPECT_EQ(DecodeHoles(OfVersion(EncodeHoles({}), 2)).status().code(), Code::kUsage);
   EXPECT_EQ(DecodeBlockRecord(std::string(1, 2) + Genesis()->encoded, 0).status().message(),

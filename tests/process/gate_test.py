@@ -1,0 +1,102 @@
+"""Cluster versions: `cairn upgrade`, and the larger values behind it."""
+
+import base64
+import json
+import urllib.error
+import urllib.request
+
+import raw_client as raw
+from case import ProcessTest, steady_leader
+from cluster import PATIENCE, wait_until
+
+MIB = 1 << 20
+LARGEST = 1552 << 10
+OF_ETCD = 1536 << 10
+ANSWER, TOO_LARGE = 17, 10
+# The field `speaks` of a CallEnvelope, with the value 2.
+SPEAKS_2 = b"\x30\x02"
+
+
+def post(port, path, body):
+    """The status of the reply, and its body."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(f"http://127.0.0.1:{port}{path}", body, PATIENCE) as reply:
+            return reply.status, reply.read()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read()
+
+
+def etcd_put(cluster, size):
+    body = {"key": "ZXRjZA==", "value": base64.b64encode(b"e" * size).decode()}
+    return post(cluster.etcd_port(1), "/v3/kv/put", json.dumps(body).encode())
+
+
+class Gate(ProcessTest):
+    def test_a_cluster_stays_at_version_1_until_it_is_upgraded(self):
+        cluster = self.make_cluster(3, http=True, etcd=True)
+        cluster.form(lambda node: ["env", "CAIRN_CLUSTER_VERSION=1"] if node.id == 2 else None)
+        advice = "cluster version 1; all 3 nodes can run 2: cairn upgrade\n"
+        wait_until("status advises the upgrade", lambda: advice in cluster.cairn("status").text)
+        self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"v" * MIB).code, 0)
+        for node in cluster.nodes:
+            done = cluster.cairn("put", "k", "-", "--node", str(node), stdin=b"v" * (MIB + 1))
+            self.assertEqual(done.code, 2, done)
+            self.assertIn("needs cluster version 2", done.err)
+        self.assertIn(b"needs cluster version 2",
+                      post(cluster.http_port(1), "/put?key=k", b"v" * (MIB + 1))[1])
+        self.assertIn(b"request is too large", etcd_put(cluster, MIB + 1)[1])
+        values = [request["value"] for block in cluster.chain(1) for request in block["requests"]
+                  if request["op"] == "put"]
+        self.assertLessEqual({len(value) for value in values}, {MIB})
+
+        absent = max(set(cluster.nodes) - {steady_leader(cluster)})
+        cluster[absent].kill()
+        wait_until("the others miss it", lambda: all(
+            node["links"] and node["links"][str(absent)] != "up"
+            for node in cluster.status()["nodes"] if node["id"] != absent))
+        self.assertEqual(cluster.cairn("upgrade", "--without", "7").code, 2)
+        done = cluster.cairn("upgrade", "--timeout", "1")
+        self.assertEqual(done.code, 4, done)
+        done = cluster.cairn("upgrade", "--without", str(absent))
+        self.assertEqual(done.code, 0, done)
+        self.assertIn("no way back", done.err)
+        self.assertRegex(done.text, r"^cluster version 2 from slot \d+\n$")
+        again = cluster.cairn("upgrade", "--json").json
+        self.assertEqual((again["ok"], again["cluster_version"], again["changed"]), (True, 2, False))
+
+        self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"w" * LARGEST).code, 0)
+        cluster.start(absent)
+        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {2})
+        self.assertEqual(cluster.get("k", "--stale", "--node", str(absent)), b"w" * LARGEST)
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_a_new_cluster_takes_the_largest_value_by_every_door(self):
+        cluster = self.make_cluster(1, http=True, etcd=True)
+        header = raw.header_of(cluster)
+        cluster.form()
+        self.assertEqual([request["op"] for request in cluster.chain(1)[1]["requests"]],
+                         ["form", "version"])
+        receipt = cluster.directory / "receipt"
+        done = cluster.cairn("put", "k", "-", "--receipt", str(receipt), stdin=b"a" * LARGEST)
+        self.assertEqual(done.code, 0, done)
+        key = cluster.cairn("key").text.strip()
+        self.assertEqual(cluster.cairn("verify", str(receipt), "--cluster-key", key).code, 0)
+        self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"a" * (LARGEST + 1)).code, 2)
+        self.assertEqual(post(cluster.http_port(1), "/put?key=k", b"b" * LARGEST)[0], 200)
+        self.assertEqual(etcd_put(cluster, OF_ETCD - 100)[0], 200)
+        self.assertIn(b"request is too large", etcd_put(cluster, OF_ETCD)[1])
+        cluster.stop()
+        cluster.start()
+        cluster.leader()
+        self.assertEqual(cluster.get("k"), b"b" * LARGEST)
+        self.assertEqual(cluster.get("etcd"), b"e" * (OF_ETCD - 100))
+
+        self.assertIn(SPEAKS_2, header)
+        old = raw.RawClient(cluster.client_port(1), header.removesuffix(SPEAKS_2))
+        self.addCleanup(old.close)
+        old.say(raw.stale("k"))
+        ((_, verb, body),) = raw.replies_in(old.hear())
+        self.assertEqual((verb, dict(raw.fields_of(body))[1]), (ANSWER, TOO_LARGE))
