@@ -69,7 +69,7 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->add_option("--cluster-version", command->forms,
                    "A new cluster forms with this version at most, so that older programs can "
                    "still run it; no effect once it has formed (default: the newest)")
-      ->check(CLI::Range(kFirstVersion, kNewestVersion).description(""))
+      ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");
   server->add_flag("--trace{all}", command->trace,

@@ -21,7 +21,7 @@ struct FakeNode {
   bool up = true;     ///< False: there is no connection, and sent calls wait forever.
   bool mute = false;  ///< Connected, but sends nothing.
   Micros delay = 0;   ///< Before each answer except a Welcome.
-  api::Welcome welcome{.cluster_name = {}, .cluster = {}, .speaks = kNewestVersion};
+  api::Welcome welcome;
   /// The answer to Hello in place of the Welcome, and to all other calls.
   std::optional<api::Answer> refuses;
   NodeId speaks_as = 0;        ///< The node id in its replies; 0: its own.
@@ -46,7 +46,7 @@ class FakeCluster {
     for (NodeId id = 1; id <= count; ++id) {
       cluster.nodes.push_back({id, "127.0.0.1", static_cast<std::uint16_t>(5000 + id),
                                static_cast<std::uint16_t>(5100 + id)});
-      nodes[id].welcome = {id, "test", {}, 10, 0};
+      nodes[id].welcome = {id, "test", {}, 10, 0, kNewestVersion};
       nodes[id].answer = [](const api::CallBody&) { return Ok(11); };
     }
   }

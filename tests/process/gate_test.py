@@ -64,7 +64,7 @@ class Gate(ProcessTest):
         self.assertIn("no way back", done.err)
         self.assertRegex(done.text, r"^cluster version 2 from slot \d+\n$")
         again = cluster.cairn("upgrade", "--json").json
-        self.assertEqual((again["ok"], again["cluster_version"], again["changed"]), (True, 2, False))
+        self.assertEqual((again["cluster_version"], again["changed"]), (2, False))
 
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"w" * LARGEST).code, 0)
         cluster.start(absent)

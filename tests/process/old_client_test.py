@@ -41,8 +41,8 @@ class OldClient(ProcessTest):
         self.assertNotIn(1, written, "an error code")
         for read in (raw.get, raw.stale):
             self.assertEqual(dict(ask(read("k"), ANSWER))[4], b"v")
-        # Block 2 names the keys that sign heads, which that release can't decode; nor can it decode a
-        # cluster version in block 1.
+        # Block 2 names the keys that sign heads, which that release can't decode; nor can it
+        # decode a cluster version in block 1.
         blocks = [number for number, _ in ask(raw.chain(0, 9), CHAIN)].count(1)
         self.assertEqual(blocks, 2 if cluster_version == 1 else 1)
         self.assertIn(b"newer than this client", dict(ask(raw.chain(2, 9), ANSWER))[2])

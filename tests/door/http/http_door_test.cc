@@ -14,6 +14,7 @@
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
 #include "chain/sha256.h"
+#include "common/limits.h"
 #include "door/http/page_files.h"
 #include "tests/door/http/http_client.h"
 #include "tests/door/node_loop.h"
