@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "backup/contents.h"
 #include "chain/proof.h"
 #include "chain/sha256.h"
 #include "common/coding.h"
@@ -164,9 +165,11 @@ Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_
       end.start = start.value();
     } else if (frame.kind == FrameKind::kProof) {
       const Result<chain::Proof> proof = chain::ParseProof(frame.content);
-      if (!proof.ok()) {
-        return frames.Located(proof.status());
+      const Result<chain::Head> head = proof.ok() ? ReadHead(proof->head) : proof.status();
+      if (!head.ok() || head->size != end.start.last + 1) {
+        return frames.Located(Status::Integrity("the proof is not that of the last block"));
       }
+      end.head = head.value();
       end.hash = chain::Sha256(proof->header);
     }
   }

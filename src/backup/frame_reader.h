@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "backup/format.h"
+#include "chain/checkpoint.h"
 
 namespace cairn::backup {
 
@@ -56,6 +57,7 @@ class FrameReader {
 struct FileEnd {
   Start start = {};
   Hash hash = {};  ///< Of the block at start.last.
+  chain::Head head = {};
 };
 /// Reads all frames, but decodes no block and checks no signature. `progress` gets the bytes so far.
 [[nodiscard]] Result<FileEnd> ReadFileEnd(Source source,

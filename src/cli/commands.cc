@@ -9,6 +9,7 @@
 #include "cli/admin/trace.h"
 #include "cli/admin/upgrade.h"
 #include "cli/admin/verify_cluster.h"
+#include "cli/backup/backup_commands.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/proofs/proof_commands.h"
@@ -203,6 +204,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddKeyCommands(app, context);
   AddLeaseCommands(app, context);
   AddProofCommands(app, context);
+  AddBackupCommands(app, context);
   AddViews(app, context);
   AddMemberCommands(app, context);
   AddUpgrade(app, context);

@@ -43,7 +43,10 @@ std::string UnknownVerb(const Place& place) {
   for (const CLI::App* verb : VerbsOf(*place.app)) {
     known.push_back(verb->get_name());
   }
-  if (known.empty() || place.next == nullptr || place.next->starts_with("-")) {
+  const bool takes_a_word =
+      !place.app->get_options([](const CLI::Option* each) { return each->get_positional(); })
+           .empty();
+  if (known.empty() || takes_a_word || place.next == nullptr || place.next->starts_with("-")) {
     return "";
   }
   return "there is no verb " + text::Quote(*place.next) + "; " +

@@ -48,6 +48,25 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
 
 Result<HeadMemory::Met> ProofClient::Receipt(const api::ReceiptCall& call) { return Ask(call); }
 
+Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
+  api::ReceiptCall call{.slot = receipt.slot,
+                        .index = receipt.request->index,
+                        .hash_only = !receipt.request->shown,
+                        .header = receipt.header};
+  const OperationResult result = client_->Prove(call);
+  Result<chain::Proof> block =
+      result.ok() ? chain::ParseProof(result.value) : Status(result.code, result.message);
+  if (!block.ok()) {
+    return block.status();
+  }
+  chain::Proof renewed = std::move(block).value();
+  renewed.request = receipt.request;
+  Result<HeadMemory::Met> met = memory_.Check(client_->formed(), trusted_, FormatProof(renewed));
+  // The cluster's own receipt of that place shows the caller whether the block is another one.
+  call.header.clear();
+  return met.status().code() == Code::kIntegrity ? Ask(call) : std::move(met);
+}
+
 Result<HeadMemory::Met> ProofClient::ReceiptOf(const std::string& key, bool hash_only) {
   const OperationResult entry = client_->GetEntry(key, 0);
   return entry.ok()

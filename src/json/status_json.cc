@@ -18,10 +18,10 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
   json["id"] = node;
   json["reachable"] = report != nullptr;
   for (const char* field :
-       {"role",     "ballot",          "promised",        "accepted", "decided", "applied",
-        "tip",      "tip_hash",        "links",           "goal",     "lost",    "full",
-        "verified", "sessions",        "longest_turn_us", "notes",    "formed",  "cluster_key",
-        "era",      "cluster_version", "speaks"}) {
+       {"role",     "ballot",          "promised",        "accepted",   "decided",    "applied",
+        "tip",      "tip_hash",        "links",           "goal",       "lost",       "full",
+        "verified", "sessions",        "longest_turn_us", "notes",      "formed",     "cluster_key",
+        "era",      "cluster_version", "speaks",          "backup_age", "backup_slot"}) {
     json[field] = nullptr;
   }
   if (report != nullptr) {
@@ -46,6 +46,10 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
     json["verified"] = report->verified;
     json["sessions"] = report->sessions;
     json["longest_turn_us"] = report->longest_turn;
+    if (report->backup_slot != 0 && report->backup_age) {
+      json["backup_age"] = *report->backup_age;
+      json["backup_slot"] = report->backup_slot;
+    }
     json["notes"] = report->notes;
     json["formed"] = report->formed ? text::Json(report->formed->Hex()) : text::Json(nullptr);
     if (!report->era.IsZero()) {

@@ -68,8 +68,8 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(const storage::Ledger* 
     return Status::Other(
         fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20, parent, free >> 20));
   }
-  auto state =
-      storage::State::Open(path, {.name = "replay", .ledger = ledger, .places_values = true});
+  auto state = storage::State::Open(
+      path, {.name = "replay", .ledger = ledger, .places_values = ledger != nullptr});
   if (!state.ok()) {
     return state.status();
   }

@@ -14,7 +14,7 @@ namespace cairn::offline {
 
 class ScratchState {
  public:
-  /// Large values stay in `ledger`, which must outlive it. Removes the folders that killed runs of
+  /// Large values stay in `ledger`, if there is one; it must outlive this object. Removes the folders that killed runs of
   /// this user have left. Other if no folder can be made, or if fewer than `bytes` are free there.
   static Result<std::unique_ptr<ScratchState>> Make(const storage::Ledger* ledger,
                                                     std::uintmax_t bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include "api/compaction.h"
 #include "api/lease.h"
@@ -123,6 +124,29 @@ bool HasSlot(const client::OperationResult& result) {
           result.code == Code::kConditionFailed || result.code == Code::kUnknownOutcome);
 }
 
+/// The newest backup that any node knows. Empty if no node can tell.
+std::string LastBackupLine(const std::vector<client::NodeReport>& reports) {
+  const api::StatusReport* newest = nullptr;
+  const auto rank = [](const api::StatusReport& report) {
+    return std::tuple(report.backup_slot == 0, report.backup_age, ~report.backup_slot);
+  };
+  for (const client::NodeReport& node : reports) {
+    if (node.report && node.report->backup_age &&
+        (newest == nullptr || rank(*node.report) < rank(*newest))) {
+      newest = &*node.report;
+    }
+  }
+  if (newest == nullptr || newest->backup_slot == 0) {
+    return newest == nullptr ? "" : "last backup: none; `cairn backup FILE` makes one\n";
+  }
+  const std::uint64_t age = *newest->backup_age;
+  const std::string ago = age < 120         ? std::to_string(age) + " s"
+                          : age < 2 * 3600  ? std::to_string(age / 60) + " min"
+                          : age < 72 * 3600 ? std::to_string(age / 3600) + " h"
+                                            : std::to_string(age / 86'400) + " days";
+  return "last backup: " + ago + " ago, up to slot " + std::to_string(newest->backup_slot) + "\n";
+}
+
 }  // namespace
 
 std::string RequestText(const Request& request, const std::string& author) {
@@ -223,6 +247,7 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
   if (!summary.cluster_key.empty()) {
     text += "cluster key: " + summary.cluster_key + " (it checks proofs)\n";
   }
+  text += LastBackupLine(reports);
   for (const client::NodeReport& report : reports) {
     for (const std::string& note :
          report.report ? NotesOf(*report.report) : std::vector<std::string>()) {

@@ -178,6 +178,19 @@ std::string MillisText(Micros time) {
   return text.data();
 }
 
+std::string SizeText(std::uint64_t bytes) {
+  if (bytes < 1024) {
+    return std::to_string(bytes) + " bytes";
+  }
+  std::string_view units = "KMGTPE";
+  for (; bytes >> 20 != 0; bytes >>= 10) {
+    units.remove_prefix(1);
+  }
+  const std::uint64_t tenths = (bytes * 10 + 512) >> 10;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " " + units.front() +
+         "iB";
+}
+
 std::string CountText(std::uint64_t count) {
   std::string text = std::to_string(count);
   for (std::size_t place = text.size(); place > 3;) {

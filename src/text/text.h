@@ -43,6 +43,9 @@ namespace cairn::text {
 /// "1,234,567".
 [[nodiscard]] std::string CountText(std::uint64_t count);
 
+/// "512 bytes", "1.5 KiB", "20.0 GiB".
+[[nodiscard]] std::string SizeText(std::uint64_t bytes);
+
 /// "1", "1 and 2", "1, 2 and 3".
 template <typename Container>
 [[nodiscard]] std::string JoinWords(const Container& words, std::string_view last = "and") {

@@ -100,9 +100,7 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
                   Status::Usage(file + " is the proof of a head: `cairn head` "
                                        "makes a newer one"));
   }
-  const api::ReceiptCall call{
-      .slot = proof->slot, .index = proof->request->index, .hash_only = !proof->request->shown};
-  const auto renewed = client::ProofClient(verb.client, trusted).Receipt(call);
+  const auto renewed = client::ProofClient(verb.client, trusted).Refresh(proof.value());
   if (renewed.ok() && renewed->proof.header != proof->header) {
     return Reject(verb, "receipt",
                   Status::Integrity("the cluster has another block at slot " +

@@ -1,0 +1,122 @@
+#include "cli/backup/backup_commands.h"
+
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "cli/backup/export.h"
+#include "cli/backup/make_backup.h"
+#include "common/printable.h"
+#include "offline/verify_backup.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+struct VerifyBackupWords {
+  std::vector<std::string> files = {};
+  TrustWords trust = {};
+};
+
+void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& verdict,
+                        const std::vector<std::string>& files, bool key_given) {
+  const backup::Summary& series = verdict.series;
+  const Block& last = *series.last;
+  const std::string& key = series.trusted.cluster_key;
+  std::ostream& out = *context.streams.out;
+  if (context.global->json) {
+    out << text::Dump({{"op", "backup verify"},
+                       {"ok", true},
+                       {"files", files},
+                       {"cluster", series.name},
+                       {"first", 0},
+                       {"last", last.slot()},
+                       {"hash", last.hash.Hex()},
+                       {"requests", series.requests},
+                       {"revision", verdict.revision},
+                       {"time", last.header.time},
+                       {"cluster_key", key},
+                       {"key_given", key_given}})
+        << "\n";
+    return;
+  }
+  out << "ok: slots 0 to " << text::CountText(last.slot()) << " of cluster "
+      << Printable(series.name, series.name.size()) << ", revision " << verdict.revision
+      << ", newest block of " << text::TimeText(last.header.time) << "; a majority signed it at "
+      << text::TimeText(series.head.Time() * kSecond) << "\n";
+  if (key_given) {
+    return;
+  }
+  out << "not proven: that this is your cluster's backup, and no forgery. It names the key " << key
+      << "; add --cluster-key with the key that you have kept";
+  for (const auto& [slot, hash] : series.trusted.recoveries) {
+    out << ", and --accept-recovery " << slot << ":" << hash.Hex() << " if that recovery was yours";
+  }
+  out << "\n";
+}
+
+int RunVerifyBackup(const Context& context, const VerifyBackupWords& words) {
+  const Result<chain::Trusted> with_key = TrustedOf(words.trust);
+  const Result<chain::Trusted> trusted = with_key.ok() ? with_key : GivenTrust(words.trust);
+  const Result<offline::BackupVerdict> verdict =
+      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value()) : trusted.status();
+  if (!verdict.ok()) {
+    return Refuse(context.streams, context.global->json, "backup verify", verdict.status());
+  }
+  PrintBackupVerdict(context, verdict.value(), words.files, with_key.ok());
+  return Written(context.streams, Code::kOk);
+}
+
+int RunBackup(const Invocation& verb, const Words& words) {
+  if (words.file.empty()) {
+    return Reject(
+        verb, "backup",
+        Status::Usage("write `cairn backup FILE`, or `cairn backup -` for standard output"));
+  }
+  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
+  return trusted.ok() ? MakeBackup(verb, {words.file, words.old, trusted.value()})
+                      : Reject(verb, "backup", trusted.status());
+}
+
+}  // namespace
+
+void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<Words>();
+  CLI::App* backup =
+      AddVerb(app, context, "backup", "Write the chain of the running cluster into a file", words,
+              RunBackup);
+  backup->add_option("FILE", words->file, "the file to write; -: standard output")->type_name("");
+  backup->add_option("--after", words->old, "only the blocks after those of this backup")
+      ->check(NotEmpty("name the last backup, or leave the option out for a full one"))
+      ->type_name("FILE");
+  AddNode(backup, "--node", &words->node, "ask this node first (else a follower)");
+  AddTrust(backup, &words->trust);
+
+  auto given = std::make_shared<VerifyBackupWords>();
+  CLI::App* verify = backup->add_subcommand("verify", "Check backup files, without a cluster");
+  verify
+      ->add_option("FILE", given->files,
+                   "a full backup, then incremental ones in their order; -: standard input")
+      ->required()
+      ->type_name("");
+  AddTrust(verify, &given->trust);
+  verify->add_flag("--json", context->global->json, "print JSON");
+  verify->callback([context, words, given] {
+    if (given->trust.cluster_key.empty()) {
+      given->trust.cluster_key = words->trust.cluster_key;  // It stands before `verify`.
+    }
+    *context->exit_code = RunVerifyBackup(*context, *given);
+  });
+
+  auto exported = std::make_shared<Words>();
+  CLI::App* dump =
+      AddVerb(app, context, "export",
+              "Print all keys of one revision and the leases, as JSON lines", exported,
+              [](const Invocation& verb, const Words& typed) { return RunExport(verb, typed.at); });
+  dump->add_option("--at", exported->at, "as they were at this revision")
+      ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""))
+      ->type_name("REVISION");
+  AddNode(dump, "--node", &exported->node, "ask this node first");
+}
+
+}  // namespace cairn::cli

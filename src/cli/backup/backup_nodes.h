@@ -1,0 +1,28 @@
+#pragma once
+// What a backup asks of all nodes: which of them can serve it, their kept heads, and a note at its end.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "chain/proof_check.h"
+#include "client/client.h"
+
+namespace cairn::cli {
+
+struct BackupNodes {
+  /// In the order in which they are asked: the preferred one, followers that are up to date, the leader,
+  /// the rest.
+  std::vector<NodeId> order = {};
+  std::vector<NodeId> answering = {};
+  std::map<Slot, std::string> heads = {};  ///< The notes of the kept heads, by their sizes.
+};
+
+/// For a backup up to the head of `proof`. Usage if all nodes that answer are too old for backups; Denied
+/// if this client may not read all keys.
+[[nodiscard]] Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
+                                                  const chain::Head& head);
+/// Tells the nodes that a backup up to `last` is complete. False if none has noted it.
+[[nodiscard]] bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last);
+
+}  // namespace cairn::cli

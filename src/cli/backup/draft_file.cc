@@ -1,0 +1,126 @@
+#include "cli/backup/draft_file.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <filesystem>
+#include <utility>
+
+namespace cairn::cli {
+namespace {
+
+/// The disk gets the bytes in pieces of this size. One sync of all at the end would hold up the syncs of
+/// a node on the same disk.
+constexpr std::uint64_t kWriteBehindBytes = std::uint64_t{4} << 20;
+constexpr std::string_view kOtherPlace = "Name another place for the file.";
+
+std::atomic<const char*> draft_to_remove = nullptr;
+
+void RemoveDraftAndEnd(int number) {
+  if (const char* const path = draft_to_remove.load()) {
+    ::unlink(path);
+  }
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
+/// Only who holds the lock of the file that has the name may remove or rename it.
+bool LockDraft(const storage::FileDescriptor& file, const std::string& path) {
+  struct stat open{};
+  struct stat named{};
+  // Some file systems have no locks.
+  return (::flock(file.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
+         ::fstat(file.get(), &open) == 0 && ::lstat(path.c_str(), &named) == 0 &&
+         open.st_ino == named.st_ino && open.st_dev == named.st_dev;
+}
+
+Status DraftFailure(std::string_view what, const std::string& path) {
+  const int error = errno;
+  return Status::Other("could not " + std::string(what) + " " + path + ": " +
+                       storage::ErrnoText(error) + ". " +
+                       (error == ENOSPC || error == EDQUOT ? "Make room, or name another place."
+                        : error == ENOENT                  ? "Make its directory first."
+                                                           : std::string(kOtherPlace)));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<DraftFile>> DraftFile::Begin(const std::string& path) {
+  const std::string draft = path + ".new";
+  const Status busy =
+      Status::Other("another process is writing " + draft + "; wait for it, or name another file");
+  // A leftover is not reused: others may be able to read it.
+  const storage::FileDescriptor left(
+      ::open(draft.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (left.valid() && !LockDraft(left, draft)) {
+    return busy;
+  }
+  if (left.valid() && ::unlink(draft.c_str()) != 0) {
+    return DraftFailure("remove", draft);
+  }
+  storage::FileDescriptor file(
+      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file.valid()) {
+    return DraftFailure("create", draft);
+  }
+  if (!LockDraft(file, draft)) {
+    return busy;
+  }
+  return std::unique_ptr<DraftFile>(new DraftFile(path, std::move(file)));
+}
+
+DraftFile::DraftFile(std::string path, storage::FileDescriptor file)
+    : path_(std::move(path)), draft_(path_ + ".new"), file_(std::move(file)) {
+  draft_to_remove = draft_.c_str();
+  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+    if (const auto before = std::signal(number, RemoveDraftAndEnd); before != SIG_DFL) {
+      std::signal(number, before);
+    }
+  }
+}
+
+DraftFile::~DraftFile() {
+  draft_to_remove = nullptr;
+  if (!renamed_) {
+    ::unlink(draft_.c_str());
+  }
+}
+
+Status DraftFile::Append(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(file_.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno != EINTR) {
+      return DraftFailure("write", draft_);
+    }
+    const std::size_t count = written < 0 ? 0 : static_cast<std::size_t>(written);
+    bytes.remove_prefix(count);
+    size_ += count;
+  }
+  if (size_ - on_its_way_ >= kWriteBehindBytes) {
+    // This does not wait, so the errors of these writes are left for the sync.
+    (void)::sync_file_range(file_.get(), static_cast<off_t>(on_its_way_),
+                            static_cast<off_t>(size_ - on_its_way_), SYNC_FILE_RANGE_WRITE);
+    on_its_way_ = size_;
+  }
+  return Status::Ok();
+}
+
+Status DraftFile::Publish() {
+  if (::fsync(file_.get()) != 0) {
+    return DraftFailure("sync", draft_);
+  }
+  draft_to_remove = nullptr;
+  if (std::rename(draft_.c_str(), path_.c_str()) != 0) {
+    return DraftFailure("rename", draft_);
+  }
+  renamed_ = true;
+  return storage::SyncDirectory(std::filesystem::path(storage::AbsolutePath(path_)).parent_path());
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,41 @@
+#pragma once
+// Writes a large file so that its name never stands for a part of it: the bytes go to PATH.new, which is
+// synced and renamed, and then the directory is synced. Only the owner may read the file.
+//
+// An error, SIGINT, SIGTERM and SIGHUP remove PATH.new. What a kill or a power loss leaves there is
+// replaced by the next run. A process has one draft at a time.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+#include "storage/files/files.h"
+
+namespace cairn::cli {
+
+class DraftFile {
+ public:
+  /// Other if PATH.new can't be made, or if another process writes it.
+  static Result<std::unique_ptr<DraftFile>> Begin(const std::string& path);
+  ~DraftFile();
+  DraftFile(const DraftFile&) = delete;
+  DraftFile& operator=(const DraftFile&) = delete;
+
+  Status Append(std::string_view bytes);
+  /// On success the file is durable under its name.
+  Status Publish();
+
+ private:
+  DraftFile(std::string path, storage::FileDescriptor file);
+
+  std::string path_;
+  std::string draft_;
+  storage::FileDescriptor file_;  // locked
+  std::uint64_t size_ = 0;
+  std::uint64_t on_its_way_ = 0;  // bytes that the kernel was told to write
+  bool renamed_ = false;
+};
+
+}  // namespace cairn::cli

@@ -1,0 +1,100 @@
+#include "cli/backup/export.h"
+
+#include <ostream>
+#include <unordered_set>
+#include <utility>
+
+#include "ops/scan.h"
+#include "system/progress.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+class ExportLines {
+ public:
+  explicit ExportLines(const Invocation& verb) : verb_(verb) {}
+
+  /// Prints the first line and the leases, unless that is done.
+  Status Begin(Revision revision) {
+    if (std::exchange(begun_, true)) {
+      return Status::Ok();
+    }
+    Print({{"cairn", 1}, {"revision", revision}});
+    Status listed = PrintLeases(0);
+    if (leases_.size() == api::kMostListedLeases) {
+      *verb_.streams.err << "note: beyond the first " << text::CountText(leases_.size())
+                         << " leases, the export has only those with keys\n";
+    }
+    return listed;
+  }
+
+  Status Add(const api::Entry& entry) {
+    if (entry.lease != 0 && !leases_.contains(entry.lease)) {
+      if (Status asked = PrintLeases(entry.lease); !asked.ok()) {
+        return asked;
+      }
+      PrintLease(entry.lease, api::kMinLeaseSeconds);  // if it has ended since that revision
+    }
+    Print({{"key", text::BytesJson(entry.key)},
+           {"value", text::BytesJson(entry.value)},
+           {"create_revision", entry.created},
+           {"mod_revision", entry.revision},
+           {"version", entry.version},
+           {"lease",
+            entry.lease == 0 ? text::Json(nullptr) : text::Json(text::ClientText(entry.lease))}});
+    ++keys_;
+    return Status::Ok();
+  }
+
+  void End() const { Print({{"end", keys_}}); }
+  [[nodiscard]] std::uint64_t keys() const { return keys_; }
+
+ private:
+  void Print(const text::Json& line) const { *verb_.streams.out << text::Dump(line) << '\n'; }
+  void PrintLease(api::LeaseId id, std::uint32_t seconds) {
+    if (leases_.insert(id).second) {
+      Print({{"lease", text::ClientText(id)}, {"ttl", seconds}});
+    }
+  }
+  /// `id` 0: all.
+  Status PrintLeases(api::LeaseId id) {
+    const client::OperationResult result = verb_.client->AskLease({.id = id});
+    for (const api::LeaseState& lease : api::DecodeLeases(result.ok() ? result.value : "")) {
+      PrintLease(lease.id, lease.seconds);
+    }
+    return result.code == Code::kNoLease ? Status::Ok() : Status(result.code, result.message);
+  }
+
+  const Invocation& verb_;
+  bool begun_ = false;
+  std::unordered_set<api::LeaseId> leases_;
+  std::uint64_t keys_ = 0;
+};
+
+}  // namespace
+
+int RunExport(const Invocation& verb, std::optional<Revision> at) {
+  ops::Scan scan({.revision = at.value_or(0)}, verb.client->PatientTerms());
+  ExportLines lines(verb);
+  system::Progress progress(verb.streams.to_terminal ? nullptr : system::Progress::Terminal());
+  Status status;
+  const client::OperationResult result = verb.client->Drive(scan, [&] {
+    status = lines.Begin(at.value_or(scan.summary().revision));
+    for (const api::Entry& entry : scan.entries()) {
+      status = status.ok() ? lines.Add(entry) : status;
+    }
+    progress.Show(0, 0, [&lines] { return text::CountText(lines.keys()) + " keys"; });
+    return status.ok() && verb.streams.out->good();
+  });
+  progress.Erase();
+  status = status.ok() ? Status(result.code, result.message) : status;
+  status = status.ok() ? lines.Begin(at.value_or(scan.summary().revision)) : status;
+  if (!status.ok()) {
+    return Reject(verb, "export", status);
+  }
+  lines.End();
+  return Written(verb.streams, Code::kOk);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,21 @@
+#pragma once
+// `cairn backup FILE`: gets a signed head, and writes the blocks up to it as a backup file
+// (backup/format.h). Each block is verified before it is written, and the last one must be the head's.
+
+#include <string>
+
+#include "chain/proof_check.h"
+#include "cli/invocation.h"
+
+namespace cairn::cli {
+
+struct BackupOrder {
+  std::string file = {};   ///< "-": standard output.
+  std::string after = {};  ///< The file that this one continues; empty: a full backup.
+  chain::Trusted trusted = {};
+};
+
+/// Returns the exit code.
+int MakeBackup(const Invocation& verb, const BackupOrder& order);
+
+}  // namespace cairn::cli
