@@ -75,6 +75,15 @@ groups:
           summary: Too few nodes have their signing keys, so the cluster gives no receipts.
           action: "`cairn status` says which nodes to start. If their keys are gone, run `cairn key recover`."
 
+      # A node that was down during a backup reports an older one, and a starting node reports 0.
+      - alert: CairnBackupOld
+        expr: min(cairn_backup_age_seconds > 0) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup has been completed for {{ $value | humanizeDuration }}."
+          action: Look at the job that runs `cairn backup`; `cairn status` shows the last one.
+
       - alert: CairnSlowDisk
         expr: histogram_quantile(0.99, rate(cairn_sync_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -30,6 +30,8 @@ TEST(PermissionTest, AReaderWritesNothing) {
   EXPECT_TRUE(May(kReader, Read{"any"}));
   EXPECT_TRUE(May(kReader, RangeCall{}));
   EXPECT_TRUE(May(kReader, ChainCall{}));
+  EXPECT_TRUE(May({.name = "cron", .role = Role::kReader}, BackupCall{}));
+  EXPECT_FALSE(May({.name = "billing", .role = Role::kAdmin, .prefixes = {"a/"}}, BackupCall{}));
   EXPECT_TRUE(May(kReader, LeaseCall{.id = 1}));
   EXPECT_FALSE(May(kReader, LeaseCall{.id = 1, .renew = true}));
   EXPECT_FALSE(May(kReader, Put("any")));

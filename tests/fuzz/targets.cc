@@ -9,6 +9,8 @@
 #include <future>
 
 #include "api/transaction_format.h"
+#include "backup/frame_reader.h"
+#include "backup/series_reader.h"
 #include "chain/fork.h"
 #include "chain/record.h"
 #include "common/check.h"
@@ -22,6 +24,7 @@
 #include "proto/etcd/etcd.pb.h"
 #include "storage/directory/identity.h"
 #include "storage/ledger/schema.h"
+#include "tests/backup/backup_stage.h"
 #include "tests/chain/proof_stage.h"
 #include "tests/fuzz/curve_client.h"
 #include "tests/net/random_messages.h"
@@ -234,6 +237,25 @@ std::vector<std::string> ProofSamples(std::uint64_t seed) {
           EncodeSigners(seed, signers)};
 }
 
+/// As it is, and with the checksums made right, so that changes reach what the frames hold.
+void Backups(std::string_view bytes) {
+  for (const std::string& file : {std::string(bytes), backup::FileOf(backup::FramesOf(bytes))}) {
+    backup::SeriesReader reader({backup::SourceOf("fuzz", file)}, {});
+    Result<backup::Item> item = reader.Next();
+    while (item.ok() && !std::holds_alternative<backup::End>(item.value())) {
+      item = reader.Next();
+    }
+    const auto end = backup::ReadFileEnd(backup::SourceOf("fuzz", file), [](std::uint64_t) {});
+    CAIRN_CHECK(!item.ok() || (end.ok() && end->hash == reader.summary().last->hash),
+                "a backup that verifies can be continued");
+  }
+}
+std::vector<std::string> BackupSamples(std::uint64_t seed) {
+  static const backup::BackupStage stage;
+  const Slot last = 2 + seed % 12;
+  return {stage.File(0, last) + (seed % 2 == 0 ? stage.File(last + 1) : "")};
+}
+
 /// What a disk returns.
 void Records(std::string_view bytes) {
   (void)storage::DecodeHead(bytes);
@@ -355,7 +377,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 12> kTargets = {{
+constexpr std::array<Target, 13> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -364,6 +386,7 @@ constexpr std::array<Target, 12> kTargets = {{
     {"blocks", Blocks, BlockSamples},
     {"transactions", Transactions, TransactionSamples},
     {"proofs", Proofs, ProofSamples},
+    {"backups", Backups, BackupSamples},
     {"grpc", Grpc, GrpcSamples},
     {"http", Http, HttpSamples},
     {"records", Records, RecordSamples},

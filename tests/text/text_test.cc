@@ -77,6 +77,13 @@ TEST(TextTest, NamesNodes) {
   EXPECT_EQ(NodesText(std::vector<NodeId>{1, 2, 3}), "nodes 1, 2 and 3");
 }
 
+TEST(TextTest, SizesHaveOneDecimal) {
+  EXPECT_EQ(SizeText(1023), "1023 bytes");
+  EXPECT_EQ(SizeText(1536), "1.5 KiB");
+  EXPECT_EQ(SizeText(std::uint64_t{20} << 30), "20.0 GiB");
+  EXPECT_EQ(SizeText(~std::uint64_t{0}), "16.0 EiB");
+}
+
 TEST(TextTest, LargeCountsAreReadInGroupsOfThree) {
   EXPECT_EQ(CountText(0), "0");
   EXPECT_EQ(CountText(999), "999");

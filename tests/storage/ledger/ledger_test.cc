@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "common/coding.h"
 #include "rocksdb/db.h"
 #include "storage/ledger/schema.h"
 #include "tests/common/contains.h"
@@ -127,6 +128,12 @@ TEST(LedgerTest, SmallAndLargeBlocksAreReadAlike) {
     EXPECT_EQ(ledger->HashesOf(1, 2).value(), (std::vector<Hash>{chain[1]->hash, chain[2]->hash}));
     EXPECT_EQ(ledger->ReadRange(1, 2, 9, value.size()).value().size(), 1U)
         << "its true length counts";
+    const std::string small = Writer().String(chain[1]->encoded).Take();
+    EXPECT_EQ(ledger->ReadEncoded(1, 9, 9, 1 << 20).value(),
+              Writer().Raw(small).String(chain[2]->encoded).bytes());
+    EXPECT_EQ(ledger->ReadEncoded(1, 2, 9, 1).value(), small);
+    EXPECT_EQ(ledger->ReadEncoded(1, 2, 1, 1 << 20).value(), small);
+    EXPECT_EQ(ledger->ReadEncoded(3, 9, 9, 1 << 20).status().code(), Code::kNotFound);
   }
 }
 
@@ -138,6 +145,8 @@ TEST(LedgerTest, ALargeBlockThatIsDamagedIsNeverReturned) {
   const Status read = OpenOrFail(dir.path())->Read(1).status();
   EXPECT_EQ(read.code(), Code::kIntegrity);
   EXPECT_NE(read.message().find("000001.blocks"), std::string::npos) << read.message();
+  EXPECT_EQ(OpenOrFail(dir.path())->ReadEncoded(1, 2, 9, 1 << 20).status().code(),
+            Code::kIntegrity);
 }
 
 TEST(LedgerTest, ABlockThatDoesNotVerifyIsNeverReturned) {
