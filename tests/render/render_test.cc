@@ -127,7 +127,8 @@ TEST(RenderTest, AnOperationInJsonHasTheDocumentedFields) {
 TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
   const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), Silent(2)};
   const text::Json json = StatusJson(reports, Summarize(reports));
-  EXPECT_EQ(Fields(json), (std::vector<std::string>{"leader", "quorum", "nodes"}));
+  EXPECT_EQ(Fields(json),
+            (std::vector<std::string>{"leader", "quorum", "cluster_version", "nodes"}));
   EXPECT_EQ(json["leader"], 1);
   EXPECT_EQ(json["quorum"], true);
   EXPECT_EQ(
@@ -137,13 +138,31 @@ TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
           reports[0].report->replica.tip_hash.Hex() +
           R"(","links":{"2":"up","3":"cut"},"goal":0,"lost":0,)"
           R"("full":false,"verified":0,"sessions":0,"longest_turn_us":0,"notes":[],"formed":null,)"
-          R"("cluster_key":null})");
+          R"("cluster_key":null,"era":null,"cluster_version":1,"speaks":1,"backup_age":null,)"
+          R"("backup_slot":null})");
   EXPECT_EQ(
       text::Dump(json["nodes"][1]),
       R"({"id":2,"reachable":false,"role":null,"ballot":null,"promised":null,"accepted":null,)"
       R"("decided":null,"applied":null,"tip":null,"tip_hash":null,"links":null,)"
       R"("goal":null,"lost":null,"full":null,"verified":null,"sessions":null,)"
-      R"("longest_turn_us":null,"notes":null,"formed":null,"cluster_key":null})");
+      R"("longest_turn_us":null,"notes":null,"formed":null,"cluster_key":null,"era":null,)"
+      R"("cluster_version":null,"speaks":null,"backup_age":null,"backup_slot":null})");
+}
+
+TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
+  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
+                                             Report(2, "follower", 9, 1, true), Silent(3)};
+  const auto says = [&reports](const std::string& words) {
+    return StatusText(reports, Summarize(reports)).find(words) != std::string::npos;
+  };
+  EXPECT_FALSE(says("last backup")) << "older nodes can't tell";
+  reports[0].report->backup_age = 10;
+  EXPECT_TRUE(says("last backup: none"));
+  reports[1].report->backup_age = 5 * 3600;
+  reports[1].report->backup_slot = 4;
+  EXPECT_TRUE(says("last backup: 5 h ago, up to slot 4\n"));
+  reports[0].report->backup_slot = 8;
+  EXPECT_TRUE(says("last backup: 10 s ago, up to slot 8\n"));
 }
 
 TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
