@@ -57,6 +57,9 @@ std::size_t NamedBy(const ProofStep& step) {
   return named.ok() && DecodeHeader(step.header).ok() ? named->signers.size() : 0;
 }
 
+/// Of the lists that are recoveries, only that of a closing block (chain/closing.h) is not alone in its block.
+bool IsClosing(const BlockHeader& recovery) { return recovery.request_count > 1; }
+
 /// Goes from the first signers to those of the last head.
 class Walk {
  public:
@@ -156,6 +159,14 @@ class Walk {
     }
     const std::string& header = step.header;
     const Slot slot = DecodeHeader(header)->slot;
+    if (IsClosing(DecodeHeader(header).value())) {
+      return Status::Integrity(
+          "the cluster was restored to slot " + std::to_string(slot - 1) +
+          ", says this proof, and no key that you know vouches for that. Later writes are lost. If "
+          "your operator has run `cairn restore` or `cairn recover`, and it has printed the same "
+          "value, add --accept-recovery " +
+          FormatRecovery({slot, Sha256(header)}));
+    }
     return Status::Integrity(
         status.message() + "; the block " + AtSlot(slot) +
         " replaces the keys of the members, as after `cairn recover` or `cairn key recover`: ask "
@@ -195,6 +206,24 @@ Trusted ClaimedBy(const Proof& proof) {
     }
   }
   return claimed;
+}
+
+std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
+                                  const Proven& proven) {
+  const Trusted before = ClaimedBy(earlier);
+  for (const ProofLeg& leg : later.legs) {
+    for (const ProofStep& step : leg.steps) {
+      const BlockHeader block = DecodeHeader(step.header).value();
+      const Recovery recovery{block.slot, Sha256(step.header)};
+      // Two restores may end at one slot. The time tells which one came first.
+      if (accepted.recoveries.contains(recovery) && !before.recoveries.contains(recovery) &&
+          IsClosing(block) && block.slot < proven.head.head.size &&
+          block.time > proven.block.time) {
+        return block.slot - 1;
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {

@@ -48,5 +48,9 @@ struct Proven {
 [[nodiscard]] Trusted ClaimedBy(const Proof& proof);
 /// Integrity with a sentence about the first thing that is wrong.
 [[nodiscard]] Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted);
+/// The slot to which the cluster was restored, if `later` has an accepted closing block that cuts off a
+/// part of the history that `earlier` has `proven`. Requires: both proofs were checked.
+[[nodiscard]] std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted,
+                                                const Proof& earlier, const Proven& proven);
 
 }  // namespace cairn::chain

@@ -3,11 +3,20 @@
 // a majority of them is gone. A verifier takes it only if the user names its block.
 
 #include <cstddef>
+#include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/signers.h"
 
 namespace cairn::chain {
+
+/// The slot and the hash of its block.
+using Recovery = std::pair<Slot, Hash>;
+/// SLOT:HASH, as --accept-recovery takes it.
+[[nodiscard]] std::string FormatRecovery(const Recovery& recovery);
+[[nodiscard]] std::optional<Recovery> ParseRecovery(std::string_view word);
 
 /// Whether a list that names so many of the members leaves no majority of them as it was.
 [[nodiscard]] bool IsRecovery(std::size_t named, std::size_t members);

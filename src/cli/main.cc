@@ -13,6 +13,7 @@
 
 #include "chain/block_format.h"
 #include "cli/admin/keys.h"
+#include "cli/admin/restore.h"
 #include "cli/commands.h"
 #include "cli/dev/dev.h"
 #include "cli/invocation.h"
@@ -212,6 +213,7 @@ int main(int argc, char** argv) {
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
   AddVerify(&app, &verify, &global, &exit_code);
   AddRecover(&app, &recover, &exit_code);
+  cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::ExpandHomeInPaths(&app);
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);

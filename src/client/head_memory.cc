@@ -88,6 +88,10 @@ std::string SizesText(const HeadMemory::Comparison& known, const chain::Proven& 
          " blocks, and you have seen one of " + std::to_string(known.size);
 }
 
+std::string RestoredText(Slot slot) {
+  return "the cluster was restored to slot " + std::to_string(slot);
+}
+
 Status ForkStatus(const HeadMemory::Comparison& known, const chain::Proven& proven) {
   return Status::Integrity(
       SizesText(known, proven) + " that excludes it: somebody rewrote the history" +
@@ -144,7 +148,13 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   if (!proven.ok()) {
     return proven.status();
   }
-  const Result<Comparison> compared = Compare(proof.value(), proven.value());
+  Result<std::string> news = std::string();
+  if (const std::optional<Known>& head = known.value()) {
+    const auto restored = chain::RestoredBelow(proof.value(), trusted, head->proof, head->proven);
+    news = restored ? SetAside(*head, *restored) : news;
+  }
+  const Result<Comparison> compared =
+      news.ok() ? Compare(proof.value(), proven.value()) : news.status();
   if (!compared.ok()) {
     return compared.status();
   }
@@ -154,7 +164,44 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   if (first_use && formed && !directory_.empty()) {
     (void)Write(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key);
   }
-  return Met{std::move(proof).value(), std::move(proven).value(), first_use};
+  return Met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
+}
+
+Result<std::string> HeadMemory::SetAside(const Known& known, Slot restored) const {
+  const chain::Head& head = known.proven.head.head;
+  const std::string folder = FolderOf(head.origin);
+  const std::string evidence =
+      folder + "/lost-" + std::to_string(head.size) + "-" + std::to_string(known.proven.block.time);
+  const File lock(folder + "/lock", O_RDWR | O_CREAT);
+  if (lock.ok()) {
+    (void)::flock(lock.number(), LOCK_EX);
+  }
+  // Another client may have done this a moment ago.
+  std::error_code failed;
+  if (!fs::exists(evidence, failed) || SizeOf(head.origin) == head.size) {
+    fs::rename(folder + "/head", evidence, failed);
+  }
+  if (failed) {
+    return Unusable(folder + "/head", "it can't be renamed: " + failed.message());
+  }
+  return RestoredText(restored) + ", and you have seen a history of " + std::to_string(head.size) +
+         " blocks; the evidence of what was lost is in " + evidence;
+}
+
+std::string HeadMemory::RestoreBetween(const chain::Proof& proof, const chain::Proven& proven,
+                                       const chain::Trusted& trusted) const {
+  const Result<std::optional<Known>> recalled = Recall(proven.head.head.origin);
+  if (!recalled.ok() || !recalled.value()) {
+    return "";
+  }
+  const Known& known = *recalled.value();
+  if (const auto slot = chain::RestoredBelow(proof, trusted, known.proof, known.proven)) {
+    return RestoredText(*slot) + " after the head that you know";
+  }
+  const auto slot = chain::RestoredBelow(known.proof, chain::ClaimedBy(known.proof), proof, proven);
+  return !slot ? ""
+               : RestoredText(*slot) + " since: this block " +
+                     (proof.slot > *slot ? "is lost" : "was kept");
 }
 
 Result<std::optional<HeadMemory::Known>> HeadMemory::Recall(const std::string& cluster_key) const {

@@ -5,6 +5,7 @@
 //   $XDG_STATE_HOME/cairn/heads/<hash in the cluster key>/       (else ~/.local/state/…)
 //     head                  a proof file, replaced by proofs that continue it only
 //     fork-<size>-<size>    evidence of a fork (chain/fork.h)
+//     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on
 //
 // If nothing can be kept, everything else works without it. But what was kept and can't be read is an
@@ -32,10 +33,12 @@ class HeadMemory {
     chain::Proof proof;
     chain::Proven proven;
     bool first_use = false;  ///< The user should compare the cluster key with what others know.
+    std::string news = {};   ///< A sentence for the user, if a restore has cut the remembered head.
   };
   /// Checks a proof file that came from a cluster. `formed`: the hash of the cluster's block 1. If
   /// `trusted` has no key, the key is the one that was met there first. Integrity if the file is wrong,
-  /// or excludes the remembered head.
+  /// or excludes the remembered head. If a restore that `trusted` accepts has cut that head, it is kept as
+  /// evidence and no longer remembered.
   [[nodiscard]] Result<Met> Check(const std::optional<Hash>& formed, chain::Trusted trusted,
                                   const std::string& file) const;
   /// The key of the cluster whose block 1 has this hash; empty if it was never met.
@@ -51,6 +54,10 @@ class HeadMemory {
   /// Compares a proven head with the remembered one, whichever is larger.
   [[nodiscard]] Result<Comparison> Compare(const chain::Proof& proof,
                                            const chain::Proven& proven) const;
+  /// A sentence if a restore lies between the proof and the remembered head, and has cut the history of
+  /// the earlier one; else empty. `trusted`: what the proof was checked with.
+  [[nodiscard]] std::string RestoreBetween(const chain::Proof& proof, const chain::Proven& proven,
+                                           const chain::Trusted& trusted) const;
 
   /// Compares the newest head that a cluster shows, and remembers it if it continues the remembered
   /// one. Integrity if the two exclude each other; Unavailable if it is smaller, so that another node
@@ -61,6 +68,8 @@ class HeadMemory {
   /// Nothing if there is none. Other if it can't be read, or does not verify.
   struct Known;
   [[nodiscard]] Result<std::optional<Known>> Recall(const std::string& cluster_key) const;
+  /// Returns the news of Met.
+  [[nodiscard]] Result<std::string> SetAside(const Known& known, Slot restored) const;
   [[nodiscard]] std::string FolderOf(const std::string& cluster_key) const;
 
   std::string directory_;

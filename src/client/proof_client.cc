@@ -28,16 +28,15 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   if (!key.ok()) {
     return key.status();
   }
+  // The first answer says which cluster this is, and whether a restore has cut what is remembered.
   const std::uint64_t guess = memory_.SizeOf(key.value());
-  // A node that is behind what was remembered says so, and another one is asked.
-  const auto ask = [&](std::uint64_t size) {
-    return HeadSince(std::max(slot, size == 0 ? 0 : size - 1), size);
-  };
-  Result<HeadMemory::Met> met = ask(guess);
+  Result<HeadMemory::Met> met = HeadSince(slot, guess);
   if (met.ok()) {
-    // The first answer says which cluster this is.
     const std::uint64_t size = memory_.SizeOf(met->proven.head.head.origin);
-    met = size == guess ? std::move(met) : ask(size);
+    if (size != 0 && (size != guess || size > met->proven.head.head.size)) {
+      // A node that is behind what was remembered says so, and another one is asked.
+      met = HeadSince(std::max(slot, size - 1), size);
+    }
   }
   if (!met.ok()) {
     return met;

@@ -49,6 +49,9 @@ text::Json ValueJson(const Request& request) {
   if (const std::optional<ClusterVersion> version = VersionOf(request)) {
     return {{"cluster_version", *version}};
   }
+  if (const std::optional<Revision> to = SkipOf(request)) {
+    return {{"revision", *to}};
+  }
   return text::BytesJson(request.value);
 }
 

@@ -1,49 +1,67 @@
 #pragma once
-// Makes new directories for a whole cluster from what survivors hold: one for each node, with a new
-// incarnation, the chosen survivor's chain up to its tip, and one more block that records the
-// recovery. All of these blocks are decided.
+// Makes new directories for a whole cluster from an old chain: one for each node, with a new incarnation
+// and a new key, the chain up to a chosen block, the closing block (chain/closing.h), and the state after
+// it. All of these blocks are decided. `cairn recover` and `cairn restore` both work this way.
 //
 // Why the new cluster is consistent: its nodes begin with equal logs, promises and accepted
-// ballots, as if they had all taken part in the decision, and no node of another incarnation counts
-// among them (R7). Why it is not the old cluster: it does not ask the old nodes, so what only lost
-// nodes had accepted is gone; and an old directory that is started again does not know of the
-// recovery. The operator accepts that loss, and must never start an old directory.
+// ballots, as if they had all taken part in the decision, and no node of another era counts
+// among them (replica/era.h). Why it is not the old cluster: it does not ask the old nodes, so what
+// only they had accepted is gone. The operator accepts that loss.
 
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/block.h"
-#include "offline/survivors.h"
+#include "offline/old_chain.h"
 
 namespace cairn::offline {
+
+/// Where the kept chain ends. With none of these, all of it is kept.
+struct RestorePoint {
+  std::optional<Slot> slot = {};
+  std::optional<Revision> revision = {};  ///< The first block that ends at this revision.
+  std::optional<Micros> time = {};        ///< The last block that is not later.
+};
+
+struct RebuildOptions {
+  std::string out = {};
+  RestorePoint point = {};
+  std::function<Micros()> wall = {};  ///< The time of day.
+  /// Called now and then with the last slot that was read, and the bytes of all blocks up to it.
+  std::function<void(Slot slot, std::uintmax_t bytes)> progress = {};
+};
 
 struct NewDirectory {
   NodeId node = 0;
   Incarnation incarnation = 0;
-  std::string path;  ///< Absolute.
+  std::string path = {};  ///< Absolute.
 };
 
 struct NewCluster {
-  std::vector<NewDirectory> directories;  ///< All nodes, ascending.
-  BlockPtr decision;                      ///< The block that names the new incarnations.
+  std::vector<NewDirectory> directories = {};  ///< All nodes, ascending.
+  BlockPtr decision = nullptr;                 ///< The closing block.
+  Micros time = 0;                             ///< Of the last block that was kept.
+  Revision revision = 0;                       ///< Of the store after that block,
+  Revision new_revision = 0;                   ///< and after the closing block.
+  Slot last_read = 0;                          ///< The last slot of the old chain.
+  std::string cluster_key = {};                ///< Empty: the chain names no signers yet.
+  /// The blocks that verifiers must accept (chain/recovery.h). With a cluster key, the last one is `decision`.
+  std::vector<std::pair<Slot, Hash>> recoveries = {};
 };
 
-/// Checks whether Rebuild may begin, for callers that want to know before they ask the operator.
-/// Errors: the Usage errors of Rebuild.
-[[nodiscard]] Status MayRebuild(const Survivors& survivors, std::size_t chosen,
-                                const std::string& out);
+/// Usage if something is at `out` already. Rebuild checks that too.
+[[nodiscard]] Status CheckFree(const std::string& out);
 
 /// Makes `out`/node1 … for all nodes of the cluster, or nothing: it writes them to `out`.partial,
-/// syncs them, and renames that. It verifies every block on the way. A block that the chosen
-/// survivor has lost is taken from another one. `wall` is the time of
-/// day; `progress` (slot, tip) is called now and then.
+/// syncs them, and renames that. It reads the old chain to its end, wherever the kept one ends.
 ///
-/// Usage if `out` exists, or if no survivor has a block; Integrity, naming the slot, if a block is missing or damaged; Other if there is no room
-/// or the files can't be made. A disk that fails while blocks are written ends the process
-/// (storage::Ledger::Commit); the next attempt removes what this one left in `out`.partial.
-[[nodiscard]] Result<NewCluster> Rebuild(const Survivors& survivors, std::size_t chosen,
-                                         const std::string& out, Micros wall,
-                                         const std::function<void(Slot done, Slot all)>& progress);
+/// Usage if `out` exists, if the chain does not have the point, or if the clock is behind the old chain.
+/// Other if there is no room or the files can't be made. The errors of `chain`. A disk that fails while
+/// blocks are written ends the process (storage::Ledger::Commit). No node starts in what that or a kill
+/// leaves in `out`.partial, and the next attempt removes it.
+[[nodiscard]] Result<NewCluster> Rebuild(OldChain* chain, const RebuildOptions& options);
 
 }  // namespace cairn::offline

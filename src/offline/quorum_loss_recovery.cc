@@ -9,9 +9,12 @@
 #include <ostream>
 #include <utility>
 
+#include "chain/closing.h"
 #include "common/roster.h"
 #include "common/status.h"
 #include "offline/new_cluster.h"
+#include "offline/new_cluster_words.h"
+#include "offline/survivor_chain.h"
 #include "offline/survivors.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
@@ -33,7 +36,7 @@ constexpr char kWarning[] =
     "\n"
     "What must never be done afterwards: start a node on one of the old directories, also not on "
     "a\n"
-    "lost one that comes back. It knows nothing of this decision, and a majority of such nodes is\n"
+    "lost one that comes back. The new nodes refuse it, but a majority of such nodes is\n"
     "a second cluster under the same name.\n";
 
 std::string SurvivorText(const Survivor& survivor) {
@@ -162,15 +165,6 @@ std::string PlaceOf(NodeId node, const Survivor& survivor) {
                : fmt::format("DATA-OF-NODE-{}", node);
 }
 
-std::string ShellWord(const std::string& word) {
-  std::string quoted = "'";
-  for (const char c : word) {
-    quoted += c == '\'' ? "'\\''" : std::string(1, c);
-  }
-  const char* plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-+:@%";
-  return word.find_first_not_of(plain) == std::string::npos ? word : quoted + "'";
-}
-
 /// The commands that replace the node's old directory by its new one.
 std::vector<std::string> CommandsFor(const NewDirectory& directory, const Survivor& survivor) {
   const std::string place = PlaceOf(directory.node, survivor);
@@ -196,10 +190,12 @@ std::string MadeText(const NewCluster& made, const Survivor& survivor) {
       text += "  " + line + "\n";
     }
   }
-  return text + fmt::format(
-                    "\nThen start the nodes. `cairn chain --from {0} --to {0}` shows the "
-                    "decision.\n",
-                    made.decision->slot());
+  return text +
+         fmt::format(
+             "\nThen start the nodes. `cairn chain --from {0} --to {0}` shows the "
+             "decision.\n\n",
+             made.decision->slot()) +
+         ConsequencesText(made);
 }
 
 text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Survivor& survivor) {
@@ -210,21 +206,13 @@ text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Su
   json["ledger"] = survivor.ledger->path();
   json["node"] = survivor.node();
   json["decided"] = survivor.decided;
-  json["tip"] = survivor.head().tip;
   json["missing"] = nullptr;
   if (const Slot lost = HighestLost(survivors); lost > survivor.head().tip) {
     json["missing"] = {{"first", survivor.head().tip + 1}, {"last", lost}};
   }
-  json["slot"] = made.decision->slot();
-  json["hash"] = made.decision->hash.Hex();
-  json["nodes"] = text::Json::array();
-  for (const NewDirectory& directory : made.directories) {
-    text::Json node;
-    node["id"] = directory.node;
-    node["incarnation"] = FormatIncarnation(directory.incarnation);
-    node["directory"] = directory.path;
-    node["commands"] = CommandsFor(directory, survivor);
-    json["nodes"].push_back(std::move(node));
+  json.update(NewClusterJson(made));
+  for (std::size_t i = 0; i < made.directories.size(); ++i) {
+    json["nodes"][i]["commands"] = CommandsFor(made.directories[i], survivor);
   }
   return json;
 }
@@ -259,7 +247,11 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
   const std::filesystem::path first(survivors->all.front().path());
   const std::string place =
       command.out.empty() ? (first.parent_path() / "recovered").string() : command.out;
-  if (const Status may = MayRebuild(survivors.value(), chosen.value(), place); !may.ok()) {
+  SurvivorChain old(survivors.value(), chosen.value());
+  Status may = CheckFree(place);
+  may = may.ok() ? old.CheckFormed() : may;
+  may = may.ok() ? chain::CheckClock(system::WallNow(), survivor.head().tip, survivor.time) : may;
+  if (!may.ok()) {
     return Refuse(command, may, out, err);
   }
   err << Situation(survivors.value(), chosen.value()) << std::flush;
@@ -268,14 +260,13 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
     return Refuse(command, typed, out, err);
   }
   Micros said = system::MonotonicNow();
-  const auto progress = [&](Slot done, Slot all) {
+  const auto progress = [&](Slot done, std::uintmax_t /*bytes*/) {
     if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
       said = now;
-      err << fmt::format("{} of {} blocks are copied\n", done, all) << std::flush;
+      err << fmt::format("{} of {} blocks are copied\n", done, survivor.head().tip) << std::flush;
     }
   };
-  const Result<NewCluster> made =
-      Rebuild(survivors.value(), chosen.value(), place, system::WallNow(), progress);
+  const Result<NewCluster> made = Rebuild(&old, {place, {}, system::WallNow, progress});
   if (!made.ok()) {
     return Refuse(command, made.status(), out, err);
   }

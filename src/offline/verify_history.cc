@@ -10,6 +10,7 @@
 
 #include "api/situation.h"
 #include "chain/checkpoint.h"
+#include "chain/closing.h"
 #include "chain/recovery.h"
 #include "text/text.h"
 
@@ -91,6 +92,7 @@ void HistoryCheck::NoteSigners(const Block& block) {
     if (list.ok()) {
       origin_ = lists_.empty() ? chain::OriginOf(block.hash) : origin_;
       lists_.push_back(list.value());
+      closed_ = chain::SkipIn(block) ? block.slot() : closed_;
     }
   }
 }
@@ -99,7 +101,8 @@ std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
   if (lists_.empty()) {
     return std::nullopt;
   }
-  const Slot kept = kept_.empty() ? 0 : kept_.rbegin()->first;
+  // The keys of a closing block need no head: verifiers accept that block.
+  const Slot kept = std::max(closed_ + 1, kept_.empty() ? 0 : kept_.rbegin()->first);
   const auto behind = std::ranges::lower_bound(lists_, kept, {}, &SignerList::last);
   const SignerList& vouched = behind == lists_.begin() ? *behind : *std::prev(behind);
   std::vector<NodeId> changed;

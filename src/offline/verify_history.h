@@ -49,6 +49,7 @@ class HistoryCheck {
   std::map<std::uint64_t, Kept> kept_;  // by size
   std::string origin_;
   std::vector<SignerList> lists_;  // all that the chain has had
+  Slot closed_ = 0;                // the last closing block
   std::string path_;
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;

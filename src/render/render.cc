@@ -167,6 +167,9 @@ std::string RequestText(const Request& request, const std::string& author) {
     return "cluster version " + std::to_string(*version) +
            (author.empty() ? "" : "  (by " + author + ")");
   }
+  if (const std::optional<Revision> to = SkipOf(request)) {
+    return "skip to revision " + std::to_string(*to);
+  }
   if (row != nullptr && !row->of_clients) {
     return FormText(request);
   }

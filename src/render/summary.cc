@@ -1,6 +1,7 @@
 #include "render/summary.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -95,13 +96,16 @@ std::string TooManyForgot(const Attendance& there) {
   return words;
 }
 
-/// Nodes that answer, but that the others ignore because the chain has replaced them.
+/// Nodes that answer, but that the others ignore because the chain has replaced them, or their era is over.
 std::vector<NodeId> NotHeeded(const std::vector<client::NodeReport>& reports) {
   std::set<NodeId> nodes;
   for (const client::NodeReport& report : reports) {
     for (const api::LinkStatus& link :
          report.report ? report.report->links : std::vector<api::LinkStatus>()) {
-      if (link.state == "replaced" && Find(reports, link.peer) != nullptr) {
+      // Both ends of a link say "other era". The end that has a majority counts.
+      const bool is_old =
+          link.state == "replaced" || (link.state == "other era" && report.report->replica.quorum);
+      if (is_old && Find(reports, link.peer) != nullptr) {
         nodes.insert(link.peer);
       }
     }
@@ -176,6 +180,27 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
   }
 }
 
+void CompareEras(const std::vector<client::NodeReport>& reports, Summary* summary) {
+  std::map<Hash, std::vector<NodeId>> eras;
+  for (const client::NodeReport& report : reports) {
+    if (report.report && report.report->replica.tip > 0) {
+      eras[report.report->era].push_back(report.node);
+    }
+  }
+  if (eras.size() < 2) {
+    return;
+  }
+  std::string words = "DIFFERENT ERAS: ";
+  for (const auto& [era, nodes] : eras) {
+    words += text::NodesText(nodes) +
+             (era.IsZero() ? " of the first era; " : " of era " + era.Hex() + "; ");
+  }
+  summary->warnings.push_back(
+      words +
+      "they refuse each other. Stop those that run on directories from before the last `cairn "
+      "restore` or `cairn recover`.");
+}
+
 void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* summary) {
   ClusterVersion newest = 0;
   for (const client::NodeReport& report : reports) {
@@ -226,6 +251,7 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
                     : summary.quorum         ? Status::Ok()
                                              : Status::Unavailable(summary.words);
   CompareClusters(reports, &summary);
+  CompareEras(reports, &summary);
   CompareVersions(reports, &summary);
   for (const client::NodeReport& report : reports) {
     if (report.report && summary.cluster_key.empty()) {
@@ -234,7 +260,8 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
   }
   for (std::size_t i = 0; i < reports.size(); ++i) {
     for (std::size_t j = i + 1; j < reports.size(); ++j) {
-      if (reports[i].report && reports[j].report) {
+      if (reports[i].report && reports[j].report &&
+          reports[i].report->era == reports[j].report->era) {
         WarnOfDifference(reports[i].report->replica, reports[j].report->replica, &summary);
       }
     }

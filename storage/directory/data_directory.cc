@@ -188,6 +188,18 @@ Status RestoreIdentity(const std::string& path, const std::string& problem, Iden
   return Status::Ok();
 }
 
+Status CheckFinished(const std::string& path) {
+  const std::string parent = path.substr(0, path.rfind('/'));
+  const Result<bool> marked =
+      parent.ends_with(kUnfinishedEnding) ? Exists(parent + "/" + kUnfinishedMark) : false;
+  return marked.ok() && marked.value()
+             ? Status::Usage(path +
+                             " is not whole: `cairn restore` or `cairn recover` did not finish it. "
+                             "Run that command again, which removes " +
+                             parent + ".")
+             : marked.status();
+}
+
 }  // namespace
 
 DataDirectory::DataDirectory(std::string path, Identity identity, FileDescriptor lock, bool created)
@@ -203,6 +215,9 @@ Result<DataDirectory> DataDirectory::Open(const std::string& path, const Hash& c
     return Status::Usage("the cluster's name has control characters. Name it in printable ones.");
   }
   const std::string absolute = AbsolutePath(path);
+  if (Status finished = CheckFinished(absolute); !finished.ok()) {
+    return finished;
+  }
   if (Status made = MakeDirectories(absolute); !made.ok()) {
     return made;
   }
@@ -278,6 +293,9 @@ Status DataDirectory::Renew() { return MakeAnew(path_, &identity_); }
 
 Result<DataDirectory> DataDirectory::OpenExisting(const std::string& path) {
   const std::string absolute = AbsolutePath(path);
+  if (Status finished = CheckFinished(absolute); !finished.ok()) {
+    return finished;
+  }
   Result<Identity> found = ReadIdentity(absolute);
   if (!found.ok()) {
     return found.status().code() != Code::kNotFound

@@ -26,6 +26,11 @@ namespace cairn::storage {
 /// Receives a sentence for a person.
 using Say = std::function<void(const std::string& sentence)>;
 
+/// `cairn restore` and `cairn recover` make directories in a folder whose name has this ending, and rename
+/// it when they are whole. While a file with this name lies there too, none of them can be opened.
+inline constexpr char kUnfinishedEnding[] = ".partial";
+inline constexpr char kUnfinishedMark[] = "unfinished";
+
 class DataDirectory {
  public:
   /// Opens the directory for node `node` of the cluster, or creates it and its missing parents. A

@@ -23,7 +23,17 @@ constexpr std::size_t kMaxHeadBytes = std::size_t{64} << 10;
 /// The size of a head, with so many digits that names are in the order of sizes.
 constexpr std::size_t kNameDigits = 20;
 
+std::string HeadFileName(Slot size) {
+  const std::string digits = std::to_string(size);
+  return std::string(kNameDigits - digits.size(), '0') + digits;
+}
+
 }  // namespace
+
+Status PutHead(const std::string& directory, Slot size, const std::string& note) {
+  const Status made = MakeDirectories(directory + "/history/heads");
+  return made.ok() ? ReplaceFile(directory + "/history/heads/" + HeadFileName(size), note) : made;
+}
 
 Status CopyHeads(const std::string& from, const std::string& to) {
   const Result<std::vector<std::string>> names = ListNames(from + "/history/heads");
@@ -113,9 +123,7 @@ chain::SubtreeRoot HistoryStore::Subtrees() const {
 }
 
 Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
-  std::string name = std::to_string(size);
-  name.insert(0, kNameDigits - name.size(), '0');
-  return ReplaceFile(path_ + "/heads/" + name, note);
+  return ReplaceFile(path_ + "/heads/" + HeadFileName(size), note);
 }
 
 Result<std::vector<std::string>> HistoryStore::KeptHeads() const {

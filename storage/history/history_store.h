@@ -26,6 +26,8 @@ namespace cairn::storage {
 
 /// Copies the kept heads of one data directory into another one that is new.
 [[nodiscard]] Status CopyHeads(const std::string& from, const std::string& to);
+/// Stores a kept head of that size in a data directory that is new.
+[[nodiscard]] Status PutHead(const std::string& directory, Slot size, const std::string& note);
 
 class HistoryStore {
  public:

@@ -4,6 +4,10 @@
 
 #include <set>
 
+#include "common/version.h"
+#include "offline/new_cluster_words.h"
+#include "offline/new_directories.h"
+#include "offline/survivor_chain.h"
 #include "offline/verify.h"
 #include "tests/offline/survivor_fixture.h"
 
@@ -22,8 +26,11 @@ class RebuildTest : public SurvivorTest {
     EXPECT_TRUE(survivors.ok()) << survivors.status().message();
     const auto chosen = ChooseSurvivor(survivors->all);
     EXPECT_TRUE(chosen.ok()) << chosen.status().message();
-    return Rebuild(survivors.value(), chosen.value(), out_, wall,
-                   [this](Slot done, Slot) { progress_ = done; });
+    SurvivorChain old(survivors.value(), chosen.value());
+    return Rebuild(&old, {out_,
+                          {},
+                          [wall] { return wall; },
+                          [this](Slot done, std::uintmax_t) { progress_ = done; }});
   }
   void LoseBlocks(NodeId node, Slot first, Slot last) {
     Lose(node, first, last);
@@ -58,6 +65,7 @@ TEST_F(RebuildTest, EveryNodeGetsTheWholeChainAndTheDecisionAllDecided) {
     EXPECT_EQ(ledger.value()->head().accepted, ledger.value()->head().promised);
     // Not above what the survivor had promised: that may be the last round there is.
     EXPECT_EQ(ledger.value()->head().promised.round, 1U);
+    EXPECT_EQ(ledger.value()->era(), made->decision->hash);
     EXPECT_EQ(ledger.value()->Read(6).value()->hash, chain_[6]->hash);
     const auto opened = storage::DataDirectory::OpenExisting(directory.path);
     ASSERT_TRUE(opened.ok());
@@ -75,8 +83,8 @@ TEST_F(RebuildTest, TheDecisionNamesNewIncarnationsOfAllNodes) {
   EXPECT_EQ(made->decision->slot(), 7U);
   EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
   EXPECT_EQ(made->decision->header.time, kNow);
-  ASSERT_EQ(made->decision->requests.size(), 1U);
-  EXPECT_EQ(made->decision->requests[0].op, Op::kRecover);
+  ASSERT_EQ(made->decision->requests.size(), 3U);  // This chain names no signers.
+  EXPECT_EQ(made->decision->requests[1].op, Op::kRecover);
   std::set<Incarnation> drawn = {old, 0xA1, 0xA2, 0xA3, 0};
   const Incarnations named = IncarnationsIn(*made->decision);
   for (const NewDirectory& directory : made->directories) {
@@ -86,11 +94,40 @@ TEST_F(RebuildTest, TheDecisionNamesNewIncarnationsOfAllNodes) {
   EXPECT_EQ(named.size(), 3U);
 }
 
-TEST_F(RebuildTest, TimeNeverGoesBack) {
+TEST_F(RebuildTest, AClockBehindTheChainIsRefused) {
   Write(1, {.round = 7, .tip = 6, .decided = 6});
   const auto made = RebuildFrom({Path(1)}, 17);
+  EXPECT_EQ(made.status().code(), Code::kUsage);
+  EXPECT_NE(made.status().message().find("behind the block of slot 6"), std::string::npos);
+  EXPECT_TRUE(NothingIsLeft());
+}
+
+TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
+  Write(1, {.round = 7, .tip = 6, .decided = 3});
+  Write(2, {.round = 7, .tip = 4, .decided = 4});
+  const auto made = RebuildFrom({Path(1), Path(2)});
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->decision->header.time, chain_[6]->header.time);
+  Slot doubted = 0;
+  EXPECT_EQ(SkipOf(made->decision->requests.back(), &doubted), kNow);
+  EXPECT_EQ(doubted, 2U);
+  EXPECT_EQ(NewClusterJson(made.value())["new_revision"], kNow);
+  EXPECT_NE(ConsequencesText(made.value()).find("go on from 5000000"), std::string::npos);
+}
+
+TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {
+  {
+    NewDirectories directories(chain_.front(), Parameters(), out_ + ".partial");
+    ASSERT_TRUE(directories.Make().ok());
+  }
+  const std::string path = out_ + ".partial/node2";
+  for (const Status& opened :
+       {storage::DataDirectory::OpenExisting(path).status(),
+        storage::DataDirectory::Open(path, chain_.front()->hash, "test", 2).status()}) {
+    EXPECT_NE(opened.message().find("is not whole"), std::string::npos) << opened.message();
+  }
+  Write(1, {.round = 7, .tip = 6, .decided = 6});
+  EXPECT_TRUE(RebuildFrom({Path(1)}).ok());
+  EXPECT_FALSE(std::filesystem::exists(out_ + "/unfinished"));
 }
 
 TEST_F(RebuildTest, NothingThatIsThereIsReplaced) {

@@ -26,7 +26,7 @@ class FakeNode {
 
   /// Decides the request in a block of its own.
   api::Answer Apply(const Request& request) {
-    EXPECT_TRUE(api::CheckRequest(request).ok());
+    EXPECT_TRUE(!api::FindOperation(request.op)->of_clients || api::CheckRequest(request).ok());
     chain_.push_back(chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                  1000 + machine_.applied(), {request}));
     const kv::Outcome outcome = machine_.Apply(*chain_.back()).at(0);

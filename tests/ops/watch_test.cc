@@ -53,6 +53,18 @@ TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
   }
 }
 
+TEST(Watch, EndsIfARestoreHasLostTheRevisionThatItHasBegun) {
+  FakeNode node;
+  node.Apply(VersionRequest(kSecondVersion));
+  node.Put("k", "kept");
+  Watch watch({.from = "k", .after = Position{.revision = node.revision(), .skip = 1}});
+  node.Apply(SkipRequest(1'000'000));
+  node.Put("k", "new");
+  EXPECT_FALSE(node.Pull(&watch));
+  EXPECT_EQ(watch.status().code(), Code::kCompacted);
+  EXPECT_EQ(watch.compacted(), 1'000'001U);
+}
+
 TEST(Watch, TakesPreviousValuesFromTheRevisionBefore) {
   for (const bool is_old : {false, true}) {
     FakeNode node;

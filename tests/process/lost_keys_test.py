@@ -102,7 +102,7 @@ class LostKeys(ProcessTest):
 
         def lists():
             blocks = cluster.chain(1)
-            return [block for block in blocks if block["requests"][0]["op"] == "identify"]
+            return [b for b in blocks if any(each["op"] == "identify" for each in b["requests"])]
 
         wait_until("the chain names other keys", lambda: len(lists()) == 3)
         cluster.put("k", "w")

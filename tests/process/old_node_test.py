@@ -43,12 +43,12 @@ class OldNode(ProcessTest):
         self.recover_all_but_node_1(cluster)
         cluster.start(1)
         for node_id in (2, 3, 4, 5):
-            cluster[node_id].says("node 1 at .* has another chain than this node")
-        cluster[1].says("node 2 at .* has another chain than this node")
+            cluster[node_id].says("node 1 at .* is of the first era.*they refuse each other")
+        cluster[1].says("node 2 at .* is of era .*they refuse each other")
         cluster.put("new", "beside the old node")
         self.assertEqual(cluster.get("kept"), b"1")
         self.assertIsNone(cluster.get("late0"))
-        self.assertIn("1 forked", cluster.cairn("status").text)
+        self.assertIn("1 other era", cluster.cairn("status").text)
         self.assertEqual(cluster.running(), [1, 2, 3, 4, 5])
         self.readmit(cluster, 1)
         cluster.settle()
@@ -59,7 +59,7 @@ class OldNode(ProcessTest):
         self.recover_all_but_node_1(cluster)
         identity = (cluster[1].data / "identity").read_text()
         cluster.start(1)
-        cluster[1].says("the chain has replaced node 1")
+        cluster[1].says("node 1 and node . are of different eras")
         # A lease measures more than the time after which a replaced directory may return.
         lease = cluster.cairn("lease", "grant", "5", "--json").json["id"]
         cluster.put("clock", "v", "--lease", lease)

@@ -91,7 +91,7 @@ class Recover(ProcessTest):
         self.assertEqual(cluster.get("new"), b"after the recovery")
 
         blocks = cluster.chain(1)
-        decisions = [block for block in blocks if block["requests"][0]["op"] == "recover"]
+        decisions = [block for block in blocks if block["requests"][-1]["op"] == "skip"]
         self.assertEqual([block["slot"] for block in decisions], [before["tip"] + 1])
         self.assertEqual(decisions[0]["prev_hash"], before["tip_hash"])
         self.assertEqual(sum(block["requests"][0]["op"] == "form" for block in blocks), 1)
@@ -100,13 +100,8 @@ class Recover(ProcessTest):
 
         # No majority of the old keys is left, so who checks a proof must be told of the recovery.
         proof = cluster.directory / "proof"
-
-        def new_keys():
-            later = cluster.chain(1)[decisions[0]["slot"] :]
-            return next((b for b in later if b["requests"][0]["op"] == "identify"), None)
-
-        named = wait_until("the chain names the new keys", new_keys)
-        trusts = ("--accept-recovery", f"{named['slot']}:{named['hash']}")
+        trusts = ("--accept-recovery", f"{decisions[0]['slot']}:{decisions[0]['hash']}")
+        self.assertIn(" ".join(trusts), done.text)
         refused = cluster.cairn("receipt", "--of", "new", "-o", proof)
         self.assertEqual(refused.code, 6, refused)
         done = cluster.cairn("receipt", "--of", "new", "-o", proof, *trusts)
@@ -154,7 +149,7 @@ class Recover(ProcessTest):
         # The old node knows blocks as decided that the survivors do not have.
         cluster.start(1, 2, 3)
         for number in range(KEYS):
-            cluster.put(f"late{number}", "lost")
+            token = cluster.put(f"late{number}", "lost")["revision"]
         cluster.kill()
         done = self.recover(4, 5, words=("--cluster-name", "cairn-test"))
         self.put_into_place(done.text)
@@ -165,12 +160,12 @@ class Recover(ProcessTest):
         self.assert_serves_what_was_acknowledged()
         cluster.start(1)
         for node_id in new:
-            cluster[node_id].says("node 1 at .* which the chain has replaced")
-        cluster[1].says("the chain has replaced node 1 as it is in this data directory")
-        cluster.put("new", "beside the old node")
+            cluster[node_id].says("node 1 at .* is of the first era.*they refuse each other")
+        cluster[1].says("node 1 and node . are of different eras")
+        self.assertGreater(cluster.put("new", "beside the old node")["revision"], token)
         status = cluster.cairn("status").text
         self.assertRegex(status, r"5 of 5 nodes answer; of an old cluster .*: node 1\n")
-        self.assertIn("1 replaced", status)
+        self.assertIn("1 other era", status)
         cluster.settle(*new)
         self.assertEqual(cluster.running(), [1, *new])
         self.assertIsNone(cluster.get("late0"))

@@ -147,7 +147,7 @@ class RecoveryPlan(ProcessTest):
         cluster.start(old)
         present = [node_id for node_id in cluster.nodes if node_id != old]
         leader = cluster.leader()
-        cluster[leader].says(f"node {old} at .* which the chain has replaced")
+        cluster[leader].says(f"node {old} at .* is of the first era")
         cluster.put("beside", "the old node")
         cluster.kill(leader)
         present.remove(leader)

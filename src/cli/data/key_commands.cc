@@ -76,8 +76,12 @@ int PutAlone(const Invocation& verb, const Words& words) {
 }
 
 int Put(const Invocation& verb, const Words& words) {
-  const int done = PutAlone(verb, words);
-  return done != 0 || words.receipt.empty() ? done : SaveReceipt(verb, words.receipt);
+  if (words.receipt.empty()) {
+    return PutAlone(verb, words);
+  }
+  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
+  const int done = trusted.ok() ? PutAlone(verb, words) : Reject(verb, "put", trusted.status());
+  return done != 0 ? done : SaveReceipt(verb, words.receipt, trusted.value());
 }
 
 int Del(const Invocation& verb, const Words& words) {
@@ -150,6 +154,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   put->add_option("--receipt", put_words->receipt,
                   "write a proof of it into FILE, which anybody can check without the cluster")
       ->type_name("FILE");
+  AddTrust(put, &put_words->trust);
   AddNode(put, "--node", &put_words->node, "ask this node first");
   put->footer(kDashes);
 

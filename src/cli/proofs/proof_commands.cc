@@ -66,6 +66,9 @@ int WriteProof(const Invocation& verb, const std::string& op,
     *verb.streams.err << "the proof is in " << file << "; to verify it, you need the cluster key "
                       << key << "\n";
   }
+  if (!met->news.empty()) {
+    *verb.streams.err << met->news << "\n";
+  }
   if (met->first_use && !verb.json) {
     *verb.streams.err << "this is the first contact with this cluster: compare its key, " << key
                       << ", with a copy from a source that you trust\n";
@@ -105,8 +108,8 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
     return Reject(verb, "receipt",
                   Status::Integrity("the cluster has another block at slot " +
                                     std::to_string(proof->slot) + " than " + file +
-                                    ": the file is of another cluster, or somebody rewrote the "
-                                    "history; it stays as it is"));
+                                    ": the file is of another cluster, a restore has lost its "
+                                    "block, or somebody rewrote the history; it stays as it is"));
   }
   return WriteProof(verb, "receipt", renewed, file);
 }
@@ -267,9 +270,10 @@ void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 }  // namespace
 
-int SaveReceipt(const Invocation& verb, const std::string& file) {
+int SaveReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted) {
   return WriteProof(verb, "receipt",
-                    client::ProofClient(verb.client, {}).Receipt(verb.client->last_write()), file);
+                    client::ProofClient(verb.client, trusted).Receipt(verb.client->last_write()),
+                    file);
 }
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context) {

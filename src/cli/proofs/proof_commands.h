@@ -10,6 +10,6 @@ namespace cairn::cli {
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 /// Writes the receipt of the last write of this invocation into the file.
-int SaveReceipt(const Invocation& verb, const std::string& file);
+int SaveReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted);
 
 }  // namespace cairn::cli

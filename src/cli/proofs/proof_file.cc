@@ -1,9 +1,8 @@
 #include "cli/proofs/proof_file.h"
 
-#include <charconv>
-#include <optional>
 #include <utility>
 
+#include "chain/recovery.h"
 #include "config/cluster.h"
 #include "storage/files/files.h"
 #include "text/lines.h"
@@ -11,21 +10,6 @@
 
 namespace cairn::cli {
 namespace {
-
-/// SLOT:HASH
-std::optional<std::pair<Slot, Hash>> ParseRecovery(const std::string& word) {
-  const std::size_t colon = word.find(':');
-  if (colon == std::string::npos) {
-    return std::nullopt;
-  }
-  Slot slot = 0;
-  const char* const end = word.data() + colon;
-  const auto parsed = std::from_chars(word.data(), end, slot);
-  const std::optional<Hash> hash = ParseHash(std::string_view(word).substr(colon + 1));
-  return parsed.ptr == end && parsed.ec == std::errc() && hash
-             ? std::optional(std::pair(slot, *hash))
-             : std::nullopt;
-}
 
 /// The key in the cluster file that other verbs would use; empty if there is none.
 std::string ConfiguredKey() {
@@ -49,7 +33,7 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
       ->envname("CAIRN_CLUSTER_KEY")
       ->type_name("KEY");
   verb->add_option("--accept-recovery", words->recoveries,
-                   "take the keys that `cairn recover` made, in the block with this slot and hash")
+                   "take the keys that `cairn restore` or `cairn recover` made in this block")
       ->type_name("SLOT:HASH")
       ->allow_extra_args(false);
 }
@@ -62,7 +46,7 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
   }
   chain::Trusted trusted{key, {}};
   for (const std::string& word : words.recoveries) {
-    const auto recovery = ParseRecovery(BareWord(word));
+    const auto recovery = chain::ParseRecovery(BareWord(word));
     if (!recovery) {
       return Status::Usage(
           "--accept-recovery takes the slot and the hash of a block, with a colon "

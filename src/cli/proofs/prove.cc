@@ -96,9 +96,12 @@ std::string WhatText(const chain::ProvenRequest& proven) {
 
 /// Whether the remembered head of the cluster, if there is one, allows this proof. Empty: there is
 /// nothing to say. Integrity: the two exclude each other.
-Result<std::string> CompareWithMemory(const ProofFile& file) {
-  const auto compared =
-      client::HeadMemory(client::StateDirectory("heads")).Compare(file.proof, file.proven);
+Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Trusted& trusted) {
+  const client::HeadMemory memory(client::StateDirectory("heads"));
+  if (std::string words = memory.RestoreBetween(file.proof, file.proven, trusted); !words.empty()) {
+    return words;
+  }
+  const auto compared = memory.Compare(file.proof, file.proven);
   if (!compared.ok()) {
     return compared.status();
   }
@@ -185,7 +188,7 @@ Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
   if (Status status = CheckDemands(words, file.value()); !status.ok()) {
     return status;
   }
-  Result<std::string> memory = CompareWithMemory(file.value());
+  Result<std::string> memory = CompareWithMemory(file.value(), trusted);
   if (!memory.ok()) {
     return memory.status();
   }
@@ -218,8 +221,8 @@ int Show(const ProveWords& words, const Streams& streams) {
   if (file.ok() && !words.json) {
     *streams.out << "  if this is the key of your cluster:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
-      *streams.out << "  and if `cairn recover` made the keys in this block:\n  " << slot << ":"
-                   << hash.Hex() << "\n";
+      *streams.out << "  and if `cairn restore` or `cairn recover` made the keys in this block:\n  "
+                   << slot << ":" << hash.Hex() << "\n";
     }
   }
   return Written(streams, code);

@@ -244,6 +244,10 @@ class Client {
   /// that `cairn key` prints; get it from somebody you trust. kIntegrity: the message says what is wrong.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                             Proven* proven);
+  /// The same for a cluster that was restored or recovered. `recoveries`: each SLOT:HASH that `cairn restore`
+  /// or `cairn recover` has printed; get them from somebody you trust, too.
+  static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries, Proven* proven);
 
   struct LeaseOptions {
     /// For so long the cluster waits for a program that no longer keeps its lease alive: 1 s to a year.

@@ -9,6 +9,7 @@
 #include "api/transaction_format.h"
 #include "chain/checkpoint.h"
 #include "chain/proof_check.h"
+#include "chain/recovery.h"
 #include "client/admin.h"
 #include "client/library/types.h"
 #include "client/link/acquaintance.h"
@@ -365,7 +366,21 @@ Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
 
 Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                                    Proven* proven) {
+  return CheckReceipt(receipt, cluster_key, {}, proven);
+}
+
+Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries, Proven* proven) {
   keys::InitSodium();
+  chain::Trusted trusted{cluster_key, {}};
+  for (const std::string& word : recoveries) {
+    const std::optional<chain::Recovery> recovery = chain::ParseRecovery(word);
+    if (!recovery) {
+      return ReplyOf(
+          cairn::Status::Usage("a recovery is written SLOT:HASH, as `cairn restore` prints it"));
+    }
+    trusted.recoveries.insert(*recovery);
+  }
   if (!chain::IsOrigin(cluster_key)) {
     return ReplyOf(cairn::Status::Usage(
         "this is not a cluster key: use the line that `cairn key` prints, cairn/…"));
@@ -373,9 +388,8 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
   const Result<std::string> bare = text::BareText(receipt);
   const Result<chain::Proof> proof = bare.ok() ? chain::ParseProof(bare.value())
                                                : cairn::Status::Integrity(bare.status().message());
-  const Result<chain::Proven> checked = proof.ok()
-                                            ? chain::CheckProof(proof.value(), {cluster_key, {}})
-                                            : Result<chain::Proven>(proof.status());
+  const Result<chain::Proven> checked = proof.ok() ? chain::CheckProof(proof.value(), trusted)
+                                                   : Result<chain::Proven>(proof.status());
   if (!checked.ok()) {
     return ReplyOf(checked.status());
   }

@@ -1,0 +1,156 @@
+#include "cli/admin/restore.h"
+
+#include <fmt/core.h>
+
+#include <memory>
+#include <optional>
+#include <ostream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/proofs/proof_file.h"
+#include "config/cluster.h"
+#include "offline/backup_chain.h"
+#include "offline/new_cluster.h"
+#include "offline/new_cluster_words.h"
+#include "system/clock.h"
+#include "text/text.h"
+#include "text/time_input.h"
+
+namespace cairn::cli {
+namespace {
+
+struct RestoreWords {
+  std::vector<std::string> files;
+  std::string config;
+  std::string out;
+  offline::RestorePoint point;
+  std::optional<std::string> time;
+  TrustWords trust;
+  bool json = false;
+};
+
+struct Restored {
+  offline::NewCluster made;
+  std::string name;
+  bool key_given = false;
+};
+
+Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
+  offline::RestorePoint point = words.point;
+  point.time = words.time ? text::ParseTime(*words.time) : std::nullopt;
+  if (words.time && !point.time) {
+    return Status::Usage(
+        "--at-time takes a date, a time and a zone, such as 2026-05-01T12:00:00Z or "
+        "'2026-05-01 14:00 +02:00', and not " +
+        text::Quote(*words.time));
+  }
+  return point;
+}
+
+Result<Restored> RestoreCluster(const RestoreWords& words, const Streams& streams) {
+  const Result<offline::RestorePoint> point = PointOf(words);
+  const Result<std::string> path =
+      point.ok() ? config::FindClusterFile(words.config) : point.status();
+  const Result<config::Cluster> cluster =
+      path.ok() ? config::LoadCluster(path.value()) : path.status();
+  const Result<chain::Trusted> given = cluster.ok() ? GivenTrust(words.trust) : cluster.status();
+  const Status free = given.ok() ? offline::CheckFree(words.out) : given.status();
+  Result<offline::BackupFiles> files = free.ok() ? offline::OpenBackupFiles(words.files) : free;
+  if (!files.ok()) {
+    return files.status();
+  }
+  chain::Trusted trusted = given.value();
+  if (trusted.cluster_key.empty()) {
+    trusted.cluster_key = cluster->cluster_key;
+  }
+  offline::BackupChain old(std::move(files).value(), trusted,
+                           config::ParametersOf(cluster.value()));
+  if (Status opened = old.Open(); !opened.ok()) {
+    return opened;
+  }
+  Micros said = system::MonotonicNow();
+  const auto progress = [&](Slot slot, std::uintmax_t bytes) {
+    if (const Micros now = system::MonotonicNow(); now - said > kSecond) {
+      said = now;
+      *streams.err << fmt::format("slot {}, {} MiB are read\n", slot, bytes >> 20) << std::flush;
+    }
+  };
+  Result<offline::NewCluster> made =
+      offline::Rebuild(&old, {words.out, point.value(), system::WallNow, progress});
+  if (!made.ok()) {
+    return made.status();
+  }
+  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty()};
+}
+
+std::string RestoredText(const Restored& restored) {
+  const offline::NewCluster& made = restored.made;
+  const Slot tip = made.decision->slot() - 1;
+  std::string text =
+      fmt::format("restored to slot {}, revision {}, of {}: cluster {}\n", tip, made.revision,
+                  text::TimeText(made.time), text::Quote(restored.name));
+  if (made.last_read > tip) {
+    text += fmt::format("slots {} to {} of the backup are left out\n", tip + 1, made.last_read);
+  }
+  if (!restored.key_given) {
+    text +=
+        "no cluster key was given, so make sure that this one is yours: " + made.cluster_key + "\n";
+  }
+  text +=
+      "\nStop all old nodes. Copy each directory whole to its node's machine, and start the node "
+      "on it:\n\n";
+  for (const offline::NewDirectory& directory : made.directories) {
+    text += fmt::format("  cairn server {} --data {}\n", directory.node,
+                        offline::ShellWord(directory.path));
+  }
+  return text + "\n" + offline::ConsequencesText(made);
+}
+
+int RunRestore(const RestoreWords& words, const Streams& streams) {
+  const Result<Restored> restored = RestoreCluster(words, streams);
+  if (!restored.ok()) {
+    return Refuse(streams, words.json, "restore", restored.status());
+  }
+  if (words.json) {
+    text::Json json{{"ok", true}, {"cluster", restored->name}, {"key_given", restored->key_given}};
+    json.update(offline::NewClusterJson(restored->made));
+    *streams.out << text::Dump(json) << "\n";
+  } else {
+    *streams.out << RestoredText(restored.value());
+  }
+  return Written(streams, Code::kOk);
+}
+
+}  // namespace
+
+void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
+  const auto words = std::make_shared<RestoreWords>();
+  CLI::App* verb =
+      app->add_subcommand("restore", "Make the data directories of all nodes from a backup");
+  verb->add_option("FILE", words->files,
+                   "a full backup, then its incremental ones in order; -: standard input")
+      ->required();
+  verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
+  verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
+      ->type_name("DIR")
+      ->required();
+  CLI::Option* slot = verb->add_option("--at", words->point.slot, "end with the block of this slot")
+                          ->type_name("SLOT")
+                          ->check(CLI::PositiveNumber);
+  CLI::Option* revision =
+      verb->add_option("--at-revision", words->point.revision, "end with this revision")
+          ->type_name("REVISION")
+          ->check(CLI::PositiveNumber)
+          ->excludes(slot);
+  verb->add_option("--at-time", words->time,
+                   "end with the last block up to this time, such as 2026-05-01T12:00:00Z")
+      ->type_name("TIME")
+      ->excludes(slot, revision);
+  AddTrust(verb, &words->trust);
+  verb->add_flag("--json", words->json, "print one JSON object");
+  verb->callback([=] { *exit_code = RunRestore(*words, streams); });
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,13 @@
+#pragma once
+// `cairn restore FILE… --out DIR`: makes the data directories of a whole cluster from a backup
+// (offline/new_cluster.h). It needs no running node, and changes nothing that exists.
+
+#include <CLI/CLI.hpp>
+
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+void AddRestore(CLI::App* app, int* exit_code, const Streams& streams);
+
+}  // namespace cairn::cli

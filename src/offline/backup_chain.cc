@@ -1,0 +1,82 @@
+#include "offline/backup_chain.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+#include <variant>
+
+#include "storage/history/history_store.h"
+#include "text/text.h"
+
+namespace cairn::offline {
+namespace {
+
+std::string ClusterText(const chain::GenesisParameters& cluster) {
+  return fmt::format("the cluster {} of {} with max_sessions = {}", text::Quote(cluster.name),
+                     text::NodesText(cluster.nodes), cluster.max_sessions);
+}
+
+}  // namespace
+
+BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
+                         const chain::GenesisParameters& cluster)
+    : bytes_(files.bytes),
+      genesis_(chain::MakeGenesis(cluster)),
+      reader_(std::move(files.sources), std::move(trusted)) {}
+
+Status BackupChain::Open() {
+  const Result<BlockPtr> first = NextBlock();
+  if (!first.ok() || first.value()->hash == genesis_->hash) {
+    return first.status();
+  }
+  const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first.value());
+  if (!theirs.ok()) {
+    return theirs.status();
+  }
+  return Status::Integrity(fmt::format(
+      "the backup is of another cluster: it holds {}, and the cluster file describes {}. Name the "
+      "file of that cluster with --config. Addresses and keys in it may be new.",
+      ClusterText(theirs.value()), ClusterText(chain::ReadGenesis(*genesis_).value())));
+}
+
+Result<BlockPtr> BackupChain::NextBlock() {
+  for (;;) {
+    Result<backup::Item> item = reader_.Next();
+    if (!item.ok()) {
+      return item.status();
+    }
+    if (const auto* head = std::get_if<backup::KeptHead>(&item.value())) {
+      heads_.push_back(*head);
+      continue;
+    }
+    const auto* block = std::get_if<BlockPtr>(&item.value());
+    return block == nullptr ? BlockPtr() : *block;
+  }
+}
+
+Result<std::vector<BlockPtr>> BackupChain::Next() {
+  std::vector<BlockPtr> blocks;
+  for (std::size_t bytes = 0; blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+    Result<BlockPtr> block = NextBlock();
+    if (!block.ok()) {
+      return block.status();
+    }
+    if (block.value() == nullptr) {
+      break;
+    }
+    bytes += blocks.emplace_back(std::move(block).value())->encoded.size();
+  }
+  return blocks;
+}
+
+Status BackupChain::CopyHeads(const std::string& directory, Slot tip) const {
+  Status status;
+  for (const backup::KeptHead& head : heads_) {
+    if (status.ok() && head.size <= tip + 1) {
+      status = storage::PutHead(directory, head.size, head.note);
+    }
+  }
+  return status;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,73 @@
+#include "offline/new_cluster_words.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "chain/recovery.h"
+#include "common/roster.h"
+
+namespace cairn::offline {
+
+std::string ShellWord(const std::string& word) {
+  std::string quoted = "'";
+  for (const char c : word) {
+    quoted += c == '\'' ? "'\\''" : std::string(1, c);
+  }
+  const char* plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-+:@%";
+  return word.find_first_not_of(plain) == std::string::npos ? word : quoted + "'";
+}
+
+std::string ConsequencesText(const NewCluster& made) {
+  const Slot tip = made.decision->slot() - 1;
+  std::string text = fmt::format(
+      "The new directories have cluster version 2, so all nodes need this program or a newer one.\n"
+      "They refuse every node that runs on an older directory.\n"
+      "\n"
+      "What clients must know:\n"
+      "- Writes after slot {0} (revision {1}) are lost. Leases have their full time again.\n"
+      "- Revisions go on from {2}, so none is given out twice. A read or a watch\n"
+      "  at a lost revision gets `compacted`, and its client must read the keys again.\n",
+      tip, made.revision, made.new_revision);
+  if (made.recoveries.empty()) {
+    return text;
+  }
+  text += fmt::format(
+      "- The cluster key stays, and receipts up to slot {} hold. The nodes sign with new keys, so\n"
+      "  whoever checks a new receipt, head or backup must add:\n\n ",
+      tip);
+  for (const auto& recovery : made.recoveries) {
+    text += " --accept-recovery " + chain::FormatRecovery(recovery);
+  }
+  return text +
+         "\n\n  `cairn head` with that option remembers it for its user, and keeps a remembered "
+         "head\n  of the lost history as evidence.\n";
+}
+
+text::Json NewClusterJson(const NewCluster& made) {
+  text::Json json;
+  json["tip"] = made.decision->slot() - 1;
+  json["revision"] = made.revision;
+  json["time"] = made.time;
+  json["slot"] = made.decision->slot();
+  json["hash"] = made.decision->hash.Hex();
+  json["new_revision"] = made.new_revision;
+  json["cluster_key"] = made.cluster_key.empty() ? text::Json() : text::Json(made.cluster_key);
+  json["accept_recovery"] = nullptr;
+  json["recoveries"] = text::Json::array();
+  for (const auto& recovery : made.recoveries) {
+    json["accept_recovery"] = chain::FormatRecovery(recovery);
+    json["recoveries"].push_back(chain::FormatRecovery(recovery));
+  }
+  json["nodes"] = text::Json::array();
+  for (const NewDirectory& directory : made.directories) {
+    text::Json node;
+    node["id"] = directory.node;
+    node["incarnation"] = FormatIncarnation(directory.incarnation);
+    node["directory"] = directory.path;
+    json["nodes"].push_back(std::move(node));
+  }
+  return json;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,109 @@
+#include "offline/survivor_chain.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "storage/files/files.h"
+#include "storage/history/history_store.h"
+
+namespace cairn::offline {
+namespace {
+
+/// Deletes the signed heads that cover blocks above `tip`: those are no part of the new chain.
+Status DropHeadsAbove(const std::string& directory, Slot tip) {
+  const std::string heads = directory + "/history/heads";
+  const Result<std::vector<std::string>> names = storage::ListFiles(heads, "");
+  Status status = names.status();
+  for (std::size_t i = 0; status.ok() && i < names->size(); ++i) {
+    if (std::strtoull(names->at(i).c_str(), nullptr, 10) > tip + 1) {
+      status = storage::DeleteDurably(heads + "/" + names->at(i));
+    }
+  }
+  return status;
+}
+
+}  // namespace
+
+Status SurvivorChain::CheckFormed() const {
+  if (chosen_.head().tip > 0) {
+    return Status::Ok();
+  }
+  const bool member = std::ranges::any_of(survivors_.all, [](const Survivor& each) {
+    return each.directory->identity().formed || each.remembered > 1;
+  });
+  return Status::Usage(
+      "the chain in " + chosen_.ledger->path() +
+      " has no block but the first one, which the cluster file makes" +
+      (member ? ", though its cluster has formed. Keep all directories as they are, and name one "
+                "that has blocks, or a backup."
+              : ". If the cluster has ever served, name a directory that it had then, or a backup. "
+                "If it has not formed yet, there is nothing to recover: start all of its nodes."));
+}
+
+std::uintmax_t SurvivorChain::bytes() const {
+  return storage::BytesOfFiles(chosen_.ledger->path());
+}
+
+Slot SurvivorChain::DoubtedUpTo(Slot tip) const {
+  // The chosen chain holds all that any survivor knows as decided.
+  const Slot decided = std::ranges::max_element(survivors_.all, {}, &Survivor::decided)->decided;
+  return tip - std::min(tip, decided);
+}
+
+Result<std::vector<BlockPtr>> SurvivorChain::Next() {
+  if (Status formed = CheckFormed(); !formed.ok()) {
+    return formed;
+  }
+  std::vector<BlockPtr> blocks;
+  for (std::size_t bytes = 0;
+       last_->slot() < chosen_.head().tip && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+    Result<BlockPtr> block = Above();
+    if (!block.ok()) {
+      return block.status();
+    }
+    last_ = blocks.emplace_back(std::move(block).value());
+    bytes += last_->encoded.size();
+  }
+  return blocks;
+}
+
+/// The block that stands on the last one. Where the chosen survivor is in doubt, those that are certain
+/// of the slot come first.
+Result<BlockPtr> SurvivorChain::Above() const {
+  const Slot slot = last_->slot() + 1;
+  std::vector<const Survivor*> sources = {&chosen_};
+  if (chosen_.ledger->InDoubt(slot)) {
+    for (const Survivor& other : survivors_.all) {
+      const bool certain = slot <= other.decided && !other.ledger->InDoubt(slot);
+      sources.insert(certain ? sources.begin() : sources.end(), &other);
+    }
+  }
+  for (const Survivor* source : sources) {
+    Result<BlockPtr> block = source->ledger->Read(slot);
+    if (!block.ok() ||
+        (block.value() != nullptr && chain::VerifyLink(*last_, *block.value()).ok())) {
+      return block;
+    }
+  }
+  return Status::Integrity(fmt::format(
+      "the block of slot {} in {} is lost or damaged. Name the directory of another node beside "
+      "it, from which lost blocks can be taken.{}",
+      slot, chosen_.ledger->path(),
+      slot == 1 ? std::string()
+                : fmt::format(" If there is none, --up-to {} gives up all writes from that "
+                              "block to slot {}.",
+                              slot - 1, chosen_.head().tip)));
+}
+
+Status SurvivorChain::CopyHeads(const std::string& directory, Slot tip) const {
+  Status status;
+  for (const Survivor& survivor : survivors_.all) {
+    status = status.ok() ? storage::CopyHeads(survivor.path(), directory) : status;
+  }
+  return status.ok() ? DropHeadsAbove(directory, tip) : status;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,33 @@
+#pragma once
+// The chain of the chosen survivor up to its tip. A block that it has lost is taken from another survivor.
+
+#include "offline/old_chain.h"
+#include "offline/survivors.h"
+
+namespace cairn::offline {
+
+class SurvivorChain final : public OldChain {
+ public:
+  /// `survivors` must outlive it.
+  SurvivorChain(const Survivors& survivors, std::size_t chosen)
+      : survivors_(survivors), chosen_(survivors.all[chosen]), last_(survivors.genesis) {}
+
+  /// Usage if the chain has no block but genesis.
+  [[nodiscard]] Status CheckFormed() const;
+
+  [[nodiscard]] const BlockPtr& genesis() const override { return survivors_.genesis; }
+  [[nodiscard]] std::uintmax_t bytes() const override;
+  [[nodiscard]] Slot DoubtedUpTo(Slot tip) const override;
+  /// Integrity, naming the slot, if a block is missing or damaged. The errors of CheckFormed.
+  [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
+  [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;
+
+ private:
+  [[nodiscard]] Result<BlockPtr> Above() const;
+
+  const Survivors& survivors_;
+  const Survivor& chosen_;
+  BlockPtr last_;
+};
+
+}  // namespace cairn::offline

@@ -1,0 +1,103 @@
+#include "offline/backup_chain.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+
+#include "offline/new_cluster.h"
+#include "offline/verify.h"
+#include "storage/files/files.h"
+#include "tests/backup/backup_stage.h"
+#include "tests/common/contains.h"
+#include "tests/storage/temp_directory.h"
+
+namespace cairn::offline {
+namespace {
+
+class BackupChainTest : public ::testing::Test {
+ protected:
+  static constexpr Micros kRestoredAt = 9'000'000;
+
+  Result<NewCluster> Restore(const std::vector<std::string>& files, const RestorePoint& point = {},
+                             Micros wall = kRestoredAt, const std::string& name = "stage") {
+    BackupFiles sources;
+    for (const std::string& file : files) {
+      sources.sources.push_back(backup::SourceOf("file", file));
+    }
+    BackupChain old(std::move(sources), stage_.trusted(), {name, {1, 2, 3}, 100});
+    const Status opened = old.Open();
+    return opened.ok()
+               ? Rebuild(&old, {out_, point, [wall] { return wall; }, [](Slot, std::uintmax_t) {}})
+               : opened;
+  }
+  void ExpectRefused(const Result<NewCluster>& made, Code code, const std::string& words) const {
+    EXPECT_EQ(made.status().code(), code) << made.status().message();
+    EXPECT_TRUE(Contains(made.status(), words)) << made.status().message();
+    EXPECT_FALSE(std::filesystem::exists(out_) || std::filesystem::exists(out_ + ".partial"));
+  }
+
+  // Block 15 has the revisions 13 and 14; the second value stays in the ledger alone.
+  const backup::BackupStage stage_{
+      "formed",
+      "value",
+      {{8, 1, 1, 0, Op::kPut, "a", "1"}, {8, 2, 1, 0, Op::kPut, "b", std::string(300'000, 'b')}}};
+  storage::TempDirectory dir_;
+  std::string out_ = dir_.Sub("restored");
+};
+
+TEST_F(BackupChainTest, ASeriesBecomesDirectoriesThatVerify) {
+  const auto made = Restore({stage_.File(0, 9), stage_.File(10, 19)});
+  ASSERT_TRUE(made.ok()) << made.status().message();
+  EXPECT_EQ(made->decision->header.parent, stage_.At(19).hash);
+  EXPECT_EQ(made->cluster_key, stage_.trusted().cluster_key);
+  EXPECT_EQ(made->revision, 18U);
+  EXPECT_EQ(made->new_revision, kRestoredAt);
+  ASSERT_EQ(made->recoveries.size(), 1U);
+  EXPECT_EQ(made->recoveries[0], std::pair(Slot{20}, made->decision->hash));
+  for (const NewDirectory& directory : made->directories) {
+    const VerifyReport report = Verify(directory.path);
+    EXPECT_TRUE(report.ok) << report.problem.message();
+    EXPECT_EQ(report.decided, 20U);
+  }
+}
+
+TEST_F(BackupChainTest, ASlotARevisionAndATimeNameTheSamePoint) {
+  for (const RestorePoint& point :
+       {RestorePoint{.slot = 9}, RestorePoint{.revision = 8}, RestorePoint{.time = 1009}}) {
+    const auto made = Restore({stage_.File()}, point);
+    ASSERT_TRUE(made.ok()) << made.status().message();
+    EXPECT_EQ(made->decision->header.parent, stage_.At(9).hash);
+    EXPECT_EQ(made->revision, 8U);
+    const VerifyReport report = Verify(out_ + "/node3");
+    EXPECT_TRUE(report.ok) << report.problem.message();
+    EXPECT_EQ(report.tip_hash, made->decision->hash);
+    EXPECT_EQ(storage::ListNames(out_ + "/node3/history/heads")->size(), 1U);  // not that of 13
+    std::filesystem::remove_all(out_);
+  }
+}
+
+TEST_F(BackupChainTest, APointThatTheBackupDoesNotHaveIsRefused) {
+  const std::string file = stage_.File();
+  ExpectRefused(Restore({file}, {.slot = 20}), Code::kUsage, "ends at slot 19 and revision 18");
+  ExpectRefused(Restore({file}, {.revision = 19}), Code::kUsage, "ends at slot 19");
+  ExpectRefused(Restore({file}, {.revision = 13}), Code::kUsage,
+                "--at 14 for revision 12, or --at 15 for revision 14");
+  ExpectRefused(Restore({file}, {.slot = 1}), Code::kUsage, "Name a later point");
+  ExpectRefused(Restore({file}, {.time = 5}), Code::kUsage, "Name a later point");
+}
+
+TEST_F(BackupChainTest, WhatLiesBehindThePointMustBeWholeAndBeforeTheClock) {
+  const std::string file = stage_.File();
+  ExpectRefused(Restore({file.substr(0, file.size() - 1)}, {.slot = 9}), Code::kIntegrity, "file");
+  ExpectRefused(Restore({file}, {.slot = 9}, 1015), Code::kUsage, "behind the block of slot 19");
+}
+
+TEST_F(BackupChainTest, AnotherClusterOrOrderIsRefused) {
+  ExpectRefused(Restore({stage_.File()}, {}, kRestoredAt, "other"), Code::kIntegrity,
+                "is of another cluster");
+  ExpectRefused(Restore({backup::BackupStage("again").File()}), Code::kIntegrity, "file");
+  ExpectRefused(Restore({stage_.File(10, 19), stage_.File(0, 9)}), Code::kIntegrity, "file");
+}
+
+}  // namespace
+}  // namespace cairn::offline

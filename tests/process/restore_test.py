@@ -1,0 +1,232 @@
+"""`cairn restore`: a cluster comes back from a backup. No revision repeats, no watch misses a
+change in silence, old nodes stay out, and clients learn what was lost."""
+
+import json
+import shutil
+import subprocess
+
+import small_disk
+from case import ProcessTest
+from cluster import clean_environment, run_cairn, wait_until
+
+
+class RestoreCase(ProcessTest):
+    """Three nodes, and a backup that has the key `kept`."""
+
+    def setUp(self):
+        self.cluster = self.make_cluster(3).form()
+        self.kept = self.cluster.put("kept", "1")
+        self.backup = self.cluster.directory / "full"
+        self.ok("backup", self.backup)
+        self.out = self.cluster.directory / "restored"
+
+    def ok(self, *words, **options):
+        done = self.cluster.cairn(*words, **options)
+        self.assertEqual(done.code, 0, done)
+        return done
+
+    def restore(self, *words, ids=(1, 2, 3)):
+        """Kills all nodes, and gives these the restored directories."""
+        self.cluster.kill()
+        made = self.ok("restore", *(words or [self.backup]), "--out", self.out, "--json").json
+        for node_id in ids:
+            shutil.rmtree(self.cluster[node_id].data)
+            shutil.move(self.out / f"node{node_id}", self.cluster[node_id].data)
+        shutil.rmtree(self.out)
+        self.cluster.start(*ids)
+        self.cluster.leader()
+        return made
+
+    def watch(self, key):
+        """A running watch from the beginning: its process, and a function for its changes."""
+        path = self.cluster.directory / f"{key}.watched"
+        with path.open("wb") as file:
+            words = ("watch", key, "--from", "1", "--json", "--timeout", "60")
+            process = self.cluster.start_client(*words, stdout=file)
+        return process, lambda: [json.loads(line) for line in path.read_text().split("\n")[:-1]]
+
+
+class Restore(RestoreCase):
+    def test_a_fencing_token_never_falls_and_a_running_watch_is_told(self):
+        cluster = self.cluster
+        watcher, changes = self.watch("w")
+        for number in range(20):
+            token = cluster.put("w", str(number))["revision"]
+        wait_until("the watcher has seen all", lambda: len(changes()) == 20)
+
+        for _ in range(2):  # The same backup twice: the first restored history is lost too.
+            made = self.restore()
+            self.assertEqual(made["revision"], self.kept["revision"])
+            self.assertEqual((cluster.get("kept"), cluster.get("w")), (b"1", None))
+            lost, token = token, cluster.put("w", "new")["revision"]
+            self.assertEqual(token, made["new_revision"] + 1)
+            self.assertTrue(lost < token < 2**53, (lost, token))
+            read = cluster.cairn("get", "w", "--at", str(lost), "--json")
+            self.assertEqual(read.json["error"], "compacted", read)
+            self.assertIn("the cluster was restored", read.json["message"])
+            self.assertEqual(watcher.wait(60), read.code)
+        self.assertNotIn("new", [change.get("value") for change in changes()])
+
+        self.assertIn("1", self.ok("get", "kept", "--at", str(made["revision"])).text)
+        cluster.put("kept", "2")
+        _, kept = self.watch("kept")
+        wait_until("a new watch crosses the gap", lambda: len(kept()) == 2)
+        self.assertEqual([each["revision"] for each in kept()], [made["revision"], token + 1])
+        self.assertIn(str(token + 1), self.ok("history", "kept").text)
+        self.assertIn(f"skip to revision {token - 1}", self.ok("chain").text)
+        self.ok("compact", str(token))
+        self.ok("verify", "--cluster")
+        cluster.settle()
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_a_client_whose_session_is_ahead_of_the_restored_chain_goes_on(self):
+        cluster = self.cluster
+        for number in range(20):
+            cluster.put("lost", str(number))
+        words = ("batch", "--timeout", "60")
+        client = cluster.start_client(*words, stdin=subprocess.PIPE)
+        client.stdin.write(b"put before 1\n")
+        client.stdin.flush()
+        wait_until("its first write", lambda: cluster.get("before") == b"1")
+        self.restore()
+        client.communicate(b"put after 1\n", timeout=60)
+        self.assertEqual(cluster.get("after"), b"1")
+
+    def test_receipts_and_a_remembered_head_tell_what_was_lost(self):
+        cluster = self.cluster
+        key = ("--cluster-key", self.ok("key").text.strip())
+        state = cluster.directory / "state"
+        user = clean_environment(CAIRN_CONFIG=cluster.config, XDG_STATE_HOME=state)
+        receipts = {name: cluster.directory / f"{name}.receipt" for name in ("kept", "lost", "new")}
+        for number in range(5):
+            cluster.put("lost", str(number))
+        for name in ("kept", "lost"):
+            self.ok("receipt", "--of", name, "-o", receipts[name])
+        self.assertEqual(run_cairn("head", environment=user).code, 0)
+
+        made = self.restore(self.backup, *key)
+        restored = f"the cluster was restored to slot {made['tip']}"
+        accept = ("--accept-recovery", made["accept_recovery"])
+        cluster.put("new", "1")
+        later = cluster.directory / "later"
+        for words in (("head",), ("receipt", "--of", "new"), ("backup", later)):
+            refused = run_cairn(*words, environment=user)
+            self.assertEqual(refused.code, 6, refused)
+            self.assertIn(restored, refused.err)
+            self.assertIn(" ".join(accept), refused.err)
+        taken = run_cairn("head", *accept, environment=user)
+        self.assertEqual(taken.code, 0, taken)
+        self.assertIn(restored, taken.err)
+        (evidence,) = state.rglob("lost-*")
+        self.ok("prove", "verify", evidence, *key)
+
+        for words in (("receipt", "--of", "new", "-o", receipts["new"]), ("backup", later)):
+            done = run_cairn(*words, environment=user)  # The user is not asked again.
+            self.assertEqual(done.code, 0, done)
+        for name, verdict in (("kept", "was kept"), ("lost", "is lost")):
+            done = run_cairn("prove", "verify", receipts[name], *key, environment=user)
+            self.assertEqual(done.code, 0, done)
+            self.assertIn(f"{restored} since: this block {verdict}", done.text)
+        self.ok("put", "new", "1", "--receipt", receipts["new"], *accept)
+        self.ok("receipt", "refresh", receipts["kept"], *accept)
+        self.ok("prove", "verify", receipts["kept"], receipts["new"], *key, *accept)
+        self.ok("backup", "verify", later, *key, *accept)
+
+        again = self.restore(later, *key, *accept)
+        self.assertEqual(again["recoveries"], [made["accept_recovery"], again["accept_recovery"]])
+        self.assertEqual(cluster.get("new"), b"1")
+        done = run_cairn("head", "--accept-recovery", again["accept_recovery"], environment=user)
+        self.assertEqual(done.code, 0, done)
+
+
+class RestoreEras(RestoreCase):
+    def test_an_old_node_stays_out_and_an_empty_one_joins(self):
+        cluster = self.cluster
+        for number in range(10):
+            cluster.put("lost", str(number))
+        cluster.settle()
+        made = self.restore(ids=(1, 2))
+        cluster.start(3)
+        for node_id in (1, 2):
+            cluster[node_id].says("node 3 at .* is of the first era.*they refuse each other")
+        cluster[3].says(f"is of era {made['hash']}, and this node of the first era")
+        cluster.put("new", "1")
+        self.assertIsNone(cluster.get("lost"))
+        wait_until("status warns", lambda: "DIFFERENT ERAS" in str(cluster.status()))
+
+        cluster.kill(3)
+        shutil.rmtree(cluster[3].data)
+        cluster.start(3)
+        wait_until("a block readmits node 3", lambda: "readmit: node 3" in self.ok("chain").text)
+        cluster.settle()
+        # With neither ledger nor guard, a node that has the blocks again is of the same era.
+        cluster.kill(3)
+        shutil.rmtree(cluster[3].data / "ledger")
+        cluster.start(3)
+        self.assertEqual([node["era"] for node in cluster.settle()], [made["hash"]] * 3)
+        cluster.stop()
+        cluster.verify_all()
+
+
+class RestoreInput(RestoreCase):
+    def assert_nothing_is_made(self, done, code, words):
+        self.assertEqual(done.code, code, done)
+        self.assertIn(words, done.err)
+        self.assertEqual(list(self.out.parent.glob("restored*")), [])
+
+    def test_a_series_is_restored_to_a_point_and_a_bad_one_not_at_all(self):
+        cluster = self.cluster
+        good = cluster.put("k", "good")
+        cluster.put("k", "bad")
+        later = cluster.directory / "later"
+        self.ok("backup", later, "--after", self.backup)
+        whole = later.read_bytes()
+        broken = cluster.directory / "broken"
+        for content in (whole[:-1], whole[:300] + bytes([whole[300] ^ 1]) + whole[301:]):
+            broken.write_bytes(content)
+            done = cluster.cairn("restore", self.backup, broken, "--out", self.out)
+            self.assert_nothing_is_made(done, 6, str(broken))
+        done = cluster.cairn("restore", later, self.backup, "--out", self.out)
+        self.assert_nothing_is_made(done, 6, str(later))
+        done = cluster.cairn("restore", self.backup, "--out", cluster[1].data)
+        self.assert_nothing_is_made(done, 2, "is there already")
+
+        text = self.ok("restore", "-", "--out", self.out, stdin=self.backup.read_bytes()).text
+        self.assertRegex(text, rf"^restored to slot \d+, revision {self.kept['revision']}, ")
+        self.assertRegex(text, r"\n  --accept-recovery \d+:[0-9a-f]{64}\n")
+        shutil.rmtree(self.out)
+        self.restore(self.backup, later, "--at-revision", str(good["revision"]))
+        self.assertEqual(cluster.get("k"), b"good")
+
+    def test_a_kill_leaves_nothing_that_opens_and_the_next_try_succeeds(self):
+        cluster = self.cluster
+        words = ("restore", "-", "--out", self.out)
+        waiting = cluster.start_client(*words, stdin=subprocess.PIPE)
+        waiting.stdin.write(self.backup.read_bytes())
+        waiting.stdin.flush()  # It waits for the end of its input.
+        partial = cluster.directory / "restored.partial"
+        wait_until("it makes the directories", (partial / "node1" / "state").exists)
+        second = cluster.cairn("restore", self.backup, "--out", self.out)
+        self.assertEqual((second.code, "another command" in second.err), (2, True), second)
+        waiting.kill()
+        waiting.communicate()
+        self.assertFalse(self.out.exists())
+        for words in (("verify",), ("server", "1", "--data")):
+            done = cluster.cairn(*words, partial / "node1")
+            self.assertEqual((done.code, "is not whole" in done.err), (2, True), done)
+        self.ok("restore", self.backup, "--out", self.out)
+        self.assertFalse(partial.exists())
+
+    def test_a_disk_without_room_gets_nothing(self):
+        try:
+            disk = small_disk.SmallDisk(self.cluster.directory / "disk", 56)
+        except small_disk.Forbidden as why:
+            self.skipTest(str(why))
+        self.addCleanup(disk.unmount)
+        for number in range(4):
+            self.ok("put", f"large{number}", "-", stdin=b"x" * 1_000_000)
+        backup = self.ok("backup", "-").out
+        self.out = disk.path / "restored"
+        done = self.cluster.cairn("restore", "-", "--out", self.out, stdin=backup)
+        self.assert_nothing_is_made(done, 1, "Name another place with --out")
