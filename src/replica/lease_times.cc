@@ -10,7 +10,7 @@ namespace cairn::replica {
 namespace {
 
 /// A follower whose clock has lost this much against the leader's was paused: it asks again.
-constexpr Micros kMostLostTime = kSecond / 4;
+constexpr Micros kMostLostTime = kSecond / 2;
 /// With the answers of a quorum, a new leader waits for the others for so many heartbeats or round trips.
 constexpr Micros kBeatsForLateAges = 3;
 
@@ -38,9 +38,16 @@ void LeaseTimes::CheckAdmission() {
 // --- the lease time
 
 void LeaseTimes::Advance() {
-  const Micros step = core_.now - std::exchange(advanced_at_, core_.now);
+  Micros step = core_.now - std::exchange(advanced_at_, core_.now);
   if (step == 0) {
     return;
+  }
+  if (IsShared() && step > core_.options.timing.silence) {
+    // This node was paused. A leader has served nobody meanwhile, and a follower asks again.
+    step = core_.options.timing.silence;
+    if (source_ && source_->done) {
+      source_.reset();
+    }
   }
   if (runs_) {
     time_ += step;

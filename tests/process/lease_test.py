@@ -36,6 +36,41 @@ class Leases(ProcessTest):
         self.assertEqual(self.cluster.cairn("lease", "keep-alive", lease).code, 3)
         self.assertEqual(self.cluster.cairn("lease", "list").text, "")
 
+    def left(self, lease):
+        return self.cluster.cairn("lease", "ttl", lease, "--json").json["left"]
+
+    def test_the_time_of_a_lease_goes_on_when_leaders_are_killed_or_hand_over(self):
+        asked = time.monotonic()
+        lease = self.cluster.cairn("lease", "grant", "600", "--json").json["id"]
+        wait_until("some of its time is gone", lambda: self.left(lease) <= 597)
+
+        def goes_on():
+            left = self.left(lease)
+            self.assertLess(left, 599, "it has its full time again")
+            self.assertGreaterEqual(left + 1, 600 - (time.monotonic() - asked))
+
+        for _ in range(2):
+            self.assertEqual(self.cluster.cairn("member", "lead", str(self.cluster.follower())).code, 0)
+            goes_on()
+        self.cluster.kill(self.cluster.leader())
+        goes_on()
+
+    def test_a_short_lease_ends_while_each_leader_in_turn_is_killed_and_restarted(self):
+        asked = time.monotonic()
+        self.assertEqual(self.cluster.cairn("put", "k", "v", "--ttl", "3").code, 0)
+        for _ in range(30):
+            leader = self.cluster.leader()
+            self.cluster.kill(leader)
+            self.cluster.leader(other_than=leader)
+            self.cluster.start(leader)
+            self.cluster.settle()
+            time.sleep(0.7)  # A term in office: shorter than the lease.
+            if self.cluster.cairn("get", "k").code == 3:
+                break
+        else:
+            self.fail("the key has outlived 30 leaders")
+        self.assertGreaterEqual(time.monotonic() - asked, 3)
+
     def lock(self, script, ttl="6"):
         return self.cluster.start_client("lock", "L", "--ttl", ttl, "--", "sh", "-c", script)
 
