@@ -77,6 +77,8 @@ class StoreModel {
     return answer;
   }
 
+  void Skip(Revision to) { revision_ = std::max(to, revision_ + 1); }
+
   [[nodiscard]] const std::map<std::string, api::Entry>& entries() const { return entries_; }
   [[nodiscard]] Revision revision() const { return revision_; }
   /// All that ever changed, in order, as a watch tells it.

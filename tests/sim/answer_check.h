@@ -3,9 +3,11 @@
 // the block that decided it, a read the slot at which it read. So the chain is the witness: each
 // answer must be the one of a sequential replay (the model of the store, tests/kv/store_model.h), and
 // what was answered before another operation began must stand before it in the chain. This takes
-// linear time and covers transactions, which history.h does not.
+// linear time and covers transactions, which history.h does not. An operation that was open during a
+// restore must agree with the chain before it or with the one after it.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -13,15 +15,21 @@
 
 #include "api/answer.h"
 #include "common/block.h"
-#include "kv/state_machine.h"
 #include "ops/query.h"
+#include "sim/era.h"
+#include "sim/replay.h"
 
 namespace cairn::sim {
 
 class AnswerCheck {
  public:
-  /// Of a request.
-  using Name = std::pair<ClientId, Sequence>;
+  using Name = Replay::Name;
+  /// How far a watch of the keys from "u" on has come.
+  struct Watched {
+    Revision since = 1;      ///< Where it began.
+    Revision revision = 1;   ///< It has had all changes up to this one,
+    std::size_t events = 0;  ///< and so many in all.
+  };
 
   /// A put, delete or transaction was answered, with a decided outcome.
   void AddWrite(ClientId client, Sequence sequence, const api::Answer& answer, Micros called,
@@ -36,31 +44,29 @@ class AnswerCheck {
   /// A watch has told what these events have replaced, unless `previous` is empty.
   void AddPrevious(std::vector<api::Entry> events, std::vector<api::Entry> previous);
   /// A client abandoned a write, and then began another one, which was acknowledged. The first one is applied
-  /// before the second, or never.
-  void AddOrder(Name abandoned, Name later) { orders_.emplace_back(abandoned, later); }
+  /// before the second, or never. Requires: all of that happened in one era.
+  void AddOrder(Name abandoned, Name later, std::size_t era = 0) {
+    orders_.push_back({abandoned, later, era});
+  }
   /// The versions of a key were read, at least one. Those up to `compacted` may be missing.
   void AddVersions(std::vector<api::Entry> versions, Revision compacted);
-  /// A watch from the first revision on has had `before` events, then these, and stands at `watch` now.
-  void AddEvents(const api::RangeCall& watch, std::size_t before, std::vector<api::Entry> events);
+  /// The watch has had these events next, and stands at `revision` now. Updates `watch`.
+  void AddEvents(Watched* watch, Revision revision, std::vector<api::Entry> events);
+  /// The watch, perhaps `within` the next revision, has ended with kCompacted and `first`. Only a restore
+  /// may do that. Sets `watch` to where it begins again.
+  void AddCutOff(Watched* watch, bool within, Revision first);
   /// A keep-alive was confirmed at slot `first`, and `last` was decided before its time was over: the
   /// blocks between them must not expire the lease.
-  void AddKeepAlive(api::LeaseId lease, Slot first, Slot last) {
-    kept_.push_back({lease, first, last});
+  void AddKeepAlive(api::LeaseId lease, Slot first, Slot last, std::size_t era = 0) {
+    kept_.push_back({lease, first, last, era});
   }
 
-  /// Returns nothing if all answers agree with the chain: the blocks from slot 1 on, which `fold`, a
-  /// new state machine, applies. Else a sentence about one that does not.
-  [[nodiscard]] std::optional<std::string> FirstViolation(const std::vector<BlockPtr>& chain,
-                                                          kv::StateMachine* fold) const;
+  /// Returns nothing if all answers agree with the chains of the eras, each of which has its replay.
+  /// Else a sentence about one that does not.
+  [[nodiscard]] std::optional<std::string> FirstViolation(const std::vector<Era>& eras,
+                                                          const std::deque<Replay>& replays) const;
 
  private:
-  /// A place between the requests of the chain; a read stands behind those of its block.
-  struct Place {
-    Slot slot = 0;
-    std::size_t index = 0;
-
-    friend auto operator<=>(const Place&, const Place&) = default;
-  };
   struct Told {
     ClientId client = 0;  // 0: a read
     Sequence sequence = 0;
@@ -72,19 +78,34 @@ class AnswerCheck {
   /// Something that a client was told of the store's changes.
   struct Claim {
     std::string what;
-    std::function<bool(const std::vector<api::Entry>& changes)> holds;
+    std::function<bool(const Replay&)> holds;
   };
   struct Kept {
     api::LeaseId lease = 0;
     Slot first = 0;
     Slot last = 0;
+    std::size_t era = 0;
   };
-  class Replay;
+  struct Order {
+    Name abandoned;
+    Name later;
+    std::size_t era = 0;
+  };
+  using Changes = std::vector<api::Entry>;
+
+  /// The claim is about the store at these revisions.
+  void AddClaim(std::string what, std::pair<Revision, Revision> revisions,
+                std::function<bool(const Changes&)> holds);
+  [[nodiscard]] static std::optional<std::string> Objection(const Told& told, const Replay& replay);
+  /// Requires: there is no objection to any answer.
+  [[nodiscard]] std::optional<std::string> OutOfOrder(const Era& era, const Replay& replay) const;
+  [[nodiscard]] std::optional<std::string> BrokenPromise(std::size_t era,
+                                                         const Replay& replay) const;
 
   std::vector<Told> told_;
   std::vector<Claim> claims_;
   std::vector<Kept> kept_;
-  std::vector<std::pair<Name, Name>> orders_;
+  std::vector<Order> orders_;
 };
 
 }  // namespace cairn::sim

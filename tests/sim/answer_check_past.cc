@@ -87,14 +87,21 @@ Entries VersionsOf(const api::Entry& newest, Revision oldest, const Entries& cha
 
 }  // namespace
 
+void AnswerCheck::AddClaim(std::string what, std::pair<Revision, Revision> revisions,
+                           std::function<bool(const Changes&)> holds) {
+  claims_.push_back({std::move(what), [revisions, agrees = std::move(holds)](const Replay& replay) {
+                       return replay.Had(revisions.first) && replay.Had(revisions.second) &&
+                              agrees(replay.model().changes());
+                     }});
+}
+
 void AnswerCheck::AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
                            Entries entries) {
-  claims_.push_back({"a range at revision " + std::to_string(range.revision),
-                     [range, descending, count, told = std::move(entries)](const Entries& changes) {
-                       const Entries due = RangeOf(range, descending, changes);
-                       return count == due.size() &&
-                              AreSame(told, range.count_only ? Entries() : due);
-                     }});
+  AddClaim("a range at revision " + std::to_string(range.revision), {1, range.revision},
+           [range, descending, count, told = std::move(entries)](const Entries& changes) {
+             const Entries due = RangeOf(range, descending, changes);
+             return count == due.size() && AreSame(told, range.count_only ? Entries() : due);
+           });
 }
 
 void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, Entries entries) {
@@ -116,11 +123,12 @@ void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, En
            (!(shape.counts || shape.finds_next) || found.more == next.has_value()) &&
            (!shape.finds_next || found.next == next);
   };
-  claims_.push_back({"a scan at revision " + std::to_string(found.revision), holds});
+  AddClaim("a scan at revision " + std::to_string(found.revision), {1, found.revision}, holds);
 }
 
 void AnswerCheck::AddPrevious(Entries events, Entries previous) {
   for (std::size_t i = 0; i < previous.size(); ++i) {
+    const Revision revision = events.at(i).revision;
     const auto holds = [event = std::move(events.at(i)),
                         told = std::move(previous[i])](const Entries& changes) {
       const Entries before = RangeOf(
@@ -129,32 +137,48 @@ void AnswerCheck::AddPrevious(Entries events, Entries previous) {
       // A transaction may have deleted the key before it created it.
       return told.key.empty() ? before.empty() || event.version == 1 : AreSame({told}, before);
     };
-    claims_.push_back({"the previous value of an event", holds});
+    AddClaim("the previous value of an event", {1, revision}, holds);
   }
 }
 
 void AnswerCheck::AddVersions(Entries versions, Revision compacted) {
   std::string what = "the history of key " + versions.at(0).key;
-  claims_.push_back(
-      {std::move(what), [compacted, told = std::move(versions)](const Entries& changes) {
-         const Revision oldest = std::min(told.back().revision, compacted + 1);
-         return AreSame(told, VersionsOf(told.front(), oldest, changes));
-       }});
+  const Revision newest = versions.front().revision;
+  AddClaim(std::move(what), {1, newest},
+           [compacted, told = std::move(versions)](const Entries& changes) {
+             const Revision oldest = std::min(told.back().revision, compacted + 1);
+             return AreSame(told, VersionsOf(told.front(), oldest, changes));
+           });
 }
 
-void AnswerCheck::AddEvents(const api::RangeCall& watch, std::size_t before, Entries events) {
-  claims_.push_back({"a watch up to revision " + std::to_string(watch.revision),
-                     [watch, before, told = std::move(events)](const Entries& changes) {
-                       Entries due;
-                       std::size_t seen = 0;
-                       for (const api::Entry& change : changes) {
-                         if (kv::IsIn(watch, change.key) && seen++ >= before &&
-                             (change.revision <= watch.revision || due.size() < told.size())) {
-                           due.push_back(change);
-                         }
-                       }
-                       return AreSame(told, due);
+void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
+  const Watched before = *watch;
+  *watch = {before.since, revision, before.events + events.size()};
+  AddClaim("a watch from revision " + std::to_string(before.revision) + " to " +
+               std::to_string(revision),
+           {before.revision, revision},
+           [before, revision, told = std::move(events)](const Entries& changes) {
+             Entries due;
+             std::size_t seen = 0;
+             for (const api::Entry& change : changes) {
+               if (change.revision > revision && due.size() >= told.size()) {
+                 break;
+               }
+               if (change.revision > before.since && change.key >= "u" && seen++ >= before.events) {
+                 due.push_back(change);
+               }
+             }
+             return AreSame(told, due);
+           });
+}
+
+void AnswerCheck::AddCutOff(Watched* watch, bool within, Revision first) {
+  claims_.push_back({"the end of a watch at revision " + std::to_string(watch->revision) +
+                         " with `compacted` and " + std::to_string(first),
+                     [revision = watch->revision, within, first](const Replay& replay) {
+                       return replay.CutsOff(revision, within, first - 1);
                      }});
+  *watch = {first - 1, first - 1, 0};
 }
 
 }  // namespace cairn::sim

@@ -4,6 +4,7 @@
 
 #include "api/lease.h"
 #include "chain/block_format.h"
+#include "chain/closing.h"
 
 namespace cairn::sim {
 namespace {
@@ -19,9 +20,12 @@ class AnswerCheckTest : public ::testing::Test {
     chain_.push_back(chain::Seal(chain_.size() + 1, parent, 1, {request}));
   }
   bool Agrees() {
-    kv::MemoryTable table;
-    kv::StateMachine fold(&table, 10);
-    return !answers_.FirstViolation(chain_, &fold).has_value();
+    std::deque<Replay> replays;
+    replays.emplace_back([](kv::Table* table) { return kv::StateMachine(table, 10); });
+    for (const BlockPtr& block : chain_) {
+      EXPECT_EQ(replays.back().Take(*block), std::nullopt);
+    }
+    return !answers_.FirstViolation({Era{}}, replays).has_value();
   }
   static api::Answer At(Slot slot, const std::string& value = "") {
     return {.code = Code::kOk, .message = {}, .slot = slot, .value = value, .revision = slot + 1};
@@ -88,6 +92,56 @@ TEST_F(AnswerCheckTest, ObjectsToAnotherOutcome) {
   answer.revision = 9;
   answers_.AddWrite(1, 1, answer, 0, 10);
   EXPECT_FALSE(Agrees());
+}
+
+/// Puts of "x" at the revisions 2 and 3. At time 100 a restore loses the second one and skips to 1000.
+class TwoErasTest : public AnswerCheckTest {
+ protected:
+  TwoErasTest() {
+    Put(1, "kept");
+    Put(2, "lost");
+    AddEra({.end = 100});
+    chain_.back() = chain::SealClosing(*chain_.front(), {{1, {7, {}}}}, 0, 1000).value();
+    Put(3, "new");
+    AddEra({.begin = 100, .closing = 2});
+  }
+  void AddEra(const Era& era) {
+    eras_.push_back(era);
+    replays_.emplace_back([](kv::Table* table) { return kv::StateMachine(table, 10); });
+    for (const BlockPtr& block : chain_) {
+      EXPECT_EQ(replays_.back().Take(*block), std::nullopt);
+    }
+  }
+  bool AgreesWithTheEras() { return !answers_.FirstViolation(eras_, replays_).has_value(); }
+
+  std::vector<Era> eras_;
+  std::deque<Replay> replays_;
+};
+
+TEST_F(TwoErasTest, OnlyACallFromBeforeTheRestoreMayGetALostAnswer) {
+  answers_.AddRead("x", At(2, "lost"), 90, 110);
+  EXPECT_TRUE(AgreesWithTheEras());
+  answers_.AddRead("x", At(2, "lost"), 105, 110);
+  EXPECT_FALSE(AgreesWithTheEras());
+}
+
+TEST_F(TwoErasTest, AWatchGoesOnOnlyFromARevisionThatWasKept) {
+  const api::Entry event = replays_.back().model().changes().back();
+  AnswerCheck::Watched kept{.revision = 2, .events = 1};
+  answers_.AddEvents(&kept, 1001, {event});
+  EXPECT_TRUE(AgreesWithTheEras());
+  AnswerCheck::Watched lost{.revision = 3, .events = 1};
+  answers_.AddEvents(&lost, 1001, {event});
+  EXPECT_FALSE(AgreesWithTheEras());
+}
+
+TEST_F(TwoErasTest, AWatchIsCutOffOnlyAtARevisionThatWasLost) {
+  AnswerCheck::Watched lost{.revision = 3};
+  answers_.AddCutOff(&lost, false, 1001);
+  EXPECT_TRUE(AgreesWithTheEras());
+  AnswerCheck::Watched kept{.revision = 2};
+  answers_.AddCutOff(&kept, false, 1001);
+  EXPECT_FALSE(AgreesWithTheEras());
 }
 
 }  // namespace

@@ -10,12 +10,15 @@
 #include "sim/doors.h"
 #include "sim/full_disks.h"
 #include "sim/history.h"
+#include "sim/judge.h"
 #include "sim/load.h"
 #include "sim/lost_ledgers.h"
 #include "sim/op_client.h"
 #include "sim/proofs.h"
 #include "sim/questions.h"
 #include "sim/real_client.h"
+#include "sim/restores.h"
+#include "sim/upgrades.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -23,91 +26,12 @@ namespace {
 
 using Clients = std::vector<std::unique_ptr<Worker>>;
 
-/// One line for each operation, in the order of the calls.
-std::string Text(std::vector<Operation> operations) {
-  std::ranges::stable_sort(operations, {}, &Operation::called);
-  std::string text;
-  for (const Operation& operation : operations) {
-    const char* const verb = operation.kind == Operation::Kind::kPut   ? "put "
-                             : operation.kind == Operation::Kind::kDel ? "del "
-                                                                       : "get ";
-    text += "\n  " + std::to_string(operation.called) + " .. " +
-            (operation.returned == kNever ? "?" : std::to_string(operation.returned)) + " " + verb +
-            operation.value + (operation.found ? "" : " (not found)");
-  }
-  return text;
-}
-
-/// R11: every node's state is the fold of the chain, byte for byte.
-bool StatesAreFolds(const World& world) {
-  kv::MemoryTable table;
-  kv::StateMachine fold = world.NewMachine(&table);
-  const NodeId any = world.ids().front();
-  const Disk& disk = world.disk(any);
-  // Stops before the disk's tip: blocks that were cut from the log in memory may still be there.
-  for (Slot slot = 1; slot <= world.machine(any).applied(); ++slot) {
-    fold.Apply(*disk.Read(slot));
-  }
-  return std::ranges::all_of(world.ids(), [&](NodeId id) { return world.table(id) == table; });
-}
-
-/// Checks that no refused write was applied. Returns nothing, or a sentence about the breach.
-std::optional<std::string> RefusedIsNotApplied(const World& world, const Clients& clients) {
-  std::set<std::pair<ClientId, Sequence>> refused;
+std::set<Replay::Name> RefusedOf(const Clients& clients) {
+  std::set<Replay::Name> refused;
   for (const auto& client : clients) {
     refused.insert(client->refused().begin(), client->refused().end());
   }
-  const NodeId any = world.ids().front();
-  const Disk& disk = world.disk(any);
-  kv::MemoryTable table;
-  kv::StateMachine fold = world.NewMachine(&table);
-  for (Slot slot = 1; slot <= world.machine(any).applied(); ++slot) {
-    const BlockPtr block = disk.Read(slot);
-    const std::vector<kv::Outcome> outcomes = fold.Apply(*block);
-    for (std::size_t i = 0; i < outcomes.size(); ++i) {
-      const Request& request = block->requests[i];
-      const bool applied = outcomes[i].code == Code::kOk || outcomes[i].code == Code::kNotFound;
-      if (applied && refused.contains({request.client, request.sequence})) {
-        return "a write that was refused as surely not applied is applied by the block of slot " +
-               std::to_string(slot) + ": (" + std::to_string(request.client) + ", " +
-               std::to_string(request.sequence) + ")";
-      }
-    }
-  }
-  return std::nullopt;
-}
-
-/// Checks what the clients were told against the chain that all nodes have.
-std::optional<std::string> TellTheChain(const World& world, const AnswerCheck& answers) {
-  const NodeId any = world.ids().front();
-  std::vector<BlockPtr> chain;
-  for (Slot slot = 1; slot <= world.machine(any).applied(); ++slot) {
-    chain.push_back(world.disk(any).Read(slot));
-  }
-  kv::MemoryTable table;
-  kv::StateMachine fold = world.NewMachine(&table);
-  return answers.FirstViolation(chain, &fold);
-}
-
-std::optional<std::string> Judge(World& world, const History& history, const AnswerCheck& answers,
-                                 const Clients& clients) {
-  if (world.failure()) {
-    return world.failure();
-  }
-  if (auto breach = RefusedIsNotApplied(world, clients)) {
-    return breach;
-  }
-  if (!StatesAreFolds(world)) {
-    return "R11: a node's state is not the fold of the chain";
-  }
-  if (const auto wrong = TellTheChain(world, answers)) {
-    return "R9/R10/R11: " + *wrong;
-  }
-  if (const auto key = history.FirstViolation()) {
-    return "R9/R10: the history of key " + *key +
-           " is not linearizable:" + Text(history.keys().at(*key));
-  }
-  return std::nullopt;
+  return refused;
 }
 
 /// Returns the world's failure if there is one, else `what`.
@@ -139,16 +63,20 @@ bool Settles(World& world, const Clients& clients) {
 }
 
 /// Heals everything, then waits for progress and for one chain everywhere (R8).
-std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clients& clients) {
+std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clients& clients,
+                                         Plan::Ending ending) {
   world.EndAllFaults();
   doors.OpenAll();
   if (!Serves(world, clients)) {
     return Late(world, "R8: no progress within 20 s after everything was healed");
   }
+  if (auto breach = ending == Plan::Ending::kUpgraded ? FinishUpgrade(&world) : std::nullopt) {
+    return breach;
+  }
   if (!Settles(world, clients)) {
     return Late(world, "R8: the nodes do not come to one chain within 20 s");
   }
-  return std::nullopt;
+  return ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt;
 }
 
 /// The majorities that are tried alone: one, or if `each` is set, each one of a small cluster.
@@ -280,20 +208,27 @@ Report Run(const Plan& plan, std::ostream* trace) {
     clients.push_back(std::make_unique<OpClient>(&world, &doors, &history, &answers));
     clients.back()->Run();
   }
+  if (plan.bulk) {
+    auto client = std::make_unique<Client>(&world, &history, &answers, 0, 0);
+    client->WorkInBulk();
+    clients.emplace_back(std::move(client))->Run();
+  }
   if (plan.real_clients) {
     doors.Trouble(plan.duration);
   }
   const Questions questions(&world, plan.questions);
+  Restores restores(&world);
   for (const Fault& fault : plan.faults) {
-    world.At(world.now() + fault.at, [&world, &fault] { Strike(&world, fault); });
+    world.At(world.now() + fault.at, [&] { Strike(&world, &restores, fault); });
   }
   world.RunFor(plan.duration);
+  restores.Stop();
   Report report;
   if (world.random().Chance(0.3)) {
     report.failure = ReadsGoOnWithFullDisks(&world);
   }
   if (!report.failure) {
-    report.failure = HealAndSettle(world, doors, clients);
+    report.failure = HealAndSettle(world, doors, clients, plan.ending);
   }
   Prover prover(&world);
   if (!report.failure) {
@@ -310,7 +245,8 @@ Report Run(const Plan& plan, std::ostream* trace) {
     report.failure = CrashAllAndStartAMajority(world, clients, prover, !plan.hardship);
   }
   if (!report.failure) {
-    report.failure = Judge(world, history, answers, clients);
+    report.failure =
+        world.failure() ? world.failure() : Judge(world, history, answers, RefusedOf(clients));
   }
   if (!report.failure && plan.lose_ledgers) {
     report.failure = NeverFormsAnew(&world);

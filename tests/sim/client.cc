@@ -7,6 +7,8 @@ namespace {
 
 constexpr Micros kTryFor = 400'000;
 constexpr int kMaxTries = 12;
+constexpr std::uint64_t kBulkKeys = 12;
+constexpr api::LeaseId kBulkLease = 4;
 
 }  // namespace
 
@@ -37,7 +39,7 @@ void Client::NewSession() {
 }
 
 void Client::Run() {
-  world_->At(world_->now() + world_->random().Below(30'000), [this] {
+  world_->At(world_->now() + world_->random().Below(bulk_ ? 120'000 : 30'000), [this] {
     if (!stopped_ && !busy_) {
       Begin();
     }
@@ -51,7 +53,7 @@ void Client::Begin() {
   in_doubt_ = 0;
   request_.sequence += 1;
   request_.first_open = request_.sequence;
-  ChooseOperation();
+  bulk_ ? ChooseBulkOperation() : ChooseOperation();
   operation_.called = world_->now();
   Send();
   if (world_->random().Chance(0.1)) {
@@ -66,8 +68,10 @@ void Client::KeepAlive() {
     for (const api::LeaseState& lease : api::DecodeLeases(answer.value)) {
       world_->Note(Situation::kLeaseKeptAlive);
       if (const Micros until = called + lease.seconds * kSecond - 1; until > world_->now()) {
-        world_->At(until, [this, id = lease.id, slot = answer.slot] {
-          answers_->AddKeepAlive(id, slot, world_->decided());
+        world_->At(until, [this, id = lease.id, slot = answer.slot, era = world_->era()] {
+          if (era == world_->era()) {
+            answers_->AddKeepAlive(id, slot, world_->decided(), era);
+          }
         });
       }
     }
@@ -98,6 +102,36 @@ void Client::ChooseOperation() {
     request_.value = std::to_string(number_) + "." + std::to_string(++values_);
     operation_.value = request_.value;
   }
+}
+
+void Client::ChooseBulkOperation() {
+  Random& random = world_->random();
+  const auto key = [](std::uint64_t number) {
+    return std::string{'x', static_cast<char>('a' + number)};
+  };
+  const std::uint64_t dice = random.Below(10);
+  shared_ = true;
+  operation_ = {dice == 0 ? Operation::Kind::kGet : Operation::Kind::kPut, {}};
+  request_.key = dice == 0 ? key(random.Below(kBulkKeys)) : "";
+  if (dice < 4) {
+    request_.op = dice < 3 ? Op::kLease : Op::kRevoke;
+    request_.value = dice < 3 ? api::EncodeGrant({kBulkLease, 1}) : api::EncodeRevoke({kBulkLease});
+    return;
+  }
+  api::Transaction transaction;
+  const std::uint64_t first = random.Below(kBulkKeys / 2);
+  if (dice < 6) {
+    // The second delete and the get see what the first one has left.
+    transaction.then = {api::TxnDelete{{key(first), key(kBulkKeys - 2)}, random.Chance(0.5)},
+                        api::TxnGet{{key(0), "y"}}, api::TxnDelete{{key(2), "y"}}};
+  } else {
+    const api::LeaseId lease = random.Chance(0.6) ? kBulkLease : 0;
+    for (std::uint64_t i = first; i < kBulkKeys; ++i) {
+      transaction.then.emplace_back(api::TxnPut{key(i), std::to_string(operations_), lease});
+    }
+  }
+  request_.op = Op::kTxn;
+  request_.value = api::EncodeTransaction(transaction);
 }
 
 void Client::Send() {

@@ -20,6 +20,9 @@ class Client final : public Worker {
   Client(World* world, History* history, AnswerCheck* answers, std::uint64_t number,
          std::size_t keys);
 
+  /// From now on it puts and deletes many keys at a time, also under a lease, and reads them.
+  void WorkInBulk() { bulk_ = true; }
+
   void Run() override;
   void Stop() override { stopped_ = true; }
   void Resume() override {
@@ -31,6 +34,7 @@ class Client final : public Worker {
  private:
   void Begin();
   void ChooseOperation();
+  void ChooseBulkOperation();
   /// Renews one of the leases at any node, beside the operations.
   void KeepAlive();
   void Send();
@@ -54,6 +58,7 @@ class Client final : public Worker {
   int tries_ = 0;
   int in_doubt_ = 0;     // tries of this operation that were sent and not refused
   bool shared_ = false;  // the operation is on the keys of transactions, which history.h ignores
+  bool bulk_ = false;
   bool busy_ = false;
   bool stopped_ = false;
 };

@@ -32,6 +32,7 @@ class Disk {
     }
     commits_ += replica::CountsAsCommit(write, head_) ? 1 : 0;
     head_ = write.head;
+    version_ = replica::HeadVersionAfter(write, version_);
     member_ = member_ || head_.decided >= 1;
   }
 
@@ -46,6 +47,8 @@ class Disk {
   void LoseLedger(Incarnation incarnation) {
     incarnation_ = incarnation;
     head_ = {};
+    version_ = kFirstVersion;
+    era_ = {};
     commits_ = 0;
     blocks_.resize(1);
     rotten_ = 0;
@@ -59,6 +62,13 @@ class Disk {
   [[nodiscard]] bool IsRotten(Slot slot) const { return rotten() && slot == rotten_; }
 
   [[nodiscard]] const replica::LedgerHead& head() const { return head_; }
+  /// The cluster version in the head: an older program does not start.
+  [[nodiscard]] ClusterVersion version() const { return version_; }
+  [[nodiscard]] const Hash& era() const { return era_; }
+  void SetEra(const Hash& era) { era_ = era; }
+  /// From genesis to the tip.
+  [[nodiscard]] const std::vector<BlockPtr>& blocks() const { return blocks_; }
+  [[nodiscard]] const std::vector<std::string>& heads() const { return heads_; }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// Each incarnation has a key of its own.
   [[nodiscard]] chain::SignerSeed seed() const {
@@ -85,6 +95,7 @@ class Disk {
     replica::Recovered recovered{head_, {}, {}, commits_};
     recovered.heads = ReadSigners(signers);
     recovered.heads.kept = heads_;
+    recovered.era = era_;
     if (rotten()) {
       recovered.holes.push_back({rotten_, rotten_, blocks_.at(rotten_)->hash});
     }
@@ -97,6 +108,8 @@ class Disk {
  private:
   Incarnation incarnation_;
   replica::LedgerHead head_;
+  ClusterVersion version_ = kFirstVersion;
+  Hash era_;
   std::uint64_t commits_ = 0;
   std::vector<BlockPtr> blocks_;  // by slot
   std::vector<std::string> heads_;

@@ -210,7 +210,7 @@ void Doors::Execute(NodeId node, const api::CallBody& body,
 
 void Doors::BeginRange(NodeId node, const api::RangeCall& call, const OnReply& on_reply) {
   if (!api::NeedsReadPoint(call, world_->machine(node).revision())) {
-    return ServeRange(node, call, 0, on_reply, 0);
+    return ServeRange(node, call, 0, on_reply, 100);
   }
   world_->Read(node, "", [this, node, call, on_reply](const api::Answer& point) {
     point.code == Code::kOk ? ServeRange(node, call, point.slot, on_reply, 100) : on_reply(point);
@@ -222,10 +222,15 @@ void Doors::ServeRange(NodeId node, const api::RangeCall& call, Slot point, cons
   if (!world_->Up(node)) {
     return;
   }
-  if (world_->machine(node).applied() >= point) {
+  if (world_->machine(node).applied() >= point && !world_->machine(node).paused()) {
     Past& past = pasts_.try_emplace({node, world_->life(node)}, world_, node).first->second;
     const Result<api::RangePart> part = past.Read(call, random_);
-    on_reply(part.ok() ? part.value() : Refusal(part.status().code(), "it can't be read"));
+    if (part.ok()) {
+      return on_reply(part.value());
+    }
+    const Code code = part.status().code();
+    on_reply(api::Answer{
+        code, "it can't be read", 0, {}, 0, code == Code::kCompacted ? past.FirstAfter(call) : 0});
   } else if (tries > 0) {
     world_->At(world_->now() + 10'000,
                [=, this] { ServeRange(node, call, point, on_reply, tries - 1); });

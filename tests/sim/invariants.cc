@@ -33,29 +33,37 @@ Invariants::Breach Invariants::AcceptsNothingBelowItsPromise(NodeId node,
   return std::nullopt;
 }
 
+void Invariants::Decide(const BlockPtr& block) {
+  decided_.push_back(block);
+  for (const auto& [who, incarnation] : IncarnationsIn(*block)) {
+    incarnations_[who] = incarnation;
+    admitted_at_[who] = block->slot();
+  }
+}
+
+void Invariants::BeginWith(const std::vector<BlockPtr>& chain) {
+  std::ranges::for_each(chain, [this](const BlockPtr& block) { Decide(block); });
+  formed_ = true;
+}
+
 Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acceptor& acceptor,
                                                    const Disk& disk) {
   const Slot decided = acceptor.log().decided();
   Slot& seen = seen_decided_[node];
   for (Slot slot = std::min(seen, decided); slot <= decided; ++slot) {
-    const BlockPtr block = disk.Read(slot);
+    const BlockPtr& block = disk.Read(slot);
     if (block == nullptr) {
       return "R6: " + NodeName(node) + " takes slot " + std::to_string(slot) +
              " for decided and does not have it on its disk";
     }
-    const auto [known, is_new] = decided_.try_emplace(slot, block->hash);
-    if (!is_new && known->second != block->hash) {
-      return "R5: " + NodeName(node) + " has another block decided at slot " + std::to_string(slot);
-    }
-    if (is_new) {
-      for (const auto& [who, incarnation] : IncarnationsIn(*block)) {
-        incarnations_[who] = incarnation;
-        admitted_at_[who] = slot;
+    if (slot == decided_.size()) {
+      if (slot > 0 && decided_.back()->hash != block->header.parent) {
+        return "R5: the block decided at slot " + std::to_string(slot) +
+               " does not name its parent";
       }
-    }
-    if (known != decided_.begin() && std::prev(known)->first == slot - 1 &&
-        std::prev(known)->second != block->header.parent) {
-      return "R5: the block decided at slot " + std::to_string(slot) + " does not name its parent";
+      Decide(block);
+    } else if (block != decided_[slot] && !IsDecided(slot, block->hash)) {
+      return "R5: " + NodeName(node) + " has another block decided at slot " + std::to_string(slot);
     }
   }
   seen = decided;
@@ -69,9 +77,8 @@ Invariants::Breach Invariants::FormedByAll(NodeId node, const Disk& disk) {
   if (const BlockPtr& block = disk.Read(1)) {
     founders_[block->hash].insert(node);
   }
-  const auto decided = decided_.find(1);
-  formed_ = decided != decided_.end();
-  if (formed_ && founders_[decided->second].size() < nodes_) {
+  formed_ = decided_.size() > 1;
+  if (formed_ && founders_[decided_[1]->hash].size() < nodes_) {
     return "R7: the cluster is formed before all nodes have accepted block 1";
   }
   return std::nullopt;
@@ -118,8 +125,7 @@ Invariants::Breach Invariants::LogIsTheLeaders(NodeId node, const Disk& disk) co
     return std::nullopt;
   }
   const Hash& tip = disk.Read(head.tip)->hash;
-  const auto decided = decided_.find(head.tip);
-  if (decided != decided_.end() && decided->second == tip) {
+  if (IsDecided(head.tip, tip)) {
     return std::nullopt;
   }
   const auto log = logs_.find(head.accepted);
@@ -134,14 +140,13 @@ Invariants::Breach Invariants::LogIsTheLeaders(NodeId node, const Disk& disk) co
 Invariants::Breach Invariants::AnsweredOnlyWhatAMajorityHas(Slot slot,
                                                             const std::vector<const Disk*>& disks,
                                                             std::size_t lost) {
-  const auto decided = decided_.find(slot);
-  if (decided == decided_.end()) {
+  if (slot >= decided_.size()) {
     return "R5: a write was answered for slot " + std::to_string(slot) +
            ", which nobody has decided";
   }
   const auto have = std::ranges::count_if(disks, [&](const Disk* disk) {
-    const BlockPtr block = disk->Read(slot);
-    return block != nullptr && block->hash == decided->second;
+    const BlockPtr& block = disk->Read(slot);
+    return block != nullptr && IsDecided(slot, block->hash);
   });
   if (static_cast<std::size_t>(have) + lost < QuorumOf(nodes_)) {
     return "R6: a write was answered with its block (slot " + std::to_string(slot) + ") on " +
@@ -156,11 +161,8 @@ Invariants::Breach Invariants::HandedOutOnlyWhatIsDecided(NodeId node,
   if (handed == nullptr || handed->by_hash) {
     return std::nullopt;
   }
-  const auto seen = seen_decided_.find(node);
   for (const BlockPtr& block : handed->blocks) {
-    const auto decided = decided_.find(block->slot());
-    if (seen == seen_decided_.end() || block->slot() > seen->second || decided == decided_.end() ||
-        decided->second != block->hash) {
+    if (block->slot() > seen_decided_[node] || !IsDecided(block->slot(), block->hash)) {
       return "R5: " + NodeName(node) + " hands out slot " + std::to_string(block->slot()) +
              " as decided, and does not know that it is";
     }
@@ -169,21 +171,27 @@ Invariants::Breach Invariants::HandedOutOnlyWhatIsDecided(NodeId node,
 }
 
 std::optional<Hash> Invariants::RootOf(Slot size, const BlockPtr& last) {
-  for (auto next = decided_.find(history_.size()); next != decided_.end();
-       next = decided_.find(history_.size())) {
-    history_.Append(next->second);
-    roots_.push_back(history_.Root());
+  if (size == 0 || last == nullptr || !IsDecided(size - 1, last->hash)) {
+    return std::nullopt;
   }
-  return size > 0 && size <= roots_.size() && last != nullptr && last->hash == decided_.at(size - 1)
-             ? std::optional(roots_[size - 1])
-             : std::nullopt;
+  const auto [root, is_new] = roots_.try_emplace(size);
+  if (is_new) {
+    if (history_.size() > size) {
+      history_ = {};
+    }
+    while (history_.size() < size) {
+      history_.Append(decided_[history_.size()]->hash);
+    }
+    root->second = history_.Root();
+  }
+  return root->second;
 }
 
 Invariants::Breach Invariants::OneLeaderABallot(NodeId node, const replica::Replica& replica) {
   if (!replica.leading()) {
     return std::nullopt;
   }
-  const auto [leader, is_new] = leaders_.emplace(replica.acceptor().promised(), node);
+  const auto [leader, is_new] = leaders_.try_emplace(replica.acceptor().promised(), node);
   if (leader->second != node) {
     return "R1: two nodes lead in ballot " + replica.acceptor().promised().ToString();
   }

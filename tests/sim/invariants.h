@@ -3,6 +3,7 @@
 // one method for each rule; it returns a sentence if the rule is broken. The object remembers what
 // it has seen over all lives of all nodes.
 
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -49,25 +50,37 @@ class Invariants {
 
   /// The node has lost its disk: its next life has promised and decided nothing yet.
   void Forget(NodeId node) {
-    ballots_.erase(node);
-    seen_accepted_.erase(node);
-    seen_decided_.erase(node);
+    ballots_.at(node) = {};
+    seen_accepted_.at(node) = {};
+    seen_decided_.at(node) = 0;
   }
+  /// The cluster begins with these blocks, from genesis on, as decided.
+  void BeginWith(const std::vector<BlockPtr>& chain);
+  /// All that any node has decided, by slot.
+  [[nodiscard]] const std::vector<BlockPtr>& chain() const { return decided_; }
   /// The incarnation of each node, by all that any node has decided (R7).
   [[nodiscard]] const Incarnations& incarnations() const { return incarnations_; }
   /// The last slot that any node has decided.
-  [[nodiscard]] Slot decided() const { return decided_.empty() ? 0 : decided_.rbegin()->first; }
+  [[nodiscard]] Slot decided() const { return decided_.empty() ? 0 : decided_.size() - 1; }
   /// The slot that admitted the node's incarnation.
   [[nodiscard]] Slot AdmittedAt(NodeId node) const { return admitted_at_.at(node); }
 
  private:
+  template <typename T>
+  using OfNodes = std::array<T, kMaxNodes + 1>;
+
+  [[nodiscard]] bool IsDecided(Slot slot, const Hash& hash) const {
+    return slot < decided_.size() && decided_[slot]->hash == hash;
+  }
+  void Decide(const BlockPtr& block);
+
   std::size_t nodes_;
-  std::map<NodeId, std::pair<Ballot, Ballot>> ballots_;  // (promised, accepted), as sent to others
-  std::map<NodeId, Ballot> seen_accepted_;
-  std::map<NodeId, Slot> seen_decided_;
-  std::map<Slot, Hash> decided_;
+  OfNodes<std::pair<Ballot, Ballot>> ballots_ = {};  // (promised, accepted), as sent to others
+  OfNodes<Ballot> seen_accepted_ = {};
+  OfNodes<Slot> seen_decided_ = {};
+  std::vector<BlockPtr> decided_;
   chain::HistoryTree history_;                 // of the decided blocks
-  std::vector<Hash> roots_;                    // for each size, from 1 on
+  std::map<Slot, Hash> roots_;                 // by size
   std::map<Hash, std::set<NodeId>> founders_;  // the nodes that have had each block 1
   bool formed_ = false;
   Incarnations incarnations_;

@@ -70,7 +70,8 @@ void Print(const Report& r) {
             << r.given_up << " given up, " << r.faults << " faults, " << r.leader_changes
             << " leader changes, digest " << r.digest << '\n';
   for (std::size_t i = 0; i < cairn::sim::kSituationNames.size(); ++i) {
-    std::cout << "  " << r.situations.count(i) << ' ' << cairn::sim::kSituationNames[i] << '\n';
+    std::cout << "  " << r.situations.count(i) << ' ' << cairn::sim::kSituationNames[i] << " (in "
+              << r.situations.runs(i) << " of the runs)\n";
   }
 }
 

@@ -9,6 +9,7 @@
 #include "ops/scan.h"
 #include "ops/transact.h"
 #include "ops/write.h"
+#include "sim/range_reader.h"
 
 namespace cairn::sim {
 namespace {
@@ -53,6 +54,13 @@ void OpClient::Resume() {
   Run();
 }
 
+OpClient::Begun OpClient::Now() {
+  if (std::exchange(era_, world_->era()) != world_->era()) {
+    abandoned_.clear();  // the restore may have lost what fenced them off
+  }
+  return {world_->now(), abandoned_, era_};
+}
+
 void OpClient::Schedule(OpDriver* driver) {
   world_->At(world_->now() + random_.Below(60'000), [this, driver, stops = stops_] {
     if (!stopped_ && stops == stops_ && !driver->busy()) {
@@ -93,8 +101,11 @@ void OpClient::Wrote(const OpDriver& driver, const Begun& begun, const api::Answ
     return;
   }
   const AnswerCheck::Name name(driver.sent()->client, driver.sent()->sequence);
+  const bool in_one_era = begun.era == world_->era();
   if (answer.code == Code::kUnknownOutcome) {
-    abandoned_.push_back(name);
+    if (in_one_era) {
+      abandoned_.push_back(name);
+    }
   } else if (!ops::WasRecorded(answer)) {
     refused_.push_back(name);
   } else {
@@ -102,7 +113,9 @@ void OpClient::Wrote(const OpDriver& driver, const Begun& begun, const api::Answ
     answers_->AddWrite(name.first, name.second, answer, begun.called, world_->now());
     for (const AnswerCheck::Name& earlier : begun.abandoned) {
       world_->Note(Situation::kWriteAfterAbandoned);
-      answers_->AddOrder(earlier, name);
+      if (in_one_era) {
+        answers_->AddOrder(earlier, name, begun.era);
+      }
       std::erase(abandoned_, earlier);
     }
   }
@@ -126,7 +139,7 @@ void OpClient::Write(OpDriver* driver) {
   const Request request{.key = "c" + std::to_string(random_.Below(4)),
                         .value = std::to_string(++values_)};
   const auto op = std::make_shared<ops::Write>(&session_, request, AnyTerms());
-  driver->Run(op, nullptr, [=, this, begun = Begun{world_->now(), abandoned_}] {
+  driver->Run(op, nullptr, [=, this, begun = Now()] {
     Wrote(*driver, begun, op->answer());
     if (op->applied() || op->status().code() == Code::kUnknownOutcome) {
       history_->Add(request.key, {Operation::Kind::kPut, request.value, true, begun.called,
@@ -151,7 +164,7 @@ void OpClient::Transact(OpDriver* driver) {
     parts->back().count = op->piece().count;
     parts->back().more = op->piece().more;
   };
-  driver->Run(op, on_output, [=, this, begun = Begun{world_->now(), abandoned_}] {
+  driver->Run(op, on_output, [=, this, begun = Now()] {
     api::Answer answer = op->answer();
     if (op->status().ok()) {
       answer.value = api::EncodeResult({op->succeeded(), *parts});
@@ -174,7 +187,7 @@ void OpClient::DeleteRange(OpDriver* driver) {
   const auto entries = std::make_shared<std::vector<api::Entry>>();
   driver->Run(
       op, [op, entries] { AppendPlain(op->entries(), entries.get()); },
-      [=, this, begun = Begun{world_->now(), abandoned_}] {
+      [=, this, begun = Now()] {
         api::Answer answer = op->answer();
         if (op->status().ok()) {
           answer.value = api::EncodeResult({true, {{op->deleted(), false, *entries}}});
@@ -200,7 +213,7 @@ ops::Query OpClient::AnyQuery() {
   const auto maybe = [this](std::uint64_t most) {
     return random_.Chance(0.25) ? 1 + random_.Below(most) : 0;
   };
-  const Revision known = position_.revision;
+  const auto known = [this] { return random_.Chance(0.25) ? AnyRevision(watched_, random_) : 0; };
   return {.from = random_.Chance(0.5) ? "" : "k1",
           .to = random_.Chance(0.5) ? "" : "y",
           .shape = {.limit = maybe(3) + maybe(6),
@@ -208,11 +221,11 @@ ops::Query OpClient::AnyQuery() {
                     .count_only = random_.Chance(0.1),
                     .counts = random_.Chance(0.5),
                     .finds_next = random_.Chance(0.5),
-                    .filter = {.least = maybe(known), .most_created = maybe(2 * known)},
+                    .filter = {.least = known(), .most_created = known() + maybe(50)},
                     .sort = static_cast<ops::SortBy>(maybe(4)),
                     .descending = random_.Chance(0.3)},
           .lease = random_.Chance(0.1) ? 1 + random_.Below(3) : 0,
-          .revision = maybe(known),
+          .revision = known(),
           .memory = random_.Between(1, 2000)};
 }
 
@@ -252,13 +265,20 @@ void OpClient::Watch(OpDriver* driver) {
   const auto on_output = [this, op] {
     position_ = op->position();
     answers_->AddPrevious(op->entries(), op->previous());
-    answers_->AddEvents({.from = "u", .revision = position_.revision}, events_, op->entries());
-    events_ += op->entries().size();
+    answers_->AddEvents(&watched_, position_.revision, op->entries());
     if (op->entries().empty() || random_.Chance(0.05)) {
       op->Cancel();
     }
   };
-  driver->Run(op, on_output, [this, driver] { Schedule(driver); });
+  driver->Run(op, on_output, [this, driver, op] {
+    if (op->status().code() == Code::kCompacted) {
+      world_->Note(Situation::kWatchCutOff);
+      // It may have held a part of the next revision, whose previous values it could not read.
+      answers_->AddCutOff(&watched_, true, op->compacted());
+      position_ = {watched_.revision};
+    }
+    Schedule(driver);
+  });
 }
 
 }  // namespace cairn::sim

@@ -32,8 +32,10 @@ class OpClient final : public Worker {
   struct Begun {
     Micros called = 0;
     std::vector<AnswerCheck::Name> abandoned;
+    std::size_t era = 0;
   };
 
+  [[nodiscard]] Begun Now();
   void Schedule(OpDriver* driver);
   void Begin(OpDriver* driver);
   void Get(OpDriver* driver);
@@ -56,8 +58,9 @@ class OpClient final : public Worker {
   ops::Session session_;
   std::array<OpDriver, 2> drivers_;
   std::vector<AnswerCheck::Name> abandoned_;  // that no acknowledged write has followed yet
+  std::size_t era_ = 0;                       // of those
   ops::Position position_{1};                 // of one watch that goes on over all faults
-  std::size_t events_ = 0;                    // that it has had
+  AnswerCheck::Watched watched_;
   std::uint64_t values_ = 0;
   std::uint64_t stops_ = 0;
   bool stopped_ = false;

@@ -13,17 +13,22 @@ void OpDriver::Run(std::shared_ptr<ops::Op> op, std::function<void()> on_output,
   on_output_ = std::move(on_output);
   on_end_ = std::move(on_end);
   sent_.reset();
+  cancelled_ = false;
   if (random_->Chance(0.2)) {
-    const Micros after = random_->Below(random_->Chance(0.5) ? 5'000 : 300'000);
-    world_->At(world_->now() + after, [this, run = runs_] {
-      if (run == runs_) {
-        world_->Note(Situation::kOpCancelled);
-        op_->Cancel();
-        Pump();
-      }
-    });
+    CancelAfter(random_->Below(random_->Chance(0.5) ? 5'000 : 300'000));
   }
   Pump();
+}
+
+void OpDriver::CancelAfter(Micros delay) {
+  world_->At(world_->now() + delay, [this, run = runs_] {
+    if (run == runs_) {
+      world_->Note(Situation::kOpCancelled);
+      cancelled_ = true;
+      op_->Cancel();
+      Pump();
+    }
+  });
 }
 
 void OpDriver::Pump() {
@@ -31,9 +36,16 @@ void OpDriver::Pump() {
   const ops::Step step = op_->Next(now());
   switch (step.kind) {
     case ops::Step::Kind::kCall:
+      if (cancelled_) {
+        world_->Fail("an op sends a call after it was cancelled");
+      }
       Send(*step.call);
       return PumpAt(step.until - *ahead_);
     case ops::Step::Kind::kWait:
+      // The pause between two transmissions is short, and a cancellation at any time seldom meets it.
+      if (step.until > now() && random_->Chance(0.03)) {
+        CancelAfter(random_->Below(step.until - now()));
+      }
       return PumpAt(step.until - *ahead_);
     case ops::Step::Kind::kOutput:
       on_output_();

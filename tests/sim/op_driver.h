@@ -32,6 +32,7 @@ class OpDriver {
   [[nodiscard]] Micros now() const { return world_->now() + *ahead_; }
 
  private:
+  void CancelAfter(Micros delay);
   void Pump();
   void PumpAt(Micros time);
   void Send(api::CallBody call);
@@ -47,6 +48,7 @@ class OpDriver {
   std::function<void()> on_output_;
   std::function<void()> on_end_;
   std::optional<Request> sent_;
+  bool cancelled_ = false;
   // Counters: what was scheduled under an earlier value is void.
   std::uint64_t runs_ = 0;
   std::uint64_t calls_ = 0;

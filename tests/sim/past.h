@@ -17,6 +17,10 @@ class Past {
 
   /// The first part of any range call, from what the node has applied. Errors: those of kv::History.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call, Random& random);
+  /// The revision that the answer kCompacted names.
+  [[nodiscard]] Revision FirstAfter(const api::RangeCall& call) const {
+    return history_.FirstAfter(call);
+  }
 
  private:
   void IndexUpTo(Slot slot);

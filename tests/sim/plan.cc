@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/upgrades.h"
+
 namespace cairn::sim {
 namespace {
 
@@ -11,7 +13,8 @@ constexpr std::uint64_t kPlansAHardship = 16;
 /// Applies one fault to one world, with its own random numbers.
 class Striker {
  public:
-  Striker(World* world, std::uint64_t dice) : world_(world), dice_(dice) {}
+  Striker(World* world, Restores* restores, std::uint64_t dice)
+      : world_(world), restores_(restores), dice_(dice) {}
 
   void Strike(FaultKind kind) {
     switch (kind) {
@@ -65,6 +68,16 @@ class Striker {
         return HandOver();
       case FaultKind::kTerminate:
         return Terminate();
+      case FaultKind::kNewProgram:
+        return ReplaceProgram(world_, kNewestVersion, dice_.Next());
+      case FaultKind::kOldProgram:
+        return ReplaceProgram(world_, kFirstVersion, dice_.Next());
+      case FaultKind::kUpgrade:
+        return TryUpgrade(world_, dice_.Next());
+      case FaultKind::kBackUp:
+        return restores_->BackUp(dice_.Next());
+      case FaultKind::kRestore:
+        return restores_->Restore(dice_.Next());
       case FaultKind::kCount:
         break;
     }
@@ -170,6 +183,7 @@ class Striker {
   }
 
   World* world_;
+  Restores* restores_;
   Random dice_;
 };
 
@@ -214,6 +228,58 @@ void DrawHandovers(Plan* plan) {
       const FaultKind kind = random.Chance(0.7) ? FaultKind::kHandOver : FaultKind::kTerminate;
       plan->faults.push_back({plan->faults.size(), kind, at, random.Next()});
     }
+  }
+}
+
+/// Adds a step of the operator between two times, in hundredths of the plan's duration.
+void AddStep(Plan* plan, FaultKind kind, std::uint64_t from, std::uint64_t to, Random& random) {
+  const Micros at = random.Between(plan->duration * from / 100, plan->duration * to / 100);
+  plan->faults.push_back({plan->faults.size(), kind, at, random.Next()});
+}
+
+/// In some plans Apply pauses after a few keys. Uses its own random numbers, like the next two.
+void DrawPauses(Plan* plan) {
+  Random random(plan->seed * 86'028'121 + 19);
+  if (random.Chance(0.5)) {
+    plan->world.keys_a_turn = random.Between(1, 4);
+    plan->world.piece_keys = random.Between(1, 5);
+    plan->bulk = random.Chance(0.7);
+  }
+}
+
+/// Some plans begin at cluster version 1, and replace programs during the faults.
+void DrawVersions(Plan* plan) {
+  Random random(plan->seed * 49'979'687 + 13);
+  if (random.Chance(0.02) && !plan->hardship) {
+    plan->world.forms = kFirstVersion;
+    plan->world.max_sessions = 1000;
+    plan->ending = Plan::Ending::kOutgrown;
+  } else if (random.Chance(0.4)) {
+    plan->world.old_programs = random.Chance(0.5) ? ~0U : static_cast<std::uint32_t>(random.Next());
+    plan->world.forms = random.Chance(0.2) ? kFirstVersion : kNewestVersion;
+    plan->ending = random.Chance(0.5) ? Plan::Ending::kUpgraded : Plan::Ending::kAsItIs;
+    for (std::uint64_t i = random.Below(2 * plan->world.nodes + 1); i > 0; --i) {
+      AddStep(plan, random.Chance(0.7) ? FaultKind::kNewProgram : FaultKind::kOldProgram, 0, 99,
+              random);
+    }
+    for (std::uint64_t i = random.Below(4); i > 0; --i) {
+      AddStep(plan, FaultKind::kUpgrade, 0, 90, random);
+    }
+  }
+}
+
+/// Some plans lose the cluster, up to three times.
+void DrawRestores(Plan* plan) {
+  Random random(plan->seed * 67'867'967 + 17);
+  if (plan->ending == Plan::Ending::kOutgrown || !random.Chance(0.25)) {
+    return;
+  }
+  AddStep(plan, FaultKind::kBackUp, 0, 30, random);
+  for (std::uint64_t i = random.Below(4); i > 0; --i) {
+    AddStep(plan, FaultKind::kBackUp, 10, 80, random);
+  }
+  for (std::uint64_t i = random.Chance(0.5) ? 1 : random.Between(2, 3); i > 0; --i) {
+    AddStep(plan, FaultKind::kRestore, 30, 90, random);
   }
 }
 
@@ -282,14 +348,19 @@ Plan PlanOf(std::uint64_t seed) {
     plan.world.max_sessions = 1000;  // or its clients would be refused for lack of room
   }
   DrawLabour(&plan);
+  DrawPauses(&plan);
+  DrawVersions(&plan);
+  DrawRestores(&plan);
   DrawHandovers(&plan);
   return plan;
 }
 
-void Strike(World* world, const Fault& fault) {
-  Striker striker(world, fault.dice);
+void Strike(World* world, Restores* restores, const Fault& fault) {
+  Striker striker(world, restores, fault.dice);
   striker.Strike(fault.kind);
-  striker.Revive();
+  if (fault.kind < FaultKind::kNewProgram) {
+    striker.Revive();
+  }
 }
 
 }  // namespace cairn::sim

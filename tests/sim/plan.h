@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/restores.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -39,6 +40,11 @@ struct Fault {
     kCount,  ///< Of the kinds above, which PlanOf draws alike.
     kHandOver,
     kTerminate,
+    kNewProgram,
+    kOldProgram,
+    kUpgrade,
+    kBackUp,
+    kRestore,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;
@@ -61,6 +67,11 @@ struct Plan {
   /// In some plans: the conditions of network and machines for a while after all is healed.
   std::optional<Hardship> hardship;
 
+  bool bulk = false;  ///< One more client puts and deletes many keys at a time.
+  /// What happens to a cluster of version 1 once all is healed.
+  enum class Ending : std::uint8_t { kAsItIs, kUpgraded, kOutgrown };
+  Ending ending = Ending::kAsItIs;
+
   /// At the end all ledgers are lost, or all but a few.
   bool lose_ledgers = false;
 
@@ -71,6 +82,6 @@ struct Plan {
 [[nodiscard]] Plan PlanOf(std::uint64_t seed);
 
 /// Applies the fault to the world, now.
-void Strike(World* world, const Fault& fault);
+void Strike(World* world, Restores* restores, const Fault& fault);
 
 }  // namespace cairn::sim

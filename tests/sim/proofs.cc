@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "chain/checkpoint.h"
-#include "chain/proof_maker.h"
+#include "chain/closing.h"
 
 namespace cairn::sim {
 
@@ -15,6 +15,9 @@ void Prover::Follow(NodeId node) {
     for (std::size_t level = 0; level < entries.size(); ++level) {
       levels_[level].push_back(entries[level]);
     }
+    if (chain::SkipIn(*block)) {
+      trusted.recoveries.insert({block->slot(), block->hash});
+    }
     if (std::ranges::any_of(block->requests, NamesSigners)) {
       changes_.push_back(block);
       trusted.cluster_key = chain::OriginOf(changes_.front()->hash);
@@ -22,14 +25,14 @@ void Prover::Follow(NodeId node) {
   }
 }
 
-Status Prover::Check(NodeId node) {
+chain::Archive Prover::ArchiveOf(NodeId node) {
   Follow(node);
   const chain::SubtreeRoot roots =
       chain::FromLevels([this](std::size_t level, std::uint64_t first, std::size_t count) {
         const auto begin = levels_.at(level).begin() + static_cast<std::ptrdiff_t>(first);
         return std::vector<Hash>(begin, begin + static_cast<std::ptrdiff_t>(count));
       });
-  const auto once = [&](Slot begin, Slot end) {
+  const auto once = [this, roots](Slot begin, Slot end) {
     const auto [known, is_new] = subtrees_.try_emplace({begin, end});
     return is_new ? known->second = roots(begin, end) : known->second;
   };
@@ -41,8 +44,18 @@ Status Prover::Check(NodeId node) {
   for (const replica::HeadToKeep& head : heads.kept()) {
     archive.heads.push_back(head.note);
   }
+  return archive;
+}
+
+Result<chain::Proof> Prover::ProveNewestHead(NodeId node) {
+  const auto& head = world_->replica(node).heads().newest();
+  return chain::ProveHead(ArchiveOf(node), *world_->disk(node).Read(head.size - 1), 0, head.note);
+}
+
+Status Prover::Check(NodeId node) {
   const Result<chain::Proof> proof =
-      chain::ProveRequest(archive, *world_->disk(node).Read(1), 0, true, heads.newest().note);
+      chain::ProveRequest(ArchiveOf(node), *world_->disk(node).Read(1), 0, true,
+                          world_->replica(node).heads().newest().note);
   return proof.ok() ? chain::CheckProof(proof.value(), trusted).status() : proof.status();
 }
 

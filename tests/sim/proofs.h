@@ -9,6 +9,7 @@
 
 #include "chain/history_tree.h"
 #include "chain/proof_check.h"
+#include "chain/proof_maker.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -27,12 +28,17 @@ class Prover {
   /// under way, and no client writes.
   [[nodiscard]] std::optional<std::string> AllProveAfterLosses(bool twice);
 
-  /// The recoveries that the stranger accepts; none at first.
+  /// The proof with which a backup from the node ends now. Requires: it is up and has a signed head.
+  [[nodiscard]] Result<chain::Proof> ProveNewestHead(NodeId node);
+
+  /// The recoveries that the stranger accepts: at first only the closing blocks of restores.
   chain::Trusted trusted;
 
  private:
   [[nodiscard]] Status Prove(NodeId node);
   [[nodiscard]] Status Check(NodeId node);
+  /// Valid while this object lives.
+  [[nodiscard]] chain::Archive ArchiveOf(NodeId node);
   /// Adds the blocks that the node has applied to the history.
   void Follow(NodeId node);
 

@@ -5,6 +5,20 @@
 
 namespace cairn::sim {
 
+namespace {
+
+/// No run makes so many revisions: only a skip does.
+constexpr Revision kFarRevisions = 1'000'000;
+
+}  // namespace
+
+Revision AnyRevision(const AnswerCheck::Watched& watch, Random& random) {
+  if (watch.revision < kFarRevisions) {
+    return 1 + random.Below(watch.revision);
+  }
+  return random.Chance(0.5) ? 1 + random.Below(100) : watch.revision - random.Below(30);
+}
+
 void RangeReader::Read(client::Client& client) {
   const std::uint64_t dice = random_->Below(8);
   if (dice < 3) {
@@ -22,7 +36,7 @@ void RangeReader::ReadRange(client::Client& client) {
                       .limit = random_->Chance(0.5) ? 0 : random_->Below(6)};
   if (random_->Chance(0.3)) {
     call.view = api::View::kAt;
-    call.revision = 1 + random_->Below(watch_.revision);
+    call.revision = AnyRevision(watched_, *random_);
   }
   const std::uint64_t kind = random_->Below(5);
   const bool descending = kind == 0;
@@ -65,15 +79,22 @@ void RangeReader::ReadVersions(client::Client& client) {
 
 void RangeReader::Watch(client::Client& client) {
   client::OperationResult result = client.NextChanges(&watch_);
+  if (result.code == Code::kCompacted) {
+    world_->Note(Situation::kWatchCutOff);
+    answers_->AddCutOff(&watched_, watch_.place != 0, result.revision);
+    watch_.revision = watched_.revision;
+    watch_.place = 0;
+  }
   if (!result.ok()) {
     return;
   }
-  if (std::exchange(watched_at_, result.node) != result.node && events_ > 0) {
+  if (std::exchange(watched_at_, result.node) != result.node && watched_.events > 0) {
     world_->Note(Situation::kWatchMoved);
   }
-  const std::size_t before = events_;
-  events_ += result.range.entries.size();
-  answers_->AddEvents(watch_, before, std::move(result.range.entries));
+  if (watch_.revision > watched_.revision + kFarRevisions) {
+    world_->Note(Situation::kWatchPassedASkip);
+  }
+  answers_->AddEvents(&watched_, watch_.revision, std::move(result.range.entries));
 }
 
 }  // namespace cairn::sim

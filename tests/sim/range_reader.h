@@ -9,6 +9,9 @@
 
 namespace cairn::sim {
 
+/// A revision that the watch has passed. After a skip, it is near one end of the gap, on either side.
+[[nodiscard]] Revision AnyRevision(const AnswerCheck::Watched& watch, Random& random);
+
 class RangeReader {
  public:
   /// Owns nothing.
@@ -27,7 +30,7 @@ class RangeReader {
   AnswerCheck* answers_;
   Random* random_;
   api::RangeCall watch_{.from = "u", .revision = 1, .goes_on = true};
-  std::size_t events_ = 0;  // that the watch has had
+  AnswerCheck::Watched watched_;
   NodeId watched_at_ = 0;
 };
 

@@ -66,6 +66,28 @@ enum class Situation : std::uint8_t {
   kSessionFenced,
   kResultCut,
   kScanEnded,
+  kProgramReplaced,
+  kProgramTakenBack,
+  kOldProgramRefusedTheHead,
+  kOldProgramDroppedAMessage,
+  kFormedAtVersion2,
+  kUpgradeRefused,
+  kVersionRaised,
+  kUpgradeWithoutANode,
+  kFirstVersionOutgrown,
+  kApplyPaused,
+  kKilledInAPause,
+  kReadInAPause,
+  kFullBackup,
+  kIncrementalBackup,
+  kRestored,
+  kRecovered,
+  kRestoredAgain,
+  kMessageOfAnotherEra,
+  kEraTaken,
+  kLostEraTaken,
+  kWatchCutOff,
+  kWatchPassedASkip,
   kCount,
 };
 
@@ -128,20 +150,49 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "session fenced before its renewal",
         "result of a transaction cut, and read again",
         "scan read to its end",
+        "old program replaced by the new one",
+        "new program replaced by the old one",
+        "old program refused a newer head",
+        "old program dropped a message that it could not read",
+        "cluster formed at version 2",
+        "upgrade refused",
+        "cluster version raised",
+        "upgrade without a node",
+        "limit of version 1 exceeded before and after an upgrade",
+        "block applied in several turns",
+        "crash in the middle of a block",
+        "read arrived in the middle of a block",
+        "full backup",
+        "incremental backup",
+        "cluster restored from a backup",
+        "cluster recovered from one disk",
+        "cluster restored or recovered again",
+        "message of another era refused",
+        "empty node took an era",
+        "empty node joined a lost era",
+        "watch ended by a restore",
+        "watch went on over a restore",
 };
 
 class Situations {
  public:
-  void Note(Situation situation) { ++counts_[static_cast<std::size_t>(situation)]; }
+  void Note(Situation situation) {
+    ++counts_[static_cast<std::size_t>(situation)];
+    runs_[static_cast<std::size_t>(situation)] = 1;
+  }
   void Add(const Situations& other) {
     for (std::size_t i = 0; i < counts_.size(); ++i) {
       counts_[i] += other.counts_[i];
+      runs_[i] += other.runs_[i];
     }
   }
+  /// The number of runs in which it occurred.
+  [[nodiscard]] std::uint64_t runs(std::size_t index) const { return runs_[index]; }
   [[nodiscard]] std::uint64_t count(std::size_t index) const { return counts_[index]; }
 
  private:
   std::array<std::uint64_t, static_cast<std::size_t>(Situation::kCount)> counts_{};
+  std::array<std::uint64_t, static_cast<std::size_t>(Situation::kCount)> runs_{};
 };
 
 }  // namespace cairn::sim

@@ -15,6 +15,9 @@ constexpr Micros kTick = 10'000;
 constexpr Micros kShortWait = 1'000;
 constexpr Micros kWallStart = 1'700'000'000'000'000;
 
+/// With it, the closure of a frequent event is small enough to need no allocation.
+std::uint32_t ShortLife(std::uint64_t life) { return static_cast<std::uint32_t>(life); }
+
 BlockPtr GenesisOf(const std::vector<NodeId>& ids, std::uint64_t max_sessions) {
   return chain::MakeGenesis({"sim", ids, max_sessions});
 }
@@ -29,7 +32,8 @@ World::World(const WorldOptions& options)
   genesis_ = GenesisOf(ids_, options_.max_sessions);
   for (const NodeId id : ids_) {
     nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1)));
-    nodes_.at(id).clock_offset = random_.Below(5'000'000);
+    JumpClock(id, random_.Below(5'000'000));
+    nodes_.at(id).speaks = (options_.old_programs >> id & 1U) != 0 ? kFirstVersion : kNewestVersion;
   }
   for (const NodeId id : ids_) {
     Start(id);
@@ -74,14 +78,15 @@ bool World::RunUntil(const std::function<bool()>& done, Micros limit) {
 
 void World::Start(NodeId id) {
   Node& node = nodes_.at(id);
-  if (node.replica) {
+  if (node.replica || !MayStart(id)) {
     return;
   }
   ++node.life;
+  node.heard_new = 0;
   Trace("start " + std::to_string(id));
   node.table = std::make_unique<kv::MemoryTable>();
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
-                                                    options_.session_rest);
+                                                    options_.session_rest, options_.piece_keys);
   // The state is a separate file: rot in the ledger does not affect it.
   for (Slot slot = 1; slot <= node.disk.head().decided; ++slot) {
     node.machine->Apply(*node.disk.Read(slot));
@@ -89,7 +94,7 @@ void World::Start(NodeId id) {
   node.holes_known = node.disk.rotten();
   node.clock = node.looked_at = now_;
   node.stood = 0;
-  node.beats.clear();
+  node.beats = {};
   replica::Options options =
       replica::DefaultOptions(IdOf(id), node.disk.incarnation(), ids_, random_.Next());
   options.recent_blocks = options_.recent_blocks;
@@ -99,6 +104,11 @@ void World::Start(NodeId id) {
   options.key = chain::PublicHalf(node.disk.seed());
   options.timing.settled = 300'000;  // or idle clusters would hardly ever occur
   options.max_slots_in_flight = options_.slots_in_flight;
+  options.speaks = node.speaks;
+  options.forms = options_.forms;
+  if (options_.keys_a_turn > 0) {
+    options.keys_a_turn = random_.Between(1, options_.keys_a_turn);
+  }
   node.replica = std::make_unique<replica::Replica>(
       options, node.disk.Recover(node.machine->signers().last), node.machine.get(), now_);
   node.room = replica::Room::kFree;
@@ -107,9 +117,9 @@ void World::Start(NodeId id) {
 }
 
 void World::ScheduleTick(NodeId id) {
-  At(now_ + random_.Between(kTick / 2, kTick), [this, id, life = nodes_.at(id).life] {
+  At(now_ + random_.Between(kTick / 2, kTick), [this, id, life = ShortLife(life(id))] {
     Node& node = nodes_.at(id);
-    if (!node.replica || node.life != life) {
+    if (!node.replica || ShortLife(node.life) != life) {
       return;
     }
     if (!node.replica->IsIdle() || std::exchange(node.woken, false) ||
@@ -139,12 +149,21 @@ void World::Happen(NodeId id, std::function<void(replica::Replica&)> event, Shar
   }
 }
 
-void World::Turn(NodeId id) {
+void World::Turn(NodeId id, const replica::Inbound* first) {
   Node& node = nodes_.at(id);
   const replica::Room before = node.room;
   node.replica->Advance(Clock(node), kWallStart + now_ + node.clock_offset);
+  if (first != nullptr) {
+    Step(id, *first);
+  }
   HandleWaiting(node);
   node.syncing = node.replica->TakeEffects();
+  if (!TakesEra(id)) {
+    return;
+  }
+  if (!IsCopy(id)) {
+    CheckGate(id, node.syncing->write);
+  }
   TakeFromReserve(id, before, node.syncing->write);
   SayAll(id, node.syncing->before_sync);
   if (!node.syncing->write.needed) {
@@ -157,8 +176,8 @@ void World::Turn(NodeId id) {
     situations_.Note(Situation::kSyncTookLongWhileOthersWentOn);
   }
   RepeatBeats(id, sync);
-  At(now_ + std::exchange(node.worked, 0) + sync, [this, id, life = node.life] {
-    if (nodes_.at(id).replica && nodes_.at(id).life == life) {
+  At(now_ + std::exchange(node.worked, 0) + sync, [this, id, life = ShortLife(node.life)] {
+    if (nodes_.at(id).replica && ShortLife(nodes_.at(id).life) == life) {
       FinishTurn(id);
     }
   });
@@ -169,7 +188,7 @@ void World::FinishTurn(NodeId id) {
   if (node.syncing->write.needed) {
     if (node.kill_at_commit) {
       if (!*node.kill_at_commit) {
-        node.disk.Commit(node.syncing->write);
+        Commit(id);
         node.syncing.reset();
         situations_.Note(Situation::kCrashBetweenSyncAndWords);
       }
@@ -179,13 +198,14 @@ void World::FinishTurn(NodeId id) {
     if (!IsCopy(id)) {
       NoteWrite(node);
     }
-    node.disk.Commit(node.syncing->write);
+    Commit(id);
   }
   if (node.replica->forgotten()) {
     BeginAnew(id);
     return;
   }
-  replica::Effects effects = std::move(*std::exchange(node.syncing, std::nullopt));
+  replica::Effects effects = *std::move(node.syncing);
+  node.syncing.reset();
   node.replica->OnDurable(&effects);
   if (!IsCopy(id)) {
     CheckRules(id);
@@ -195,6 +215,10 @@ void World::FinishTurn(NodeId id) {
   const Slot applied = node.machine->applied();
   node.replica->Apply(&effects);
   WorkOnApplied(node, applied);
+  if (node.machine->paused()) {
+    situations_.Note(Situation::kApplyPaused);
+    node.worked += random_.Between(1, random_.Chance(0.1) ? 5'000 : 300);  // so that calls arrive
+  }
   Speak(id, effects);
   WorkOnHistory(id, effects);
   AnswerQuestions(node);
@@ -216,7 +240,7 @@ void World::FinishTurn(NodeId id) {
 
 void World::CheckRules(NodeId id) {
   const Node& node = nodes_.at(id);
-  for (auto breach :
+  for (const auto& breach :
        {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
         invariants_.AcceptsNothingBelowItsPromise(id, node.replica->acceptor()),
         invariants_.DecidedNeverChanges(id, node.replica->acceptor(), node.disk),
@@ -241,6 +265,7 @@ void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
         Fail(*breach);
       }
     }
+    CheckNewMessage(id, message);
     Deliver(id, message);
   }
 }
@@ -316,6 +341,7 @@ bool World::Write(NodeId id, const Request& request, OnAnswer on_answer) {
   Happen(
       id, [token, request](replica::Replica& replica) { replica.Submit(token, request); },
       Share::kClients, request.key.size() + request.value.size());
+  WriteAtLostEra(id, request);
   return true;
 }
 
@@ -326,6 +352,9 @@ bool World::Read(NodeId id, const std::string& key, OnAnswer on_answer) {
   }
   const replica::Token token = next_token_++;
   node.calls[token] = std::move(on_answer);
+  if (node.machine->paused()) {
+    situations_.Note(Situation::kReadInAPause);
+  }
   const auto read = [token, key](replica::Replica& replica) {
     key.empty() ? replica.FindReadPoint(token) : replica.Read(token, key);
   };
@@ -381,6 +410,8 @@ bool World::Converged() const {
            node.machine->applied() == log.tip() && node.replica->IsVoter() && !node.disk.rotten();
   });
 }
+
+Micros World::LatestClock() const { return kWallStart + now_ + greatest_offset_; }
 
 void World::Trace(const std::string& line) const {
   if (options_.trace != nullptr) {

@@ -20,6 +20,7 @@
 #include "replica/replica.h"
 #include "sim/agenda.h"
 #include "sim/disk.h"
+#include "sim/era.h"
 #include "sim/hardship.h"
 #include "sim/invariants.h"
 #include "sim/labour.h"
@@ -44,6 +45,11 @@ struct WorldOptions {
   std::size_t slots_in_flight = 4;
   std::uint64_t max_sessions = 1000;
   Micros session_rest = kSessionRest;
+  std::uint32_t old_programs = 0;         ///< Bit i: node i begins with the program of version 1.
+  ClusterVersion forms = kNewestVersion;  ///< See replica::Options.
+  /// If not 0, each life of a node draws the budget of Apply from 1 to this.
+  std::size_t keys_a_turn = 0;
+  std::size_t piece_keys = 4096;  ///< See kv::StateMachine.
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
 };
@@ -113,6 +119,12 @@ class World {
     cuts_.erase({b, a});
   }
 
+  /// Restarts the node after `down` with the program that speaks this version, unless it has that one.
+  void Install(NodeId node, ClusterVersion speaks, Micros down);
+  /// The cluster is lost, and its nodes start on these disks, which end with a closing block. The nodes
+  /// `go_on` also keep running on their old disks, as copies.
+  void BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& go_on);
+
   /// Falsifies one field of the next message that a node sends (liar.h), chosen by `dice`.
   void LieNext(std::uint64_t dice) { lie_ = dice; }
   /// Starts copies of these nodes' disks as separate processes that claim to be the same nodes. The
@@ -133,6 +145,8 @@ class World {
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
   bool Manage(NodeId node, const api::ManageCall& call, OnAnswer on_answer);
+  /// Asks for cluster version 2. Also returns false if the node's program does not know the call.
+  bool Upgrade(NodeId node, std::uint32_t without, OnAnswer on_answer);
   /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
   void WantHead(NodeId node, bool recover = false);
   /// Sends `times` requests for all blocks at once.
@@ -169,11 +183,22 @@ class World {
   [[nodiscard]] std::uint64_t trace_digest() const { return trace_; }
   [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
   [[nodiscard]] kv::StateMachine NewMachine(kv::Table* table) const {
-    return {table, options_.max_sessions, options_.session_rest};
+    return {table, options_.max_sessions, options_.session_rest, options_.piece_keys};
   }
   [[nodiscard]] const Situations& situations() const { return situations_; }
   Random& random() { return random_; }
   void Note(Situation situation) { situations_.Note(situation); }
+  /// Ends the run with this breach, unless there is an earlier one.
+  void Fail(const std::string& sentence);
+  /// The number of restores so far.
+  [[nodiscard]] std::size_t era() const { return eras_.size() - 1; }
+  /// The slot of the closing block with which the present era began; 0 before the first restore.
+  [[nodiscard]] Slot closing() const { return eras_.back().closing; }
+  /// A time of day that no node's clock has passed.
+  [[nodiscard]] Micros LatestClock() const;
+  [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
+  /// The lost eras and the present one.
+  [[nodiscard]] std::vector<Era> Eras() const;
 
  private:
   /// A copy's key in nodes_ is the node's id plus this.
@@ -188,9 +213,11 @@ class World {
     std::unique_ptr<kv::StateMachine> machine;
     std::unique_ptr<replica::Replica> replica;
     std::uint64_t life = 0;
-    bool lost = false;         // its disk was lost at least once
-    bool old = false;          // its disk was replaced by an old one
-    bool holes_known = false;  // this life knows that a block has rotted
+    ClusterVersion speaks = kNewestVersion;  // of its program
+    std::uint32_t heard_new = 0;  // bit i: node i has told this life that it speaks version 2
+    bool lost = false;            // its disk was lost at least once
+    bool old = false;             // its disk was replaced by an old one
+    bool holes_known = false;     // this life knows that a block has rotted
     Micros full_until = 0;
     std::size_t reserve = 0;                    // bytes, while the disk is full
     replica::Room room = replica::Room::kFree;  // as the replica knows it
@@ -202,8 +229,8 @@ class World {
     Micros slow_until = 0;
     Micros slow_sync = 0;
     Micros stood = 0;  // the time for which long syncs have stopped the replica's clock
-    std::map<NodeId, replica::Outbound> beats;  // the last heartbeat to each node
-    bool moved_out = false;                     // its address is that of its copy
+    ByNode<paxos::Heartbeat> beats;  // the last one to each node
+    bool moved_out = false;          // its address is that of its copy
     bool was_leading = false;
     bool terminates = false;
     std::optional<replica::Effects> syncing;  // a write is under way
@@ -220,7 +247,8 @@ class World {
   void AwaitDeparture(NodeId id, Micros until, Micros down_for);
   void Happen(NodeId id, std::function<void(replica::Replica&)> event, Share share = Share::kOwn,
               std::size_t bytes = 0);
-  void Turn(NodeId id);
+  /// `first`: a message that need not wait in the inbox.
+  void Turn(NodeId id, const replica::Inbound* first = nullptr);
   void FinishTurn(NodeId id);
   /// Like node/heartbeat_during_sync.h.
   void RepeatBeats(NodeId id, Micros sync);
@@ -232,6 +260,25 @@ class World {
   /// Now and then, a client of the node wants a signed head.
   void WantHeads(replica::Replica* replica);
   void Deliver(NodeId from, const replica::Outbound& message);
+  /// `life`: of the receiver when the message was sent.
+  void Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound& inbound);
+  /// `place`: of the receiver.
+  void Send(NodeId from, NodeId place, const replica::Outbound& message);
+  /// Gives the message to the node's replica, which must refuse it if it is of another era.
+  void Step(NodeId id, const replica::Inbound& inbound);
+  /// Stores the era that the node has taken in this turn, if any. False: it has joined a lost one, and
+  /// begins again with an empty disk.
+  bool TakesEra(NodeId id);
+  /// Now and then a client's write also reaches the node's copy from a lost era.
+  void WriteAtLostEra(NodeId id, const Request& request);
+  /// False if the node's program refuses its disk. Then it soon gets the new program.
+  bool MayStart(NodeId id);
+  /// Once a disk needs the new program, all nodes get it.
+  void MendPrograms();
+  /// Commits the node's write, and checks the version in its head.
+  void Commit(NodeId id);
+  void CheckGate(NodeId id, const replica::LedgerWrite& write);
+  void CheckNewMessage(NodeId id, const replica::Outbound& message);
   /// Handles as many waiting events as this turn has time for.
   void HandleWaiting(Node& node);
   void WorkOnApplied(Node& node, Slot before);
@@ -256,7 +303,6 @@ class World {
   /// The node has learned that its memory is outdated (R7): it starts a new life with an empty
   /// disk.
   void BeginAnew(NodeId id);
-  void Fail(const std::string& sentence);
   void Trace(const std::string& line) const;
 
   WorldOptions options_;
@@ -275,6 +321,12 @@ class World {
   std::uint64_t leader_changes_ = 0;
   BlockPtr genesis_;
   Invariants invariants_;
+  std::vector<Era> eras_{1};  // the chain of the last one is in invariants_
+  Hash era_hash_;
+  std::set<Hash> gates_;                   // the blocks with a kVersion request
+  std::optional<std::uint32_t> left_out_;  // by all calls for an upgrade; empty: there was none
+  std::optional<Micros> healed_;           // when all faults last ended
+  Micros greatest_offset_ = 0;             // that any wall clock has had
   Situations situations_;
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;

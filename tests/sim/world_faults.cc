@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/replay.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -12,6 +13,11 @@ void World::Kill(NodeId id) {
   Node& node = nodes_.at(id);
   if (node.syncing && node.syncing->write.needed) {
     situations_.Note(Situation::kCrashBetweenWriteAndSync);
+  }
+  if (node.machine && node.machine->paused()) {
+    situations_.Note(Situation::kKilledInAPause);
+  } else if (node.machine && !IsCopy(id)) {
+    eras_.back().tables.push_back({node.machine->applied(), id, DigestOf(*node.table)});
   }
   node.replica.reset();
   node.machine.reset();
@@ -45,6 +51,7 @@ void World::JumpClock(NodeId id, Micros offset) {
     situations_.Note(Situation::kClockWentBack);
   }
   nodes_.at(id).clock_offset = offset;
+  greatest_offset_ = std::max(greatest_offset_, offset);
 }
 
 void World::SlowDisk(NodeId id, Micros sync, Micros duration) {
@@ -200,6 +207,7 @@ void World::StartCopies(const std::vector<NodeId>& ids) {
   for (const NodeId id : ids) {
     Trace("copy " + std::to_string(id));
     Node copy(nodes_.at(id).disk);
+    copy.speaks = std::max(speaks(id), copy.disk.version());
     if (nodes_.contains(id + kCopies)) {
       copy.life = life(id + kCopies);  // messages for the earlier copy do not reach this one
     }
@@ -234,6 +242,8 @@ void World::EndAllFaults() {
   Heal();
   options_.loss = 0;
   StopCopies();
+  healed_ = now_;
+  MendPrograms();
   for (const NodeId id : ids_) {
     Node& node = nodes_.at(id);
     node.kill_at_commit.reset();

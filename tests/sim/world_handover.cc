@@ -15,7 +15,7 @@ constexpr Micros kDepartureLook = 5'000;
 
 bool World::Manage(NodeId id, const api::ManageCall& call, OnAnswer on_answer) {
   Node& node = nodes_.at(id);
-  if (!node.replica) {
+  if (!node.replica || node.speaks == kFirstVersion) {
     return false;
   }
   const replica::Token token = next_token_++;
@@ -29,6 +29,9 @@ bool World::Manage(NodeId id, const api::ManageCall& call, OnAnswer on_answer) {
 void World::Terminate(NodeId id, Micros down_for) {
   if (!Up(id)) {
     return;
+  }
+  if (speaks(id) == kFirstVersion) {
+    return KillFor(id, down_for);
   }
   nodes_.at(id).terminates = true;
   Trace("terminate " + std::to_string(id));

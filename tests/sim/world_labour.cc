@@ -42,6 +42,9 @@ void World::HandleWaiting(Node& node) {
 }
 
 void World::WorkOnApplied(Node& node, Slot before) {
+  if (options_.labour.none()) {
+    return;
+  }
   std::size_t requests = 0;
   for (Slot slot = before + 1; slot <= node.machine->applied(); ++slot) {
     requests += node.disk.Read(slot)->requests.size();

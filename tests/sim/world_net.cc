@@ -7,6 +7,7 @@
 #include "replica/lane.h"
 #include "sim/describe.h"
 #include "sim/liar.h"
+#include "sim/old_program.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -60,8 +61,8 @@ void World::RepeatBeats(NodeId id, Micros sync) {
   };
   for (Micros after = 2 * kRepeatEvery; after < sync; after += kRepeatEvery) {
     at(after, [this, id](const Node& waiting) {
-      for (const auto& [to, beat] : std::map(waiting.beats)) {
-        Deliver(id, beat);
+      for (const NodeId to : waiting.beats.ids()) {
+        Deliver(id, {to, waiting.beats.at(to)});
       }
     });
   }
@@ -107,50 +108,79 @@ std::optional<Micros> World::ArrivalOf(NodeId from, const replica::Outbound& mes
 void World::Deliver(NodeId from, const replica::Outbound& message) {
   const std::size_t kind = message.message.index();
   trace_ = (trace_ ^ (now_ << 16 | from << 12 | message.to << 8 | kind)) * 0x100000001b3U;
-  nodes_.at(from).worked += options_.labour.Say(replica::SizeOf(message.message));
+  if (!options_.labour.none()) {
+    nodes_.at(from).worked += options_.labour.Say(replica::SizeOf(message.message));
+  }
   if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
       beat != nullptr && !beat->behind_blocks) {
-    nodes_.at(from).beats[message.to] = message;
+    nodes_.at(from).beats.Put(message.to, *beat);
   }
-  const int copies = random_.Chance(options_.duplication) && !OnlyOnce(message.message) ? 2 : 1;
-  for (int copy = 0; copy < copies; ++copy) {
-    if (random_.Chance(options_.loss)) {
-      continue;
+  const NodeId place = PlaceOf(from, message.to);
+  Send(from, place, message);
+  if (random_.Chance(options_.duplication) && !OnlyOnce(message.message)) {
+    Send(from, place, message);
+  }
+  // After a restore, an address may lead to the new node or to the lost one.
+  const NodeId other = IsCopy(place) ? message.to : message.to + kCopies;
+  if (era() > 0 && nodes_.contains(other) && Up(other) && !OnlyOnce(message.message) &&
+      random_.Chance(0.2)) {
+    Send(from, other, message);
+  }
+}
+
+void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
+  if (random_.Chance(options_.loss)) {
+    return;
+  }
+  const Node& sender = nodes_.at(from);
+  replica::Inbound inbound{IdOf(from),
+                           sender.disk.incarnation(),
+                           message.message,
+                           sender.replica->StampOf(sender.disk.commits()),
+                           sender.replica->SeenOf(message.to),
+                           sender.disk.era()};
+  if (sender.speaks == kFirstVersion && !PassOldCodec(&inbound.message)) {
+    return;
+  }
+  if (lie_ && nodes_.at(place).replica) {
+    Random dice(*std::exchange(lie_, std::nullopt));
+    const Node& told = nodes_.at(place);
+    situations_.Note(Situation::kFalseWord);
+    if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->StampOf(0).life, dice)) {
+      return;
     }
-    const Node& sender = nodes_.at(from);
-    const NodeId place = PlaceOf(from, message.to);
-    replica::Inbound inbound{IdOf(from), sender.disk.incarnation(), message.message,
-                             sender.replica->StampOf(sender.disk.commits()),
-                             sender.replica->SeenOf(message.to)};
-    if (lie_ && nodes_.at(place).replica) {
-      Random dice(*std::exchange(lie_, std::nullopt));
-      const Node& told = nodes_.at(place);
-      situations_.Note(Situation::kFalseWord);
-      if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->StampOf(0).life, dice)) {
-        continue;
-      }
-    }
-    const std::optional<Micros> arrival = ArrivalOf(from, message);
-    if (!arrival) {
-      continue;
-    }
-    At(*arrival, [this, from, to = place, inbound = std::move(inbound),
-                  life = nodes_.at(place).life]() mutable {
-      if (!nodes_.at(to).replica || cuts_.contains({from, to})) {
-        return;
-      }
-      if (options_.trace != nullptr) {
-        Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " +
-              Describe(inbound.message));
-      }
-      NoteArrival(to, inbound, life);
-      nodes_.at(to).woken = true;
-      const std::size_t bytes = replica::SizeOf(inbound.message);
-      Happen(
-          to, [arrived = std::move(inbound)](replica::Replica& replica) { replica.Step(arrived); },
-          Share::kPeers, bytes);
+  }
+  if (const std::optional<Micros> arrival = ArrivalOf(from, message)) {
+    At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {
+      Arrive(from, place, life, sent);
     });
   }
+}
+
+void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound& inbound) {
+  Node& node = nodes_.at(to);
+  if (!node.replica || cuts_.contains({from, to})) {
+    return;
+  }
+  if (options_.trace != nullptr) {
+    Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " + Describe(inbound.message));
+  }
+  if (node.speaks == kFirstVersion && !PassOldCodec(&inbound.message)) {
+    return situations_.Note(Situation::kOldProgramDroppedAMessage);
+  }
+  const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+  if (beat != nullptr ? beat->speaks > kFirstVersion : IsNewMessage(inbound.message)) {
+    node.heard_new |= 1U << inbound.from;
+  }
+  NoteArrival(to, inbound, life);
+  node.woken = true;
+  if (options_.labour.none() && !node.syncing && now_ >= node.paused_until && node.inbox.empty()) {
+    return Turn(to, &inbound);
+  }
+  const std::size_t bytes = replica::SizeOf(inbound.message);
+  Happen(
+      to, [this, to, arrived = std::move(inbound)](replica::Replica&) { Step(to, arrived); },
+      Share::kPeers, bytes);
 }
 
 }  // namespace cairn::sim

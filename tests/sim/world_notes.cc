@@ -61,7 +61,7 @@ void World::NoteWrite(const Node& node) {
     situations_.Note(Situation::kBlockRepaired);
   }
   for (const BlockPtr& block : node.syncing->write.blocks) {
-    const BlockPtr before = node.disk.Read(block->slot());
+    const BlockPtr& before = node.disk.Read(block->slot());
     if (before != nullptr && before->hash != block->hash) {
       situations_.Note(Situation::kUndecidedBlockReplaced);
     }
@@ -70,7 +70,7 @@ void World::NoteWrite(const Node& node) {
         situations_.Note(Situation::kNodeReadmitted);
       }
       const auto [seen, is_new] =
-          seen_requests_.emplace(std::pair(request.client, request.sequence), block->slot());
+          seen_requests_.try_emplace(std::pair(request.client, request.sequence), block->slot());
       if (!is_new && request.client != 0 && seen->second < block->slot()) {
         situations_.Note(Situation::kRequestInTwoBlocks);
       }

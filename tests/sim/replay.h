@@ -1,0 +1,88 @@
+#pragma once
+// The replay of one era's chain, by the real state machine in whole blocks and by the model of the store
+// (tests/kv/store_model.h). It compares the two, and remembers what the checks of answers look up.
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "kv/state_machine.h"
+#include "kv/store_model.h"
+
+namespace cairn::sim {
+
+/// Equal tables have equal digests.
+[[nodiscard]] std::uint64_t DigestOf(const kv::TableView& table);
+
+class Replay {
+ public:
+  /// Of a request.
+  using Name = std::pair<ClientId, Sequence>;
+  /// A place between the requests of the chain; a read stands behind those of its block.
+  struct Place {
+    Slot slot = 0;
+    std::size_t index = 0;
+
+    friend auto operator<=>(const Place&, const Place&) = default;
+  };
+  /// The first copy of a request that has a decided outcome. Any later copy gets the same outcome.
+  struct Applied {
+    Place place;
+    Code code = Code::kOk;
+    Revision revision = 0;
+    std::string result;  ///< Of a transaction.
+  };
+  using MakeMachine = std::function<kv::StateMachine(kv::Table*)>;
+
+  explicit Replay(const MakeMachine& make) : machine_(make(&table_)) {}
+  Replay(const Replay&) = delete;
+  Replay& operator=(const Replay&) = delete;
+
+  /// Applies the next block. Returns a sentence if an outcome is not that of the model, or breaks the
+  /// rules of the cluster version.
+  [[nodiscard]] std::optional<std::string> Take(const Block& block);
+
+  [[nodiscard]] const kv::MemoryTable& table() const { return table_; }
+  [[nodiscard]] const kv::StoreModel& model() const { return model_; }
+  /// Null if the chain has not applied the request.
+  [[nodiscard]] const Applied* Find(const Name& name) const;
+  /// The leases that have expired, and where.
+  [[nodiscard]] const std::vector<std::pair<Slot, api::LeaseEnd>>& expiries() const {
+    return expiries_;
+  }
+  /// The revision after the slot; nothing if the chain is shorter.
+  [[nodiscard]] std::optional<Revision> RevisionAt(Slot slot) const {
+    return slot < revisions_.size() ? std::optional(revisions_[slot]) : std::nullopt;
+  }
+  /// Whether the store was at this revision.
+  [[nodiscard]] bool Had(Revision revision) const;
+  /// Whether a recovery has kept the revision's block, which nobody knew as decided.
+  [[nodiscard]] bool Doubts(Revision revision) const;
+  /// Whether a skip cuts off a watch at this revision, or in the middle of the next one, and tells it to
+  /// begin again behind `to`.
+  [[nodiscard]] bool CutsOff(Revision revision, bool within, Revision to) const;
+  /// The revisions that both stores had, and that changed other things in each.
+  [[nodiscard]] std::vector<Revision> Ambiguities(const Replay& other) const;
+
+ private:
+  /// Returns what is wrong with the outcome.
+  [[nodiscard]] const char* TakeRequest(const Request& request, const kv::Outcome& outcome,
+                                        Place place);
+  void TakeOwn(const Request& request, Slot slot);
+  /// Whether the last request has deleted or attached more keys than version 1 allows.
+  [[nodiscard]] bool ExceedsFirstVersion(std::size_t changes_before) const;
+
+  kv::MemoryTable table_;
+  kv::StateMachine machine_;
+  kv::StoreModel model_;
+  ClusterVersion version_ = kFirstVersion;
+  std::vector<Revision> revisions_{1};  // by slot
+  std::map<Name, Applied> applied_;
+  std::vector<std::pair<Slot, api::LeaseEnd>> expiries_;
+  std::vector<kv::Skip> skips_;
+};
+
+}  // namespace cairn::sim

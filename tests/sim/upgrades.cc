@@ -1,0 +1,183 @@
+#include "sim/upgrades.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "api/lease.h"
+#include "api/transaction_format.h"
+
+namespace cairn::sim {
+namespace {
+
+constexpr ClientId kOutgrowingClient = 40'000;
+constexpr api::LeaseId kOutgrowingLease = 40;
+
+NodeId AnyNodeOf(const World& world, Random& random) {
+  return world.ids()[random.Below(world.ids().size())];
+}
+
+void AskForUpgrade(World* world, std::uint32_t without, Random dice, int tries) {
+  const auto done = std::make_shared<bool>(false);
+  world->Upgrade(AnyNodeOf(*world, dice), without, [=](const api::Answer& answer) {
+    *done = answer.code == Code::kOk;
+    if (!*done) {
+      world->Note(Situation::kUpgradeRefused);
+    } else if (without != 0) {
+      world->Note(Situation::kUpgradeWithoutANode);
+    }
+  });
+  const Micros pause = dice.Below(300'000);
+  world->At(world->now() + pause, [=] {
+    if (!*done && tries > 1) {
+      AskForUpgrade(world, without, dice, tries - 1);
+    }
+  });
+}
+
+using AskAtNode = std::function<bool(NodeId, World::OnAnswer)>;
+
+/// Asks any node until an answer settles the call, for 30 s at most.
+std::optional<api::Answer> Insist(World* world, const AskAtNode& ask,
+                                  const std::function<bool(Code)>& settles) {
+  const auto settled = std::make_shared<std::optional<api::Answer>>();
+  const auto take = [settled, settles](const api::Answer& answer) {
+    if (settles(answer.code)) {
+      *settled = answer;
+    }
+  };
+  for (int tries = 0; tries < 60 && !*settled && !world->failure(); ++tries) {
+    ask(AnyNodeOf(*world, world->random()), take);
+    world->RunUntil([&] { return settled->has_value(); }, kSecond / 2);
+  }
+  return *settled;
+}
+
+/// One session, one write after the other.
+class Outgrower {
+ public:
+  explicit Outgrower(World* world) : world_(world), base_(world->decided()) {}
+
+  api::Answer Write(Op op, std::string key, std::string value) {
+    ++sequence_;
+    const Request request{kOutgrowingClient, sequence_,       sequence_, base_, op,
+                          std::move(key),    std::move(value)};
+    const auto ask = [&](NodeId node, World::OnAnswer take) {
+      return world_->Write(node, request, std::move(take));
+    };
+    const auto settles = [](Code code) {
+      return code != Code::kUnavailable && code != Code::kUnknownOutcome && code != Code::kFull;
+    };
+    return Insist(world_, ask, settles).value_or(api::Answer{Code::kUnavailable, {}, 0, {}});
+  }
+  api::Answer Run(std::vector<api::TxnOperation> operations) {
+    api::Transaction transaction;
+    transaction.then = std::move(operations);
+    return Write(Op::kTxn, "", api::EncodeTransaction(transaction));
+  }
+  /// Puts new keys in one transaction.
+  api::Answer Put(std::size_t keys, api::LeaseId lease) {
+    std::vector<api::TxnOperation> puts;
+    for (std::size_t i = 0; i < keys; ++i) {
+      puts.emplace_back(api::TxnPut{.key = "b" + std::to_string(++keys_), .lease = lease});
+    }
+    return Run(std::move(puts));
+  }
+  /// Puts as many keys as version 1 allows for a delete or a lease.
+  void Fill(api::LeaseId lease) {
+    for (int i = 0; i < 32; ++i) {
+      Put(128, lease);
+    }
+  }
+
+ private:
+  World* world_;
+  Slot base_;
+  Sequence sequence_ = 0;
+  std::size_t keys_ = 0;
+};
+
+}  // namespace
+
+void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice) {
+  Random random(dice);
+  std::vector<NodeId> others = world->ids();
+  std::erase_if(others, [&](NodeId id) { return world->speaks(id) == speaks; });
+  // An old program knows no era, and the simulator can't take that from today's replica.
+  if (!others.empty() && world->era() == 0) {
+    const NodeId id = others[random.Below(others.size())];
+    world->Install(id, speaks, random.Below(200'000));
+  }
+}
+
+void TryUpgrade(World* world, std::uint64_t dice) {
+  Random random(dice);
+  const NodeId dead = random.Chance(0.3) ? AnyNodeOf(*world, random) : 0;
+  if (dead != 0) {
+    world->KillFor(dead, random.Between(kSecond, 2 * kSecond));
+  }
+  if (random.Chance(0.6)) {
+    for (const NodeId id : world->ids()) {
+      if (id != dead) {
+        world->At(world->now() + random.Below(300'000),
+                  [world, id] { world->Install(id, kNewestVersion, 20'000); });
+      }
+    }
+  }
+  AskForUpgrade(world, dead == 0 ? 0 : 1U << dead, random, 10);
+}
+
+std::optional<std::string> FinishUpgrade(World* world) {
+  for (const NodeId id : world->ids()) {
+    if (world->speaks(id) != kNewestVersion) {
+      world->Install(id, kNewestVersion, 20'000);
+      world->RunFor(world->random().Below(300'000));
+    }
+  }
+  const auto ask = [world](NodeId node, World::OnAnswer take) {
+    return world->Upgrade(node, 0, std::move(take));
+  };
+  if (Insist(world, ask, [](Code code) { return code == Code::kOk; })) {
+    return std::nullopt;
+  }
+  return world->failure().value_or(
+      "V4: all nodes speak version 2, and no upgrade succeeds in 30 s");
+}
+
+std::optional<std::string> OutgrowFirstVersion(World* world) {
+  Outgrower client(world);
+  std::function<api::Answer()> exceed;
+  std::function<api::Answer()> clear;
+  if (const std::uint64_t dice = world->random().Below(4); dice < 2) {
+    exceed = [&] { return client.Write(Op::kPut, "b", std::string((1 << 20) + 1, 'x')); };
+    clear = [&] { return client.Write(Op::kDel, "b", ""); };
+  } else if (dice < 3) {
+    client.Fill(0);
+    client.Put(1, 0);
+    exceed = [&] { return client.Run({api::TxnDelete{{"b", "c"}}}); };
+    clear = [&] { return client.Write(Op::kPut, "b", ""); };
+  } else {
+    client.Write(Op::kLease, "", api::EncodeGrant({kOutgrowingLease, 3600}));
+    client.Fill(kOutgrowingLease);
+    exceed = [&] { return client.Put(1, kOutgrowingLease); };
+    clear = [&] { return client.Write(Op::kRevoke, "", api::EncodeRevoke({kOutgrowingLease})); };
+  }
+  if (const Code code = exceed().code; code != Code::kTooLarge && code != Code::kUsage) {
+    return world->failure().value_or("V1: a request above the limits of cluster version 1 gets `" +
+                                     std::string(CodeName(code)) + "`");
+  }
+  if (auto breach = FinishUpgrade(world)) {
+    return breach;
+  }
+  // A node admits new requests once it has applied the upgrade itself.
+  const auto converged = [world] { return world->Converged(); };
+  if (!world->RunUntil(converged, 20 * kSecond) || exceed().code != Code::kOk ||
+      clear().code != Code::kOk || !world->RunUntil(converged, 60 * kSecond)) {
+    return world->failure().value_or("V1: a request within the limits of cluster version 2 fails");
+  }
+  world->Note(Situation::kFirstVersionOutgrown);
+  return std::nullopt;
+}
+
+}  // namespace cairn::sim

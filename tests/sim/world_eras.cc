@@ -1,0 +1,91 @@
+// Restores in a world. The nodes of a lost era may go on as copies, which the others must not heed.
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/world.h"
+
+namespace cairn::sim {
+
+void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& go_on) {
+  const Disk& first = disks.front();
+  Trace("restore to slot " + std::to_string(first.head().tip - 1));
+  std::ranges::for_each(ids_, [this](NodeId id) { Kill(id); });
+  eras_ = Eras();
+  eras_.back().end = now_;
+  eras_.push_back({.begin = now_, .closing = first.head().tip});
+  era_hash_ = first.era();
+  gates_.insert(era_hash_);
+  invariants_ = Invariants(ids_.size());
+  invariants_.BeginWith(first.blocks());
+  seen_requests_.clear();
+  StartCopies(go_on);
+  for (std::size_t i = 0; i < ids_.size(); ++i) {
+    Node& node = nodes_.at(ids_[i]);
+    node.disk = disks[i];
+    node.lost = node.old = false;
+    node.speaks = kNewestVersion;
+    At(now_ + random_.Below(200'000), [this, id = ids_[i]] { Start(id); });
+  }
+}
+
+std::vector<Era> World::Eras() const {
+  std::vector<Era> eras = eras_;
+  const std::vector<BlockPtr>& chain = invariants_.chain();
+  eras.back().chain.assign(chain.begin() + (chain.empty() ? 0 : 1), chain.end());
+  return eras;
+}
+
+void World::Step(NodeId id, const replica::Inbound& inbound) {
+  Node& node = nodes_.at(id);
+  replica::Replica& replica = *node.replica;
+  const bool has_era = !replica.era().IsZero() || replica.acceptor().log().tip() > 0;
+  const bool crosses = has_era && inbound.era != replica.era() && !replica.forgotten();
+  replica.Step(inbound);
+  if (crosses && replica.refusal() != api::Refusal::kReplaced) {
+    Fail("D3: node " + std::to_string(IdOf(id)) + " heeds node " + std::to_string(inbound.from) +
+         ", which is of another era");
+  } else if (crosses) {
+    situations_.Note(Situation::kMessageOfAnotherEra);
+  }
+}
+
+bool World::TakesEra(NodeId id) {
+  Node& node = nodes_.at(id);
+  if (node.syncing->era) {
+    node.disk.SetEra(*node.syncing->era);
+    situations_.Note(Situation::kEraTaken);
+  }
+  const bool is_empty = node.disk.era().IsZero() && node.syncing->write.blocks.empty();
+  if (IsCopy(id) || is_empty || node.disk.era() == era_hash_) {
+    return true;
+  }
+  // Messages of a lost era may be under way for a while after its last node has stopped.
+  if (node.disk.head().tip > 0 || (healed_ && now_ > *healed_ + 3 * kSecond)) {
+    Fail("D3: node " + std::to_string(id) + " has left its era");
+  }
+  // An empty node can't know which era is the lost one. The operator sees it, and wipes it again.
+  situations_.Note(Situation::kLostEraTaken);
+  Kill(id);
+  At(now_, [this, id, lost = life(id)] {
+    if (life(id) == lost) {
+      Start(id);
+    }
+  });
+  node.disk = Disk(genesis_, random_.Next() | 1);
+  invariants_.Forget(id);
+  return false;
+}
+
+void World::WriteAtLostEra(NodeId id, const Request& request) {
+  const NodeId place = id + kCopies;
+  if (era() > 0 && nodes_.contains(place) && Up(place) && random_.Chance(0.3)) {
+    const replica::Token token = next_token_++;
+    nodes_.at(place).calls[token] = [](const api::Answer&) {};
+    Happen(
+        place, [token, request](replica::Replica& replica) { replica.Submit(token, request); },
+        Share::kClients);
+  }
+}
+
+}  // namespace cairn::sim
