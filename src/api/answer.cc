@@ -20,9 +20,10 @@ std::string DescribeOutcome(Code code) {
     case Code::kTooLarge:
       return "nothing was applied: the ranges of a transaction may have " +
              std::to_string(kMaxTxnKeys) + " keys of " + std::to_string(kMaxTxnBytes >> 20) +
-             " MiB to compare or delete, a lease " + std::to_string(kMaxLeaseKeys) +
-             " keys, and the store " + std::to_string(kMaxLeases) +
-             " leases, of which one client's key may have one half";
+             " MiB to compare, and the store " + std::to_string(kMaxLeases) +
+             " leases, of which one client's key may have one half; until `cairn upgrade`, keys to "
+             "delete count, too, and a lease may have " +
+             std::to_string(kMaxLeaseKeys) + " keys";
     case Code::kUnknownOutcome:
       return "the cluster no longer remembers this client's session: the request may or may not "
              "have been applied; read the key to see";

@@ -85,7 +85,7 @@ TEST(GapsTest, TheyChangeNoResult) {
       store.Put(key, "v", 0, {1, 2});
       present.insert(key);
     } else if (dice < 7) {
-      ASSERT_EQ(store.Delete(key), present.erase(key) == 1);
+      ASSERT_EQ(store.Delete(key).has_value(), present.erase(key) == 1);
     } else {
       const api::KeySpan span{dice == 7 ? "" : key, random() % 4 == 0 ? "" : any_key()};
       const std::size_t most = 1 + random() % 20;

@@ -18,6 +18,9 @@ using Entries = std::vector<Entry>;
 /// A chain of random requests, its state and index, and what the store held at each revision.
 class HistoryTest : public ::testing::Test {
  protected:
+  explicit HistoryTest(std::size_t piece_keys = kPieceKeys)
+      : machine_(&table_, 10, kSessionRest, piece_keys) {}
+
   void Build(std::uint64_t seed, int blocks) {
     RandomRequests random(seed);
     random.compactions = false;
@@ -93,7 +96,7 @@ class HistoryTest : public ::testing::Test {
       if (!part.ok()) {
         ASSERT_EQ(part.status().code(), Code::kUnavailable);
         const Block& block = *chain_.at(index_.slot());
-        index_.Add(block, machine_);
+        index_.AddSome(block, machine_);
         continue;
       }
       ASSERT_EQ(part->previous.size(), part->entries.size());
@@ -131,7 +134,7 @@ class HistoryTest : public ::testing::Test {
 
   MemoryTable table_;
   MemoryTable index_table_;
-  StateMachine machine_{&table_, 10};
+  StateMachine machine_;
   VersionIndex index_{&index_table_};
   std::vector<BlockPtr> chain_;
   History history_{&machine_, &index_, [this](Slot slot) { return chain_.at(slot - 1); }};
@@ -436,6 +439,68 @@ TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
     ASSERT_EQ(ReadAndCount(call), expected) << sequence;
   }
 }
+
+/// The parameter: the keys of a piece of effects.
+class PiecesTest : public HistoryTest, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  PiecesTest() : HistoryTest(GetParam()) { Add({VersionRequest(kSecondVersion)}); }
+
+  void ExpectChanges() {
+    for (const auto& [from, to] : {std::pair("w", "x"), {"x", ""}, {"", ""}}) {
+      const api::RangeCall call{.from = from, .to = to, .view = api::View::kChanges};
+      Entries expected = model_.changes();
+      std::erase_if(expected, [&call](const Entry& change) { return !IsIn(call, change.key); });
+      EXPECT_EQ(ReadAll(call), expected);
+    }
+  }
+};
+
+TEST_P(PiecesTest, RecentChangesAndTheirPreviousValuesNeedNoIndex) {
+  indexed_ = 0;
+  Build(21, 200);
+  ExpectChanges();
+  ExpectPrevious();
+  limits_.entries = 1;
+  ExpectChanges();
+  ExpectPrevious();
+  EXPECT_EQ(index_.slot(), 1U);
+}
+
+TEST_P(PiecesTest, ChangesAreTheSameWhicheverLimitEndsTheirParts) {
+  indexed_ = 0;
+  Build(22, 200);
+  limits_ = {.blocks = 2, .block_bytes = 1, .kept_bytes = 0};
+  ExpectPrevious();
+  while (index_.slot() < machine_.applied()) {
+    index_.AddSome(*chain_.at(index_.slot()), machine_);
+  }
+  for (const auto limit : {&PartLimits::entries, &PartLimits::bytes, &PartLimits::block_bytes}) {
+    limits_ = {.kept_bytes = 0};
+    limits_.*limit = 1;
+    ExpectChanges();
+    ExpectPrevious();
+  }
+}
+
+TEST_P(PiecesTest, AnIndexThatIsOpenedAnewAfterEachPieceHasEveryVersion) {
+  Build(23, 200);
+  MemoryTable table;
+  std::size_t steps = 0;
+  for (; VersionIndex(&table).slot() < machine_.applied(); ++steps) {
+    VersionIndex index(&table);
+    index.AddSome(*chain_.at(index.slot()), machine_);
+  }
+  EXPECT_GT(steps, machine_.applied());
+  EXPECT_TRUE(table == index_table_);
+  for (const auto& [revision, entries] : past_) {
+    ASSERT_EQ(ReadAll({.view = api::View::kAt, .revision = revision}).size(), entries.size());
+  }
+  for (const Entry& version : ReadAll({.from = "w", .view = api::View::kVersions})) {
+    ASSERT_EQ(past_.at(version.revision).contains("w"), !version.deleted());
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Keys, PiecesTest, ::testing::Values(1, 2));
 
 }  // namespace
 }  // namespace cairn::kv

@@ -73,7 +73,7 @@ class Transactions(SharedClusterTest):
             refused = self.cluster.cairn("put", "big/0", "-", "--prev", stdin=value)
             self.assertIn("keys, values and options", refused.err)
         deleted = self.cluster.cairn("del", "big/", "--prefix", "--json").json
-        self.assertEqual((deleted["key"], deleted["deleted"], deleted["steps"]), ("big/", 9, 2))
+        self.assertEqual((deleted["key"], deleted["deleted"]), ("big/", 9))
 
     def test_a_deletion_has_no_revision_of_creation(self):
         self.cluster.cairn("put", "gone", "x")
@@ -100,7 +100,7 @@ class Transactions(SharedClusterTest):
         self.can_be_read_backwards("many/")
         deleted = self.cluster.cairn("del", "many/", "--prefix", "--json").json
         self.assertEqual(deleted["deleted"], 5120)
-        self.assertGreater(deleted["steps"], 1)
+        self.assertNotIn("steps", deleted)
         self.assertEqual(self.cluster.cairn("get", "many/", "--prefix", "--count").text, "0\n")
         self.assertEqual(self.cluster.cairn("del", "many/", "--prefix").code, 3)
 

@@ -232,9 +232,11 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
                                 std::to_string(op.answer().revision - 1) + "` reads them"));
   }
   if (result.code == Code::kTooLarge) {
-    return Reject(verb, "del",
-                  Status::Usage("one transaction can't take so large a range: leave out --prev, or "
-                                "take a smaller one"));
+    return Reject(
+        verb, "del",
+        Status::Usage(
+            "at cluster version 1 a transaction can't take so large a range: leave out --prev, "
+            "take a smaller one, or run `cairn upgrade`"));
   }
   part.count = op.deleted();
   return SayChange(verb, "del", from, true, {std::move(result), {.parts = {std::move(part)}}});

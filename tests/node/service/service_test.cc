@@ -308,5 +308,39 @@ TEST_F(AbandonedWriteTest, ItIsRefusedWhenItReachesTheLeaderAfterTheNextWrite) {
   EXPECT_EQ(nodes_.Get(leader, "key").value, "new");
 }
 
+TEST_F(ServiceTest, ReadsAndWatchesWaitForTheEndOfALongDelete) {
+  Revision before = 0;
+  for (int key = 0; key < 13'000;) {
+    std::vector<api::TxnOperation> puts;
+    for (; puts.size() < 100; ++key) {
+      puts.emplace_back(api::TxnPut{"k" + std::to_string(10'000 + key), "v"});
+    }
+    before = Run(std::move(puts)).revision;
+  }
+  const std::string last = "k22999";
+  const std::uint64_t watch = Send(api::RangeCall{.from = last,
+                                                  .to = api::KeyAfter(last),
+                                                  .view = api::View::kChanges,
+                                                  .revision = before,
+                                                  .wait_ms = 60'000});
+  EXPECT_TRUE(testing::Until([&] { return service_.watches() == 1; }, [&] { Turn(); }));
+  const std::uint64_t del =
+      Send(WriteOf(Op::kTxn, "", api::EncodeTransaction({.then = {api::TxnDelete{{"k", "l"}}}})));
+  ASSERT_TRUE(testing::Until([&] { return memory_.machine->paused(); }, [&] { Turn(); }));
+  const std::uint64_t stale = Send(api::StaleRead{last});
+  const std::uint64_t read = Send(api::Read{last});
+  const std::uint64_t range = Send(api::RangeCall{.from = "k", .stale = true});
+  const std::uint64_t hello = Send(api::Hello{});
+  Turn();
+  ASSERT_TRUE(memory_.machine->paused());
+  EXPECT_TRUE(door_.replies.contains(hello));
+  EXPECT_EQ(door_.facts.revision, before);
+  EXPECT_EQ(Await<api::Answer>(stale).code, Code::kNotFound);
+  EXPECT_EQ(Await<api::Answer>(read).code, Code::kNotFound);
+  EXPECT_EQ(Await<api::RangePart>(range).count, 0U);
+  EXPECT_EQ(Await<api::Answer>(del).revision, before + 1);
+  EXPECT_EQ(Await<api::RangePart>(watch).entries.at(0).revision, before + 1);
+}
+
 }  // namespace
 }  // namespace cairn::node
