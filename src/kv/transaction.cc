@@ -236,6 +236,7 @@ class TransactionRun::Run {
       deleting_ = Deleting{del.keys, is_cut ? Budget{} : kNoLimit};
     }
     Deleting& deleting = *deleting_;
+    std::vector<std::pair<std::string, Age>> gone;  // A scan must not write a piece.
     const auto admit = [&](const EntryView& entry) {
       if (!deleting.limit.Take(entry)) {
         return false;
@@ -244,11 +245,18 @@ class TransactionRun::Run {
         Add(entry, true, &deleting.part);
       }
       const RecordHead head = entry.Head();
-      effects_->Deleted(entry.key, {head.created, head.version});
+      gone.emplace_back(entry.key, Age{head.created, head.version});
       return true;
     };
-    if (!store_->DeleteSome(&deleting.rest, budget, admit)) {
-      return false;
+    for (bool is_done = false; !is_done;) {
+      KeyBudget step(kPieceKeys);
+      is_done = store_->DeleteSome(&deleting.rest, budget->IsLimited() ? budget : &step, admit);
+      for (const auto& [key, age] : std::exchange(gone, {})) {
+        effects_->Deleted(key, age);
+      }
+      if (!is_done && budget->IsLimited()) {
+        return false;
+      }
     }
     deleting.part.count = effects_->EndDelete();
     changed_ = changed_ || deleting.part.count > 0;

@@ -1,4 +1,4 @@
-"""From cluster version 2 on, a delete and the end of a lease take one revision, whatever their size."""
+"""From cluster version 2 on, a delete and the end of a lease of any size take one revision."""
 
 import base64
 import http.client
@@ -22,7 +22,8 @@ class LargeDeletes(ProcessTest):
         return self.cluster.form(lambda _: ["env", f"CAIRN_CLUSTER_VERSION={version}"])
 
     def ask(self, path, request, node=1):
-        connection = http.client.HTTPConnection("127.0.0.1", self.cluster.etcd_port(node), timeout=120)
+        port = self.cluster.etcd_port(node)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
         self.addCleanup(connection.close)
         connection.request("POST", "/v3/" + path, json.dumps(request))
         reply = connection.getresponse()
@@ -52,7 +53,8 @@ class LargeDeletes(ProcessTest):
         _, watch = self.ask("watch", {"create_request": create}, node=2)
         cluster.kill(3)
         done, _ = self.ask("kv/deleterange", {**span, "prev_kv": True})
-        self.assertEqual((int(done["header"]["revision"]), int(done["deleted"])), (before + 1, KEYS))
+        self.assertEqual((done["header"]["revision"], done["deleted"]),
+                         (str(before + 1), str(KEYS)))
         self.assert_each_key_with_its_value(done["prev_kvs"])
         events = json.loads(watch.readline())["result"]["events"]
         self.assertEqual({event["kv"]["mod_revision"] for event in events}, {str(before + 1)})
@@ -77,9 +79,9 @@ class LargeDeletes(ProcessTest):
         done, _ = self.ask("lease/revoke", {"ID": lease})
         self.assertEqual(int(done["header"]["revision"]), before + 1)
         wait_until("node 2 has no key", lambda: self.count("--stale", "--node", "2") == "0\n")
-        self.fill()
+        before = self.fill()
         deleted = self.cluster.cairn("del", "many/", "--prefix", "--json").json
-        self.assertEqual((deleted["deleted"], deleted["revision"]), (KEYS, before + 2 + KEYS // 125))
+        self.assertEqual((deleted["deleted"], deleted["revision"]), (KEYS, before + 1), deleted)
 
     def test_at_the_first_version_a_large_range_is_deleted_in_steps(self):
         cluster = self.form(1, version=1)
@@ -91,6 +93,7 @@ class LargeDeletes(ProcessTest):
         self.assertEqual((deleted["deleted"], deleted["steps"]), (KEYS, 9))
         self.assertEqual(self.count(), "0\n")
         for number in range(9):
-            self.assertEqual(cluster.cairn("put", f"big/{number}", "-", stdin=bytes(1 << 20)).code, 0)
+            put = cluster.cairn("put", f"big/{number}", "-", stdin=bytes(1 << 20))
+            self.assertEqual(put.code, 0, put)
         deleted = cluster.cairn("del", "big/", "--prefix", "--json").json
         self.assertEqual((deleted["key"], deleted["deleted"], deleted["steps"]), ("big/", 9, 2))

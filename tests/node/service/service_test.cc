@@ -140,7 +140,7 @@ TEST_F(ServiceTest, AWriteThatAwaitsItsApplicationIsAnsweredOnlyThen) {
   EXPECT_FALSE(door_.replies.contains(put));
   Write(Op::kPut, "b", "2");
   ASSERT_TRUE(door_.replies.contains(put));
-  EXPECT_GE(door_.replies.at(put).facts.applied, Await<api::Answer>(put).slot);
+  EXPECT_GT(door_.replies.at(put).facts.revision, Await<api::Answer>(put).revision);
 }
 
 TEST_F(ServiceTest, AWriteThatThisNodeNeverAppliesIsStillAnsweredAsApplied) {
