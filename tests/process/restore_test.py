@@ -153,7 +153,7 @@ class RestoreEras(RestoreCase):
         cluster[3].says(f"is of era {made['hash']}, and this node of the first era")
         cluster.put("new", "1")
         self.assertIsNone(cluster.get("lost"))
-        wait_until("status warns", lambda: "DIFFERENT ERAS" in str(cluster.status()))
+        wait_until("status warns", lambda: "DIFFERENT ERAS" in cluster.cairn("status").text)
 
         cluster.kill(3)
         shutil.rmtree(cluster[3].data)

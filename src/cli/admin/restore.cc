@@ -15,6 +15,7 @@
 #include "offline/new_cluster.h"
 #include "offline/new_cluster_words.h"
 #include "system/clock.h"
+#include "system/progress.h"
 #include "text/text.h"
 #include "text/time_input.h"
 
@@ -49,7 +50,7 @@ Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
   return point;
 }
 
-Result<Restored> RestoreCluster(const RestoreWords& words, const Streams& streams) {
+Result<Restored> RestoreCluster(const RestoreWords& words) {
   const Result<offline::RestorePoint> point = PointOf(words);
   const Result<std::string> path =
       point.ok() ? config::FindClusterFile(words.config) : point.status();
@@ -70,12 +71,11 @@ Result<Restored> RestoreCluster(const RestoreWords& words, const Streams& stream
   if (Status opened = old.Open(); !opened.ok()) {
     return opened;
   }
-  Micros said = system::MonotonicNow();
+  system::Progress shown(system::Progress::Terminal());
   const auto progress = [&](Slot slot, std::uintmax_t bytes) {
-    if (const Micros now = system::MonotonicNow(); now - said > kSecond) {
-      said = now;
-      *streams.err << fmt::format("slot {}, {} MiB are read\n", slot, bytes >> 20) << std::flush;
-    }
+    shown.Show(bytes, old.bytes(), [&] {
+      return "restores: " + text::CountText(slot) + " blocks, " + text::SizeText(bytes);
+    });
   };
   Result<offline::NewCluster> made =
       offline::Rebuild(&old, {words.out, point.value(), system::WallNow, progress});
@@ -109,7 +109,7 @@ std::string RestoredText(const Restored& restored) {
 }
 
 int RunRestore(const RestoreWords& words, const Streams& streams) {
-  const Result<Restored> restored = RestoreCluster(words, streams);
+  const Result<Restored> restored = RestoreCluster(words);
   if (!restored.ok()) {
     return Refuse(streams, words.json, "restore", restored.status());
   }

@@ -27,7 +27,8 @@ struct MadeBackup {
   client::HeadMemory::Met head = {};
   BackupNodes nodes = {};
   bool first_use = false;
-  NodeId node = 0;  ///< Sent the last block.
+  std::string news = {};  ///< Of the remembered head (client::HeadMemory::Met).
+  NodeId node = 0;        ///< Sent the last block.
   std::uint64_t bytes = 0;
 };
 
@@ -106,6 +107,7 @@ Result<MadeBackup> PlanBackup(client::Client* client, const BackupOrder& order,
   // This one is compared with the head that the user remembers, and is remembered with its recoveries.
   Result<client::HeadMemory::Met> head = proofs.Head(0);
   const bool first_use = head.ok() && head->first_use;
+  const std::string news = head.ok() ? head->news : "";
   if (head.ok() && !order.after.empty()) {
     head = proofs.HeadSince(0, old->head.size);
   }
@@ -125,7 +127,8 @@ Result<MadeBackup> PlanBackup(client::Client* client, const BackupOrder& order,
                               head->proof.slot},
                     .head = std::move(head).value(),
                     .nodes = std::move(nodes).value(),
-                    .first_use = first_use};
+                    .first_use = first_use,
+                    .news = news};
 }
 
 Status WriteBackup(client::Client* client, const backup::Sink& sink, system::Progress* progress,
@@ -239,6 +242,9 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
   }
   if (!noted) {
     *words.err << "the backup is complete, but no node has noted it, so they report an older one\n";
+  }
+  if (!made->news.empty()) {
+    *words.err << made->news << "\n";
   }
   if (made->first_use && !verb.json && !verb.client->heads_at().empty()) {
     *words.err << "keep the cluster key apart from the backup; it shows that the file is genuine: "
