@@ -1,6 +1,7 @@
 """`cairn restore`: a cluster comes back from a backup. No revision repeats, no watch misses a
 change in silence, old nodes stay out, and clients learn what was lost."""
 
+import http.client
 import json
 import shutil
 import subprocess
@@ -14,7 +15,7 @@ class RestoreCase(ProcessTest):
     """Three nodes, and a backup that has the key `kept`."""
 
     def setUp(self):
-        self.cluster = self.make_cluster(3).form()
+        self.cluster = self.make_cluster(3, etcd=True).form()
         self.kept = self.cluster.put("kept", "1")
         self.backup = self.cluster.directory / "full"
         self.ok("backup", self.backup)
@@ -79,6 +80,20 @@ class Restore(RestoreCase):
         cluster.settle()
         cluster.stop()
         cluster.verify_all()
+
+    def test_a_watch_of_etcd_that_resumes_at_a_lost_revision_is_cancelled(self):
+        cluster = self.cluster
+        lost = cluster.put("w", "lost")["revision"]
+        made = self.restore()
+        cluster.put("w", "new")
+        cluster.settle()
+        door = http.client.HTTPConnection("127.0.0.1", cluster.etcd_port(1), timeout=60)
+        self.addCleanup(door.close)
+        watch = {"create_request": {"key": "dw==", "start_revision": lost + 1}}
+        door.request("POST", "/v3/watch", json.dumps(watch))
+        results = (json.loads(line)["result"] for line in door.getresponse())
+        ended = next(each for each in results if "canceled" in each or "events" in each)
+        self.assertEqual(ended.get("compact_revision"), str(made["new_revision"] + 1), ended)
 
     def test_a_client_whose_session_is_ahead_of_the_restored_chain_goes_on(self):
         cluster = self.cluster
@@ -160,10 +175,11 @@ class RestoreEras(RestoreCase):
         cluster.start(3)
         wait_until("a block readmits node 3", lambda: "readmit: node 3" in self.ok("chain").text)
         cluster.settle()
-        # With neither ledger nor guard, a node that has the blocks again is of the same era.
-        cluster.kill(3)
+        # The era outlasts a salvage, and the loss of the whole ledger.
+        cluster.kill(2, 3)
+        (cluster[2].data / "salvage").write_text("a test asks for it\n")
         shutil.rmtree(cluster[3].data / "ledger")
-        cluster.start(3)
+        cluster.start(2, 3)
         self.assertEqual([node["era"] for node in cluster.settle()], [made["hash"]] * 3)
         cluster.stop()
         cluster.verify_all()
