@@ -31,6 +31,7 @@ class Comparison {
       verdict_.nodes.push_back(std::move(node));
       if (report.report) {
         NoteLostProofs(report.report->notes);
+        eras_[report.node] = report.report->era;
       }
     }
     if (ChooseReference()) {
@@ -159,7 +160,10 @@ class Comparison {
         "DISAGREEMENT: " + Name(node->node) + " and " + Name(reference_->node) +
         " know different blocks as decided from slot " + std::to_string(low) +
         " on: " + its->Hex() + " and " + reference->Hex() +
-        ". This must never happen: stop both and run `cairn verify` on their directories.");
+        (eras_[node->node] == eras_[reference_->node]
+             ? ". This must never happen: stop both and run `cairn verify` on their directories."
+             : ". They are of different eras: stop the one that runs on a directory from before "
+               "the last `cairn restore` or `cairn recover`."));
   }
 
   void VerifyChain(NodeVerdict* node) {
@@ -215,6 +219,7 @@ class Comparison {
   client::Client* client_;
   ClusterVerdict verdict_;
   Status proofs_;  // whether the cluster can give them
+  std::map<NodeId, Hash> eras_;
   NodeVerdict* reference_ = nullptr;
   std::map<std::pair<NodeId, Slot>, Hash> hashes_;
 };
