@@ -46,7 +46,7 @@ class Gate(ProcessTest):
             self.assertIn("needs cluster version 2", done.err)
         self.assertIn(b"needs cluster version 2",
                       post(cluster.http_port(1), "/put?key=k", b"v" * (MIB + 1))[1])
-        self.assertIn(b"request is too large", etcd_put(cluster, MIB + 1)[1])
+        self.assertIn(b"needs cluster version 2", etcd_put(cluster, MIB + 1)[1])
         values = [request["value"] for block in cluster.chain(1) for request in block["requests"]
                   if request["op"] == "put"]
         self.assertLessEqual({len(value) for value in values}, {MIB})
@@ -83,7 +83,8 @@ class Gate(ProcessTest):
         done = cluster.cairn("put", "k", "-", "--receipt", str(receipt), stdin=b"a" * LARGEST)
         self.assertEqual(done.code, 0, done)
         key = cluster.cairn("key").text.strip()
-        self.assertEqual(cluster.cairn("verify", str(receipt), "--cluster-key", key).code, 0)
+        done = cluster.cairn("prove", "verify", str(receipt), "--cluster-key", key)
+        self.assertEqual(done.code, 0, done)
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"a" * (LARGEST + 1)).code, 2)
         self.assertEqual(post(cluster.http_port(1), "/put?key=k", b"b" * LARGEST)[0], 200)
         self.assertEqual(etcd_put(cluster, OF_ETCD - 100)[0], 200)
