@@ -28,8 +28,8 @@ def post(port, path, body):
             return error.code, error.read()
 
 
-def etcd_put(cluster, size):
-    body = {"key": "ZXRjZA==", "value": base64.b64encode(b"e" * size).decode()}
+def etcd_put(cluster, size, **options):
+    body = {"key": "ZXRjZA==", "value": base64.b64encode(b"e" * size).decode(), **options}
     return post(cluster.etcd_port(1), "/v3/kv/put", json.dumps(body).encode())
 
 
@@ -47,6 +47,7 @@ class Gate(ProcessTest):
         self.assertIn(b"needs cluster version 2",
                       post(cluster.http_port(1), "/put?key=k", b"v" * (MIB + 1))[1])
         self.assertIn(b"needs cluster version 2", etcd_put(cluster, MIB + 1)[1])
+        self.assertIn(b"needs cluster version 2", etcd_put(cluster, MIB + 1, prev_kv=True)[1])
         values = [request["value"] for block in cluster.chain(1) for request in block["requests"]
                   if request["op"] == "put"]
         self.assertLessEqual({len(value) for value in values}, {MIB})

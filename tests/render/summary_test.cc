@@ -18,6 +18,25 @@ TEST(SummaryTest, SaysInWordsThatThereIsNoMajority) {
             "no majority: 2 of 5 nodes answer; 3 are needed; no answer from nodes 3, 4 and 5");
 }
 
+TEST(SummaryTest, NamesTheClusterVersionAndTheNextStep) {
+  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
+                                             Report(2, "follower", 9, 1, true)};
+  api::ReplicaStatus& first = reports[0].report->replica;
+  api::ReplicaStatus& second = reports[1].report->replica;
+  first.applied = second.applied = 9;
+  EXPECT_EQ(Summarize({Silent(1)}).version_words, "");
+  EXPECT_EQ(Summarize(reports).version_words, "cluster version 1");
+  first.speaks = kSecondVersion;
+  EXPECT_EQ(Summarize(reports).version_words, "cluster version 1; only node 1 can run 2 so far");
+  second.speaks = kSecondVersion;
+  EXPECT_EQ(Summarize(reports).version_words,
+            "cluster version 1; all 2 nodes can run 2: cairn upgrade");
+  first.version = kSecondVersion;
+  second.speaks = kFirstVersion;
+  EXPECT_EQ(Summarize(reports).version_words, "cluster version 2");
+  EXPECT_TRUE(Summarize(reports).warnings.at(0).starts_with("TOO OLD: the program of node 2"));
+}
+
 TEST(SummaryTest, SaysThatNoNodeAnswers) {
   EXPECT_EQ(Summarize({Silent(1), Silent(2), Silent(3)}).words,
             "no majority: 0 of 3 nodes answer; 2 are needed");

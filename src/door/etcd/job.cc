@@ -138,11 +138,12 @@ void Job::TakeOutput() {
 }
 
 void Job::TakeEnd() {
-  // An op refuses its own arguments only for their size, as does a cluster of version 1: the procedures
-  // have checked the rest.
+  // An op refuses its own arguments only for their size, because the procedures have checked the rest.
+  // The refusal of a cluster whose version is too low keeps its words, which name the remedy.
   const Status& status = source_->status();
-  if (Refusal refusal = status.code() == Code::kUsage ? TooLarge() : RefusalOf(status);
-      !refusal.ok()) {
+  const bool is_too_large = status.code() == Code::kUsage &&
+                            status.message().find("needs cluster version") == std::string::npos;
+  if (Refusal refusal = is_too_large ? TooLarge() : RefusalOf(status); !refusal.ok()) {
     return channel_->End(refusal);
   }
   Add(Stage::kTail);
