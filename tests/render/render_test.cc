@@ -178,6 +178,7 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
                                                    Silent(3)};
   const std::string text = StatusText(reports, Summarize(reports));
   EXPECT_NE(text.find("answer from node 3\n"
+                      "cluster version 1\n"
                       "node 2: catching up: 1,200 of 52,000 blocks\n"
                       "node 2: 3 decided blocks are lost on its disk and being fetched again\n"
                       "node 2: its disk is full: it takes no new blocks until there is room again\n"
@@ -218,7 +219,8 @@ TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
             "1 up, 3 cut\n"
             "3     -                                                                              "
             "no answer\n"
-            "node 1 leads; 2 of 3 nodes answer; no answer from node 3\n");
+            "node 1 leads; 2 of 3 nodes answer; no answer from node 3\n"
+            "cluster version 1\n");
 }
 
 TEST(RenderTest, TheClustersIdentityIsInItsStatus) {
