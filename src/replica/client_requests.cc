@@ -92,13 +92,13 @@ void ClientRequests::Forward(Token token) {
   const WaitingRequest& waiting = *waiting_.Find(token);
   if (known_leader_ != core_.options.self) {
     // The leader knows the cluster version best, but an older one would drop the request.
-    if (const Status spoken =
-            CheckVersion(waiting.request, core_.election.Last(known_leader_)->speaks);
-        !spoken.ok()) {
+    const paxos::Heartbeat* const last = core_.election.Last(known_leader_);
+    const ClusterVersion speaks = last != nullptr ? last->speaks : kFirstVersion;
+    if (const Status spoken = CheckVersion(waiting.request, speaks); !spoken.ok()) {
       Settle(token, AnswerOf(spoken));
     } else if (waiting.is_write) {
       core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
-    } else if (waiting.manage && core_.election.Last(known_leader_)->speaks < kSecondVersion) {
+    } else if (waiting.manage && speaks < kSecondVersion) {
       AnswerLocal(token, LeaderTooOld());
     } else {
       core_.SendEarly(known_leader_, ForwardRead{token, waiting.request.key, waiting.lease,

@@ -24,7 +24,7 @@ TEST(RefusalTest, LimitsAreRefusedInWords) {
     EXPECT_FALSE(local.answer.message.empty());
   }
   EXPECT_NE(node.answers[1].answer.message.find("4096"), std::string::npos);
-  EXPECT_NE(node.answers[2].answer.message.find("1048576"), std::string::npos);
+  EXPECT_NE(node.answers[2].answer.message.find("1589248"), std::string::npos);
   EXPECT_EQ(node.Tip(), 1U);
 }
 

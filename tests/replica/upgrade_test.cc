@@ -116,7 +116,8 @@ TEST_F(GateTest, ALargeValueReachesABlockOnlyBehindTheGate) {
   node_->Submit(2, LargePut(2));
   node_.Pass(10'000);
   AcceptAll(node_, ballot_);
-  EXPECT_EQ(node_.machine().store().SizeOf("key"), kMaxValueBytesAtFirst + 1);
+  EXPECT_EQ(node_.machine().store().GetLatest("key").value().value.size(),
+            kMaxValueBytesAtFirst + 1);
 }
 
 TEST_F(GateTest, AnOlderLeaderGetsNoLargeValue) {
