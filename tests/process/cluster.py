@@ -82,10 +82,11 @@ def clean_environment(**variables):
     return {**kept, **{name: str(value) for name, value in variables.items()}}
 
 
-def run_cairn(*words, stdin=b"", patience=PATIENCE, program=PROGRAM, environment=None, **options):
-    """Runs `cairn` to its end."""
+def run_cairn(*words, stdin=b"", patience=PATIENCE, program=PROGRAM, environment=None, wrap=(),
+              **options):
+    """Runs `cairn` to its end. `wrap`: see Node.start."""
     completed = subprocess.run(
-        [program, *words],
+        [*wrap, program, *words],
         input=stdin,
         capture_output=True,
         timeout=patience,
@@ -124,7 +125,7 @@ class Node:
         self._out_start = self.out_path.stat().st_size if self.out_path.exists() else 0
         with open(self.log_path, "ab") as log, open(self.out_path, "ab") as out:
             self.process = subprocess.Popen(
-                [*wrap, PROGRAM, "server", str(self.id)],
+                [*wrap, PROGRAM, "server", str(self.id), *self.cluster.server_words],
                 stdin=subprocess.PIPE,
                 stdout=stdout or out,
                 stderr=log,
@@ -198,6 +199,7 @@ class Cluster:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
         self.keep = False  # the directory, when all is over: evidence
         self.wrap_of = lambda node: ()  # for Node.start
+        self.server_words = ()  # further options of `cairn server`
         self.config = self.directory / "cluster.toml"
         self.nodes = {node_id: Node(self, node_id) for node_id in range(1, size + 1)}
         self.http = http
@@ -280,6 +282,12 @@ class Cluster:
         for node in nodes:
             node.signal(signal.SIGTERM)
         return [node.wait_exit() for node in nodes]
+
+    def take_directories(self, restored):
+        """Moves the directories that `restore` or `recover` made to the places of the lost ones."""
+        for node in self.nodes.values():
+            (restored / node.data.name).rename(node.data)
+        shutil.rmtree(restored)
 
     def adopt(self, process):
         """A child of a test that must not outlive the cluster."""

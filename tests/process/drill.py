@@ -9,6 +9,7 @@ import drill_disks
 import drill_proofs
 import drill_stops
 import drill_stories
+import drill_upkeep
 import interrupts
 from drill_stage import Skipped, Stage
 from terminal import Terminal, table
@@ -25,6 +26,8 @@ DRILLS = {
     "deposed": drill_stops.deposed,
     "forgotten": drill_stops.forgotten,
     "forgery": drill_proofs.forgery,
+    "upgrade": drill_upkeep.upgrade,
+    "restore": drill_upkeep.restore,
 }
 
 

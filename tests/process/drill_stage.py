@@ -24,6 +24,7 @@ class Stage:
         self.terminal = terminal
         self.cluster = Cluster(5, name=name, prefix=f"cairn-drill-{name}-")
         self.acknowledged = []  # lines that the clients typed
+        self.refused = []  # (line, answer)
         self._writers = []
         self._steps = 0
         self._loads = 0
@@ -52,13 +53,16 @@ class Stage:
         if len(lines) > most:
             self.terminal.say(self.terminal.paint("dim", f"{INDENT}| … {len(lines) - most} more"))
 
-    def command(self, *words):
-        self.terminal.say(f"{INDENT}$ {shlex.join(map(str, words))}")
+    def command(self, *words, stdin=None):
+        self.terminal.say(f"{INDENT}$ {shlex.join(map(str, words))}{f' <{stdin}' if stdin else ''}")
 
-    def cairn(self, *words, code=0, most=12):
-        """Gives the command and shows its answer; fails if the exit code is another one."""
-        self.command("cairn", *words)
-        done = self.cluster.cairn(*map(str, words))
+    def cairn(self, *words, code=0, most=12, stdin=None):
+        """Gives the command in the cluster's directory, and shows its answer; fails if the exit code
+        is another one. `stdin` names a file."""
+        self.command("cairn", *words, stdin=stdin)
+        here = self.cluster.directory
+        typed = (here / stdin).read_bytes() if stdin else b""
+        done = self.cluster.cairn(*map(str, words), stdin=typed, cwd=here)
         self.show(done.text + done.err, most)
         codes = code if isinstance(code, tuple) else (code,)
         assert done.code in codes, f"cairn {words} ended with exit code {done.code}, not {code}"
@@ -114,12 +118,18 @@ class Stage:
             writer.tell_to_stop()
         for writer in self._writers:
             self.acknowledged += [line for line, _ in writer.finish()]
+            self.refused += writer.refused
         self._writers = []
         return len(self.acknowledged)
 
     def kill(self, *ids):
         self.command("kill", "-9", *(self.cluster[n].process.pid for n in ids))
         self.cluster.kill(*ids)
+
+    def stop(self, node_id):
+        self.command("kill", "-TERM", self.cluster[node_id].process.pid)
+        code = self.cluster[node_id].stop()
+        assert code == 0, f"node {node_id} stopped with exit code {code}"
 
     def start(self, *ids):
         for node_id in ids:
@@ -128,10 +138,10 @@ class Stage:
 
     # --- the end that all stories share
 
-    def end(self):
+    def end(self, which="Every write that was ever acknowledged"):
         """Every acknowledged write is read, all nodes agree, and every directory verifies."""
         self.stop_writing()
-        self.step("Is anything lost? Every write that was ever acknowledged is read back.")
+        self.step(f"Is anything lost? {which} is read back.")
         reader = Shell(self.cluster, self.cluster.leader())
         for line in self.acknowledged:
             _, key, value = line.split()

@@ -50,6 +50,13 @@ class Drill(unittest.TestCase):
     def test_forgotten(self):
         self.assert_plays("forgotten", "no majority that knows the chain", r"Red\. Node \d leads")
 
+    def test_upgrade(self):
+        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 2 from slot",
+                          "None of the clients' .* writes has failed")
+
+    def test_restore(self):
+        self.assert_plays("restore", r"\| anna", r"--accept-recovery \d+:", r"\(exit code 3\)")
+
     def test_full_disk(self):
         done = play("full-disk")
         if "Skipped:" in done.stdout:
