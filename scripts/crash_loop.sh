@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Kills nodes of a real cluster N times with kill -9 while clients write and read, and checks at the
 # end that every answer to the clients was correct. It uses its own cluster, in a temporary
-# directory and on free ports.
+# directory and on free ports. Some rounds hand the leadership over, stop nodes by SIGTERM, make
+# backups, or restore one.
 #
 #   scripts/crash_loop.sh N [--nodes K] [--seed S] [--faults one,leader,…] [--clients C] [--keep]
 #

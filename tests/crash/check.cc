@@ -29,6 +29,9 @@ class Replay {
           Apply(block.slot, entry, verdict);
         } else if (entry.op == Op::kReadmit) {
           ++verdict->readmissions;
+        } else if (entry.op == Op::kSkip) {
+          applied_.clear();
+          verdict->readmissions = 0;
         }
       }
     }

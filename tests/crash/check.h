@@ -11,6 +11,9 @@
 // A request may be in two blocks if its client retried it; it is applied in the first one (R10). A
 // request with a lower sequence than an applied one of the same client is no longer applied,
 // because these clients have one request open at a time.
+//
+// A history begins at the chain's last restore (kSkip), and has keys of its own. The blocks below
+// belong to the history before it.
 
 #include <cstdint>
 #include <string>
@@ -29,7 +32,7 @@ struct Verdict {
   std::uint64_t unknown_applied = 0;  ///< Writes of unknown outcome that are in the chain.
   std::uint64_t unknown_absent = 0;   ///< Writes of unknown outcome that are not in the chain.
   std::uint64_t asked_again = 0;      ///< Second places in the chain, not applied.
-  std::uint64_t readmissions = 0;     ///< Blocks that readmit a node.
+  std::uint64_t readmissions = 0;     ///< Blocks that readmit a node, since the last restore.
   std::uint64_t watched = 0;          ///< Changes that the watchers saw, all together.
   std::uint64_t leases = 0;           ///< Leases that were granted.
   /// Sentences that name the rule and the operation: at most kMaxBreaches of them. breach_count

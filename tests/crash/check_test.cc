@@ -131,6 +131,15 @@ TEST_F(CheckTest, CountsReadmissions) {
   EXPECT_EQ(Judge(history, chain).readmissions, 1U);
 }
 
+TEST_F(CheckTest, TakesOnlyTheBlocksBelowARestoreForThoseOfOtherClients) {
+  chain[1].entries.push_back({Op::kPut, "old", "one", 0xc, 1});
+  EXPECT_EQ(Breaches(), "C4 ");
+  chain[1].entries.push_back({.op = Op::kSkip});
+  EXPECT_EQ(Breaches(), "");
+  chain.push_back({6, {{Op::kPut, "old", "two", 0xc, 2}}});
+  EXPECT_EQ(Breaches(), "C4 ");
+}
+
 TEST_F(CheckTest, ReadsBackTheHistoryThatItWrote) {
   std::stringstream lines;
   for (const Record& record : history) {

@@ -82,13 +82,14 @@ ChainBlock BlockOf(const Json& json) {
       entry.client = FromHex(request.at("client"));
       entry.sequence = request.at("sequence");
       entry.lease = FromHex(request.at("value").at("lease"));
-      block.entries.push_back(std::move(entry));
+    } else if (op == "skip") {
+      entry.op = Op::kSkip;
+      entry.skips_to = request.at("value").at("revision");
+    } else if (op == "readmit") {
+      entry.op = Op::kReadmit;
+    } else {
       continue;
     }
-    entry.op = op == "genesis"    ? Op::kGenesis
-               : op == "form"     ? Op::kForm
-               : op == "identify" ? Op::kIdentify
-                                  : Op::kReadmit;
     block.entries.push_back(std::move(entry));
   }
   return block;

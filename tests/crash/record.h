@@ -50,14 +50,15 @@ inline constexpr char kTurnKey[] = "turn";
 struct ChainBlock {
   Slot slot = 0;
   struct Entry {
-    Op op = Op::kPut;  ///< kPut, kDel, kLease, kRevoke, or an operation of the cluster itself.
-    std::string key;
-    std::string value;  ///< The name of the value.
+    Op op = Op::kPut;  ///< kPut, kDel, kLease, kRevoke, kReadmit or kSkip.
+    std::string key = {};
+    std::string value = {};  ///< The name of the value.
     ClientId client = 0;
     Sequence sequence = 0;
     api::LeaseId lease = 0;  ///< That is granted, ended, or the one of the key that is put.
     /// The put happens only if kTurnKey has this revision, and writes its value under that key, too.
     std::optional<Revision> if_turn = {};
+    Revision skips_to = 0;  ///< Of kSkip.
   };
   std::vector<Entry> entries;
   Micros time = 0;  ///< The leader's clock: the time of day.

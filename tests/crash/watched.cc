@@ -39,6 +39,8 @@ class Story {
   [[nodiscard]] const std::vector<Seen>& changes() const { return changes_; }
   /// 0: it has not ended.
   [[nodiscard]] const std::map<api::LeaseId, Micros>& leases() const { return leases_; }
+  /// The slots of restores that do not take the revision forward.
+  [[nodiscard]] const std::vector<Slot>& setbacks() const { return setbacks_; }
 
  private:
   void Apply(const ChainBlock& block, const ChainBlock::Entry& entry) {
@@ -51,6 +53,10 @@ class Story {
     }
     if (entry.op == Op::kLease) {
       leases_.emplace(entry.lease, 0);
+    } else if (entry.op == Op::kSkip) {
+      if (entry.skips_to <= std::exchange(revision_, entry.skips_to)) {
+        setbacks_.push_back(block.slot);
+      }
     } else if (entry.op == Op::kRevoke) {
       End(block, entry.lease);
     } else if (entry.op == Op::kPut && (entry.lease == 0 || Lives(entry.lease))) {
@@ -102,6 +108,7 @@ class Story {
   std::map<std::string, api::LeaseId> keys_;
   std::map<api::LeaseId, Micros> leases_;
   std::vector<Seen> changes_;
+  std::vector<Slot> setbacks_;
   Revision revision_ = 1;
   Revision turn_ = 0;  // the revision of kTurnKey
 };
@@ -153,6 +160,9 @@ void JudgeSeen(const std::vector<Seen>& seen, std::uint64_t watchers,
                const std::vector<ChainBlock>& chain, Verdict* verdict) {
   const Story story(chain);
   JudgeTurns(seen, story, verdict);
+  for (const Slot slot : story.setbacks()) {
+    Breach("W5 restores: block " + std::to_string(slot) + " gives revisions out again", verdict);
+  }
   std::vector<std::size_t> next(watchers, 0);
   for (Seen one : seen) {
     if (one.told) {

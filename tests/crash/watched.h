@@ -5,6 +5,7 @@
 //   W2  no lease ended before the time until which its holder was promised that it lives
 //   W3  every lease ended
 //   W4  each compare-and-set ran the branch that its client was told, and read what the chain had
+//   W5  a restore takes the revision forward
 //
 // The checker replays the chain by the rules that docs/use/data-model.md has for users, and not with
 // the program's own code.

@@ -75,6 +75,17 @@ TEST_F(WatchedTest, FindsACompareAndSetThatWasToldTheOtherBranch) {
   EXPECT_EQ(Breaches(), "W4");
 }
 
+TEST_F(WatchedTest, FollowsARestoreAndFindsOneThatGivesRevisionsOutAgain) {
+  chain.push_back({7, {{.op = Op::kSkip, .skips_to = 1000}}});
+  chain.push_back({8, {{Op::kPut, "k", "new", kAnn, 8}}});
+  seen.push_back({0, 1001, 8, "k", "new"});
+  EXPECT_EQ(Breaches(), "");
+  seen.back().revision = 7;
+  EXPECT_EQ(Breaches(), "W1");
+  chain[5].entries[0].skips_to = 6;
+  EXPECT_EQ(Breaches(), "W5");
+}
+
 TEST_F(WatchedTest, ReadsBackWhatItWrote) {
   seen.push_back({.revision = 7, .value = "won", .told = true});
   std::stringstream lines;

@@ -68,7 +68,12 @@ void Watchers::Watch(std::size_t index) {
   client::Client client(cluster_, {.timeout = kTimeout, .preferred = first},
                         client::RealEnvironment(cluster_));
   for (api::RangeCall all; all.revision < last_ && !stopping_;) {
-    for (const api::Entry& change : client.NextChanges(&all).range.entries) {
+    const client::OperationResult next = client.NextChanges(&all);
+    if (next.code == Code::kCompacted) {
+      // Nobody compacts, so these are the revisions that a restore has skipped.
+      all = {.revision = next.revision - 1};
+    }
+    for (const api::Entry& change : next.range.entries) {
       Write({.watcher = index,
              .revision = change.revision,
              .slot = change.slot,

@@ -159,7 +159,8 @@ void Workload::RunClient(std::size_t index) {
   std::mt19937_64 random(options_.seed * 1000 + index);
   for (std::uint64_t count = 0; !stopping_; ++count) {
     const std::uint64_t set = begun_++ / (options_.keys * options_.operations);
-    const std::string key = "key-" + std::to_string(set * options_.keys + random() % options_.keys);
+    const std::string key = "key-" + std::to_string(options_.seed) + "-" +
+                            std::to_string(set * options_.keys + random() % options_.keys);
     const std::string name = "c" + std::to_string(index) + "-" + std::to_string(count);
     const std::uint64_t die = random() % 10;
     const Record::Kind kind = die < 5   ? Record::Kind::kPut

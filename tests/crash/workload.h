@@ -26,7 +26,7 @@ struct WorkloadOptions {
   Micros timeout = 4'000'000;      ///< Of one request, including all retries.
   /// For every third client: one that gives up early leaves refused writes and unknown outcomes.
   Micros short_timeout = 400'000;
-  std::uint64_t seed = 1;
+  std::uint64_t seed = 1;  ///< Also a part of every key.
 };
 
 /// Since the start, except the gap.

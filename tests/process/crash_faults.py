@@ -12,6 +12,7 @@ import shutil
 import signal
 import time
 
+import crash_upkeep
 import power_loss
 from cluster import wait_until
 from rot import flip
@@ -22,9 +23,11 @@ LARGE_VALUE = 48 * 1024
 class Scene:
     """One round's cluster, clients and random numbers."""
 
-    def __init__(self, cluster, load, random, progress):
-        self.cluster = cluster
-        self.load = load
+    def __init__(self, loop, random, progress):
+        self.cluster = loop.cluster
+        self.load = loop.load
+        self.backups = loop.backups
+        self.end_era = loop.end_era
         self.random = random
         self.rotten = []  # nodes whose files were changed or taken away
         self._progress = progress
@@ -58,6 +61,16 @@ class Scene:
         seconds = self.sleep(least, most)
         self.kill(*ids)
         return round(seconds * 1000)
+
+    def until_done(self, *words):
+        """Gives a command again while the cluster is too busy for it."""
+
+        def done():
+            answer = self.cluster.cairn(*words)
+            assert answer.code in (0, 4, 5), answer
+            return answer.code == 0
+
+        wait_until(f"cairn {' '.join(words)} succeeds", done)
 
     def majority(self):
         return self.cluster.size // 2 + 1
@@ -295,4 +308,8 @@ FAULTS = {
     "stop": stop,
     "power-loss": power_cut,
     "rot": rot,
+    "hand-over": crash_upkeep.hand_over,
+    "sigterm": crash_upkeep.sigterm,
+    "backup": crash_upkeep.backup,
+    "restore": crash_upkeep.restore,
 }

@@ -7,6 +7,7 @@ import subprocess
 from cluster import PROGRAM, wait_until
 
 CRASH_PROGRAM = pathlib.Path(PROGRAM).parent / "cairn-crash"
+ANSWERS = ("acknowledged", "refused", "unknown")
 
 
 def records(history):
@@ -19,10 +20,24 @@ class CrashLoad:
 
     def __init__(self, cluster, clients, seed):
         self.history = cluster.directory / "history.jsonl"
-        self._process = cluster.adopt(
+        self._cluster = cluster
+        self._clients = clients
+        self._seed = seed
+        self._earlier = dict.fromkeys(ANSWERS, 0)  # the answers to the clients that have finished
+        self._start()
+
+    def begin_anew(self):
+        """After `finish`: new clients with keys of their own begin another history."""
+        for file in records(self.history)[1::2]:
+            file.unlink()
+        self._seed += 1
+        self._start()
+
+    def _start(self):
+        self._process = self._cluster.adopt(
             subprocess.Popen(
-                [CRASH_PROGRAM, "load", "--config", cluster.config, *records(self.history)]
-                + ["--clients", str(clients), "--seed", str(seed)],
+                [CRASH_PROGRAM, "load", "--config", self._cluster.config, *records(self.history)]
+                + ["--clients", str(self._clients), "--seed", str(self._seed)],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 text=True,
@@ -34,7 +49,8 @@ class CrashLoad:
         self._process.stdin.flush()
         answer = self._process.stdout.readline()
         assert answer, f"the clients ended by themselves (exit code {self._process.wait()})"
-        return json.loads(answer)
+        counts = json.loads(answer)
+        return {**counts, **{name: counts[name] + self._earlier[name] for name in ANSWERS}}
 
     def count(self):
         return self._ask("count")
@@ -62,6 +78,7 @@ class CrashLoad:
     def finish(self):
         """Ends the clients; each key is read once more, and all leases end. Returns the counts."""
         counts = self._ask("finish")
+        self._earlier = {name: counts[name] for name in ANSWERS}
         self._process.stdin.close()
         code = self._process.wait()
         assert counts["ok"], (

@@ -11,8 +11,9 @@ import crash_report
 import interrupts
 import power_loss
 from cluster import Cluster, wait_until
+from crash_backups import Backups
 from crash_faults import FAULTS, Scene
-from crash_load import CrashLoad
+from crash_load import ANSWERS, CrashLoad
 from terminal import Terminal
 
 WARM_UP = 100  # operations that are answered before a fault, and after it
@@ -81,6 +82,7 @@ class Loop:
         self.cluster.keep = options.keep
         self.cluster.wrap_of = power_loss.wrap
         self.load = None
+        self.backups = Backups(self.cluster)
         self.rounds = []
         self.rotten = []
 
@@ -95,7 +97,7 @@ class Loop:
         say("the clients warm up")
         assert self.load.wait_for(WARM_UP), "the cluster stopped serving before the fault"
         before = self.load.begin_round()
-        scene = Scene(self.cluster, self.load, random.Random(f"{self.options.seed}/{number}"), say)
+        scene = Scene(self, random.Random(f"{self.options.seed}/{number}"), say)
         words = FAULTS[fault](scene)
         self.rotten += scene.rotten
         began = time.monotonic()
@@ -104,11 +106,21 @@ class Loop:
         recovered = time.monotonic() - began
         assert self.load.wait_for(WARM_UP), "the clients get no answers although all nodes are up"
         after = self.load.begin_round()
-        counts = {n: after[n] - before[n] for n in ("acknowledged", "refused", "unknown")}
+        counts = {n: after[n] - before[n] for n in ANSWERS}
         gap = after["longest_gap_us"] / 1e6
         report = crash_report.Round(number, fault, words, **counts, gap=gap, recovered=recovered)
         self.rounds.append(report)
         return report
+
+    def end_era(self):
+        """Before a restore: makes all checks, which stops the clients and the nodes. Returns the last
+        revision that was given out."""
+        checks = crash_report.Checks(self.terminal, self.cluster, self.rotten)
+        checks.run(self.load)
+        self.terminal.say()
+        assert checks.ok, "a check before the restore found something wrong; see above"
+        self.rotten = []
+        return checks.revision
 
     def wait_well(self):
         """Every node answers, votes, has all its blocks, is linked with all others and has applied

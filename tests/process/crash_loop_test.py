@@ -68,6 +68,15 @@ class CrashLoop(unittest.TestCase):
         self.assertFalse(verdict["ok"])
         self.assertIn("C2 loss", words)
 
+    def test_a_run_with_handovers_backups_and_a_restore_is_green(self):
+        faults = "backup,hand-over,restore,sigterm,backup,power-loss"
+        process = self.start("6", "--seed", "7", "--nodes", "3", "--faults", faults)
+        text = process.stdout.read()
+        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
+        self.assertEqual(process.wait(), 0, text)
+        self.assertEqual(len(re.findall(r"ok  the history against the chain", text)), 2, text)
+        self.assertIn("no revision repeats", text)
+
     def lose_a_write(self, chain):
         """Takes the first put that a client made out of the chain."""
         blocks = [json.loads(line) for line in chain.read_text("utf-8").splitlines()]

@@ -68,6 +68,7 @@ class Checks:
         """`rotten`: the nodes whose files were changed, each as often as that was done."""
         self.ok = True
         self.verdict = {}
+        self.revision = None  # the store's last one
         self._terminal = terminal
         self._cluster = cluster
         self._rotten = rotten
@@ -97,7 +98,11 @@ class Checks:
         self._terminal.say(f"  {mark}  {what} ({took:.1f} s): {words}")
 
     def _final_reads(self, load):
-        return f"{load.finish()['keys']:,} keys"
+        keys = load.finish()["keys"]
+        done = self._cluster.cairn("get", "turn", "--json", "--timeout", "30")
+        assert done.code in (0, 3), done
+        self.revision = done.json["revision"]
+        return f"{keys:,} keys"
 
     def _same_tip(self):
         reports = self._cluster.settle()
@@ -173,6 +178,10 @@ def say_summary(terminal, rounds, checks):
     terminal.say()
     if checks.ok:
         terminal.say(terminal.paint("good", "Nothing that was acknowledged is lost."))
+        if any(each.fault == "restore" for each in rounds):
+            terminal.say(
+                "Only a restore gave up the writes after its backup, and no revision repeats."
+            )
 
 
 def _row(fault, rounds):

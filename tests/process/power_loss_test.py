@@ -78,6 +78,28 @@ class PowerLoss(ProcessTest):
             shutil.rmtree(out)
         self.assertEqual(before, {node.id: _files(node.data) for node in cluster.nodes.values()})
 
+    def test_what_a_restore_has_finished_outlasts_a_power_loss(self):
+        cluster = self.make_cluster(3).form()
+        values = {"small": b"green", "large": bytes(range(1, 256)) * 1000}
+        for key, value in values.items():
+            self.assertEqual(cluster.cairn("put", key, "-", stdin=value).code, 0)
+        file, out, notes = (cluster.directory / name for name in ("backup", "restored", "notes"))
+        done = cluster.cairn("backup", file, "--timeout", "30")
+        self.assertEqual(done.code, 0, done)
+        cluster.kill()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        done = cluster.cairn("restore", file, "--out", out, wrap=power_loss.preload(notes))
+        self.assertEqual(done.code, 0, done)
+        lost = power_loss.lose(out, notes)
+        self.assertEqual([path for path in lost if not path.endswith(("/LOG", "/LOCK"))], [])
+        cluster.take_directories(out)
+        cluster.verify_all()
+        cluster.start()
+        cluster.leader()
+        self.assertEqual({key: cluster.get(key, "--timeout", "30") for key in values}, values)
+        self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
+
     def test_all_nodes_lose_power_at_once_and_nothing_acknowledged_is_gone(self):
         cluster = self.make_cluster(3)
         cluster.wrap_of = power_loss.wrap
