@@ -59,7 +59,7 @@ if [[ -n $prepare ]]; then
     build_quietly cairn cairn-model-bench
   fi
   if [[ -n $peers$etcd ]]; then
-    peer_packages=(golang-go golang-etcd-server-dev)
+    peer_packages=(etcd-client golang-go golang-etcd-server-dev)
     [[ -n $etcd ]] || peer_packages+=(etcd-server)
     [[ -z $peers ]] || peer_packages+=(zookeeper default-jre-headless libzookeeper-mt-dev)
     mask_services "${peer_packages[@]}"

@@ -94,7 +94,7 @@ class BenchReport(unittest.TestCase):
 
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
-        words = ["--only", "put,get,recovery,flat", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
+        words = ["--only", "put,get,recovery,flat,bulk", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
         words += ["--runs", "1", "--keys", "500", "--results", path]
         scratch = self.directory / "scratch"
         scratch.mkdir()
@@ -108,7 +108,8 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertEqual(list(scratch.iterdir()), [])
         results = Results(path)
-        for kind in ("load", "filled", "restart", "restart_all", "catch_up", "disk", "flat"):
+        for kind in ("load", "filled", "restart", "restart_all", "catch_up", "disk", "flat",
+                     "backup", "beside_backup", "restore", "delete"):
             self.assertEqual(results.systems(kind), ["cairn"], kind)
         for op in ("put", "get"):
             self.assertGreater(results.median("throughput", "load", "cairn", 3, op, 2), 0)

@@ -12,6 +12,7 @@ import sys
 import tempfile
 import time
 
+import bulk
 import cost
 import door
 import machine
@@ -27,7 +28,7 @@ from zookeeper_system import ZooKeeper
 RESULTS = machine.ROOT / "build" / "bench"
 OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "model": (model.model, model.model_seconds), "door": (door.door, door.door_seconds),
-          "values": (values.values, values.values_seconds)}  # fmt: skip
+          "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds)}  # fmt: skip
 # Unless the options say otherwise.
 USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000}
 QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000}
@@ -146,11 +147,11 @@ def parse(words):
         help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all)")  # fmt: skip
     add("--seconds", type=float, help="that a run is measured (5)")
     add("--runs", type=int, help="of each case (3)")
-    add("--trials", type=int, help="of failover (5)")
+    add("--trials", type=int, help="of failover and stop (5)")
     add("--nodes", type=_numbers, default=[3, 5], metavar="N[,N...]", help="sizes (3,5)")
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
-    add("--keys", type=int, help="of the recovery part; flat puts ten times as many (1000000)")
+    add("--keys", type=int, help="of recovery and bulk; flat puts ten times as many (1000000)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip
     add("--results", type=_results_file, metavar="FILE",

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import time
 
-from system import MOST_CONNECTIONS, PATIENCE, BenchError, Running, System, wait_until
+from system import MOST_CONNECTIONS, PATIENCE, BenchError, Running, System, run, wait_until
 from cluster import PROGRAM, Cluster, clean_environment  # found because of the line above
 from load import Shell
 
@@ -107,6 +107,30 @@ class Cairn(System):
             words = ("get", "key", "--stale", "--node", str(node_id), "--at", "2")
             wait_until(f"the past at node {node_id}", lambda words=words: self._cluster.cairn(*words).code != 4,
                        patience=120)  # fmt: skip
+
+    def _verb(self, *words):
+        return [PROGRAM, *words, "--config", self._cluster.config]
+
+    def backup_words(self, file):
+        return self._verb("backup", file)
+
+    def restore_commands(self, file):
+        """One command writes the directories of all nodes."""
+        return [self._verb("restore", file, "--out", self._cluster.directory / "restored")]
+
+    def take_restored(self):
+        self._cluster.take_directories(self._cluster.directory / "restored")
+
+    def delete_words(self, prefix):
+        return self._verb("del", prefix, "--prefix", "--timeout", PATIENCE)
+
+    def count(self, prefix):
+        words = self._verb("get", prefix, "--prefix", "--count", "--timeout", PATIENCE)
+        return int(run(words, "counting the keys of cairn"))
+
+    def longest_turn(self):
+        """Microseconds, of all nodes since their start."""
+        return max(report["longest_turn_us"] for report in self._cluster.settle())
 
     def put(self, key, value):
         def done():

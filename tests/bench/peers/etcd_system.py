@@ -1,10 +1,11 @@
 """etcd: that of Debian's package, unless the bench is given another program."""
 
 import json
+import pathlib
 import urllib.error
 import urllib.request
 
-from system import Peer, Running, run
+from system import PATIENCE, Peer, Running, run
 
 
 class Etcd(Peer):
@@ -19,16 +20,20 @@ class Etcd(Peer):
 
     def command_of(self, node_id):
         client = f"http://{self.endpoint(node_id)}"
-        members = ",".join(f"node{i}={self._peer(i)}" for i in self.ids)
         return [
             self.program,
+            *self._member_words(node_id),
+            *("--listen-client-urls", client, "--advertise-client-urls", client),
+            *("--listen-peer-urls", self._peer(node_id), "--initial-cluster-state", "new"),
+        ]
+
+    def _member_words(self, node_id):
+        members = ",".join(f"node{i}={self._peer(i)}" for i in self.ids)
+        return [
             *("--name", f"node{node_id}"),
             *("--data-dir", str(self.directory_of(node_id))),
-            *("--listen-client-urls", client, "--advertise-client-urls", client),
-            *("--listen-peer-urls", self._peer(node_id)),
             *("--initial-advertise-peer-urls", self._peer(node_id)),
-            *("--initial-cluster", members, "--initial-cluster-state", "new"),
-            *("--initial-cluster-token", self.directory.name),
+            *("--initial-cluster", members, "--initial-cluster-token", self.directory.name),
         ]
 
     def _peer(self, node_id):
@@ -55,6 +60,35 @@ class Etcd(Peer):
 
     def begin_scan(self, seconds):
         return Running([*self._words("scan", self.running()), "--seconds", seconds])
+
+    def _etcdctl(self, node_id, *words):
+        return ["etcdctl", "--endpoints", self.endpoint(node_id), f"--command-timeout={PATIENCE}s",
+                *words]  # fmt: skip
+
+    def backup_words(self, file):
+        """From a follower, as cairn's."""
+        leader = self.leader()
+        return self._etcdctl(next(i for i in self.ids if i != leader), "snapshot", "save", file)
+
+    def restore_commands(self, file):
+        """One for each member. Since 3.5 that is the work of etcdutl."""
+        etcdutl = pathlib.Path(self.program).with_name("etcdutl")
+        tool = etcdutl if etcdutl.exists() else "etcdctl"
+        return [[tool, "snapshot", "restore", file, *self._member_words(i)] for i in self.ids]
+
+    def take_restored(self):
+        """The directories are in their places already."""
+
+    def delete_words(self, prefix):
+        return self._etcdctl(self.leader(), "del", prefix, "--prefix")
+
+    def count(self, prefix):
+        words = self._etcdctl(self.leader(), "get", prefix, "--prefix", "--limit=1", "-w", "json")
+        return json.loads(run(words, "counting the keys of etcd")).get("count", 0)
+
+    def longest_turn(self):
+        """It has no such loop."""
+        return None
 
     def hasty_words(self):
         # Long enough for a put on a busy machine, short enough not to hide when puts work again.

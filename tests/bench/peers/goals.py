@@ -118,11 +118,24 @@ def value_goals(results):
                        "written_per_byte", "", ETCD, None, False)  # fmt: skip
 
 
+def bulk_goals(results):
+    """`clients` of these cases is the number of keys."""
+    for kind, field, unit, bound, words in (
+        ("backup", "seconds", "s", 1, "backup"),
+        ("restore", "seconds", "s", 1, "restore"),
+        ("restore", "until_served", "s", None, "restore and start, to the first read"),
+        ("delete", "seconds", "s", 1, "delete of all keys"),
+    ):
+        for case in results.cases(kind)[-1:]:
+            yield Goal(f"{words}, {case[2]:,} keys", kind, case, field, unit, ETCD, bound, False)
+
+
 def rows(results, show):
     """The table of goals: what, the three figures, ratio with its spread, wanted, met. `show` turns a
     figure and its unit into words."""
     for goal in [*load_goals(results), *recovery_goals(results), *cost_goals(results),
-                 *model_goals(results), *door_goals(results), *value_goals(results)]:  # fmt: skip
+                 *model_goals(results), *door_goals(results), *value_goals(results),
+                 *bulk_goals(results)]:  # fmt: skip
         ratios = goal.ratios(results)
         if not ratios:
             continue
@@ -139,7 +152,7 @@ def rows(results, show):
 
 
 def _model_rows(results, show):
-    """What transactions, watches and leases must do by themselves."""
+    """What cairn must do by itself, whatever the others do."""
     for kind, field, unit, bound, at_least, words in (
         ("scan", "writes_kept", "", 0.8, True, "writes of 64 clients beside a scan, by those alone"),
         ("count", "us", "ms", 300_000, False, "counting a prefix of all keys"),
@@ -148,9 +161,14 @@ def _model_rows(results, show):
         ("watch", "p99_us", "ms", 5000, False, "from a put's answer to the watcher's event, p99"),
         ("leases", "leader_cpu", "", 0.15, False, "10,000 leases kept alive: processors of the leader"),
         ("leases", "written_bytes", "B", 0, False, "10,000 leases kept alive: bytes written by the leader"),
+        ("stop", "gap_ms", "short gap", 30, False, "longest gap in writes at SIGTERM of the leader"),
+        ("beside_backup", "writes_kept", "", 0.9, True, "puts of 16 clients beside backups, by those alone"),
+        ("delete", "longest_turn_us", "ms", 20_000, False, "longest turn in a delete of all keys"),
     ):
         for case in results.cases(kind):
             figure = results.median(field, kind, "cairn", *case)
+            if figure is None:
+                continue
             figures = [
                 show(results.median(field, kind, name, *case), unit) for name in ("cairn", *BOTH)
             ]

@@ -41,6 +41,14 @@ def memory(pids):
     return {i: _field(_read(pid, "status"), "VmRSS:") * 1024 / 1e6 for i, pid in pids.items()}
 
 
+def peak_memory(pid):
+    """The most resident megabytes that a child has had so far; 0 once it has ended."""
+    try:
+        return _field(_read(pid, "status"), "VmHWM:") * 1024 / 1e6
+    except (OSError, StopIteration):
+        return 0
+
+
 def between(before, after, operations):
     """What the nodes took between two samples."""
     seconds = max(after.at - before.at, 1e-6)

@@ -11,7 +11,8 @@ from system import BenchError
 THROUGHPUT_KEYS = 100_000
 FAILOVER_KEYS = 10_000
 FAILOVER_SECONDS = 8
-SECONDS_BEFORE_KILL = 2
+STOP_SECONDS = 4
+SHARE_BEFORE_END = 0.25
 RECOVERY_NODES = 3
 MISSED_WRITES = 50_000
 SHORT_CHAIN = 10_000
@@ -144,17 +145,35 @@ def failover(bench):
             turns.each(
                 f"killing the leader, trial {trial}",
                 lambda system, trial=trial: bench.record(
-                    "failover", system, trial=trial, **_lose_leader(system)
+                    "failover",
+                    system,
+                    trial=trial,
+                    **_lose_leader(system, system.kill, FAILOVER_SECONDS),
                 ),
             )
 
 
-def _lose_leader(system):
-    """Writers over all nodes, and the leader dies."""
-    load = system.begin_load("put", 4 * system.size, FAILOVER_KEYS, FAILOVER_SECONDS, hasty=True)
-    time.sleep(SECONDS_BEFORE_KILL)
+def stop_seconds(bench):
+    return len(bench.classes) * (5 + 2 * max(bench.nodes) + bench.trials * (STOP_SECONDS + 3))
+
+
+def stop(bench):
+    with Turns(bench, bench.classes, max(bench.nodes)) as turns:
+        for trial in range(1, bench.trials + 1):
+            turns.each(
+                f"stopping the leader, trial {trial}",
+                lambda system, trial=trial: bench.record(
+                    "stop", system, trial=trial, **_lose_leader(system, system.stop, STOP_SECONDS)
+                ),
+            )
+
+
+def _lose_leader(system, end, seconds):
+    """Writers over all nodes, and `end` takes the leader away."""
+    load = system.begin_load("put", 4 * system.size, FAILOVER_KEYS, seconds, hasty=True)
+    time.sleep(seconds * SHARE_BEFORE_END)
     leader = system.leader()
-    system.kill(leader)
+    end(leader)
     figures = load.figures()
     system.restart(leader)
     system.settle()
@@ -305,6 +324,7 @@ OPS = {"put": "put", "get": "get"}
 # Name -> part, seconds that it takes.
 OTHERS = {
     "failover": (failover, failover_seconds),
+    "stop": (stop, stop_seconds),
     "recovery": (recovery, recovery_seconds),
     "flat": (flat, flat_seconds),
 }

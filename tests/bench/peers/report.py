@@ -91,6 +91,16 @@ def _written(figure, op):
 def _other_rows(results):
     for kind, field, unit, words in (
         ("failover", "gap_ms", "gap", "longest gap in writes after kill -9 of the leader"),
+        ("stop", "gap_ms", "short gap", "longest gap in writes at SIGTERM of the leader"),
+        ("backup", "seconds", "s", "backup, {clients:,} keys"),
+        ("backup", "file_bytes", "disk", "backup, {clients:,} keys: the file"),
+        ("backup", "peak_mb", "MB", "backup, {clients:,} keys: peak memory of the command"),
+        ("backup", "grown_mb", "MB", "backup, {clients:,} keys: growth of a node"),
+        ("beside_backup", "throughput", "/s", "puts beside backups, {clients:,} keys"),
+        ("restore", "seconds", "s", "restore, {clients:,} keys"),
+        ("restore", "peak_mb", "MB", "restore, {clients:,} keys: peak memory of the command"),
+        ("delete", "seconds", "s", "delete of {clients:,} keys"),
+        ("delete", "grown_mb", "MB", "delete of {clients:,} keys: growth of a node"),
         ("filled", "seconds", "s", "filling {keys:,} keys"),
         ("restart", "seconds", "s", "restart to the first linearizable read, {keys:,} keys"),
         ("restart_all", "seconds", "s", "the same, all nodes killed at once, {keys:,} keys"),
@@ -120,6 +130,8 @@ def _show(figure, unit):
         return ""
     if unit == "gap":
         return f"{figure / 1000:.2f} s"
+    if unit == "short gap":
+        return f"{figure:,.0f} ms"
     if unit == "ms":
         return f"{figure / 1000:.2f} ms"
     if unit == "disk":

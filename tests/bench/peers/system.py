@@ -164,6 +164,16 @@ class System:
         for node_id in ids:
             self.process_of(node_id).wait()
 
+    def stop(self, node_id):
+        """By SIGTERM, as a service manager does."""
+        self.process_of(node_id).terminate()
+        self.process_of(node_id).wait()
+
+    def lose_disks(self):
+        self.kill(*self.running())
+        for node_id in self.ids:
+            shutil.rmtree(self.directory_of(node_id))
+
     def settle(self):
         wait_until(f"{self.title} serves", self.serves, patience=120)
 
