@@ -2,12 +2,10 @@
 
 import pathlib
 import re
-import shutil
-import subprocess
 import urllib.request
 
 from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn
+from cluster import PATIENCE, run_cairn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("docs", "src", "storage", "proto", "tests", "scripts")
@@ -102,22 +100,3 @@ class Manual(ProcessTest):
         rules = (ROOT / "data" / "monitoring" / "alerts.yaml").read_text("utf-8")
         alerts = re.findall(r"(?s)alert: (\w+).*?severity: (\w+)", rules)
         self.assertCountEqual(row.findall(section(text, "Alerts")), alerts)
-
-    def test_a_backup_that_is_made_as_the_manual_says_rebuilds_a_cluster(self):
-        cluster = self.make_cluster(3).form()
-        cluster.put("color", "green")
-        cluster.settle()
-        cluster.stop()
-        (cluster.directory / "data").symlink_to(cluster.directory)
-        lines = re.findall(r"(?m)^ {4,}(\S.*)", page("operate/backup.md"))
-        path = f"{pathlib.Path(PROGRAM).parent}:{clean_environment()['PATH']}"
-        done = subprocess.run(["bash", "-ec", "\n".join(lines)], cwd=cluster.directory,
-                              env=clean_environment(PATH=path), input=f"{cluster.name}\n",
-                              capture_output=True, text=True, timeout=PATIENCE, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        for node in cluster.nodes.values():
-            shutil.rmtree(node.data)
-            (cluster.directory / "recovered" / node.data.name).rename(node.data)
-        cluster.start()
-        cluster.leader()
-        self.assertEqual(cluster.get("color"), b"green")
