@@ -222,6 +222,49 @@ class BackupAndNodes(ProcessTest):
         other = self.make_cluster(1).form()
         refused = other.cairn("backup", other.directory / "later", "--after", file)
         self.assertEqual((refused.code, "another cluster" in refused.err), (6, True), refused)
+        refused = other.cairn("backup", file)
+        self.assertEqual((refused.code, "another cluster" in refused.err), (2, True), refused)
+
+        # To refresh a receipt, the node does not read the block, so it need not hide it.
+        receipt = cluster.directory / "receipt"
+        self.assertEqual(cluster.cairn("put", "secret", "1", "--receipt", receipt).code, 0)
+        cluster.put("later", "1")
+        before = receipt.read_bytes()
+        billing = ("--key", cluster.directory / "billing.key")
+        done = cluster.cairn("receipt", "refresh", receipt, *billing)
+        self.assertEqual((done.code, receipt.read_bytes() == before), (0, False), done)
+        key = cluster.cairn("key").text.strip()
+        shown = run_cairn("prove", "verify", receipt, "--cluster-key", key)
+        self.assertIn('"secret" = "1"', shown.text)
+
+    def test_a_file_from_before_a_restore_is_not_continued_or_replaced(self):
+        cluster = self.make_cluster(1).form()
+        full, lost, new = (cluster.directory / name for name in ("full", "lost", "new"))
+        backup(cluster, full)
+        for number in range(5):
+            cluster.put("lost", str(number))
+        backup(cluster, lost, "--after", full)
+        cluster.kill()
+        out = cluster.directory / "restored"
+        made = cluster.cairn("restore", full, "--out", out, "--json").json
+        shutil.rmtree(cluster[1].data)
+        (out / "node1").rename(cluster[1].data)
+        cluster.start()
+        cluster.leader()
+        accept = ("--accept-recovery", made["accept_recovery"])
+        refused = cluster.cairn("backup", lost, *accept)
+        self.assertEqual((refused.code, "reaches further" in refused.err), (2, True), refused)
+        for _ in range(2):  # The chain is shorter than the lost one, and then longer.
+            refused = cluster.cairn("backup", new, "--after", lost, *accept)
+            self.assertEqual((refused.code, "before a restore" in refused.err), (6, True), refused)
+            for number in range(6):
+                newest = cluster.put("new", str(number))
+        backup(cluster, new, "--after", full, *accept)
+        self.assertEqual(verify(full, new).json["revision"], newest["revision"])
+        key = ("--cluster-key", made["cluster_key"])
+        self.assertIn(" ".join(accept), verify(full, new, *key).json["message"])
+        self.assertEqual(verify(full, new, *key, *accept).code, 0)
+        self.assertEqual(verify(full, lost, new).code, 6)
 
 
 class Export(ProcessTest):

@@ -7,7 +7,6 @@
 #include "backup/contents.h"
 #include "common/coding.h"
 #include "common/limits.h"
-#include "system/clock.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -25,15 +24,16 @@ constexpr Micros kUnconnectedTime = 500'000;
 
 }  // namespace
 
-BlockFetch::BlockFetch(client::Client* client, std::vector<NodeId> nodes, Slot first,
-                       const Hash& parent, Slot last)
+BlockFetch::BlockFetch(client::Client* client, std::function<Micros()> now,
+                       std::vector<NodeId> nodes, const backup::Start& start)
     : client_(client),
+      now_(std::move(now)),
       nodes_(std::move(nodes)),
-      next_(first),
-      parent_(parent),
-      last_(last),
+      next_(start.first),
+      parent_(start.parent),
+      last_(start.last),
       span_(kFirstSpan),
-      pieces_({{first, last}}) {}
+      pieces_(1, Piece{start.first, start.last}) {}
 
 Result<const Block*> BlockFetch::Next() {
   std::optional<Micros> deadline;
@@ -48,12 +48,12 @@ Result<const Block*> BlockFetch::Next() {
       return status;
     }
     reasons_[node()] = std::move(status);
-    deadline = deadline.value_or(system::MonotonicNow() + client_->timeout());
+    deadline = deadline.value_or(now_() + client_->timeout());
     if (failures % nodes_.size() == 0) {
-      if (system::MonotonicNow() >= *deadline) {
+      if (now_() >= *deadline) {
         return GiveUp();
       }
-      client_->link(node()).Listen(system::MonotonicNow() + kFetchSlice,
+      client_->link(node()).Listen(now_() + kFetchSlice,
                                    [](const api::ClientReply&) { return false; });
     }
     Turn();
@@ -81,9 +81,9 @@ Status BlockFetch::TakeBlock() {
 Status BlockFetch::AwaitPiece() {
   client::Link& link = client_->link(node());
   Status status = Ask();
-  for (Micros heard = system::MonotonicNow(); status.ok() && pieces_.front().items.empty();) {
-    std::optional<api::ClientReply> reply = link.Receive(system::MonotonicNow() + kFetchSlice);
-    const Micros now = system::MonotonicNow();
+  for (Micros heard = now_(); status.ok() && pieces_.front().items.empty();) {
+    std::optional<api::ClientReply> reply = link.Receive(now_() + kFetchSlice);
+    const Micros now = now_();
     if (reply) {
       heard = now;
       status = Take(*std::move(reply));
@@ -159,7 +159,7 @@ void BlockFetch::Turn() {
   client_->link(node()).Close();
   ++turn_;
   unread_ = {};
-  pieces_ = {{next_, last_}};
+  pieces_.assign(1, Piece{next_, last_});
 }
 
 Status BlockFetch::GiveUp() const {

@@ -8,22 +8,24 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "backup/format.h"
 #include "client/client.h"
 
 namespace cairn::cli {
 
 class BlockFetch {
  public:
-  /// `nodes`: in the order in which they are asked; at least one. `parent`: the hash of the block before
-  /// `first`. `client` is not owned.
-  BlockFetch(client::Client* client, std::vector<NodeId> nodes, Slot first, const Hash& parent,
-             Slot last);
+  /// Gets the blocks of the file that `start` describes. `nodes`: in the order in which they are asked;
+  /// at least one. `client` is not owned, and `now` is its clock.
+  BlockFetch(client::Client* client, std::function<Micros()> now, std::vector<NodeId> nodes,
+             const backup::Start& start);
 
   /// The next block, which is valid until the next call. Unavailable, with the reason of each node, if
   /// none has sent it within the client's timeout; Integrity if one has sent a wrong block then. Usage
@@ -49,6 +51,7 @@ class BlockFetch {
   [[nodiscard]] Status GiveUp() const;
 
   client::Client* client_;
+  std::function<Micros()> now_;
   std::vector<NodeId> nodes_;
   std::size_t turn_ = 0;
   Slot next_;

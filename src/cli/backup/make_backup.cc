@@ -3,19 +3,19 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <iostream>
-#include <optional>
-#include <system_error>
+#include <memory>
 #include <utility>
 
 #include "backup/file_writer.h"
 #include "backup/frame_reader.h"
 #include "cli/backup/backup_nodes.h"
+#include "cli/backup/backup_place.h"
 #include "cli/backup/block_fetch.h"
 #include "cli/backup/draft_file.h"
 #include "client/proof_client.h"
 #include "offline/backup_files.h"
+#include "system/clock.h"
 #include "system/progress.h"
 #include "text/text.h"
 
@@ -27,46 +27,9 @@ struct MadeBackup {
   client::HeadMemory::Met head = {};
   BackupNodes nodes = {};
   bool first_use = false;
-  std::string news = {};  ///< Of the remembered head (client::HeadMemory::Met).
-  NodeId node = 0;        ///< Sent the last block.
+  NodeId node = 0;  ///< Sent the last block.
   std::uint64_t bytes = 0;
 };
-
-/// The path of the file itself, if a backup may take its place. A slip of the hand must not cost another
-/// file, or the backup on which the new one stands.
-Result<std::string> PlaceForBackup(const BackupOrder& order) {
-  namespace fs = std::filesystem;
-  std::error_code unknown;
-  if (!fs::exists(order.file, unknown)) {
-    return order.file;
-  }
-  if (!fs::is_regular_file(order.file, unknown)) {
-    return Status::Usage(order.file +
-                         " is not a regular file; name a file, or - for standard output");
-  }
-  const Result<offline::BackupFiles> files = offline::OpenBackupFiles({order.file});
-  if (!files.ok()) {
-    return files.status();
-  }
-  std::string front(backup::kMagic.size(), '\0');
-  if (files->bytes > 0 && (!files->sources.front().read(front).ok() || front != backup::kMagic)) {
-    return Status::Usage(order.file + " exists and is no backup; name another file, or remove it");
-  }
-  if (!order.after.empty()) {
-    const Result<offline::BackupFiles> again = offline::OpenBackupFiles({order.file});
-    backup::FrameReader frames(again.ok() ? again->sources.front() : backup::SourceOf("", ""));
-    const auto first = frames.Next();
-    const Result<backup::Start> start =
-        backup::DecodeStart(first.ok() && first.value() ? first.value()->content : "");
-    if ((start.ok() && start->first == 0) || fs::equivalent(order.file, order.after, unknown)) {
-      return Status::Usage("an incremental backup does not replace " + order.file +
-                           ", because a restore needs that file, too; name another one");
-    }
-  }
-  const fs::path real =
-      fs::is_symlink(order.file, unknown) ? fs::canonical(order.file, unknown) : "";
-  return real.empty() ? order.file : real.string();
-}
 
 Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* progress) {
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({path});
@@ -96,8 +59,9 @@ Status CheckContinues(client::Client* client, const std::string& path, const bac
 }
 
 /// Gets the head, and finds the nodes.
-Result<MadeBackup> PlanBackup(client::Client* client, const BackupOrder& order,
+Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
                               system::Progress* progress) {
+  client::Client* const client = verb.client;
   const Result<backup::FileEnd> old =
       order.after.empty() ? backup::FileEnd{} : EndOfBackup(order.after, progress);
   if (!old.ok()) {
@@ -107,7 +71,10 @@ Result<MadeBackup> PlanBackup(client::Client* client, const BackupOrder& order,
   // This one is compared with the head that the user remembers, and is remembered with its recoveries.
   Result<client::HeadMemory::Met> head = proofs.Head(0);
   const bool first_use = head.ok() && head->first_use;
-  const std::string news = head.ok() ? head->news : "";
+  if (head.ok() && !head->news.empty()) {
+    progress->Erase();
+    *verb.streams.err << head->news << "\n";
+  }
   if (head.ok() && !order.after.empty()) {
     head = proofs.HeadSince(0, old->head.size);
   }
@@ -127,15 +94,14 @@ Result<MadeBackup> PlanBackup(client::Client* client, const BackupOrder& order,
                               head->proof.slot},
                     .head = std::move(head).value(),
                     .nodes = std::move(nodes).value(),
-                    .first_use = first_use,
-                    .news = news};
+                    .first_use = first_use};
 }
 
 Status WriteBackup(client::Client* client, const backup::Sink& sink, system::Progress* progress,
                    MadeBackup* made) {
   const backup::Start& start = made->start;
   backup::FileWriter writer(sink, start);
-  BlockFetch fetch(client, made->nodes.order, start.first, start.parent, start.last);
+  BlockFetch fetch(client, system::MonotonicNow, made->nodes.order, start);
   auto kept = made->nodes.heads.begin();
   Hash newest = start.parent;
   Status status;
@@ -185,9 +151,10 @@ Status SyncOutput(const Streams& streams) {
 
 Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
   std::unique_ptr<DraftFile> draft;
+  const Result<BackupPlace> place =
+      order.file == "-" ? BackupPlace{} : FindBackupPlace(order.file, order.after);
   if (order.file != "-") {
-    const Result<std::string> place = PlaceForBackup(order);
-    auto begun = place.ok() ? DraftFile::Begin(place.value()) : place.status();
+    auto begun = place.ok() ? DraftFile::Begin(place->path) : place.status();
     if (!begun.ok()) {
       return begun.status();
     }
@@ -196,7 +163,7 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
     return Status::Usage("a backup is not for a terminal; name a file, or redirect the output");
   }
   system::Progress progress(system::Progress::Terminal());
-  Result<MadeBackup> planned = PlanBackup(verb.client, order, &progress);
+  Result<MadeBackup> planned = PlanBackup(verb, order, &progress);
   if (!planned.ok()) {
     return planned;
   }
@@ -204,7 +171,8 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
   const auto sink = [&](std::string_view bytes) {
     return draft ? draft->Append(bytes) : WriteToOutput(verb.streams, bytes);
   };
-  Status status = WriteBackup(verb.client, sink, &progress, &made);
+  Status status = CheckReplaceable(place.value(), made.start);
+  status = status.ok() ? WriteBackup(verb.client, sink, &progress, &made) : status;
   status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(verb.streams);
   return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
@@ -242,9 +210,6 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
   }
   if (!noted) {
     *words.err << "the backup is complete, but no node has noted it, so they report an older one\n";
-  }
-  if (!made->news.empty()) {
-    *words.err << made->news << "\n";
   }
   if (made->first_use && !verb.json && !verb.client->heads_at().empty()) {
     *words.err << "keep the cluster key apart from the backup; it shows that the file is genuine: "

@@ -1,0 +1,72 @@
+#include "cli/backup/backup_place.h"
+
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "backup/frame_reader.h"
+#include "offline/backup_files.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+Status StillNeeded(const std::string& file) {
+  return Status::Usage("an incremental backup does not replace " + file +
+                       ", because a restore needs that file, too; name another one");
+}
+
+}  // namespace
+
+Result<BackupPlace> FindBackupPlace(const std::string& file, const std::string& after) {
+  namespace fs = std::filesystem;
+  std::error_code unknown;
+  if (!fs::exists(file, unknown)) {
+    return BackupPlace{file};
+  }
+  if (!fs::is_regular_file(file, unknown)) {
+    return Status::Usage(file + " is not a regular file; name a file, or - for standard output");
+  }
+  if (fs::equivalent(file, after, unknown)) {
+    return StillNeeded(file);
+  }
+  const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file});
+  if (!files.ok()) {
+    return files.status();
+  }
+  std::string front(backup::kMagic.size(), '\0');
+  std::ifstream(file, std::ios::binary).read(front.data(), std::ssize(front));
+  if (files->bytes > 0 && front != backup::kMagic) {
+    return Status::Usage(file + " exists and is no backup; name another file, or remove it");
+  }
+  const fs::path target = fs::is_symlink(file, unknown) ? fs::canonical(file, unknown) : "";
+  BackupPlace place{target.empty() ? file : target.string()};
+  backup::FrameReader frames(files->sources.front());
+  const Result<std::optional<backup::Frame>> first = frames.Next();
+  if (!first.ok() && first.status().code() != Code::kIntegrity) {
+    return first.status();
+  }
+  if (const auto start = backup::DecodeStart(first.ok() ? first.value()->content : "");
+      start.ok()) {
+    place.holds = start.value();
+  }
+  return place;
+}
+
+Status CheckReplaceable(const BackupPlace& place, const backup::Start& next) {
+  if (!place.holds) {
+    return Status::Ok();
+  }
+  if (place.holds->formed != next.formed) {
+    return Status::Usage(place.path + " is a backup of another cluster, named " +
+                         text::Quote(place.holds->name) + "; name another file, or move it away");
+  }
+  if (place.holds->last > next.last) {
+    return Status::Usage(place.path + " reaches further than the cluster, up to slot " +
+                         text::CountText(place.holds->last) +
+                         ": it is from before a restore; name another file, or move it away");
+  }
+  return place.holds->first == 0 && next.first != 0 ? StillNeeded(place.path) : Status::Ok();
+}
+
+}  // namespace cairn::cli
