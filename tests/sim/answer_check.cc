@@ -123,7 +123,10 @@ std::optional<std::string> AnswerCheck::FirstViolation(const std::vector<Era>& e
   }
   // No revision has two meanings, so any era that had a claim's revisions is its witness.
   for (const Claim& claim : claims_) {
-    if (std::ranges::none_of(replays, claim.holds)) {
+    // A read in parts may join both meanings of a revision that a recovery has in doubt.
+    const auto doubts = [&claim](const Replay& replay) { return replay.Doubts(claim.read_at); };
+    if (std::ranges::none_of(replays, std::cref(claim.holds)) &&
+        std::ranges::none_of(replays, doubts)) {
       return claim.what + " differs from the chain";
     }
   }

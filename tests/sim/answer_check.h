@@ -52,9 +52,9 @@ class AnswerCheck {
   void AddVersions(std::vector<api::Entry> versions, Revision compacted);
   /// The watch has had these events next, and stands at `revision` now. Updates `watch`.
   void AddEvents(Watched* watch, Revision revision, std::vector<api::Entry> events);
-  /// The watch, perhaps `within` the next revision, has ended with kCompacted and `first`. Only a restore
-  /// may do that. Sets `watch` to where it begins again.
-  void AddCutOff(Watched* watch, bool within, Revision first);
+  /// The watch, which may have seen changes up to `seen`, has ended with kCompacted and `first`. Only a
+  /// restore may do that. Sets `watch` to where it begins again.
+  void AddCutOff(Watched* watch, Revision seen, Revision first);
   /// A keep-alive was confirmed at slot `first`, and `last` was decided before its time was over: the
   /// blocks between them must not expire the lease.
   void AddKeepAlive(api::LeaseId lease, Slot first, Slot last, std::size_t era = 0) {
@@ -79,6 +79,7 @@ class AnswerCheck {
   struct Claim {
     std::string what;
     std::function<bool(const Replay&)> holds;
+    Revision read_at = 0;  // 0: it is a watch
   };
   struct Kept {
     api::LeaseId lease = 0;
@@ -93,9 +94,8 @@ class AnswerCheck {
   };
   using Changes = std::vector<api::Entry>;
 
-  /// The claim is about the store at these revisions.
-  void AddClaim(std::string what, std::pair<Revision, Revision> revisions,
-                std::function<bool(const Changes&)> holds);
+  /// The claim is about the store at this revision.
+  void AddClaim(std::string what, Revision revision, std::function<bool(const Changes&)> holds);
   [[nodiscard]] static std::optional<std::string> Objection(const Told& told, const Replay& replay);
   /// Requires: there is no objection to any answer.
   [[nodiscard]] std::optional<std::string> OutOfOrder(const Era& era, const Replay& replay) const;

@@ -87,17 +87,17 @@ Entries VersionsOf(const api::Entry& newest, Revision oldest, const Entries& cha
 
 }  // namespace
 
-void AnswerCheck::AddClaim(std::string what, std::pair<Revision, Revision> revisions,
+void AnswerCheck::AddClaim(std::string what, Revision revision,
                            std::function<bool(const Changes&)> holds) {
-  claims_.push_back({std::move(what), [revisions, agrees = std::move(holds)](const Replay& replay) {
-                       return replay.Had(revisions.first) && replay.Had(revisions.second) &&
-                              agrees(replay.model().changes());
-                     }});
+  const auto holds_in = [revision, agrees = std::move(holds)](const Replay& replay) {
+    return replay.Had(revision) && agrees(replay.model().changes());
+  };
+  claims_.push_back({std::move(what), holds_in, revision});
 }
 
 void AnswerCheck::AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
                            Entries entries) {
-  AddClaim("a range at revision " + std::to_string(range.revision), {1, range.revision},
+  AddClaim("a range at revision " + std::to_string(range.revision), range.revision,
            [range, descending, count, told = std::move(entries)](const Entries& changes) {
              const Entries due = RangeOf(range, descending, changes);
              return count == due.size() && AreSame(told, range.count_only ? Entries() : due);
@@ -123,7 +123,7 @@ void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, En
            (!(shape.counts || shape.finds_next) || found.more == next.has_value()) &&
            (!shape.finds_next || found.next == next);
   };
-  AddClaim("a scan at revision " + std::to_string(found.revision), {1, found.revision}, holds);
+  AddClaim("a scan at revision " + std::to_string(found.revision), found.revision, holds);
 }
 
 void AnswerCheck::AddPrevious(Entries events, Entries previous) {
@@ -137,14 +137,14 @@ void AnswerCheck::AddPrevious(Entries events, Entries previous) {
       // A transaction may have deleted the key before it created it.
       return told.key.empty() ? before.empty() || event.version == 1 : AreSame({told}, before);
     };
-    AddClaim("the previous value of an event", {1, revision}, holds);
+    AddClaim("the previous value of an event", revision, holds);
   }
 }
 
 void AnswerCheck::AddVersions(Entries versions, Revision compacted) {
   std::string what = "the history of key " + versions.at(0).key;
   const Revision newest = versions.front().revision;
-  AddClaim(std::move(what), {1, newest},
+  AddClaim(std::move(what), newest,
            [compacted, told = std::move(versions)](const Entries& changes) {
              const Revision oldest = std::min(told.back().revision, compacted + 1);
              return AreSame(told, VersionsOf(told.front(), oldest, changes));
@@ -154,29 +154,29 @@ void AnswerCheck::AddVersions(Entries versions, Revision compacted) {
 void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
   const Watched before = *watch;
   *watch = {before.since, revision, before.events + events.size()};
-  AddClaim("a watch from revision " + std::to_string(before.revision) + " to " +
-               std::to_string(revision),
-           {before.revision, revision},
-           [before, revision, told = std::move(events)](const Entries& changes) {
-             Entries due;
-             std::size_t seen = 0;
-             for (const api::Entry& change : changes) {
-               if (change.revision > revision && due.size() >= told.size()) {
-                 break;
-               }
-               if (change.revision > before.since && change.key >= "u" && seen++ >= before.events) {
-                 due.push_back(change);
-               }
-             }
-             return AreSame(told, due);
-           });
+  const auto holds = [before, revision, told = std::move(events)](const Replay& replay) {
+    Entries due;
+    std::size_t seen = 0;
+    for (const api::Entry& change : replay.model().changes()) {
+      if (change.revision > revision && due.size() >= told.size()) {
+        break;
+      }
+      if (change.revision > before.since && change.key >= "u" && seen++ >= before.events) {
+        due.push_back(change);
+      }
+    }
+    return replay.Had(before.revision) && replay.Had(revision) && AreSame(told, due);
+  };
+  claims_.push_back({"a watch from revision " + std::to_string(before.revision) + " to " +
+                         std::to_string(revision),
+                     holds});
 }
 
-void AnswerCheck::AddCutOff(Watched* watch, bool within, Revision first) {
+void AnswerCheck::AddCutOff(Watched* watch, Revision seen, Revision first) {
   claims_.push_back({"the end of a watch at revision " + std::to_string(watch->revision) +
                          " with `compacted` and " + std::to_string(first),
-                     [revision = watch->revision, within, first](const Replay& replay) {
-                       return replay.CutsOff(revision, within, first - 1);
+                     [revision = watch->revision, seen, first](const Replay& replay) {
+                       return replay.CutsOff(revision, seen, first - 1);
                      }});
   *watch = {first - 1, first - 1, 0};
 }

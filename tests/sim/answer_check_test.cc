@@ -137,10 +137,10 @@ TEST_F(TwoErasTest, AWatchGoesOnOnlyFromARevisionThatWasKept) {
 
 TEST_F(TwoErasTest, AWatchIsCutOffOnlyAtARevisionThatWasLost) {
   AnswerCheck::Watched lost{.revision = 3};
-  answers_.AddCutOff(&lost, false, 1001);
+  answers_.AddCutOff(&lost, 3, 1001);
   EXPECT_TRUE(AgreesWithTheEras());
   AnswerCheck::Watched kept{.revision = 2};
-  answers_.AddCutOff(&kept, false, 1001);
+  answers_.AddCutOff(&kept, 2, 1001);
   EXPECT_FALSE(AgreesWithTheEras());
 }
 

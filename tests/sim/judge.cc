@@ -101,7 +101,9 @@ std::optional<std::string> Fold(const Era& era, Replay* replay) {
 std::optional<std::string> RefusedIsNotApplied(const Replay& replay,
                                                const std::set<Replay::Name>& refused) {
   for (const Replay::Name& name : refused) {
-    if (const Replay::Applied* applied = replay.Find(name)) {
+    // `recover` may keep a block that the lost cluster had replaced.
+    const Replay::Applied* applied = replay.Find(name);
+    if (applied != nullptr && !replay.DoubtsBlock(applied->place.slot)) {
       return "a write that was refused as surely not applied is applied by the block of slot " +
              std::to_string(applied->place.slot) + ": (" + std::to_string(name.first) + ", " +
              std::to_string(name.second) + ")";

@@ -168,13 +168,12 @@ void OpClient::Transact(OpDriver* driver) {
     api::Answer answer = op->answer();
     if (op->status().ok()) {
       answer.value = api::EncodeResult({op->succeeded(), *parts});
+    } else if (op->applied() && op->status().code() != Code::kUnavailable) {
+      answer.value.clear();  // a refusal of a later read says nothing of the write
     } else {
       answer.code = op->status().code();
     }
-    // A refusal of a later read says nothing of the write.
-    Wrote(*driver, begun,
-          op->applied() && !op->status().ok() && answer.code != Code::kUnavailable ? op->answer()
-                                                                                   : answer);
+    Wrote(*driver, begun, answer);
     Schedule(driver);
   });
 }
@@ -191,6 +190,8 @@ void OpClient::DeleteRange(OpDriver* driver) {
         api::Answer answer = op->answer();
         if (op->status().ok()) {
           answer.value = api::EncodeResult({true, {{op->deleted(), false, *entries}}});
+        } else {
+          answer.value.clear();
         }
         if (op->status().ok() && op->in_steps()) {
           // The step itself has asked for no entries.
@@ -270,11 +271,14 @@ void OpClient::Watch(OpDriver* driver) {
       op->Cancel();
     }
   };
-  driver->Run(op, on_output, [this, driver, op] {
+  driver->Run(op, on_output, [this, driver, op, era = world_->era()] {
     if (op->status().code() == Code::kCompacted) {
       world_->Note(Situation::kWatchCutOff);
-      // It may have held a part of the next revision, whose previous values it could not read.
-      answers_->AddCutOff(&watched_, true, op->compacted());
+      // During a restore it may have held later changes, whose previous values it could not read.
+      const Revision seen = era != world_->era()
+                                ? op->compacted()
+                                : position_.revision + (position_.within() ? 1 : 0);
+      answers_->AddCutOff(&watched_, seen, op->compacted());
       position_ = {watched_.revision};
     }
     Schedule(driver);

@@ -81,7 +81,7 @@ void RangeReader::Watch(client::Client& client) {
   client::OperationResult result = client.NextChanges(&watch_);
   if (result.code == Code::kCompacted) {
     world_->Note(Situation::kWatchCutOff);
-    answers_->AddCutOff(&watched_, watch_.place != 0, result.revision);
+    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision);
     watch_.revision = watched_.revision;
     watch_.place = 0;
   }

@@ -64,6 +64,9 @@ void Replay::TakeOwn(const Request& request, Slot slot) {
     const Revision from = model_.revision();
     model_.Skip(*to);
     skips_.push_back({slot, revisions_.at(slot - 1 - doubted), from, model_.revision()});
+    for (; doubted > 0; --doubted) {
+      doubted_.insert(slot - doubted);
+    }
   }
 }
 
@@ -122,11 +125,10 @@ bool Replay::Doubts(Revision revision) const {
       skips_, [&](const kv::Skip& skip) { return skip.sure < revision && revision <= skip.from; });
 }
 
-bool Replay::CutsOff(Revision revision, bool within, Revision to) const {
+bool Replay::CutsOff(Revision revision, Revision seen, Revision to) const {
   return std::ranges::any_of(skips_,
                              [&](const kv::Skip& skip) {
-                               return skip.to <= to && revision < skip.to &&
-                                      revision + (within ? 1 : 0) > skip.sure;
+                               return skip.to <= to && revision < skip.to && seen > skip.sure;
                              }) &&
          Had(to);
 }

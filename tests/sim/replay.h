@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,9 +62,10 @@ class Replay {
   [[nodiscard]] bool Had(Revision revision) const;
   /// Whether a recovery has kept the revision's block, which nobody knew as decided.
   [[nodiscard]] bool Doubts(Revision revision) const;
-  /// Whether a skip cuts off a watch at this revision, or in the middle of the next one, and tells it to
+  [[nodiscard]] bool DoubtsBlock(Slot slot) const { return doubted_.contains(slot); }
+  /// Whether a skip cuts off a watch at this revision that has seen changes up to `seen`, and tells it to
   /// begin again behind `to`.
-  [[nodiscard]] bool CutsOff(Revision revision, bool within, Revision to) const;
+  [[nodiscard]] bool CutsOff(Revision revision, Revision seen, Revision to) const;
   /// The revisions that both stores had, and that changed other things in each.
   [[nodiscard]] std::vector<Revision> Ambiguities(const Replay& other) const;
 
@@ -83,6 +85,7 @@ class Replay {
   std::map<Name, Applied> applied_;
   std::vector<std::pair<Slot, api::LeaseEnd>> expiries_;
   std::vector<kv::Skip> skips_;
+  std::set<Slot> doubted_;
 };
 
 }  // namespace cairn::sim

@@ -28,6 +28,10 @@ void AskForUpgrade(World* world, std::uint32_t without, Random dice, int tries) 
       world->Note(Situation::kUpgradeWithoutANode);
     }
   });
+  if (dice.Chance(0.1)) {
+    // A node goes back while the leader still believes its last heartbeat.
+    ReplaceProgram(world, kFirstVersion, dice.Next());
+  }
   const Micros pause = dice.Below(300'000);
   world->At(world->now() + pause, [=] {
     if (!*done && tries > 1) {
@@ -105,7 +109,7 @@ void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice) {
   std::vector<NodeId> others = world->ids();
   std::erase_if(others, [&](NodeId id) { return world->speaks(id) == speaks; });
   // An old program knows no era, and the simulator can't take that from today's replica.
-  if (!others.empty() && world->era() == 0) {
+  if (!others.empty() && world->era() == 0 && !world->healed()) {
     const NodeId id = others[random.Below(others.size())];
     world->Install(id, speaks, random.Below(200'000));
   }
@@ -113,7 +117,7 @@ void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice) {
 
 void TryUpgrade(World* world, std::uint64_t dice) {
   Random random(dice);
-  const NodeId dead = random.Chance(0.3) ? AnyNodeOf(*world, random) : 0;
+  const NodeId dead = random.Chance(0.4) ? AnyNodeOf(*world, random) : 0;
   if (dead != 0) {
     world->KillFor(dead, random.Between(kSecond, 2 * kSecond));
   }
@@ -125,7 +129,7 @@ void TryUpgrade(World* world, std::uint64_t dice) {
       }
     }
   }
-  AskForUpgrade(world, dead == 0 ? 0 : 1U << dead, random, 10);
+  AskForUpgrade(world, dead != 0 && random.Chance(0.7) ? 1U << dead : 0, random, 10);
 }
 
 std::optional<std::string> FinishUpgrade(World* world) {

@@ -11,8 +11,8 @@ namespace cairn::sim {
 
 /// Restarts one node that has the other program with the one that speaks this version.
 void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice);
-/// Asks any node for the upgrade, several times. Before that it may replace all programs, or kill a node
-/// and leave it out.
+/// Asks any node for the upgrade, several times. Before that it may replace all programs, or kill a node,
+/// which it mostly leaves out.
 void TryUpgrade(World* world, std::uint64_t dice);
 
 // These return nothing, or a sentence about a breach. They require that no fault is under way.

@@ -162,7 +162,7 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
     return;
   }
   if (!IsCopy(id)) {
-    CheckGate(id, node.syncing->write);
+    CheckGate(id, node.syncing->write.blocks);
   }
   TakeFromReserve(id, before, node.syncing->write);
   SayAll(id, node.syncing->before_sync);
@@ -216,8 +216,7 @@ void World::FinishTurn(NodeId id) {
   node.replica->Apply(&effects);
   WorkOnApplied(node, applied);
   if (node.machine->paused()) {
-    situations_.Note(Situation::kApplyPaused);
-    node.worked += random_.Between(1, random_.Chance(0.1) ? 5'000 : 300);  // so that calls arrive
+    RestInABlock(id);
   }
   Speak(id, effects);
   WorkOnHistory(id, effects);
@@ -265,7 +264,7 @@ void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
         Fail(*breach);
       }
     }
-    CheckNewMessage(id, message);
+    CheckVersionOf(id, message);
     Deliver(id, message);
   }
 }

@@ -11,6 +11,7 @@
 #include <optional>
 #include <ostream>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -196,6 +197,8 @@ class World {
   [[nodiscard]] Slot closing() const { return eras_.back().closing; }
   /// A time of day that no node's clock has passed.
   [[nodiscard]] Micros LatestClock() const;
+  /// Whether EndAllFaults was called.
+  [[nodiscard]] bool healed() const { return healed_.has_value(); }
   [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
   /// The lost eras and the present one.
   [[nodiscard]] std::vector<Era> Eras() const;
@@ -277,14 +280,17 @@ class World {
   void MendPrograms();
   /// Commits the node's write, and checks the version in its head.
   void Commit(NodeId id);
-  void CheckGate(NodeId id, const replica::LedgerWrite& write);
-  void CheckNewMessage(NodeId id, const replica::Outbound& message);
+  /// The node writes or sends these blocks.
+  void CheckGate(NodeId id, std::span<const BlockPtr> blocks);
+  void CheckVersionOf(NodeId id, const replica::Outbound& message);
   /// Handles as many waiting events as this turn has time for.
   void HandleWaiting(Node& node);
   void WorkOnApplied(Node& node, Slot before);
   void AnswerQuestions(Node& node);
   /// Ends the turn: the node receives nothing until its processor time has passed.
   void Rest(NodeId id);
+  /// Apply has paused: calls get time to arrive, and now and then the node dies.
+  void RestInABlock(NodeId id);
   void WakeAt(NodeId id, Micros time);
   /// Tells the replica how much room its disk has now.
   void TellRoom(NodeId id);

@@ -61,7 +61,7 @@ bool World::TakesEra(NodeId id) {
     return true;
   }
   // Messages of a lost era may be under way for a while after its last node has stopped.
-  if (node.disk.head().tip > 0 || (healed_ && now_ > *healed_ + 3 * kSecond)) {
+  if (node.disk.head().tip > 0 || (healed_ && now_ > *healed_ + 5 * kSecond)) {
     Fail("D3: node " + std::to_string(id) + " has left its era");
   }
   // An empty node can't know which era is the lost one. The operator sees it, and wipes it again.

@@ -75,6 +75,15 @@ void World::AnswerQuestions(Node& node) {
   }
 }
 
+void World::RestInABlock(NodeId id) {
+  situations_.Note(Situation::kApplyPaused);
+  const bool has_faults = options_.keys_a_turn > 0 && !healed_ && !IsCopy(id);
+  nodes_.at(id).worked += random_.Between(1, has_faults && random_.Chance(0.2) ? 20'000 : 300);
+  if (has_faults && random_.Chance(0.005)) {
+    At(now_, [this, id] { KillFor(id, 50'000); });
+  }
+}
+
 void World::Rest(NodeId id) {
   Node& node = nodes_.at(id);
   const Micros worked = std::exchange(node.worked, 0);

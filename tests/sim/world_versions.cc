@@ -49,9 +49,9 @@ bool World::MayStart(NodeId id) {
   return false;
 }
 
-void World::CheckGate(NodeId id, const replica::LedgerWrite& write) {
+void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
   const Node& node = nodes_.at(id);
-  for (const BlockPtr& block : write.blocks) {
+  for (const BlockPtr& block : blocks) {
     const bool raises = std::ranges::any_of(
         block->requests, [](const Request& request) { return request.op == Op::kVersion; });
     if (!raises || !gates_.insert(block->hash).second) {
@@ -90,8 +90,14 @@ void World::Commit(NodeId id) {
   }
 }
 
-void World::CheckNewMessage(NodeId id, const replica::Outbound& message) {
+void World::CheckVersionOf(NodeId id, const replica::Outbound& message) {
   const Node& node = nodes_.at(id);
+  if (const auto* accept = std::get_if<paxos::Accept>(&message.message)) {
+    return CheckGate(id, {&accept->block, 1});
+  }
+  if (const auto* sync = std::get_if<paxos::AcceptSync>(&message.message)) {
+    return CheckGate(id, sync->blocks);
+  }
   const auto* read = std::get_if<replica::ForwardRead>(&message.message);
   if ((IsNewMessage(message.message) || (read != nullptr && read->manage)) &&
       node.speaks > kFirstVersion && node.disk.version() == kFirstVersion &&
