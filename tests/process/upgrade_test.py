@@ -3,6 +3,7 @@
 import json
 import pathlib
 import re
+import shutil
 import tarfile
 
 from case import ProcessTest, steady_leader
@@ -83,6 +84,26 @@ class Upgrade(ProcessTest):
                 cluster.verify_all()
                 self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
 
+    def test_the_backup_of_an_older_version_is_restored(self):
+        restored = 0
+        for archive in CLUSTERS:
+            cluster = self.make_cluster(3, name="upgrade")
+            recorded = unpack(archive, cluster)
+            backup, out = cluster.directory / "backup.cairn", cluster.directory / "restored"
+            if not backup.exists():
+                continue
+            for node in cluster.nodes.values():
+                shutil.rmtree(node.data)
+            done = cluster.cairn("restore", backup, "--out", out,
+                                 "--cluster-key", recorded["cluster_key"], *recorded["accepted"])
+            self.assertEqual(done.code, 0, done)
+            cluster.take_directories(out)
+            cluster.start()
+            steady_leader(cluster)
+            self.check_answers(cluster, recorded)
+            restored += 1
+        self.assertGreater(restored, 0)
+
     def ok(self, cluster, *words):
         done = cluster.cairn(*words, "--timeout", "30")
         self.assertEqual(done.code, 0, done)
@@ -90,7 +111,7 @@ class Upgrade(ProcessTest):
 
     def assert_proves(self, receipt, recorded):
         done = run_cairn("prove", "verify", receipt, "--cluster-key", recorded["cluster_key"],
-                         "--key", "contract")
+                         "--key", "contract", *recorded.get("accepted", ()))
         self.assertEqual(done.code, 0, done)
 
     def check_answers(self, cluster, recorded):
@@ -107,7 +128,7 @@ class Upgrade(ProcessTest):
             self.assertEqual(cluster.get("large", "--stale", "--node", str(node_id)), large)
 
     def check_leases(self, cluster, recorded):
-        """They are there however old the sample is: a new leader gives each its full time."""
+        """They are there however old the sample is: their time runs only while a node leads."""
         leases = self.ok(cluster, "lease", "list", "--json").lines
         self.assertEqual({lease["id"]: lease["seconds"] for lease in leases}, recorded["leases"])
         lease = self.ok(cluster, "get", "worker/1", "--json").json["entry"]["lease"]
@@ -131,7 +152,8 @@ class Upgrade(ProcessTest):
         self.assertIn(readmitted[0][1], (cluster[3].data / "identity").read_text())
         self.assertEqual(cluster[1].stop(), 0)
         self.ok(cluster, "put", "color", "blue")
-        self.ok(cluster, "receipt", "--of", "contract", "-o", cluster.directory / "new.proof")
+        self.ok(cluster, "receipt", "--of", "contract", "-o", cluster.directory / "new.proof",
+                *recorded.get("accepted", ()))
         self.assert_proves(cluster.directory / "new.proof", recorded)
         cluster.start(1)
         cluster.settle()

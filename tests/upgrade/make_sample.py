@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, and
-what the release answers about its data. process.Upgrade asks today's program the same.
+"""Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, a
+backup, and what the release answers about its data. process.Upgrade asks today's program the same.
 
-    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py COMMIT
+    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py NAME
 """
 
 import argparse
@@ -29,7 +29,11 @@ RENAMED = ("unshare", "--map-root-user", "--uts", "sh", "-c", f'hostname {HOST} 
 # Logs of RocksDB name paths, and locks a process. No start needs them.
 LEFT_OUT = re.compile(r"LOG(\.old\..*)?|LOCK")
 LARGE = b"".join(b"line %d of a large value\n" % (line % 100) for line in range(4000))
-# Each leader gives a lease its full time anew, so this only has to outlast one run of the test.
+# More than cluster version 1 allows.
+HUGE = b"a value above 1 MiB\n" * 60_000
+# The effects of their delete are stored in pieces.
+MANY = [f"many/{number}" for number in range(4200)]
+# A lease's time runs only while a node leads, so this only has to outlast one run of the test.
 LEASE_SECONDS = "300"
 QUESTIONS = (
     ("get", "", "--prefix"),
@@ -38,6 +42,8 @@ QUESTIONS = (
     ("history", "billing/1"),
     ("history", "account/a"),
     ("history", "revoked"),
+    ("history", MANY[0]),
+    ("history", "many/999"),  # the last one in the order of keys
 )
 
 
@@ -47,7 +53,24 @@ def ok(cluster, *words, **options):
     return done
 
 
+def restore(cluster):
+    """Returns the words that accept the restore."""
+    file, out = cluster.directory / "first.cairn", cluster.directory / "restored"
+    ok(cluster, "backup", file)
+    cluster.put("color", "lost")
+    cluster.kill()
+    for node in cluster.nodes.values():
+        shutil.rmtree(node.data)
+    done = ok(cluster, "restore", file, "--out", out, wrap=RENAMED)
+    cluster.take_directories(out)
+    cluster.start()
+    steady_leader(cluster)
+    return re.search(r"--accept-recovery \d+:[0-9a-f]+", done.text + done.err)[0].split()
+
+
 def fill(cluster):
+    """Returns the words that accept the restore in the chain."""
+
     def lease_with(*keys):
         lease = ok(cluster, "lease", "grant", LEASE_SECONDS, "--json").json["id"]
         for key in keys:
@@ -58,7 +81,9 @@ def fill(cluster):
     cluster.put("color", "red")
     cluster.put("deleted", "soon")
     cluster.put("billing/1", "paid", "--key", cluster.directory / "keys/billing.key")
+    ok(cluster, "upgrade")
     cluster.put("account/a", "100")
+    accepted = restore(cluster)
     transfer = json.dumps({
         "compare": [{"key": "account/a", "value": "100"}],
         "then": [{"put": "account/a", "value": "60"}, {"put": "account/b", "value": "40"},
@@ -71,6 +96,11 @@ def fill(cluster):
     lease_with("other")
     ok(cluster, "lease", "revoke", lease_with("revoked"))
     ok(cluster, "put", "large", "-", stdin=LARGE)
+    ok(cluster, "put", "huge", "-", stdin=HUGE)
+    for first in range(0, len(MANY), 100):
+        puts = [{"put": key, "value": ""} for key in MANY[first:first + 100]]
+        ok(cluster, "txn", stdin=json.dumps({"then": puts}).encode())
+    ok(cluster, "del", "many/", "--prefix")
 
     cluster.kill(3)
     shutil.rmtree(cluster[3].data)
@@ -78,7 +108,9 @@ def fill(cluster):
     wait_until("node 3 is readmitted, and its new key is in the chain", lambda: re.search(
         r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
     steady_leader(cluster)
-    ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof")
+    ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
+       *accepted)
+    return accepted
 
 
 def record(cluster):
@@ -101,7 +133,8 @@ def pack(cluster, recorded, path):
                                cluster.config.read_text()).encode(),
         "recorded.json": json.dumps(recorded, indent=1).encode(),
     }
-    for file in sorted([*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof"]):
+    for file in sorted([*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof",
+                        root / "backup.cairn"]):
         if file.is_file() and not LEFT_OUT.fullmatch(file.name):
             files[str(file.relative_to(root))] = file.read_bytes()
     private = (str(root), f"host.identity{socket.gethostname()}")
@@ -117,20 +150,22 @@ def pack(cluster, recorded, path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("commit", help="of the program; it names the archive")
-    path = HERE / "clusters" / f"{parser.parse_args().commit}.tar.xz"
+    parser.add_argument("name", help="of the archive: the commit, or the cluster version")
+    path = HERE / "clusters" / f"{parser.parse_args().name}.tar.xz"
     if path.exists():
         sys.exit(f"{path} exists, and the sample of a release stays as it is.")
     cluster = Cluster(3, name="upgrade")
     cluster.wrap_of = lambda node: RENAMED
+    cluster.server_words = ("--cluster-version", "1")
     try:
         ok(cluster, "keys", "init")
         table = ok(cluster, "keys", "new", "billing",
                    "--out", cluster.directory / "keys/billing.key").text
         with cluster.config.open("a") as file:
             file.write(f'{table}prefixes = ["billing/"]\n')
-        fill(cluster.form())
-        recorded = record(cluster)
+        accepted = fill(cluster.form())
+        recorded = {**record(cluster), "accepted": accepted}
+        ok(cluster, "backup", cluster.directory / "backup.cairn", *accepted)
         assert cluster.stop() == [0, 0, 0]
         pack(cluster, recorded, path)
     finally:
