@@ -76,7 +76,9 @@ TEST_F(SkipsTest, ASkipBehindAWriteOrBelowTheGateDoesNothing) {
   EXPECT_EQ(machine_.revision(), 6U);
   MemoryTable table;
   StateMachine first(&table, 100);
-  EXPECT_EQ(first.Apply(*chain::Seal(1, {}, 1000, {SkipRequest(kJump)})).at(0).code, Code::kUsage);
+  first.Apply(*chain::Seal(1, {}, 1000, {NextPut()}));
+  const BlockPtr skip = chain::Seal(2, first.applied_hash(), 1000, {SkipRequest(kJump)});
+  EXPECT_EQ(first.Apply(*skip).at(0).code, Code::kUsage);
 }
 
 TEST_F(SkipsTest, ThePastIsReadAcrossTheGap) {
