@@ -43,12 +43,12 @@ inline constexpr std::size_t kMaxPeerQueueBytes = 8 * 1024 * 1024;
 inline constexpr std::size_t kLargeMessageBytes = 16 * 1024;
 /// Comparisons, and operations in each branch, of one transaction.
 inline constexpr std::size_t kMaxTxnOperations = 128;
-/// Keys, and bytes of entries, that one transaction may compare or delete, and as many that it may get. Every
-/// node applies a transaction in one step of a turn. Beyond that a get says that there is more; a comparison
-/// or delete is refused.
+/// Keys, and bytes of entries, that one transaction may compare, and as many that it may get: a node does
+/// both in one step of a turn. Beyond that a get says that there is more, and a comparison is refused. At
+/// cluster version 1 deletes count as comparisons.
 inline constexpr std::size_t kMaxTxnKeys = 4096;
 inline constexpr std::size_t kMaxTxnBytes = 8 * 1024 * 1024;
-/// Keys that may be attached to one lease: its end deletes them in one step.
+/// Keys that may be attached to one lease at cluster version 1.
 inline constexpr std::uint32_t kMaxLeaseKeys = 4096;
 /// Leases that the store remembers. The leader looks at all of them ten times a second.
 inline constexpr std::size_t kMaxLeases = 100'000;

@@ -1,6 +1,6 @@
 #pragma once
-// Deletes a key or a range. A range that is too large for one transaction is deleted in steps, in ascending
-// order; each is a transaction with a revision of its own. After a failure, deleted() keys are gone.
+// Deletes a key or a range. At cluster version 1 a range that is too large for one transaction is deleted in
+// ascending steps, each with a revision of its own. After a failure, deleted() keys are gone.
 //
 // The output is the deleted entries, if they are asked for. It begins when all are deleted.
 

@@ -70,7 +70,7 @@ class Transactions(SharedClusterTest):
         with self.subTest("a count"):
             self.assertIn("8 MiB", self.txn("\nget big/ --prefix --count\n").err)
         with self.subTest("a put with an option"):
-            refused = self.cluster.cairn("put", "big/0", "-", "--prev", stdin=value)
+            refused = self.cluster.cairn("put", "big/0", "-", "--prev", stdin=bytes(1552 << 10))
             self.assertIn("keys, values and options", refused.err)
         deleted = self.cluster.cairn("del", "big/", "--prefix", "--json").json
         self.assertEqual((deleted["key"], deleted["deleted"]), ("big/", 9))

@@ -31,7 +31,7 @@ int RunCas(const Invocation& verb, const std::string& key, const std::string& ol
 int RunDelIf(const Invocation& verb, const std::string& key, const Condition& condition,
              bool previous);
 /// Deletes the keys from `from` on and before `to` (empty: all). One transaction does it, or
-/// several if there are more than kMaxTxnKeys keys.
+/// at cluster version 1 several, if there are more than kMaxTxnKeys keys.
 int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
                 bool previous);
 /// `text`: as ParseTransaction takes it.

@@ -204,7 +204,7 @@ class Client {
   /// kNotFound if the key did not exist.
   Reply Del(const std::string& key);
   /// Deletes any number of keys, and sets `deleted`, if not null, to that number; it may be 0. One
-  /// transaction does it if it can. A larger range takes several, in ascending order, and other clients may see the steps.
+  /// transaction does it. At cluster version 1 a large range takes several, in ascending order, and others may see them.
   /// kUnknown: some of the keys may be gone. Other operations of this client wait meanwhile.
   Reply DelRange(const Keys& keys, std::uint64_t* deleted = nullptr);
   /// Linearizable: it sees every write that was acknowledged before it began.
