@@ -368,6 +368,10 @@ int RunServer(const ServerCommand& command) {
     keeper.Restore();
     ::_exit(0);  // The node has given up its data, so nothing may be written.
   }
+  {
+    // The ports close before the flush, so that no client waits at one that nobody serves.
+    const std::unique_ptr<node::Node> closed = std::move(node).value();
+  }
   spdlog::info("stops cleanly");
   if (Status flushed = remembered.state->Flush(); !flushed.ok()) {
     return Complain(flushed);

@@ -75,17 +75,18 @@ class Handover(ProcessTest):
         writers = [Writer(cluster, n, put_and_delete(f"w{n}")) for n in cluster.nodes]
 
         def leader_hands_over():
-            leader = steady_leader(cluster)
-            restart(leader)
-            return "has handed over to node" in cluster[leader].log()
+            return "has handed over to node" in restart(steady_leader(cluster))
 
         def restart(node_id):
+            """Returns the log of the life that has ended."""
             self.assertEqual(cluster[node_id].stop(), 0)
+            log = cluster[node_id].log()
             for writer in writers:
                 writer.wait_for(5)
             cluster[node_id].start()
             cluster[node_id].says(r"node \d leads")
             steady_leader(cluster)
+            return log
 
         self.undisturbed(leader_hands_over)
         for node_id in cluster.nodes:
