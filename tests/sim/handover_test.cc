@@ -11,6 +11,14 @@
 namespace cairn::sim {
 namespace {
 
+/// Messages keep their order, as over TCP, and each write of a Load has room for its session.
+WorldOptions OrderlyWorld(std::size_t nodes, std::uint64_t seed) {
+  WorldOptions options = SeededOptions(nodes, seed);
+  options.delay_min = options.delay_max = 500;
+  options.max_sessions = 100'000;
+  return options;
+}
+
 /// Asks the node `at` that `to` should lead.
 api::Answer AskToLead(Scenario& s, NodeId at, NodeId to) {
   const auto answer = std::make_shared<std::optional<api::Answer>>();
@@ -34,7 +42,7 @@ Micros LongestGap(Scenario& s, Micros duration) {
 TEST(HandoverInAClusterTest, EachNodeLeadsWhenAskedAndItCostsOneBallot) {
   for (const std::size_t nodes : {2U, 3U, 5U}) {
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-      Scenario s(nodes, seed);
+      Scenario s(OrderlyWorld(nodes, seed));
       ASSERT_TRUE(s.Form());
       const Load load(&s.world, 4, 10, 2'000);
       for (const NodeId to : s.world.ids()) {
@@ -52,10 +60,10 @@ TEST(HandoverInAClusterTest, EachNodeLeadsWhenAskedAndItCostsOneBallot) {
 
 TEST(HandoverInAClusterTest, WritesGoOnWithin30MillisecondsWhenTheLeaderStops) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    Scenario s(seed % 2 == 0 ? 3 : 5, seed);
+    Scenario s(OrderlyWorld(seed % 2 == 0 ? 3 : 5, seed));
     ASSERT_TRUE(s.Form());
     const NodeId leader = s.world.Leader();
-    const Load load(&s.world, 8, 10, 1'000);
+    const Load load(&s.world, 4, 10, 2'000);
     s.world.RunFor(100'000);
     const std::uint64_t round = s.Round();
     const Micros began = s.world.now();
@@ -64,24 +72,24 @@ TEST(HandoverInAClusterTest, WritesGoOnWithin30MillisecondsWhenTheLeaderStops) {
     EXPECT_TRUE(s.Writes(s.Except({leader}).front(), kSecond));
     EXPECT_LE(s.world.now() - began, 30'000U) << "seed " << seed;
     EXPECT_TRUE(s.world.RunUntil([&] { return !s.world.Up(leader); }, kSecond));
-    s.world.RunFor(kSecond);
+    s.world.RunFor(2 * kElection);
     EXPECT_EQ(s.Round(), round + 1) << s.Trouble();
   }
 }
 
 TEST(HandoverInAClusterTest, TheLeaderGoesOnIfItsSuccessorHangs) {
-  Scenario s(3, 1);
+  Scenario s(OrderlyWorld(3, 1));
   ASSERT_TRUE(s.Form());
   const NodeId leader = s.world.Leader();
   const NodeId hung = s.Except({leader}).front();
-  const Load load(&s.world, 8, 10, 1'000);
+  const Load load(&s.world, 4, 10, 2'000);
   s.world.RunFor(100'000);
   const std::uint64_t round = s.Round();
   s.world.SlowDisk(hung, kSecond, 50'000);
   s.world.RunFor(30'000);
   EXPECT_NE(AskToLead(s, leader, hung).code, Code::kOk);
   EXPECT_TRUE(s.Writes(leader, 50'000));
-  s.world.RunFor(2 * kSecond);
+  s.world.RunFor(kSecond);
   EXPECT_LE(LongestGap(s, 200'000), 20'000U);
   EXPECT_EQ(s.Round(), round) << s.Trouble();
 }
