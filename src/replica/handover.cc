@@ -27,9 +27,8 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     if (leaving_) {
       return refuse(Status::Unavailable(name + " is stopping"));
     }
-    return active() ? std::nullopt
-                    : std::optional(
-                          api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0});
+    // Also during a handover, or two admins could pass the office back and forth for ever.
+    return api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0};
   }
   if (failed_ == node && failed_at_ > since) {
     return refuse(Status::Other(name + " did not take over in time, and " +
