@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "ops/call.h"
 
 namespace cairn::sim {
 
@@ -42,10 +43,6 @@ void OpDriver::Pump() {
       Send(*step.call);
       return PumpAt(step.until - *ahead_);
     case ops::Step::Kind::kWait:
-      // The pause between two transmissions is short, and a cancellation at any time seldom meets it.
-      if (step.until > now() && random_->Chance(0.03)) {
-        CancelAfter(random_->Below(step.until - now()));
-      }
       return PumpAt(step.until - *ahead_);
     case ops::Step::Kind::kOutput:
       on_output_();
@@ -90,6 +87,11 @@ void OpDriver::Send(api::CallBody call) {
     ++calls_;
     if (auto* answer = std::get_if<api::Answer>(&reply); answer != nullptr && is_txn) {
       CutResult(answer);
+    }
+    // The pause after a refusal is short, and a cancellation at any time seldom meets it.
+    if (const auto* answer = std::get_if<api::Answer>(&reply);
+        answer != nullptr && answer->code == Code::kUnavailable && random_->Chance(0.3)) {
+      CancelAfter(random_->Below(ops::kPause));
     }
     op_->Take(std::move(reply));
     Pump();
