@@ -80,6 +80,8 @@ TEST(FullDiskTest, WithoutAReserveTheAnswerNamesTheDisksAndAllIsWellWithRoomAgai
             << "seed " << seed << ", node " << node << ": " << answer->message;
       }
     }
+    // In order, as over TCP: by now each block that overtakes its parent costs a pause of two seconds.
+    s.world.Endure({.delay_min = 500, .delay_max = 500});
     s.world.EndAllFaults();
     EXPECT_TRUE(s.world.RunUntil([&] { return s.Settled(); }, 3 * kSecond)) << "seed " << seed;
     EXPECT_EQ(s.Trouble(), "none") << "seed " << seed;
