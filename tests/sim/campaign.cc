@@ -18,6 +18,7 @@
 #include "sim/questions.h"
 #include "sim/real_client.h"
 #include "sim/restores.h"
+#include "sim/tenant.h"
 #include "sim/upgrades.h"
 #include "sim/world.h"
 
@@ -123,6 +124,14 @@ std::optional<std::string> CrashAllAndStartAMajority(World& world, const Clients
   return std::nullopt;
 }
 
+/// Whether the plan meets what EndsInTime requires, once its faults have ended.
+bool SuitsLateLeases(const Plan& plan, const World& world) {
+  const WorldOptions& options = plan.world;
+  return options.nodes >= 3 && options.delay_max <= 1'000 && options.sync_max <= 1'000 &&
+         options.straggling == 0 && options.labour.none() && world.Converged() &&
+         world.machine(world.ids().front()).version() >= kSecondVersion;
+}
+
 /// The greatest round that any node has promised.
 std::uint64_t RoundOf(const World& world) {
   std::uint64_t round = 0;
@@ -216,6 +225,7 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (plan.real_clients) {
     doors.Trouble(plan.duration);
   }
+  Tenant(&world, plan.seed * 32'452'843 + 7).Run(plan.duration);
   const Questions questions(&world, plan.questions);
   Restores restores(&world);
   for (const Fault& fault : plan.faults) {
@@ -236,6 +246,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure && world.random().Chance(0.2)) {
     report.failure = prover.AllProveAfterLosses(world.random().Chance(0.5));
+  }
+  if (!report.failure && SuitsLateLeases(plan, world) && world.random().Chance(0.25)) {
+    report.failure = EndsInTime(&world, {});
   }
   if (!report.failure && plan.hardship) {
     report.failure = Endure(world, *plan.hardship);

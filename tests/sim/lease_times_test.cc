@@ -1,0 +1,161 @@
+// From cluster version 2 on, the time of a lease outlasts its leader (replica/lease_times.h).
+
+#include <gtest/gtest.h>
+
+#include "sim/scenario.h"
+#include "sim/tenant.h"
+
+namespace cairn::sim {
+namespace {
+
+/// A formed cluster whose tenant has a lease that all nodes know.
+class Let : public Scenario {
+ public:
+  Let(std::size_t nodes, std::uint64_t seed, std::uint32_t seconds)
+      : Scenario(nodes, seed), tenant(&world, seed) {
+    EXPECT_TRUE(Form());
+    tenant.Grant(world.Leader(), seconds);
+    EXPECT_TRUE(world.RunUntil([this] { return tenant.Holds(); }, kSecond));
+    world.RunFor(kSecond / 2);
+    leader = world.Leader();
+    followers = Except({leader});
+  }
+
+  /// Only the leader and the first follower learn of this keep-alive. The other one stays cut off.
+  void KeepAliveAtABareQuorum() {
+    const Micros before = tenant.lives_until();
+    world.CutBoth(leader, followers[1]);
+    tenant.KeepAlive(leader);
+    EXPECT_TRUE(world.RunUntil([&] { return tenant.lives_until() > before; }, kSecond));
+  }
+  void ExpectNoEarlyEnd() {
+    EXPECT_TRUE(world.RunUntil([this] { return tenant.Ended(); }, 20 * kSecond)) << Trouble();
+    EXPECT_GE(world.now(), tenant.lives_until());
+  }
+
+  Tenant tenant;
+  NodeId leader = 0;
+  std::vector<NodeId> followers;
+};
+
+void ExpectEndsInTime(const Terms& terms) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    Scenario s(3 + 2 * (seed % 2), seed);
+    ASSERT_TRUE(s.Form());
+    EXPECT_EQ(EndsInTime(&s.world, terms), std::nullopt) << "seed " << seed;
+  }
+}
+
+TEST(LeaseTimesTest, ALeaseEndsInTimeHoweverLeadersFall) {
+  for (const Fall fall :
+       {Fall::kKill, Fall::kPause, Fall::kCut, Fall::kWipe, Fall::kElection, Fall::kTerminate}) {
+    SCOPED_TRACE(static_cast<int>(fall));
+    ExpectEndsInTime({.falls = {fall}});
+  }
+}
+
+// L5: the majority of each leader needs the one before the last, which knows nothing or is behind.
+TEST(LeaseTimesTest, ALeaseEndsInTimeIfEachLeaderReturnsOnlyWhenTheNextOneFalls) {
+  ExpectEndsInTime({.falls = {Fall::kKill, Fall::kCut}, .returns_late = true});
+}
+
+TEST(LeaseTimesTest, AFollowerThatRestartedOrWasPausedLearnsTheTimeFromItsLeader) {
+  for (const bool restarts : {true, false}) {
+    Let s(3, 1, 60);
+    s.world.RunFor(2 * kSecond);
+    restarts ? s.world.KillFor(s.followers[0], 3 * kSecond)
+             : s.world.Pause(s.followers[0], 3 * kSecond);
+    s.world.RunFor(9 * kSecond / 2);
+    s.world.Kill(s.leader);
+    EXPECT_LT(s.tenant.TimeToLive(5 * kSecond).value(), 53 * kSecond + kSecond / 2);
+  }
+}
+
+TEST(LeaseTimesTest, AKeepAliveThatABareQuorumKnowsOutlastsItsLeader) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    Let s(3, seed, 4);
+    s.world.RunFor(2 * kSecond);
+    s.KeepAliveAtABareQuorum();
+    s.world.Kill(s.leader);
+    s.ExpectNoEarlyEnd();
+  }
+}
+
+TEST(LeaseTimesTest, AKeepAliveOutlastsTheMemoryOfAllWhoKnewIt) {
+  for (const bool loses_disk : {false, true}) {
+    Let s(3, 1, 4);
+    s.world.RunFor(2 * kSecond);
+    s.KeepAliveAtABareQuorum();
+    s.world.Kill(s.leader);
+    s.world.Kill(s.followers[0]);
+    s.world.Heal();
+    s.world.Start(s.followers[0]);
+    if (loses_disk) {
+      s.world.Start(s.leader);
+      ASSERT_TRUE(s.world.LoseDisk(s.followers[0]));
+    }
+    s.ExpectNoEarlyEnd();
+  }
+}
+
+TEST(LeaseTimesTest, TimeWithoutALeaderDoesNotCountAgainstALease) {
+  for (const bool paused : {false, true}) {
+    Let s(3, 1, 3);
+    if (paused) {
+      std::ranges::for_each(s.world.ids(), [&](NodeId id) { s.world.Pause(id, 10 * kSecond); });
+    } else {
+      s.Split({});
+    }
+    s.world.RunFor(10 * kSecond);
+    s.world.Heal();
+    const Micros left = s.tenant.TimeToLive(5 * kSecond).value();
+    EXPECT_GT(left, 2 * kSecond);
+    EXPECT_LT(left, 3 * kSecond - kSecond / 4);
+  }
+}
+
+TEST(LeaseTimesTest, KeepAlivesWriteNothing) {
+  Let s(3, 1, 1);
+  const Slot tip = s.world.decided();
+  const std::uint64_t commits = s.world.disk(s.followers[0]).commits();
+  for (std::size_t turn = 0; turn < 12; ++turn) {
+    s.tenant.KeepAlive(s.world.ids()[turn % 3]);
+    s.world.RunFor(kSecond / 3);
+  }
+  EXPECT_FALSE(s.tenant.Ended());
+  EXPECT_EQ(s.world.decided(), tip);
+  EXPECT_EQ(s.world.disk(s.followers[0]).commits(), commits);
+}
+
+TEST(LeaseTimesTest, NoLeaseEndsEarlyOnABadNetworkWhileAnyNodesFail) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    WorldOptions options = SeededOptions(3 + 2 * (seed % 2), seed);
+    options.loss = options.duplication = 0.05;
+    options.straggling = 0.02;
+    Scenario s(options);
+    ASSERT_TRUE(s.Form(20 * kSecond));
+    Random& dice = s.world.random();
+    for (int i = 0; i < 4; ++i) {
+      Tenant(&s.world, dice.Next()).Run(12 * kSecond);
+    }
+    for (int turn = 0; turn < 30; ++turn) {
+      const NodeId any = s.world.ids()[dice.Below(s.world.ids().size())];
+      const NodeId node = s.world.Leader() != 0 && dice.Chance(0.5) ? s.world.Leader() : any;
+      s.world.Heal();
+      if (const std::uint64_t fault = dice.Below(4); fault == 0) {
+        s.world.KillFor(node, dice.Below(kSecond));
+      } else if (fault == 1) {
+        s.world.Pause(node, dice.Below(kSecond));
+      } else if (fault == 2) {
+        s.Isolate(node);
+      } else if (s.world.Up(any)) {
+        s.world.MakeStand(any);
+      }
+      s.world.RunFor(dice.Below(kSecond));
+    }
+    EXPECT_EQ(s.Trouble(), "none") << "seed " << seed;
+  }
+}
+
+}  // namespace
+}  // namespace cairn::sim
