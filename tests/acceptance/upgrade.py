@@ -1,5 +1,6 @@
 """A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
-keys, while clients of that release write and read. No put fails, and none is lost.
+keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
+No put fails, and none is lost. At the end a backup from before that command is restored.
 
 The release is built from the git history, once, into build/releases. It compiles on Debian 12 and
 not on Debian 13: there, name a program of it with --old. These packages are what it is built with.
@@ -12,18 +13,23 @@ import itertools
 import os
 import pathlib
 import random
+import re
+import shutil
 import subprocess
 import sys
 import threading
 import time
+import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "process"), str(HERE / "releases")]
 
 from case import report_of, steady_leader  # noqa: E402
-from cluster import PATIENCE, PROGRAM, Cluster, clean_environment, wait_until  # noqa: E402
+from cluster import (  # noqa: E402
+    PATIENCE, PROGRAM, Cluster, Node, clean_environment, run_cairn, wait_until)
 from history import program_of  # noqa: E402
 from load import Shell  # noqa: E402
+from old_client import OldClient  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
 RELEASE = "3b89c5c"
@@ -68,8 +74,9 @@ class OldShell(Shell):
 class Client(threading.Thread):
     """Puts new keys, and after each put reads one of its keys. It ends at the first fault."""
 
-    def __init__(self, cluster, node_id, size, rest):
+    def __init__(self, cluster, name, node_id, size, rest):
         super().__init__(daemon=True)
+        self.prefix = f"{name}/{size}/"
         self.shell = OldShell(cluster, node_id)
         self.size = size
         self.rest = rest
@@ -89,7 +96,7 @@ class Client(threading.Thread):
     def run(self):
         try:
             while not self.told_to_stop.wait(self.rest):
-                key = f"load/{self.size}/{len(self.acknowledged)}"
+                key = f"{self.prefix}{len(self.acknowledged)}"
                 self.ask("put", key, self.value_of(key))
                 self.acknowledged.append(key)
                 key = random.choice(self.acknowledged)
@@ -104,7 +111,7 @@ class Client(threading.Thread):
 
 
 class Story:
-    """The steps of one upgrade and its way back."""
+    """The steps of one upgrade, its way back, and the upgrade for good."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -209,55 +216,168 @@ class Story:
             assert not client.is_alive(), "a client got no answer"
         self.cluster.settle()
         for client in self.clients:
-            entries = self.cluster.ok("get", f"load/{client.size}/", "--prefix", "--json",
-                                      "--timeout", "30").lines
-            found = {entry["key"]: (entry["value"], entry["version"]) for entry in entries}
-            wrong = [key for key in client.acknowledged
-                     if found.get(key) != (client.value_of(key), 1)]
-            assert not wrong, f"lost, changed or applied twice: {wrong[:10]}"
+            self.read_puts(client, client.acknowledged)
         self.say("no put has failed, and each one is read back")
 
-    def verify(self, receipts, cluster_key):
+    def read_puts(self, client, keys):
+        entries = self.cluster.ok("get", client.prefix, "--prefix", "--json",
+                                  "--timeout", "30").lines
+        found = {entry["key"]: (entry["value"], entry["version"]) for entry in entries}
+        wrong = [key for key in keys if found.get(key) != (client.value_of(key), 1)]
+        assert not wrong, f"lost, changed or applied twice: {wrong[:10]}"
+
+    def verify(self, receipts, cluster_key, readers):
+        """`readers`: the kinds of program that can read the directories."""
         cluster = self.cluster
         cluster.ok("verify", "--cluster", "--timeout", "30")
         tips = {report["tip_hash"] for report in cluster.settle()}
         codes = cluster.stop()
         assert not any(codes), f"the nodes ended with {codes}"
+        for kind, node in itertools.product(readers, cluster.nodes.values()):
+            tips.add(cluster.ok("verify", node.data, "--json", kind=kind).json["tip_hash"])
         for kind in cluster.programs:
-            for node in cluster.nodes.values():
-                tips.add(cluster.ok("verify", node.data, "--json", kind=kind).json["tip_hash"])
             cluster.ok("prove", "verify", *receipts, "--cluster-key", cluster_key, kind=kind)
         assert len(tips) == 1, f"the chains end in {tips}"
         # A node that takes its data for damaged fetches them again, and no client notices.
         for node in cluster.nodes.values():
             aside = list(node.data.glob("quarantine/*"))
             assert not aside, f"node {node.id} has moved data aside: {aside}"
-        self.say("the chains are equal; both programs verify the directories and the receipts")
+        self.say(f"the chains are equal, and verify ({', '.join(readers)}); so do the receipts")
+
+    def begin_load(self, name):
+        self.clients = [Client(self.cluster, name, node, *load)
+                        for node, load in zip(self.cluster.nodes, LOADS)]
+        self.await_puts()
+
+    def versions(self):
+        nodes = self.cluster.ok("status", "--json", "--timeout", "30", kind="new").json["nodes"]
+        return {node["cluster_version"] for node in nodes}
+
+    def try_too_early(self):
+        """While a node is old, whether it leads or follows."""
+        steady_leader(self.cluster)
+        done = self.cluster.cairn("upgrade", "--timeout", "30", kind="new")
+        assert done.code == 2 and self.versions() == {1}, done
+        self.say(f"refused: {done.err.strip()}")
+
+    def try_to_go_back(self, node_id, end):
+        """The old program refuses the directory, and the new one goes on with it."""
+        cluster, node = self.cluster, self.cluster[node_id]
+        end(node)
+        before = files_of(node.data)
+        cluster.kinds[node_id] = "old"
+        cluster.start(node_id)
+        assert node.wait_exit() == 2, f"the old program ended with {node.process.returncode}"
+        refusal = node.log().splitlines()[-1]
+        verified = cluster.cairn("verify", node.data)
+        assert verified.code == 2, verified
+        assert files_of(node.data) == before, f"changed: {files_of(node.data) ^ before}"
+        cluster.kinds[node_id] = "new"
+        cluster.start(node_id)
+        self.await_caught_up(node_id)
+        self.await_puts()
+        self.say(f"refused: {refusal}")
+
+    def pass_the_gate(self, backup):
+        """Returns the puts that were acknowledged before the backup."""
+        cluster = self.cluster
+        for node_id in cluster.nodes:
+            self.try_too_early()
+            self.restart(node_id, "new")
+        OldClient(cluster, version=1).try_all()
+        saved = {client: list(client.acknowledged) for client in self.clients}
+        cluster.ok("backup", backup, "--timeout", "30", kind="new")
+        self.say("all nodes run the new program and serve the old client; a backup is made")
+        self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
+        wait_until("all nodes are at cluster version 2", lambda: self.versions() == {2})
+        self.await_puts()
+        self.try_to_go_back(1, Node.kill)
+        self.try_to_go_back(2, Node.stop)
+        OldClient(cluster, version=2).try_all()
+        self.say("the old client is served at cluster version 2")
+        return saved
+
+    def old_head(self, *words):
+        """By an old client that remembers heads."""
+        environment = clean_environment(CAIRN_CONFIG=self.cluster.config,
+                                        XDG_STATE_HOME=self.cluster.directory / "home")
+        return run_cairn("head", "--timeout", "30", *words, program=self.cluster.programs["old"],
+                         environment=environment)
+
+    def restore(self, backup, saved):
+        cluster = self.cluster
+        out = cluster.directory / "restored"
+        done = cluster.ok("restore", backup, "--out", out, kind="new")
+        accepted = re.search(r"--accept-recovery \d+:[0-9a-f]+", done.text + done.err)[0].split()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        cluster.take_directories(out)
+        cluster.start()
+        steady_leader(cluster)
+        for client, keys in saved.items():
+            self.read_puts(client, keys)
+        refused = self.old_head(*accepted)
+        assert refused.code == 6, f"the old client has forgotten the lost head: {refused}"
+        shutil.rmtree(cluster.directory / "home/cairn/heads")
+        assert (done := self.old_head(*accepted)).code == 0, done
+        OldClient(cluster, version=2, accepted=accepted).try_all()
+        self.say("the backup from before the upgrade is restored, and the old client is served")
 
     def play(self):
         cluster = self.cluster.form()
         receipts = [self.make_receipt("old")]
         cluster_key = cluster.ok("key").text.strip()
-        self.clients = [Client(cluster, node, *load) for node, load in zip(cluster.nodes, LOADS)]
-        self.await_puts()
+        self.begin_load("there-and-back")
         self.say("all nodes run the old program")
         self.change_all_to("new")
         receipts.append(self.make_receipt("new"))
         self.change_all_to("old")
         self.read_back()
-        self.verify(receipts, cluster_key)
+        self.verify(receipts, cluster_key, readers=("old", "new"))
+
+        cluster.start()
+        steady_leader(cluster)
+        self.begin_load("for-good")
+        backup = cluster.directory / "before.cairn"
+        saved = self.pass_the_gate(backup)
+        assert (done := self.old_head()).code == 0, done
+        self.read_back()
+        self.verify(receipts, cluster_key, readers=("new",))
+        self.restore(backup, saved)
+        self.verify(receipts, cluster_key, readers=("new",))
 
 
-def passes(programs, keys):
-    print("With keys" if keys else "Without keys", flush=True)
+def files_of(directory):
+    """Paths and sizes, without the diaries that RocksDB begins at every opening."""
+    return {(str(path), path.stat().st_size) for path in directory.rglob("*")
+            if path.is_file() and not path.name.startswith("LOG")}
+
+
+def a_new_cluster(cluster):
+    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
+    steady_leader(cluster.form())
+    OldClient(cluster, version=2).try_all()
+    print("the old client is served", flush=True)
+
+
+def without_keys(cluster):
+    Story(cluster).play()
+
+
+def with_keys(cluster):
+    cluster.ok("keys", "init")
+    Story(cluster).play()
+
+
+def passes(programs, part):
+    print(part.__name__.replace("_", " ").capitalize(), flush=True)
     cluster = MixedCluster(programs)
     try:
-        if keys:
-            cluster.ok("keys", "init")
-        Story(cluster).play()
+        part(cluster)
         return True
     except AssertionError as error:
         cluster.keep = True
+        traceback.print_exc()
         print(f"{cluster.tails()}FAILED with the nodes {cluster.kinds}: {error}\n"
               f"Their data and logs are in {cluster.directory}", file=sys.stderr)
         return False
@@ -306,7 +426,8 @@ def main():
     programs = {"old": options.old or str(program_of(RELEASE)), "new": options.new}
     if options.oldest:
         serves_the_oldest_client(programs, options.oldest)
-    return 0 if all(passes(programs, keys) for keys in (False, True)) else 1
+    parts = (a_new_cluster, without_keys, with_keys)
+    return 0 if all(passes(programs, part) for part in parts) else 1
 
 
 if __name__ == "__main__":

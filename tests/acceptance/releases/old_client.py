@@ -1,0 +1,133 @@
+"""What a client of 3b89c5c does with a cluster, whichever program its nodes run."""
+
+import itertools
+import json
+import signal
+import subprocess
+
+from cluster import PATIENCE, clean_environment, die_with_the_tests, wait_until
+
+MIB = 1 << 20
+# More than one request deletes at cluster version 1.
+MANY_KEYS = 4200
+_VISITS = itertools.count(1)
+
+
+class OldClient:
+    """One visit, with keys of its own. `accepted`: the words that accept the cluster's restore."""
+
+    def __init__(self, cluster, version, accepted=()):
+        self.cluster = cluster
+        self.version = version
+        self.accepted = accepted
+        self.name = f"visit-{next(_VISITS)}"
+
+    def old(self, *words, **options):
+        return self.cluster.ok(*words, "--timeout", "30", **options)
+
+    def new(self, *words, **options):
+        return self.old(*words, kind="new", **options)
+
+    def begin(self, *words):
+        """A verb that runs until Ctrl-C; returns its process and a function for its lines."""
+        path = self.cluster.directory / f"{self.name}.{words[0]}"
+        with open(path, "wb") as out:
+            process = self.cluster.adopt(subprocess.Popen(
+                [self.cluster.programs["old"], *words, "--json", "--timeout", "30"], stdout=out,
+                env=clean_environment(CAIRN_CONFIG=self.cluster.config),
+                preexec_fn=die_with_the_tests))
+
+        def lines():
+            assert process.poll() is None, f"the old {words[0]} ended with {process.returncode}"
+            return [json.loads(line) for line in path.read_text("utf-8").split("\n")[:-1]]
+
+        return process, lines
+
+    def try_all(self):
+        trace, traced = self.begin("trace")
+        wait_until("the old trace shows something", lambda: self.put_and_get() and traced())
+        self.delete_and_watch(self.old)  # It divides a large range by itself.
+        revisions = self.delete_and_watch(self.new)
+        assert (len(revisions) == 1) == (self.version == 2), f"deleted at {revisions}"
+        self.lock()
+        self.large_values()
+        self.receipts()
+        self.chain_and_status()
+        assert len(traced()) > 10, traced()
+        _interrupt(trace)
+
+    def put_and_get(self):
+        for node in map(str, self.cluster.nodes):
+            self.old("put", self.name, node, "--node", node)
+            assert self.old("get", self.name, "--node", node).text == f"{node}\n"
+        return True
+
+    def delete_and_watch(self, deleter):
+        """Returns the revisions of the deletes."""
+        prefix = f"{self.name}/"
+        keys = [f"{prefix}{number:04}" for number in range(MANY_KEYS)]
+        for first in range(0, MANY_KEYS, 100):
+            puts = [{"put": key, "value": "v"} for key in keys[first:first + 100]]
+            done = self.old("txn", "--json", stdin=json.dumps({"then": puts}).encode())
+        first = str(done.json["revision"] + 1)
+        watch, seen = self.begin("watch", prefix, "--prefix", "--from", first)
+        deleter("del", prefix, "--prefix")
+        assert self.old("get", prefix, "--prefix", "--count").text == "0\n"
+        wait_until("the old watch sees every delete", lambda: len(seen()) >= MANY_KEYS)
+        assert [event["key"] for event in seen()] == keys
+        revisions = {event["revision"] for event in seen()}
+        _interrupt(watch)
+        return revisions
+
+    def lock(self):
+        words = ("lock", f"{self.name}.lock", "--timeout", "30",
+                 "--", "printenv", "CAIRN_LOCK_REVISION")
+        tokens = [int(self.cluster.ok(*words, kind=kind).text) for kind in ("old", "new", "old")]
+        assert tokens[0] < tokens[1] < tokens[2], tokens
+
+    def large_values(self):
+        """It reads values up to its own limit. For a larger one it gets an error."""
+        key = f"{self.name}.large"
+        self.old("put", key, "-", stdin=b"x" * MIB)
+        assert self.old("get", key, "--raw").out == b"x" * MIB
+        put = self.cluster.cairn("put", key, "-", "--timeout", "30",
+                                 stdin=b"y" * (MIB + 1), kind="new")
+        if self.version == 1:
+            assert put.code == 2, put
+            return
+        assert put.code == 0, put
+        for words in (("get", key), ("get", key, "--prefix"), ("history", key)):
+            done = self.cluster.cairn(*words, "--timeout", "30")
+            assert done.code == 2 and "more than 1 MiB" in done.err, done
+        assert self.old("get", key, "--prefix", "--keys-only", "--json").json["key"] == key
+        assert self.new("get", key, "--raw").out == b"y" * (MIB + 1)
+        self.old("del", key)
+
+    def receipts(self):
+        """Each program makes one, and verifies both."""
+        key = self.old("key").text.strip()
+        files = [self.cluster.directory / f"{self.name}.{kind}" for kind in ("old", "new")]
+        for verb, file in zip((self.old, self.new), files):
+            verb("receipt", "--of", self.name, "-o", file, *self.accepted)
+        for kind in ("old", "new"):
+            self.cluster.ok("prove", "verify", *files, "--cluster-key", key, "--key", self.name,
+                            *self.accepted, kind=kind)
+
+    def chain_and_status(self):
+        """It sees every block; requests that it can't read are hidden in theirs."""
+        status = self.old("status", "--json").json
+        assert status["quorum"] and all(node["reachable"] for node in status["nodes"]), status
+        words = ("chain", "--node", str(status["leader"]))
+        blocks = self.old(*words, "--json").lines
+        assert [block["slot"] for block in blocks] == list(range(len(blocks)))
+        assert any(each.get("key") == self.name for block in blocks for each in block["requests"])
+        last = str(blocks[-1]["slot"])
+        newest = self.new(*words, "--from", last, "--to", last, "--json").json
+        assert newest["hash"] == blocks[-1]["hash"]
+        assert blocks[1]["hash"] in self.old(*words, "--to", "2").text
+        self.old("verify", "--cluster")
+
+
+def _interrupt(process):
+    process.send_signal(signal.SIGINT)
+    process.wait(PATIENCE)
