@@ -297,12 +297,12 @@ class Story:
         self.say("the old client is served at cluster version 2")
         return saved
 
-    def old_head(self, *words):
+    def old_head(self, *words, timeout="30"):
         """By an old client that remembers heads."""
         environment = clean_environment(CAIRN_CONFIG=self.cluster.config,
                                         XDG_STATE_HOME=self.cluster.directory / "home")
-        return run_cairn("head", "--timeout", "30", *words, program=self.cluster.programs["old"],
-                         environment=environment)
+        return run_cairn("head", "--timeout", timeout, *words,
+                         program=self.cluster.programs["old"], environment=environment)
 
     def restore(self, backup, saved):
         cluster = self.cluster
@@ -316,8 +316,9 @@ class Story:
         steady_leader(cluster)
         for client, keys in saved.items():
             self.read_puts(client, keys)
-        refused = self.old_head(*accepted)
-        assert refused.code == 6, f"the old client has forgotten the lost head: {refused}"
+        # It waits in vain for the slot of the lost head, or finds another block there.
+        refused = self.old_head(*accepted, timeout="3")
+        assert refused.code in (4, 6), f"the old client has forgotten the lost head: {refused}"
         shutil.rmtree(cluster.directory / "home/cairn/heads")
         assert (done := self.old_head(*accepted)).code == 0, done
         OldClient(cluster, version=2, accepted=accepted).try_all()
