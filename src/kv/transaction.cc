@@ -46,8 +46,10 @@ bool Holds(const Compare& compare, const Entry& entry) {
   return Holds(compare.relation, found, compare.number);
 }
 
+}  // namespace
+
 /// How much may still be looked at.
-struct Budget {
+struct TxnBudget {
   std::int64_t keys = kMaxTxnKeys;
   std::int64_t bytes = kMaxTxnBytes;
 
@@ -58,9 +60,7 @@ struct Budget {
     return --keys >= 0 && bytes >= 0;
   }
 };
-constexpr Budget kNoLimit = {INT64_MAX, INT64_MAX};
-
-}  // namespace
+constexpr TxnBudget kNoLimit = {INT64_MAX, INT64_MAX};
 
 class TransactionRun::Run {
  public:
@@ -106,7 +106,7 @@ class TransactionRun::Run {
   /// A delete that has begun.
   struct Deleting {
     api::KeySpan rest = {};
-    Budget limit = {};
+    TxnBudget limit = {};
     TxnPart part = {};
   };
 
@@ -233,7 +233,7 @@ class TransactionRun::Run {
   bool Delete(const TxnDelete& del, KeyBudget* budget) {
     if (!deleting_) {
       const bool is_cut = transaction_.cuts_deletes && version_ < kSecondVersion;
-      deleting_ = Deleting{del.keys, is_cut ? Budget{} : kNoLimit};
+      deleting_ = Deleting{del.keys, is_cut ? TxnBudget{} : kNoLimit};
     }
     Deleting& deleting = *deleting_;
     std::vector<std::pair<std::string, Age>> gone;  // A scan must not write a piece.
@@ -301,7 +301,7 @@ class TransactionRun::Run {
   }
 
   /// Visits the entries until `visit` returns false. False if the budget was used up before that.
-  bool Visit(const api::KeySpan& keys, Budget* budget,
+  bool Visit(const api::KeySpan& keys, TxnBudget* budget,
              const std::function<bool(const EntryView&)>& visit) {
     bool within = true;
     store_->ScanHeads(keys, [&](const EntryView& entry) {
@@ -340,8 +340,8 @@ class TransactionRun::Run {
   std::vector<TxnPart> parts_;  // of the operations that are done
   std::optional<Deleting> deleting_;
   bool too_many_ = false;
-  Budget checks_;  // for Choose and Check
-  Budget gets_;
+  TxnBudget checks_;  // for Choose and Check
+  TxnBudget gets_;
   std::size_t result_bytes_ = 0;
 };
 
