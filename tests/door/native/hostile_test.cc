@@ -159,11 +159,17 @@ TEST(HostileTest, APeerThatSpeaksWhereNobodyListensCostsNoMemory) {
   auto peer = std::make_unique<Flood>(nodes[2].options.peer_port);
   const std::size_t before = ResidentBytes();
   constexpr std::size_t kFlood = std::size_t{800} << 20;
-  ASSERT_TRUE(nodes.RunUntil([&] {
-    nodes.Send(1, 2, 1);
-    peer->SaySome();
-    return peer->said() >= kFlood;
-  }));
+  // The node hangs up on each flood and rests before it dials again, so the whole takes hundreds of
+  // connections. Only a standstill is a failure.
+  while (peer->said() < kFlood) {
+    const std::size_t said = peer->said();
+    ASSERT_TRUE(nodes.RunUntil([&] {
+      nodes.Send(1, 2, 1);
+      peer->SaySome();
+      return peer->said() > said;
+    }));
+    nodes.Pump();
+  }
   EXPECT_LT(ResidentBytes(), before + kFlood / 4);
   EXPECT_FALSE(nodes[1].warnings.empty());
   peer.reset();
