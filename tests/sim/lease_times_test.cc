@@ -48,7 +48,7 @@ void ExpectEndsInTime(const Terms& terms) {
 
 TEST(LeaseTimesTest, ALeaseEndsInTimeHoweverLeadersFall) {
   for (const Fall fall :
-       {Fall::kKill, Fall::kPause, Fall::kCut, Fall::kWipe, Fall::kElection, Fall::kTerminate}) {
+       {Fall::kKill, Fall::kPause, Fall::kCut, Fall::kWipe, Fall::kReelection, Fall::kTerminate}) {
     SCOPED_TRACE(static_cast<int>(fall));
     ExpectEndsInTime({.falls = {fall}});
   }

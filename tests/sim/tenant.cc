@@ -3,7 +3,6 @@
 #include <algorithm>
 
 namespace cairn::sim {
-namespace {
 
 struct Tenancy {
   api::LeaseId id = 0;
@@ -11,6 +10,8 @@ struct Tenancy {
   Slot granted = 0;
   std::size_t era = 0;
 };
+
+namespace {
 
 bool HasEnded(const World& world, const Tenancy& lease) {
   return world.era() == lease.era && std::ranges::any_of(world.ids(), [&](NodeId id) {
@@ -146,7 +147,7 @@ void Depose(World* world, NodeId leader, Fall fall) {
     case Fall::kTerminate:
       world->Terminate(leader, kSecond / 5);
       break;
-    case Fall::kElection:
+    case Fall::kReelection:
       world->MakeStand(leader == ids.front() ? ids.back() : ids.front());
       break;
   }

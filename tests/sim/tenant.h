@@ -41,10 +41,10 @@ class Tenant {
 };
 
 /// How a leader loses its office.
-enum class Fall : std::uint8_t { kKill, kPause, kCut, kWipe, kElection, kTerminate };
+enum class Fall : std::uint8_t { kKill, kPause, kCut, kWipe, kReelection, kTerminate };
 
 struct Terms {
-  std::vector<Fall> falls = {Fall::kKill, Fall::kPause, Fall::kCut, Fall::kElection,
+  std::vector<Fall> falls = {Fall::kKill, Fall::kPause, Fall::kCut, Fall::kReelection,
                              Fall::kTerminate};
   /// The last leader returns only when the next one falls, and not as soon as it is replaced.
   bool returns_late = false;
