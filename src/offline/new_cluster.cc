@@ -46,16 +46,19 @@ Status ClearPartial(const std::string& partial) {
   if (!names.ok()) {
     return names.status();
   }
+  // The mark is written before any ledger.
+  const bool is_marked = std::ranges::find(names.value(), storage::kUnfinishedMark) != names->end();
   for (const std::string& name : names.value()) {
     bool ours = name == storage::kUnfinishedMark ||
                 name == storage::TemporaryName(storage::kUnfinishedMark);
     for (NodeId node = 1; node <= kMaxNodes; ++node) {
       ours = ours || name == DirectoryName(node);
     }
-    if (!ours) {
+    const auto ledger = storage::ListNames(fmt::format("{}/{}/ledger", partial, name));
+    if (!ours || (!is_marked && ledger.ok() && !ledger->empty())) {
       return Status::Usage(
-          fmt::format("{0}/{1} is in the way: the new directories are made in {0} first. Name "
-                      "another place with --out.",
+          fmt::format("{0}/{1} is in the way: the new directories are made in {0} first. Move it "
+                      "away, or name another place with --out.",
                       partial, name));
     }
   }

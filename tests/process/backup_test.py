@@ -94,12 +94,20 @@ class Backup(SharedClusterTest):
         later, notes = self.folder / "later", self.folder / "notes"
         backup(self.cluster, later, "--after", self.file)
         notes.write_text("no backup")
+        self.cluster.put("a", "newer")
+        middle, newest = self.folder / "middle", self.folder / "newest.new"
+        backup(self.cluster, middle, "--after", later)
+        backup(self.cluster, newest, "--after", middle)
+        (self.folder / "letter.new").write_text("no draft")
         before = {path: path.read_bytes() for path in self.folder.iterdir()}
         for words, code, reason in (
             ([notes], 2, "exists and is no backup"),
             ([self.folder], 2, "not a regular file"),
             ([later, "--after", later], 2, "a restore needs that file"),
             ([self.file, "--after", later], 2, "a restore needs that file"),
+            ([middle, "--after", newest], 2, "a restore needs that file"),
+            ([self.folder / "newest", "--after", newest], 2, "newest.new is in the way"),
+            ([self.folder / "letter"], 2, "letter.new is in the way"),
             ([self.folder / "new", "--after", notes], 6, "does not begin like a backup"),
             ([self.folder / "no/folder"], 1, "Make its directory"),
             ([], 2, "cairn backup FILE"),
@@ -145,6 +153,9 @@ class Backup(SharedClusterTest):
             self.assertEqual((later.exists(), draft.exists()), (False, number == signal.SIGKILL))
         self.assertEqual(verify(draft).code, 6)
         backup(self.cluster, later)
+        for left in (old[:3], old[:100], bytes(100)):  # A power loss can leave zeros.
+            draft.write_bytes(left)
+            backup(self.cluster, later)
         self.assertEqual(sorted(os.listdir(self.folder)), ["full", "later"])
 
 
@@ -264,6 +275,7 @@ class BackupAndNodes(ProcessTest):
         key = ("--cluster-key", made["cluster_key"])
         self.assertIn(" ".join(accept), verify(full, new, *key).json["message"])
         self.assertEqual(verify(full, new, *key, *accept).code, 0)
+        self.assertEqual(run_cairn("backup", *accept, "verify", full, new, *key).code, 0)
         self.assertEqual(verify(full, lost, new).code, 6)
 
 

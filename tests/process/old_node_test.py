@@ -1,4 +1,4 @@
-"""Directories from before `cairn recover` that are started beside the recovered cluster."""
+"""Directories from before `cairn recover`, or of a copy of the cluster, that are started beside it."""
 
 import shutil
 import subprocess
@@ -52,6 +52,36 @@ class OldNode(ProcessTest):
         self.assertEqual(cluster.running(), [1, 2, 3, 4, 5])
         self.readmit(cluster, 1)
         cluster.settle()
+
+    def test_one_of_a_copy_that_went_its_own_way_is_refused_and_named(self):
+        cluster = self.make_cluster(3).form()
+        cluster.settle()
+        cluster.stop()
+        saved = cluster.directory / "saved"
+        for node_id in (2, 3):
+            shutil.copytree(cluster[node_id].data, saved / str(node_id))
+        cluster.start()
+        self.readmit(cluster, 1)  # The saved directories know nothing of this incarnation.
+        for number in range(10):
+            cluster.put("there", str(number))
+        cluster.settle()
+        cluster.stop()
+        for node_id in (2, 3):
+            shutil.rmtree(cluster[node_id].data)
+            (saved / str(node_id)).rename(cluster[node_id].data)
+        cluster.start(2, 3)
+        cluster.leader()
+        for number in range(3):
+            cluster.put("here", str(number))
+        cluster.settle()
+        cluster.start(1)
+        for node_id in (2, 3):
+            cluster[node_id].says("node 1 at .* has another chain than this node")
+        cluster[1].says("node . at .* has another chain than this node")
+        wait_until("status names it", lambda: "1 forked" in cluster.cairn("status").text)
+        cluster.put("here", "beside the other chain")
+        self.assertIsNone(cluster.get("there", "--node", "2"))
+        self.assertEqual(cluster.running(), [1, 2, 3])
 
     def test_one_that_the_recovery_has_replaced_is_not_readmitted(self):
         cluster = self.make_cluster(5).form()

@@ -81,6 +81,23 @@ class Restore(RestoreCase):
         cluster.stop()
         cluster.verify_all()
 
+    def test_a_watch_in_the_middle_of_the_first_lost_revision_is_told(self):
+        cluster = self.cluster
+        puts = "".join(f"put k/{number:0900} v\n" for number in range(3000))
+        self.ok("batch", stdin=puts.encode())
+        self.ok("backup", self.backup)
+        delete = ("del", "k/", "--prefix", "--json")
+        lost = self.ok(*delete).json["revision"]
+        # The keys fill more than one reply, and more than the pipe, so it stops within the revision.
+        words = ("watch", "k/", "--prefix", "--from", str(lost), "--timeout", "60")
+        watcher = cluster.start_client(*words, stdout=subprocess.PIPE)
+        self.assertEqual(json.loads(watcher.stdout.readline())["revision"], lost)
+        self.assertEqual(self.restore()["revision"], lost - 1)
+        self.ok(*delete)
+        for line in watcher.stdout:
+            self.assertEqual(json.loads(line)["revision"], lost)
+        self.assertEqual(watcher.wait(60), 3)
+
     def test_a_watch_of_etcd_that_resumes_at_a_lost_revision_is_cancelled(self):
         cluster = self.cluster
         lost = cluster.put("w", "lost")["revision"]
@@ -214,6 +231,21 @@ class RestoreInput(RestoreCase):
         shutil.rmtree(self.out)
         self.restore(self.backup, later, "--at-revision", str(good["revision"]))
         self.assertEqual(cluster.get("k"), b"good")
+
+    def test_a_point_that_the_backup_lacks_and_a_directory_in_the_way_are_named(self):
+        cluster = self.cluster
+        words = ("restore", self.backup, "--out", self.out)
+        for option in ("--at", "--at-revision"):
+            self.assert_nothing_is_made(cluster.cairn(*words, option, "0"), 2, "not in range 1 to")
+            self.assert_nothing_is_made(cluster.cairn(*words, option, "99"), 2, "before that point")
+        self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "it is empty")
+        done = self.ok(*words, "--at-time", "2100-01-01T00:00:00Z")
+        self.assertIn("no block of the time that you named", done.text)
+
+        partial = self.out.rename(cluster.directory / "restored.partial")
+        done = cluster.cairn(*words)
+        self.assertEqual((done.code, "node1 is in the way" in done.err), (2, True), done)
+        self.ok("verify", partial / "node1")
 
     def test_a_kill_leaves_nothing_that_opens_and_the_next_try_succeeds(self):
         cluster = self.cluster

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/proofs/proof_file.h"
+#include "cli/verb.h"
 #include "config/cluster.h"
 #include "offline/backup_chain.h"
 #include "offline/new_cluster.h"
@@ -36,6 +37,7 @@ struct Restored {
   offline::NewCluster made;
   std::string name;
   bool key_given = false;
+  bool ends_early = false;  ///< The backup ends before the time that was asked for.
 };
 
 Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
@@ -82,7 +84,9 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   if (!made.ok()) {
     return made.status();
   }
-  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty()};
+  const bool ends_early =
+      made->last_read < made->decision->slot() && made->time < point->time.value_or(0);
+  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty(), ends_early};
 }
 
 std::string RestoredText(const Restored& restored) {
@@ -93,6 +97,11 @@ std::string RestoredText(const Restored& restored) {
                   text::TimeText(made.time), text::Quote(restored.name));
   if (made.last_read > tip) {
     text += fmt::format("slots {} to {} of the backup are left out\n", tip + 1, made.last_read);
+  }
+  if (restored.ends_early) {
+    text +=
+        "the backup has no block of the time that you named, or later; if its series has further "
+        "files, restore again with them\n";
   }
   if (!restored.key_given) {
     text +=
@@ -135,14 +144,16 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
   verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
       ->type_name("DIR")
+      ->check(NotEmpty("name a directory that does not exist yet"))
       ->required();
+  const CLI::Validator number = CLI::Range(Slot{1}, Slot{1} << 56).description("");
   CLI::Option* slot = verb->add_option("--at", words->point.slot, "end with the block of this slot")
                           ->type_name("SLOT")
-                          ->check(CLI::PositiveNumber);
+                          ->check(number);
   CLI::Option* revision =
       verb->add_option("--at-revision", words->point.revision, "end with this revision")
           ->type_name("REVISION")
-          ->check(CLI::PositiveNumber)
+          ->check(number)
           ->excludes(slot);
   verb->add_option("--at-time", words->time,
                    "end with the last block up to this time, such as 2026-05-01T12:00:00Z")

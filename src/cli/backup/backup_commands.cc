@@ -102,8 +102,12 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddTrust(verify, &given->trust);
   verify->add_flag("--json", context->global->json, "print JSON");
   verify->callback([context, words, given] {
+    // These options may stand before `verify`.
     if (given->trust.cluster_key.empty()) {
-      given->trust.cluster_key = words->trust.cluster_key;  // It stands before `verify`.
+      given->trust.cluster_key = words->trust.cluster_key;
+    }
+    for (const std::string& recovery : words->trust.recoveries) {
+      given->trust.recoveries.push_back(recovery);
     }
     *context->exit_code = RunVerifyBackup(*context, *given);
   });

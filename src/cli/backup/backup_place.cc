@@ -12,13 +12,38 @@ namespace cairn::cli {
 namespace {
 
 Status StillNeeded(const std::string& file) {
-  return Status::Usage("an incremental backup does not replace " + file +
-                       ", because a restore needs that file, too; name another one");
+  return Status::Usage(
+      "an incremental backup does not replace " + file +
+      ", because a restore needs that file, too; name another one, or remove it if "
+      "its series is over");
 }
 
-}  // namespace
+/// As many of the file's first bytes as the magic has.
+std::string FrontOfFile(const std::string& file) {
+  std::string front(backup::kMagic.size(), '\0');
+  std::ifstream stream(file, std::ios::binary);
+  front.resize(static_cast<std::size_t>(stream.read(front.data(), std::ssize(front)).gcount()));
+  return front;
+}
 
-Result<BackupPlace> FindBackupPlace(const std::string& file, const std::string& after) {
+/// Usage if the draft of `file` would replace anything but the draft of an earlier run.
+Status CheckDraftPlace(const std::string& file, const std::string& after) {
+  const std::string draft = file + ".new";
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(draft, unknown)) {
+    return Status::Ok();
+  }
+  const std::string front = FrontOfFile(draft);
+  // A power loss can leave zeros.
+  const bool is_draft =
+      backup::kMagic.starts_with(front) || front.find_first_not_of('\0') == std::string::npos;
+  return is_draft && !std::filesystem::equivalent(draft, after, unknown)
+             ? Status::Ok()
+             : Status::Usage(draft + " is in the way: the backup is written under that name " +
+                             "first; name another file, or move it away");
+}
+
+Result<BackupPlace> LookAtBackupPlace(const std::string& file, const std::string& after) {
   namespace fs = std::filesystem;
   std::error_code unknown;
   if (!fs::exists(file, unknown)) {
@@ -34,9 +59,7 @@ Result<BackupPlace> FindBackupPlace(const std::string& file, const std::string& 
   if (!files.ok()) {
     return files.status();
   }
-  std::string front(backup::kMagic.size(), '\0');
-  std::ifstream(file, std::ios::binary).read(front.data(), std::ssize(front));
-  if (files->bytes > 0 && front != backup::kMagic) {
+  if (files->bytes > 0 && FrontOfFile(file) != backup::kMagic) {
     return Status::Usage(file + " exists and is no backup; name another file, or remove it");
   }
   const fs::path target = fs::is_symlink(file, unknown) ? fs::canonical(file, unknown) : "";
@@ -53,6 +76,14 @@ Result<BackupPlace> FindBackupPlace(const std::string& file, const std::string& 
   return place;
 }
 
+}  // namespace
+
+Result<BackupPlace> FindBackupPlace(const std::string& file, const std::string& after) {
+  const Result<BackupPlace> place = LookAtBackupPlace(file, after);
+  const Status status = place.ok() ? CheckDraftPlace(place->path, after) : place.status();
+  return status.ok() ? place : status;
+}
+
 Status CheckReplaceable(const BackupPlace& place, const backup::Start& next) {
   if (!place.holds) {
     return Status::Ok();
@@ -66,7 +97,7 @@ Status CheckReplaceable(const BackupPlace& place, const backup::Start& next) {
                          text::CountText(place.holds->last) +
                          ": it is from before a restore; name another file, or move it away");
   }
-  return place.holds->first == 0 && next.first != 0 ? StillNeeded(place.path) : Status::Ok();
+  return place.holds->first < next.first ? StillNeeded(place.path) : Status::Ok();
 }
 
 }  // namespace cairn::cli

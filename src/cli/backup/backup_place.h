@@ -15,11 +15,12 @@ struct BackupPlace {
   std::optional<backup::Start> holds = {};
 };
 
-/// Usage if `file` exists and is no backup, or is the one that the new backup continues (`after`).
+/// Usage if `file` or `file`.new exists and is no backup, or is the one that the new backup continues
+/// (`after`).
 [[nodiscard]] Result<BackupPlace> FindBackupPlace(const std::string& file,
                                                   const std::string& after);
-/// Usage if the backup that is there is of another cluster or reaches further, or if it is a full one and
-/// the new one is not.
+/// Usage if the backup that is there is of another cluster or reaches further, or if it begins before
+/// the new one.
 [[nodiscard]] Status CheckReplaceable(const BackupPlace& place, const backup::Start& next);
 
 }  // namespace cairn::cli
