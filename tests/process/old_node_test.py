@@ -1,4 +1,4 @@
-"""Directories from before `cairn recover`, or of a copy of the cluster, that are started beside it."""
+"""Directories from before `cairn recover`, or of a copy of the cluster, started beside it."""
 
 import shutil
 import subprocess

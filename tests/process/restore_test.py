@@ -88,7 +88,7 @@ class Restore(RestoreCase):
         self.ok("backup", self.backup)
         delete = ("del", "k/", "--prefix", "--json")
         lost = self.ok(*delete).json["revision"]
-        # The keys fill more than one reply, and more than the pipe, so it stops within the revision.
+        # The keys fill more than a reply and the pipe, so the watch stops within the revision.
         words = ("watch", "k/", "--prefix", "--from", str(lost), "--timeout", "60")
         watcher = cluster.start_client(*words, stdout=subprocess.PIPE)
         self.assertEqual(json.loads(watcher.stdout.readline())["revision"], lost)
