@@ -415,13 +415,7 @@ OperationResult Client::AskLease(const api::LeaseCall& lease) {
 
 OperationResult Client::Manage(const api::ManageCall& call) {
   Exchange exchange("command", false, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run(call);
-  if (result.code == Code::kUsage && result.message.find("no verb") != std::string::npos) {
-    result.message =
-        "node " + std::to_string(result.node) +
-        " runs a program that is too old for this command: restart it with the new program first";
-  }
-  return result;
+  return exchange.Run(call);
 }
 
 OperationResult Client::Prove(const api::CallBody& call) {

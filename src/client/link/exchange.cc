@@ -21,6 +21,7 @@ Exchange::Exchange(std::string verb, bool write, Options options, const Environm
 OperationResult Exchange::Run(const api::CallBody& call, const std::function<void()>& prepare) {
   began_ = Now();
   deadline_ = began_ + options_.timeout;
+  is_command_ = std::holds_alternative<api::ManageCall>(call);
   Micros pause = 0;
   NodeId node = route_.First();
   while (!settled_ && Now() < deadline_ && !TooLateToSend() && Hopeless() == nullptr) {
@@ -113,7 +114,12 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
 }
 
 void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
-  if (tracker_.Settles(answer)) {
+  const bool settles = tracker_.Settles(answer);
+  if (is_command_ && answer.code == Code::kUsage &&
+      answer.message.find("no verb") != std::string::npos) {
+    return PassOldNode(node);
+  }
+  if (settles) {
     view_->Learn(node, answer);
     settled_ = ResultOf(answer);
     settled_->node = node;
@@ -123,6 +129,21 @@ void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
   hint_ = answer.leader;
   if (!answer.message.empty()) {
     said_ = "node " + std::to_string(node) + " says: " + answer.message;
+  }
+}
+
+/// Only the leader must know a command, and any other node can forward it.
+void Exchange::PassOldNode(NodeId node) {
+  const std::string why =
+      "node " + std::to_string(node) +
+      " runs a program that is too old for this command: restart it with the new program first";
+  too_old_.insert(node);
+  hint_ = view_->leader;
+  if (node == hint_ || too_old_.size() == links_->size() || options_.only_preferred) {
+    settled_ = ResultOf(Status::Usage(why));
+    settled_->node = node;
+  } else if (said_.empty()) {
+    said_ = why;
   }
 }
 

@@ -41,6 +41,7 @@ class Exchange {
   void Listen(Link& link, Micros until);
   bool Take(Link& link, const api::ClientReply& reply);
   void TakeAnswer(NodeId node, const api::Answer& answer);
+  void PassOldNode(NodeId node);
   [[nodiscard]] bool TooLateToSend() const;
   /// Why no node will execute the request; null if some node may still do so, or may have done so.
   [[nodiscard]] const Status* Hopeless() const;
@@ -63,6 +64,8 @@ class Exchange {
   NodeId hint_ = 0;          // the leader that the last answer named
   std::set<NodeId> silent_;  // nodes that did not answer when last asked
   std::string said_;         // the last reason that a node gave
+  bool is_command_ = false;
+  std::set<NodeId> too_old_;  // nodes that do not know the command
 };
 
 }  // namespace cairn::client

@@ -47,14 +47,31 @@ TEST_F(ExchangeTest, ABrokenConnectionCostsMilliseconds) {
   EXPECT_EQ(client_.Put("k", "v").node, 1U);
 }
 
-TEST_F(ExchangeTest, ACommandNamesTheNodeThatIsTooOldForIt) {
-  fake_.nodes[1].answer = [](const api::CallBody&) {
-    return FakeCluster::Failed(Code::kUsage, "it is of no verb that this version knows");
-  };
+std::optional<api::ReplyBody> KnowsNoSuchVerb(const api::CallBody& /*call*/) {
+  return FakeCluster::Failed(Code::kUsage, "it is of no verb that this version knows");
+}
+
+TEST_F(ExchangeTest, ACommandNamesTheLeaderThatIsTooOldForIt) {
+  fake_.nodes[1].answer = KnowsNoSuchVerb;
+  fake_.nodes[1].welcome.leader = 1;
   const OperationResult result = client_.Manage({.node = 2});
   EXPECT_EQ(result.code, Code::kUsage);
   EXPECT_TRUE(result.message.starts_with("node 1 runs a program that is too old"))
       << result.message;
+}
+
+TEST_F(ExchangeTest, ACommandPassesAFollowerThatIsTooOldForIt) {
+  fake_.nodes[1].answer = KnowsNoSuchVerb;
+  fake_.nodes[1].welcome.leader = 4;
+  const OperationResult result = client_.Manage({.node = 2});
+  EXPECT_TRUE(result.ok()) << result.message;
+  EXPECT_EQ(result.node, 4U);
+}
+
+TEST_F(ExchangeTest, ACommandEndsWhenAllNodesAreTooOldForIt) {
+  fake_.SetAnswers(KnowsNoSuchVerb);
+  EXPECT_EQ(client_.Manage({.node = 2}).code, Code::kUsage);
+  EXPECT_EQ(fake_.order.size(), 5U);
 }
 
 TEST_F(ExchangeTest, ABadGreetingSettlesNothingThatIsUnderWay) {
