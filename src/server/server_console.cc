@@ -224,6 +224,9 @@ Page Console::EntriesPage() {
     page.more = true;
     return page;
   }
+  if (entries_ == 0) {
+    first_revision_ = node_->machine().revision();
+  }
   std::size_t count = 0;
   node_->machine().store().Scan(next_key_, "", [&](const api::Entry& entry) {
     if (count == kEntriesAPage || page.text.size() > kPageBytes) {
@@ -236,7 +239,12 @@ Page Console::EntriesPage() {
     return true;
   });
   entries_ += count;
-  if (!page.more) {
+  if (!page.more && first_revision_ != node_->machine().revision()) {
+    page.text += fmt::format(
+        "{} {}, read while the store went from revision {} to {}; `cairn get \"\" --prefix` reads "
+        "one revision\n",
+        entries_, entries_ == 1 ? "key" : "keys", first_revision_, node_->machine().revision());
+  } else if (!page.more) {
     page.text += fmt::format("{} {} at slot {}\n", entries_, entries_ == 1 ? "key" : "keys",
                              node_->machine().applied());
   }

@@ -62,6 +62,7 @@ class Console {
   Slot last_slot_ = 0;
   std::string next_key_;
   std::size_t entries_ = 0;
+  Revision first_revision_ = 0;  // of the first page
 };
 
 }  // namespace cairn::cli

@@ -134,6 +134,14 @@ TEST_F(ConsoleTest, LongAnswersComeInPagesThatMissNothing) {
   EXPECT_EQ(std::adjacent_find(lines.begin(), lines.end()), lines.end());
   EXPECT_EQ(lines.front(), "\"key1\" = \"v\"");
   EXPECT_EQ(lines.back(), "\"key999\" = \"v\"");
+
+  Page page = console_->Execute("printKVStore");
+  const api::Write write{node::testing::PutRequest(1593, "a", "between two pages")};
+  ASSERT_EQ(std::get<api::Answer>(nodes_.Call(1, write)).code, Code::kOk);
+  while (page.more) {
+    page = console_->NextPage();
+  }
+  EXPECT_TRUE(Contains(page.text, "1592 keys, read while the store went from")) << page.text;
 }
 
 TEST_F(ConsoleTest, BlocksThatAreNotYetDecidedAreCounted) {
