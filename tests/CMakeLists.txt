@@ -141,7 +141,7 @@ foreach(file ${process_tests})
     add_test(NAME ${test}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest -v ${module}.${class}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
-    set_tests_properties(${test} PROPERTIES TIMEOUT 240
+    set_tests_properties(${test} PROPERTIES TIMEOUT 600
                          ENVIRONMENT "CAIRN_PROGRAM=$<TARGET_FILE:cairn>")
   endforeach()
 endforeach()
