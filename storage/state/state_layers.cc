@@ -126,8 +126,11 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
   Overlay::Cursor active(layers.active, from, to, layers.mark);
   Overlay::Cursor frozen(layers.frozen, from, to);
   std::size_t erased = 0;  // in the overlays
+  // Erased entries of RocksDB count only once the scan has reached the entry behind them. If it gave up
+  // at an overlay's key among them, the next scan would step over them again for each such key.
+  std::size_t behind = 0;
   const auto gives_up_at = [&](std::string_view key) {
-    if (how.most_erased != 0 && erased + written.erased() >= how.most_erased && key > from) {
+    if (how.most_erased != 0 && erased + behind >= how.most_erased && key > from) {
       *rest = key;
     }
     return !rest->empty();
@@ -139,6 +142,7 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
       if (how.take && written.Skip(*layers.tallies, key.value_or(to), how.take)) {
         continue;
       }
+      behind = written.erased();
       if (gives_up_at(*written.key()) || !visit(*written.key(), written.value())) {
         return rocksdb::Status::OK();
       }
@@ -148,10 +152,11 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
       *rest = *written.gave_up_at();
       return rocksdb::Status::OK();
     }
+    const bool in_written = written.key() == key;
+    behind = in_written ? written.erased() : behind;
     if (!key || (!written.key() && !written.status().ok()) || gives_up_at(*key)) {
       return written.status();
     }
-    const bool in_written = written.key() == key;
     const Overlay::Entry* const top = active.IsAt(*key) ? active.at() : nullptr;
     const Overlay::Entry* const middle = frozen.IsAt(*key) ? frozen.at() : nullptr;
     const std::optional<std::string> value =

@@ -157,6 +157,22 @@ TEST_F(TalliesTest, PartsThatEndAtDeletedKeysMissNothing) {
   }
 }
 
+TEST_F(TalliesTest, KeysThatReturnOverDeletedOnesAreReadManyAtATime) {
+  Change(0, 4'000, 1);
+  Write(0, 4'000, std::nullopt);  // RocksDB gets only the deletions.
+  Change(0, 4'000, 1);
+  api::RangeCall range;
+  std::size_t keys = 0;
+  int parts = 0;
+  do {
+    ASSERT_LT(++parts, 100) << "a part passes 200 deletions";
+    const api::RangePart part = kv::ReadRange(*state_, {}, range, {.erased = 200});
+    keys += part.entries.size();
+    range.from = part.next;
+  } while (!range.from.empty());
+  EXPECT_EQ(keys, 4'000U);
+}
+
 TEST_F(TalliesTest, DeletedKeysAreNotTakenForMoreByWhoAsksForOneMore) {
   Write(0, 500, 1);
   Write(2, 498, std::nullopt);
