@@ -7,7 +7,7 @@ from case import SharedClusterTest
 from load import Shell
 
 MAX_KEY = 4096
-MAX_VALUE = 1024 * 1024
+MAX_VALUE = (1536 + 16) * 1024
 ALL_BYTES = bytes(range(256))
 
 TEXTS = [
