@@ -81,7 +81,8 @@ Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
     return reply;
   };
   while (next <= last) {
-    const Result<api::ChainPart> part = Expect<api::ChainPart>(client.AskUntilReady(ask));
+    const Result<api::ChainPart> part =
+        Expect<api::ChainPart>(client.AskUntilReady(ask, next != from));
     if (!part.ok()) {
       return part.status();
     }

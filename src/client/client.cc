@@ -239,11 +239,14 @@ bool IsNotReady(const Result<api::ReplyBody>& reply) {
          (answer->code == Code::kUnavailable || answer->code == Code::kIntegrity);
 }
 
-Result<api::ReplyBody> Client::AskUntilReady(
-    const std::function<Result<api::ReplyBody>()>& ask) const {
+Result<api::ReplyBody> Client::AskUntilReady(const std::function<Result<api::ReplyBody>()>& ask,
+                                             bool has_answered) const {
   const Micros deadline = environment_.now() + options_.timeout;
   Result<api::ReplyBody> reply = ask();
-  for (Micros pause = NextPause(0); IsNotReady(reply) && environment_.now() + pause < deadline;
+  const auto may_come = [&] {
+    return IsNotReady(reply) || (has_answered && reply.status().code() == Code::kUnavailable);
+  };
+  for (Micros pause = NextPause(0); may_come() && environment_.now() + pause < deadline;
        pause = NextPause(pause)) {
     environment_.sleep(pause);
     // A node restarts to mend its disk, and is silent meanwhile.
@@ -306,9 +309,15 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
     Exchange exchange("get", false, options, &environment_, &links_, &view_);
     return exchange.Run(range);
   }
+  const bool reads_blocks = range.view == api::View::kAt || range.view == api::View::kVersions;
+  if (reads_blocks && (!CheckNode(node).ok() || !link(node).Connected())) {
+    if (const Status runs = Hello(node); !runs.ok()) {
+      return ResultOf(runs);
+    }
+  }
   const auto ask = [&] { return Ask(node, range, true); };
-  Result<api::RangePart> part =
-      Expect<api::RangePart>(range.view == api::View::kPresent ? ask() : AskUntilReady(ask));
+  Result<api::RangePart> part = Expect<api::RangePart>(
+      range.view == api::View::kPresent ? ask() : AskUntilReady(ask, reads_blocks));
   OperationResult result = ResultOf(part.status());
   if (part.ok()) {
     result.node = node;

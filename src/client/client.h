@@ -155,7 +155,9 @@ class Client {
   /// Asks this node only, until the timeout expires. `repeat` false: the call is sent at most once.
   Result<api::ReplyBody> Ask(NodeId node, const api::CallBody& body, bool repeat);
   /// Calls `ask` again while the node says that it is not ready, until the timeout expires.
-  Result<api::ReplyBody> AskUntilReady(const std::function<Result<api::ReplyBody>()>& ask) const;
+  /// `has_answered`: the node ran a moment ago, so silence may mean that it restarts to mend a block.
+  Result<api::ReplyBody> AskUntilReady(const std::function<Result<api::ReplyBody>()>& ask,
+                                       bool has_answered) const;
   /// Usage if another node answers.
   Status Hello(NodeId node);
   /// Requires: CheckNode(node).ok().
