@@ -33,7 +33,7 @@ struct Options {
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
   ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
   /// Keys that a turn deletes before it pauses (kv/key_budget.h); not 0.
-  std::size_t keys_a_turn = 4096;
+  std::size_t keys_a_turn = 2048;
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,
