@@ -349,9 +349,9 @@ class Story:
 
 
 def files_of(directory):
-    """Paths and sizes, without the diaries that RocksDB begins at every opening."""
+    """Paths and sizes, without RocksDB's logs and the lock, which every start writes anew."""
     return {(str(path), path.stat().st_size) for path in directory.rglob("*")
-            if path.is_file() and not path.name.startswith("LOG")}
+            if path.is_file() and not path.name.startswith(("LOG", "LOCK"))}
 
 
 def a_new_cluster(cluster):
