@@ -29,6 +29,9 @@ class Learner {
   /// Fetches the decided blocks of `node`: a candidate needs them before it can adopt a log.
   void FetchForCandidate(NodeId node);
 
+  /// Drops the blocks that wait for earlier ones, and the open questions.
+  void ForgetPieces() { catch_up_.Stop(); }
+
   void OnFetch(NodeId from, const paxos::Fetch& fetch);
   /// True if more is decided now.
   bool OnBlocks(NodeId from, const paxos::Blocks& blocks);

@@ -77,6 +77,9 @@ bool Replica::SharesEra(const Inbound& inbound) {
       era_.Judge(inbound, core_.log().tip() == 0, last != nullptr && last->satisfied, core_.now);
   if (verdict == Era::Verdict::kTaken) {
     core_.effects.era = era_.hash();
+    // What peers have sent so far is of a lost history, which may continue the restored blocks.
+    learner_.ForgetPieces();
+    candidate_.reset();
   } else if (verdict == Era::Verdict::kOther) {
     strangers_.Note({Stranger::Kind::kOtherEra, inbound.from, inbound.incarnation,
                      inbound.stamp.life, 0, inbound.era},

@@ -72,5 +72,23 @@ TEST(Era, AReplicaHasItRecordedOnceAndThenRefusesTheOldOne) {
   EXPECT_EQ(node.TakeEffects().era, std::nullopt);
 }
 
+TEST(Era, BlocksOfTheLostHistoryThatWaitAreDroppedWhenAnEraIsTaken) {
+  OneNode node({.chain = {paxos::Genesis()}, .decided = 0, .ballot = {}});
+  node.Lose(3);
+  node.Peer(2).tip = node.Peer(2).decided = 2000;
+  node.Peer(2).satisfied = true;
+  node.Pass(50'000);
+  const std::vector<paxos::Fetch> asked = node.Said<paxos::Fetch>(2);
+  ASSERT_GE(asked.size(), 2U);
+  const std::vector<BlockPtr> lost = paxos::Chain(asked[1].last);
+  const auto cut = lost.begin() + static_cast<std::ptrdiff_t>(asked[1].from);
+  node.Hear(2, paxos::Blocks{{cut, lost.end()}, 2000});
+  node->Step(BeatOfEra(kRestored, asked[1].from, true));
+  Inbound restored = BlocksOfEra(kRestored);
+  restored.message = paxos::Blocks{{lost.begin() + 1, cut}, asked[1].from};
+  node->Step(restored);
+  EXPECT_EQ(node->Report().decided, asked[0].last);
+}
+
 }  // namespace
 }  // namespace cairn::replica
