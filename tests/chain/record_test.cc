@@ -59,9 +59,11 @@ TEST(RecordTest, OperationsStandOnlyWhereTheyBelong) {
     request.op = static_cast<Op>(op);
     const bool anywhere = request.op == Op::kPut || request.op == Op::kDel;
     EXPECT_EQ(CheckRequest(request, 0).ok(), anywhere || request.op == Op::kGenesis) << op;
-    EXPECT_EQ(CheckRequest(request, 1).ok(), anywhere || request.op == Op::kForm) << op;
-    const bool later =
-        request.op == Op::kReadmit || request.op == Op::kRecover || request.op == Op::kIdentify;
+    const bool first = request.op == Op::kForm || request.op == Op::kVersion;
+    EXPECT_EQ(CheckRequest(request, 1).ok(), anywhere || first) << op;
+    const bool later = request.op == Op::kReadmit || request.op == Op::kRecover ||
+                       request.op == Op::kIdentify || request.op == Op::kVersion ||
+                       request.op == Op::kSkip;
     EXPECT_EQ(CheckRequest(request, 2).ok(), anywhere || later) << op;
   }
 }
