@@ -221,7 +221,7 @@ std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::s
   }
   if (std::optional<Outcome> known = sessions_.Begin(request, slot, header.time)) {
     effects_.Nothing(place);
-    return *known;
+    return known;
   }
   const std::optional<Outcome> outcome = ApplyOperation(request, place, slot);
   if (outcome) {
