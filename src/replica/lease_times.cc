@@ -286,9 +286,10 @@ void LeaseTimes::AskLeader(api::LeaseId from) {
   // A repeated question has a new number, so that the keep-alives since it was asked stay few.
   const Micros pause = question_ && question_->ask.from == from ? 2 * question_->pause : 0;
   Ask(source_->ballot, from);
+  // A leader drops questions until it serves, so the first pause does not rest on old round trips.
+  const paxos::Timing& timing = core_.options.timing;
   question_->pause =
-      std::clamp(pause, std::min(2 * question_->pause, core_.options.timing.patience),
-                 core_.options.timing.patience);
+      std::clamp(pause, std::min(2 * timing.heartbeat, timing.patience), timing.patience);
   question_->again_at = core_.now + question_->pause;
   core_.Send(source_->ballot.node, question_->ask);
 }
