@@ -303,6 +303,37 @@ void Depart(node::Node* node, Signals& signals) {
   }
 }
 
+/// The cluster file, with the key and the address that the command gives its node.
+Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
+  const auto file = config::FindClusterFile(command.config);
+  if (!file.ok()) {
+    return file.status();
+  }
+  auto cluster = config::LoadCluster(file.value());
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (cluster->Find(command.id) == nullptr) {
+    std::vector<NodeId> known;
+    for (const config::NodeAddress& node : cluster->nodes) {
+      known.push_back(node.id);
+    }
+    return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
+                         ": start one of its own, " + text::JoinWords(known, "or") +
+                         ", or name another file with --config");
+  }
+  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
+    return safe;
+  }
+  config::Cluster placed = std::move(cluster).value();
+  placed.listen = command.listen;
+  return placed;
+}
+
 }  // namespace
 
 int RunServer(const ServerCommand& command) {
@@ -310,34 +341,10 @@ int RunServer(const ServerCommand& command) {
   if (!command.trace.empty() && !trace.ok()) {
     return Complain(trace.status());
   }
-  const auto file = config::FindClusterFile(command.config);
-  if (!file.ok()) {
-    return Complain(file.status());
-  }
-  auto cluster = config::LoadCluster(file.value());
+  const auto cluster = ClusterToServe(command);
   if (!cluster.ok()) {
     return Complain(cluster.status());
   }
-  if (cluster->Find(command.id) == nullptr) {
-    std::vector<NodeId> known;
-    for (const config::NodeAddress& node : cluster->nodes) {
-      known.push_back(node.id);
-    }
-    return Complain(Status::Usage("there is no node " + std::to_string(command.id) + " in " +
-                                  cluster->path + ": start one of its own, " +
-                                  text::JoinWords(known, "or") +
-                                  ", or name another file with --config"));
-  }
-  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
-  if (!cluster.ok()) {
-    return Complain(cluster.status());
-  }
-  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
-    return Complain(safe);
-  }
-  config::Cluster placed = std::move(cluster).value();
-  placed.listen = command.listen;
-  cluster = std::move(placed);
   const TerminalKeeper keeper;
   Signals signals;  // before any thread starts
   BeginLog(command.id, command.log);

@@ -36,10 +36,11 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
     const auto after =
         static_cast<std::size_t>(all.rend() - last);  // later pieces stand from here on
     const std::vector<kv::PieceSpan>& pieces = changes.pieces();
-    for (std::size_t i = pieces.size(); i-- > 0 && pieces[i].at >= after;) {
-      if (pieces[i].MayHave(call.key) &&
-          machine.PieceOf(block.slot(), i)->Find(call.key) != nullptr) {
-        return pieces[i].place;
+    for (std::size_t end = pieces.size(); end > 0 && pieces[end - 1].at >= after; --end) {
+      const kv::PieceSpan& piece = pieces[end - 1];
+      if (piece.MayHave(call.key) &&
+          machine.PieceOf(block.slot(), end - 1)->Find(call.key) != nullptr) {
+        return piece.place;
       }
     }
     if (last != all.rend()) {
