@@ -239,7 +239,7 @@ TEST(StateCrashTest, VerifyingTheFilesFindsWhatNobodyHasRead) {
   const TempDirectory dir;
   StateLife life(dir.path());
   life.Open();
-  for (int number = 1; number <= 3; ++number) {
+  for (int number = 1; number <= 2; ++number) {  // A third file would start a merge.
     life.Apply(number);
     ASSERT_TRUE(life.state().Flush().ok());
   }
