@@ -254,6 +254,7 @@ void DrawVersions(Plan* plan) {
     plan->world.forms = kFirstVersion;
     plan->world.max_sessions = 1000;
     plan->ending = Plan::Ending::kOutgrown;
+    plan->world.keys_a_turn *= 64;  // It deletes 4,097 keys, and a turn may take 7 ms.
   } else if (random.Chance(0.4)) {
     plan->world.old_programs = random.Chance(0.5) ? ~0U : static_cast<std::uint32_t>(random.Next());
     plan->world.forms = random.Chance(0.2) ? kFirstVersion : kNewestVersion;
