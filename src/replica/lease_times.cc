@@ -92,6 +92,7 @@ void LeaseTimes::Run() {
 
 void LeaseTimes::OnStopLeading() {
   serves_ = false;
+  early_.clear();
   question_.reset();
   source_.reset();
   clock_.StepDown();
@@ -140,8 +141,12 @@ TellAges LeaseTimes::Tell(const AskAges& ask) const {
 void LeaseTimes::OnAskAges(NodeId from, const AskAges& ask) {
   if (ask.ballot.node == from && ask.ballot >= core_.acceptor.promised()) {
     asked_ = ask;
-  } else if (Serves() && ask.ballot == core_.leader->ballot()) {
-    core_.Send(from, Tell(ask));
+  } else if (core_.leader && ask.ballot == core_.leader->ballot()) {
+    if (serves_) {
+      core_.Send(from, Tell(ask));
+    } else {
+      early_[from] = ask;
+    }
   }
 }
 
@@ -195,6 +200,9 @@ void LeaseTimes::BeginToServe() {
   covers_ = core_.leader->ballot();
   question_.reset();
   source_.reset();
+  for (const auto& [node, ask] : std::exchange(early_, {})) {
+    core_.Send(node, Tell(ask));
+  }
 }
 
 void LeaseTimes::Gather() {
@@ -286,7 +294,7 @@ void LeaseTimes::AskLeader(api::LeaseId from) {
   // A repeated question has a new number, so that the keep-alives since it was asked stay few.
   const Micros pause = question_ && question_->ask.from == from ? 2 * question_->pause : 0;
   Ask(source_->ballot, from);
-  // A leader drops questions until it serves, so the first pause does not rest on old round trips.
+  // The first pause does not rest on old round trips: they may date from a fault that is over.
   const paxos::Timing& timing = core_.options.timing;
   question_->pause =
       std::clamp(pause, std::min(2 * timing.heartbeat, timing.patience), timing.patience);

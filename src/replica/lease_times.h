@@ -125,6 +125,7 @@ class LeaseTimes {
   std::optional<Question> question_;
   std::optional<Source> source_;
   std::optional<AskAges> asked_;  // a new leader's question, until this node has accepted its log
+  std::map<NodeId, AskAges> early_;  // each follower's last question, until this leader serves
 };
 
 }  // namespace cairn::replica

@@ -145,6 +145,21 @@ TEST(AgesTest, ANodeAnswersANewLeaderOnlyWhenItHasAcceptedItsLog) {
   EXPECT_EQ(follower.node.TakeSaid<TellAges>(2).size(), 1U);
 }
 
+TEST(AgesTest, ALeaderAnswersAnEarlyQuestionAsSoonAsItServes) {
+  Ager leader;
+  leader.Lead();
+  leader.times.OnAskAges(2, {BallotOf(9), 41, 0});
+  leader.times.OnAskAges(2, {BallotOf(9), 42, 0});
+  leader.Answer(3, 20 * kSecond);
+  ASSERT_FALSE(leader.times.Serves());
+  leader.Pass(kSecond);
+  ASSERT_TRUE(leader.times.Serves());
+  const std::vector<TellAges> told = leader.node.TakeSaid<TellAges>(2);
+  ASSERT_EQ(told.size(), 1U);
+  EXPECT_EQ(told[0].number, 42U);
+  EXPECT_EQ(told[0].covers, BallotOf(9));
+}
+
 TEST(AgesTest, ARestartedNodeMayHaveVouchedInTheBallotThatItHasPromised) {
   EXPECT_EQ(Ager().Tells().vouched, BallotOf(5, 3));
 }
