@@ -240,6 +240,8 @@ class BackupAndNodes(ProcessTest):
         receipt = cluster.directory / "receipt"
         self.assertEqual(cluster.cairn("put", "secret", "1", "--receipt", receipt).code, 0)
         cluster.put("later", "1")
+        # A node reuses its newest head for a moment. After this command, that one covers the write.
+        self.assertEqual(cluster.cairn("head").code, 0)
         before = receipt.read_bytes()
         billing = ("--key", cluster.directory / "billing.key")
         done = cluster.cairn("receipt", "refresh", receipt, *billing)
