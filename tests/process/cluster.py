@@ -28,6 +28,7 @@ PROGRAM = os.path.abspath(
 # Seconds: nothing that works takes so long, on the slowest machine.
 PATIENCE = 60
 TAIL_LINES = 25
+TOO_LATE_TO_LEAD = "did not take over in time"
 
 _LIBC = ctypes.CDLL(None, use_errno=True)
 _PR_SET_PDEATHSIG = 1
@@ -372,6 +373,16 @@ class Cluster:
             return status["leader"] if status["leader"] in leading - {other_than} else None
 
         return wait_until(f"a node leads (other than {other_than})", find)
+
+    def lead(self, node_id):
+        """Has the leader hand over. On a busy machine the node may be too late, and is asked again."""
+
+        def leads():
+            done = self.cairn("member", "lead", str(node_id))
+            assert done.code in (0, 4) or TOO_LATE_TO_LEAD in done.err, done
+            return done.code == 0
+
+        wait_until(f"node {node_id} takes over", leads)
 
     def follower(self):
         leader = self.leader()

@@ -62,16 +62,6 @@ class Scene:
         self.kill(*ids)
         return round(seconds * 1000)
 
-    def until_done(self, *words):
-        """Gives a command again while the cluster is too busy for it."""
-
-        def done():
-            answer = self.cluster.cairn(*words)
-            assert answer.code in (0, 4, 5), answer
-            return answer.code == 0
-
-        wait_until(f"cairn {' '.join(words)} succeeds", done)
-
     def majority(self):
         return self.cluster.size // 2 + 1
 

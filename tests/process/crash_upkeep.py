@@ -9,7 +9,7 @@ def hand_over(scene):
     leaders = [scene.cluster.leader()]
     for _ in range(2):
         leaders += scene.pick(1, without=leaders[-1:])
-        scene.until_done("member", "lead", str(leaders[-1]))
+        scene.cluster.lead(leaders[-1])
         scene.sleep(0.0, 0.2)
     leaders += scene.pick(1, without=leaders[-1:])
     command = scene.cluster.start_client("member", "lead", str(leaders[-1]))

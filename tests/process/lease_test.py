@@ -50,12 +50,17 @@ class Leases(ProcessTest):
             self.assertGreaterEqual(left + 1, 600 - (time.monotonic() - asked))
 
         for _ in range(2):
-            self.assertEqual(self.cluster.cairn("member", "lead", str(self.cluster.follower())).code, 0)
+            self.cluster.lead(self.cluster.follower())
             goes_on()
         self.cluster.kill(self.cluster.leader())
         goes_on()
 
     def test_a_short_lease_ends_while_each_leader_in_turn_is_killed_and_restarted(self):
+        def left():
+            done = self.cluster.cairn("lease", "list", "--json", "--timeout", "30")
+            self.assertEqual(done.code, 0, done)
+            return sum(lease["left"] for lease in done.lines)
+
         asked = time.monotonic()
         self.assertEqual(self.cluster.cairn("put", "k", "v", "--ttl", "3").code, 0)
         for _ in range(30):
@@ -64,12 +69,14 @@ class Leases(ProcessTest):
             self.cluster.leader(other_than=leader)
             self.cluster.start(leader)
             self.cluster.settle()
-            time.sleep(0.7)  # A term in office: shorter than the lease.
+            goal = max(0, left() - 0.7)
+            wait_until("this leader has counted a part of the lease", lambda at=goal: left() <= at)
             if self.cluster.cairn("get", "k").code == 3:
                 break
         else:
             self.fail("the key has outlived 30 leaders")
-        self.assertGreaterEqual(time.monotonic() - asked, 3)
+        # The promise of a lease, which holds at any speed: the clock was read before the grant.
+        self.assertGreaterEqual(time.monotonic() - asked, 3, "the lease has ended early")
 
     def lock(self, script, ttl="6"):
         return self.cluster.start_client("lock", "L", "--ttl", ttl, "--", "sh", "-c", script)

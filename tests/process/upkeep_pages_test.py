@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 from case import ProcessTest, steady_leader
-from cluster import PATIENCE, PROGRAM, clean_environment
+from cluster import PATIENCE, PROGRAM, TOO_LATE_TO_LEAD, clean_environment, wait_until
 from manual_test import page, section
 
 
@@ -24,13 +24,15 @@ class UpkeepPages(ProcessTest):
         self.assertEqual(self.cluster.cairn("keys", "init").code, 0)
 
     def shell(self, script, typed="", **variables):
-        """Returns what the script printed."""
+        """Returns what the script printed; None if a handover took too long."""
         path = f"{pathlib.Path(PROGRAM).parent}:{clean_environment()['PATH']}"
         environment = clean_environment(
             PATH=path, CAIRN_CONFIG=self.cluster.config, CAIRN_TIMEOUT=30, **variables)
         done = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=self.cluster.directory,
                               env=environment, input=typed, capture_output=True, text=True,
                               timeout=3 * PATIENCE, check=False)
+        if TOO_LATE_TO_LEAD in done.stderr:
+            return None
         self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}{done.stderr}")
         return done.stdout
 
@@ -87,7 +89,8 @@ class UpkeepPages(ProcessTest):
     def test_an_upgrade_prints_what_the_page_says(self):
         self.cluster.server_words = ("--cluster-version", "1")
         steady_leader(self.cluster.form())
-        self.shell(commands_in("upgrades", "One node at a time"))
+        wait_until("the leader hands over",
+                   lambda: self.shell(commands_in("upgrades", "One node at a time")))
         steady_leader(self.cluster)
         script = commands_in("upgrades", "Raise the cluster version")
         said = self.shell(script)
