@@ -5,7 +5,7 @@ import json
 import signal
 import threading
 
-from case import ProcessTest, steady_leader
+from case import ProcessTest, report_of, steady_leader
 from cluster import wait_until
 from load import Writer, put_and_delete
 
@@ -52,6 +52,9 @@ class Handover(ProcessTest):
         self.assertEqual(cluster.cairn("member", "lead", "7").code, 2)
         down = cluster.follower()
         cluster[down].stop()
+        # A leader that has not noticed begins the handover, which then fails in another way.
+        wait_until("the leader misses it",
+                   lambda: report_of(cluster, cluster.leader())["links"][str(down)] != "up")
         done = cluster.cairn("member", "lead", str(down), "--timeout", "1", "--json")
         self.assertEqual(done.code, 4, done)
         cluster.put("k", "writes go on")

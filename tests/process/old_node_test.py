@@ -48,7 +48,7 @@ class OldNode(ProcessTest):
         cluster.put("new", "beside the old node")
         self.assertEqual(cluster.get("kept"), b"1")
         self.assertIsNone(cluster.get("late0"))
-        self.assertIn("1 other era", cluster.cairn("status").text)
+        wait_until("status names it", lambda: "1 other era" in cluster.cairn("status").text)
         self.assertEqual(cluster.running(), [1, 2, 3, 4, 5])
         self.readmit(cluster, 1)
         cluster.settle()

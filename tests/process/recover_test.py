@@ -1,6 +1,7 @@
 """When a majority has lost its disks, no rule helps, and `cairn recover` takes an operator's decision:
 the cluster goes on from what the survivors hold, and says so in its chain."""
 
+import re
 import shutil
 import subprocess
 
@@ -163,9 +164,13 @@ class Recover(ProcessTest):
             cluster[node_id].says("node 1 at .* is of the first era.*they refuse each other")
         cluster[1].says("node 1 and node . are of different eras")
         self.assertGreater(cluster.put("new", "beside the old node")["revision"], token)
-        status = cluster.cairn("status").text
-        self.assertRegex(status, r"5 of 5 nodes answer; of an old cluster .*: node 1\n")
-        self.assertIn("1 other era", status)
+
+        def is_named():
+            status = cluster.cairn("status").text
+            summary = re.search(r"5 of 5 nodes answer; of an old cluster .*: node 1\n", status)
+            return summary and "1 other era" in status
+
+        wait_until("status names node 1 as one of an old cluster", is_named)
         cluster.settle(*new)
         self.assertEqual(cluster.running(), [1, *new])
         self.assertIsNone(cluster.get("late0"))

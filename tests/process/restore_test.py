@@ -117,10 +117,11 @@ class Restore(RestoreCase):
         for number in range(20):
             cluster.put("lost", str(number))
         words = ("batch", "--timeout", "60")
-        client = cluster.start_client(*words, stdin=subprocess.PIPE)
-        client.stdin.write(b"put before 1\n")
+        client = cluster.start_client(*words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        # It reads the key only when it has the answer to its write, so the kill finds none open.
+        client.stdin.write(b"put before 1\nget before\n")
         client.stdin.flush()
-        wait_until("its first write", lambda: cluster.get("before") == b"1")
+        self.assertIn(b"1", client.stdout.readline())
         self.restore()
         client.communicate(b"put after 1\n", timeout=60)
         self.assertEqual(cluster.get("after"), b"1")
