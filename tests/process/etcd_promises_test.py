@@ -147,13 +147,18 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
             return done.stdout.split()
 
         self.assertTrue(get() == [text for key in keys for text in (key, "v" * MEGABYTE)])
+        # They are read side by side, because a node breaks off a response that rests for 30 s.
+        replies = [connection.getresponse() for connection in unread]
+        self.assertEqual({reply.status for reply in replies}, {200})
+        body = bytearray()
+        while (pieces := {reply.read(MEGABYTE) for reply in replies}) != {b""}:
+            self.assertEqual(len(pieces), 1, "the responses differ")
+            body += pieces.pop()
+        answer = json.loads(body)
+        self.assertEqual((len(answer["kvs"]), answer["more"], answer["count"]), (25, True, "36"))
         self.assertEqual(get("--order=DESCEND", "--limit=1")[::2], keys[-1:])
         self.assertEqual(get("--sort-by=MODIFY", "--order=DESCEND", "--limit=2")[::2], keys[:-3:-1])
         self.assertEqual(self.ask("kv/range", {**prefix("r/"), "count_only": True})["count"], "36")
-        for connection in unread:
-            answer = self.read(connection)
-            self.assertEqual((len(answer["kvs"]), answer["more"], answer["count"]),
-                             (25, True, "36"))
         done = self.ctl("--command-timeout=100s", "del", "--prefix", "--prev-kv", "r/")
         lines = done.stdout.split()
         self.assertEqual(lines[:1] + lines[1::2], ["36", *keys], done.stderr)
