@@ -380,6 +380,7 @@ TEST_F(WatchStreamTest, ProgressNeverLiesBelowAnEventThatWasSent) {
   Put("a", "2");
   Await([&] { return replies_ > replies; });
   withholds_ = false;
+  UntilProgress();  // Events must not take this report for the one that it asks for.
   EXPECT_EQ(Events(), (Texts{{0, "a=1@3 a=2@4 "}, {1, "late=1@2 "}}));
   std::int64_t sent = 0;
   std::int64_t reported = 0;

@@ -337,7 +337,11 @@ class HttpPortTest : public Served {};
 
 TEST_P(HttpPortTest, ATakenPortIsReportedOnceAndTriedAgain) {
   const int taken = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  options_.port = net::testing::BindToAny(taken);
+  // The fixture's port stays reserved after the close, so no other process gets it meanwhile.
+  const int yes = 1;
+  const sockaddr_in address = net::testing::Loopback(options_.port);
+  ASSERT_EQ(::setsockopt(taken, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
+  ASSERT_EQ(::bind(taken, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ASSERT_EQ(::listen(taken, 1), 0);
   EXPECT_FALSE(Start().listening());
   ::close(taken);
