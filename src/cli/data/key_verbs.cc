@@ -36,6 +36,34 @@ void SayWatched(const Invocation& verb, const api::Entry& change, const api::Ent
   *verb.streams.out << text::Dump(json) << "\n";
 }
 
+void SayThatItWaits(const Invocation& verb, const std::string& why) {
+  *verb.streams.err << "cairn watch: " << why << "; it goes on as soon as a node answers\n";
+}
+
+/// Reads what the change has replaced. If that can't be read, it prints the change alone.
+void SayWatchedWithRead(const Invocation& verb, const api::Entry& change) {
+  const api::RangeCall call{.from = change.key,
+                            .to = api::KeyAfter(change.key),
+                            .view = api::View::kAt,
+                            .revision = change.revision - 1,
+                            .goes_on = true};
+  client::OperationResult read =
+      change.version == 1 ? client::ResultOf(Status::Ok()) : verb.client->ReadPart(call, 0);
+  if (read.code == Code::kUnavailable) {
+    SayThatItWaits(verb, read.message);
+  }
+  while (read.code == Code::kUnavailable) {
+    read = verb.client->ReadPart(call, 0);
+  }
+  if (!read.ok()) {
+    *verb.streams.err << "cairn watch: the value of " << text::Quote(change.key)
+                      << " before revision " << change.revision
+                      << " can't be read, and is left out: " << read.message << "\n";
+  }
+  read.range.entries.resize(1);
+  SayWatched(verb, change, read.ok() ? read.range.entries.data() : nullptr);
+}
+
 }  // namespace
 
 int RunPut(const Invocation& verb, const std::string& key, const std::string& value) {
@@ -165,24 +193,33 @@ int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<R
   }
   *verb.streams.err << "watches from revision " << range.revision + 1 << " on; Ctrl-C ends it\n";
   range.with_previous = previous;
-  ops::Watch watch(verb.client->WatchOf(range), client::Client::kTerms);
+  ops::WatchQuery query = verb.client->WatchOf(range);
   bool reached = true;
-  const auto print = [&] {
-    for (std::size_t i = 0; i < watch.entries().size(); ++i) {
-      SayWatched(verb, watch.entries()[i], previous ? &watch.previous()[i] : nullptr);
-    }
-    reached = true;
-    return verb.streams.out->flush().good();
-  };
-  for (client::OperationResult result; !(result = verb.client->Drive(watch, print)).ok();) {
-    if (result.code != Code::kUnavailable) {
+  while (verb.streams.out->good()) {
+    // After a failure, one output comes without previous values, and each is read by itself.
+    const bool reads_each = previous && !query.previous;
+    ops::Watch watch(query, client::Client::kTerms);
+    const client::OperationResult result = verb.client->Drive(watch, [&] {
+      for (std::size_t i = 0; i < watch.entries().size(); ++i) {
+        if (reads_each) {
+          SayWatchedWithRead(verb, watch.entries()[i]);
+        } else {
+          SayWatched(verb, watch.entries()[i], previous ? &watch.previous()[i] : nullptr);
+        }
+      }
+      reached = query.goes_on = true;
+      return verb.streams.out->flush().good() && !reads_each;
+    });
+    query.after = watch.position();
+    if (result.ok()) {
+      query.previous = previous;
+    } else if (query.previous && (result.code == Code::kIntegrity || result.code == Code::kOther)) {
+      query.previous = false;
+    } else if (result.code != Code::kUnavailable) {
       return Finish(verb, {"watch", range.from, {}}, result, "");
+    } else if (std::exchange(reached, false)) {
+      SayThatItWaits(verb, result.message);
     }
-    if (std::exchange(reached, false)) {
-      *verb.streams.err << "cairn watch: " << result.message
-                        << "; it goes on as soon as a node answers\n";
-    }
-    watch.Restart(watch.position());
   }
   return Written(verb.streams, Code::kOther);
 }

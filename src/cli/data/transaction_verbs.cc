@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <ostream>
+#include <string_view>
 #include <utility>
 
 #include "api/transaction_format.h"
@@ -78,6 +80,7 @@ struct Done {
   client::OperationResult result;
   api::TxnResult returned;
   bool lost = false;
+  std::optional<std::uint64_t> steps = {};  ///< Of the delete of a range: applied transactions.
 };
 
 Done Transact(const Invocation& verb, const api::Transaction& transaction) {
@@ -97,10 +100,20 @@ Done Transact(const Invocation& verb, const api::Transaction& transaction) {
   return done;
 }
 
+/// The client names the request, which is a transaction. The user has typed `op`.
+void NameTheVerb(const std::string& op, std::string* message) {
+  for (const std::string_view start : {"txn was not applied", "the outcome of this txn"}) {
+    if (message->starts_with(start)) {
+      message->replace(start.find("txn"), 3, op);
+    }
+  }
+}
+
 /// `lease`: that was made for the key; 0: none.
 int SayChange(const Invocation& verb, const std::string& op, const std::string& key, bool is_delete,
               Done done, api::LeaseId lease = 0) {
   client::OperationResult& result = done.result;
+  NameTheVerb(op, &result.message);
   const api::TxnPart part =
       done.returned.parts.empty() ? api::TxnPart{} : std::move(done.returned.parts.front());
   if (result.ok() && is_delete && part.count == 0 && !done.lost) {
@@ -116,6 +129,9 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
       json["deleted"] = !result.ok() ? text::Json(0)
                         : done.lost  ? text::Json(nullptr)
                                      : text::Json(part.count);
+    }
+    if (done.steps) {
+      json["steps"] = *done.steps;
     }
     json[result.code == Code::kConditionFailed ? "current" : "previous"] =
         done.lost ? text::Json(nullptr) : EntriesJson(part.entries);
@@ -239,7 +255,9 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
             "take a smaller one, or run `cairn upgrade`"));
   }
   part.count = op.deleted();
-  return SayChange(verb, "del", from, true, {std::move(result), {.parts = {std::move(part)}}});
+  return SayChange(
+      verb, "del", from, true,
+      {.result = std::move(result), .returned = {.parts = {std::move(part)}}, .steps = op.steps()});
 }
 
 int RunTxn(const Invocation& verb, const std::string& text) {
