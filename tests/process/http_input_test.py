@@ -48,6 +48,15 @@ class HttpInput(SharedClusterTest):
         self.assertEqual(self.cluster.get("b"), b"old")
         self.assertEqual(ask(self.cluster.http_port(1), "/keys?prefix=b&nocache=17")[0], 200)
 
+    def test_a_query_has_as_many_parameters_as_fit_into_the_head(self):
+        self.cluster.put("last", "found")
+        port = self.cluster.http_port(1)
+        for filler in ("&" * 15_000, "a=1&" * 3000, "".join(f"{n}&" for n in range(3000))):
+            status, text = ask(port, f"/history?{filler}key=last")
+            self.assertEqual((status, "found" in text), (200, True), text)
+        status, text = self.post("/put?" + "key=c&" * 200)
+        self.assertEqual((status, "more than once" in text), (400, True), text)
+
 
 class Proxy(ProcessTest):
     def test_the_page_is_served_under_the_urls_of_its_proxies(self):

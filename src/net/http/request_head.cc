@@ -50,6 +50,13 @@ std::optional<std::string> Decode(std::string_view text, bool in_query) {
   return decoded;
 }
 
+// Requires: the target is not empty.
+std::size_t CountParameters(std::string_view target) {
+  const std::string_view query = target.substr(std::min(target.find('?'), target.size() - 1) + 1);
+  return static_cast<std::size_t>(std::ranges::count(query, '&')) +
+         (query.empty() || query.ends_with('&') ? 0 : 1);
+}
+
 // False if it can't be decoded.
 bool ReadPathAndQuery(std::string_view target, Request* request) {
   const std::size_t end = std::min(target.find('?'), target.size());
@@ -67,7 +74,8 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
     if (!name || !value) {
       return false;
     }
-    if (request->parameters.size() <= kMostFields) {
+    // Only the first value of a name is read. The second one shows that the name is repeated.
+    if (request->parameters.count(*name) < 2) {
       request->parameters.emplace(*name, *value);
     }
     target.remove_prefix(std::min(pair.size() + 1, target.size()));
@@ -183,10 +191,11 @@ void RequestHead::ReadTarget() {
                   : target.starts_with('/') || (target == "*" && request.method == "OPTIONS");
   if (!has_form || !std::ranges::all_of(whole, IsPrintable)) {
     Refuse(400, "a request names a path that begins with /");
+  } else if (request.version == 20 && CountParameters(target) > kMostFields) {
+    // Header compression repeats a long target for one byte. Over HTTP/1.x the client sends it all.
+    Refuse(400, "over HTTP/2 a query has 100 parameters at most");
   } else if (!ReadPathAndQuery(target, &request)) {
     Refuse(400, "a % in a path is followed by two hexadecimal digits: write %25");
-  } else if (request.parameters.size() > kMostFields) {
-    Refuse(400, "a query has 100 parameters at most");
   }
 }
 
