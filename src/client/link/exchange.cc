@@ -49,9 +49,15 @@ OperationResult Exchange::Run(const api::CallBody& call, const std::function<voi
 
 void Exchange::Try(Link& link, const api::CallBody& call, const std::function<void()>& prepare) {
   route_.Asked(link.node());
+  if (is_command_) {
+    link.GreetAgain();  // The Welcome says which program the node runs now.
+  }
   if (!link.greeted()) {
     link.Greet(options_, deadline_,
                [&](const api::ClientReply& reply) { return Take(link, reply); });
+  }
+  if (!settled_ && link.greeted() && too_old_.contains(link.node())) {
+    return PassOldNode(link.node());
   }
   if (prepare && link.greeted()) {
     prepare();
@@ -110,16 +116,19 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
     settled_->node = link.node();
     settled_->value = proof->text;
   }
+  if (const auto* welcome = std::get_if<api::Welcome>(&reply.body);
+      welcome != nullptr && is_command_ && link.greeted()) {
+    if (welcome->speaks < kSecondVersion) {
+      too_old_.insert(link.node());
+    } else {
+      too_old_.erase(link.node());
+    }
+  }
   return settled_.has_value();
 }
 
 void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
-  const bool settles = tracker_.Settles(answer);
-  if (is_command_ && answer.code == Code::kUsage &&
-      answer.message.find("no verb") != std::string::npos) {
-    return PassOldNode(node);
-  }
-  if (settles) {
+  if (tracker_.Settles(answer)) {
     view_->Learn(node, answer);
     settled_ = ResultOf(answer);
     settled_->node = node;
@@ -137,7 +146,6 @@ void Exchange::PassOldNode(NodeId node) {
   const std::string why =
       "node " + std::to_string(node) +
       " runs a program that is too old for this command: restart it with the new program first";
-  too_old_.insert(node);
   hint_ = view_->leader;
   if (node == hint_ || too_old_.size() == links_->size() || options_.only_preferred) {
     settled_ = ResultOf(Status::Usage(why));

@@ -47,12 +47,8 @@ TEST_F(ExchangeTest, ABrokenConnectionCostsMilliseconds) {
   EXPECT_EQ(client_.Put("k", "v").node, 1U);
 }
 
-std::optional<api::ReplyBody> KnowsNoSuchVerb(const api::CallBody& /*call*/) {
-  return FakeCluster::Failed(Code::kUsage, "it is of no verb that this version knows");
-}
-
 TEST_F(ExchangeTest, ACommandNamesTheLeaderThatIsTooOldForIt) {
-  fake_.nodes[1].answer = KnowsNoSuchVerb;
+  fake_.nodes[1].welcome.speaks = kFirstVersion;
   fake_.nodes[1].welcome.leader = 1;
   const OperationResult result = client_.Manage({.node = 2});
   EXPECT_EQ(result.code, Code::kUsage);
@@ -61,7 +57,7 @@ TEST_F(ExchangeTest, ACommandNamesTheLeaderThatIsTooOldForIt) {
 }
 
 TEST_F(ExchangeTest, ACommandPassesAFollowerThatIsTooOldForIt) {
-  fake_.nodes[1].answer = KnowsNoSuchVerb;
+  fake_.nodes[1].welcome.speaks = kFirstVersion;
   fake_.nodes[1].welcome.leader = 4;
   const OperationResult result = client_.Manage({.node = 2});
   EXPECT_TRUE(result.ok()) << result.message;
@@ -69,9 +65,23 @@ TEST_F(ExchangeTest, ACommandPassesAFollowerThatIsTooOldForIt) {
 }
 
 TEST_F(ExchangeTest, ACommandEndsWhenAllNodesAreTooOldForIt) {
-  fake_.SetAnswers(KnowsNoSuchVerb);
+  for (auto& [id, node] : fake_.nodes) {
+    node.welcome.speaks = kFirstVersion;
+  }
   EXPECT_EQ(client_.Manage({.node = 2}).code, Code::kUsage);
-  EXPECT_EQ(fake_.order.size(), 5U);
+  EXPECT_TRUE(fake_.order.empty());
+  for (const auto& [id, node] : fake_.nodes) {
+    EXPECT_EQ(node.hellos, 1) << id;
+  }
+}
+
+TEST_F(ExchangeTest, ACommandJudgesANodeByTheProgramThatItRunsNow) {
+  fake_.nodes[1].welcome.leader = 1;
+  ASSERT_TRUE(client_.Put("k", "v").ok());
+  fake_.nodes[1].welcome.speaks = kFirstVersion;
+  EXPECT_EQ(client_.Manage({.node = 2}).code, Code::kUsage);
+  fake_.nodes[1].welcome.speaks = kSecondVersion;
+  EXPECT_TRUE(client_.Manage({.node = 2}).ok());
 }
 
 TEST_F(ExchangeTest, ABadGreetingSettlesNothingThatIsUnderWay) {
