@@ -143,6 +143,61 @@ TEST_F(ClientCallsTest, ARottenBlockComesFromAnotherNodeOrAfterTheRepair) {
   EXPECT_EQ(slots.size(), 7U);
 }
 
+TEST_F(ClientCallsTest, AChainWaitsForANodeThatRestartsAfterItHasAnswered) {
+  ServeChain(1, MakeChain(6));
+  for (const Micros down_for : {3 * kSecond, 3600 * kSecond}) {
+    Micros back_at = 0;
+    Environment environment = fake_.MakeEnvironment();
+    environment.now = [&] {
+      fake_.nodes[1].up = fake_.now >= back_at;
+      return fake_.now;
+    };
+    Client client(fake_.cluster, Preferring(1), std::move(environment));
+    const Micros began = fake_.now;
+    std::vector<Slot> slots;
+    const Status status = ReadChain(client, 1, 0, std::nullopt, [&](const Block& block, Slot) {
+      slots.push_back(block.slot());
+      back_at = began + down_for;
+    });
+    if (down_for < client.timeout()) {
+      EXPECT_TRUE(status.ok()) << status.message();
+      EXPECT_EQ(slots, (std::vector<Slot>{0, 1, 2, 3, 4, 5, 6}));
+    } else {
+      EXPECT_EQ(status.code(), Code::kUnavailable);
+      EXPECT_LT(fake_.now - began, 2 * client.timeout());
+    }
+  }
+}
+
+TEST_F(ClientCallsTest, AChainDoesNotWaitForANodeThatHasNeverAnswered) {
+  fake_.nodes[1].up = false;
+  const Micros began = fake_.now;
+  std::vector<Slot> slots;
+  EXPECT_EQ(Visit(1, 0, std::nullopt, &slots).code(), Code::kUnavailable);
+  EXPECT_LT(fake_.now - began, client_.timeout() / 2);
+}
+
+TEST_F(ClientCallsTest, AReadOfThePastWaitsForItsNodeToRestart) {
+  Micros back_at = 0;
+  fake_.nodes[1].answer = [&](const api::CallBody&) -> std::optional<api::ReplyBody> {
+    if (back_at != 0) {
+      return api::RangePart{.slot = 7};
+    }
+    back_at = fake_.now + 3 * kSecond;  // The read has met a damaged block.
+    return std::nullopt;
+  };
+  Environment environment = fake_.MakeEnvironment();
+  environment.now = [&] {
+    fake_.nodes[1].up = fake_.now >= back_at;
+    return fake_.now;
+  };
+  Client client(fake_.cluster, Preferring(1), std::move(environment));
+  const OperationResult result =
+      client.ReadPart({.from = "k", .stale = true, .view = api::View::kAt, .revision = 2}, 1);
+  EXPECT_TRUE(result.ok()) << result.message;
+  EXPECT_EQ(result.slot, 7U);
+}
+
 TEST_F(ClientCallsTest, RefusesAChainWhoseLinksDoNotHold) {
   std::vector<BlockPtr> blocks = MakeChain(4);
   blocks[3] = chain::Seal(3, blocks[1]->hash, 9000, {});
