@@ -8,7 +8,8 @@ namespace {
 // From the beginning. The first covers a handover that fails, and the election that follows it.
 constexpr Micros kHandedOverWithin = 900'000;
 constexpr Micros kDepartedWithin = 1'400'000;
-// A closing socket drops what it has not sent.
+// The doors say when their replies have left. ZeroMQ does not say that of the messages to peers, and
+// drops them when it closes. Calls that are under way also get their refusal in this time.
 constexpr Micros kForLastReplies = 50'000;
 
 }  // namespace

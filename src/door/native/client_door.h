@@ -57,6 +57,7 @@ class ClientDoor final : public Door {
   void Pay(const std::function<std::size_t(InboundCall&)>& serve,
            const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool OwesNow() const override { return !turns_.empty(); }
+  [[nodiscard]] bool IsDraining() const override { return facts_.leaving && port_->unsent() > 0; }
   [[nodiscard]] net::Traffic traffic() const override { return port_->traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override { return dropped_; }
   [[nodiscard]] std::uint64_t unsent() const override { return replies_.unsent() + lost_; }

@@ -103,6 +103,26 @@ TEST_F(ClientDoorTest, WhoDoesNotReadIsMadeNoFurtherReplies) {
   EXPECT_EQ(port_->unsent(), 0U) << "and nothing is lost";
 }
 
+TEST_F(ClientDoorTest, ANodeThatLeavesDrainsUntilNoReplyIsQueued) {
+  std::optional<net::testing::RawConnection> deaf(number_);
+  net::ZmtpFrame frame;
+  const std::string calls = Frame(1, std::vector<api::CallBody>(64, api::StaleRead{"key"}));
+  std::copy(calls.begin(), calls.end(), frame.Allocate(calls.size()));
+  deaf->Say(net::ZmtpGreeting() + std::string(frame.Close(false)));
+  for (const InboundCall& call : Take(64)) {
+    port_->Reply(call.address, api::Answer{Code::kOk, "", 0, std::string(kMiB, 'v')});
+  }
+  port_->Flush();
+  EXPECT_FALSE(port_->IsDraining());
+  port_->SetFacts({.leaving = true});
+  EXPECT_TRUE(port_->IsDraining());
+  deaf.reset();
+  for (int i = 0; i < 1000 && port_->IsDraining(); ++i) {
+    Look();
+  }
+  EXPECT_FALSE(port_->IsDraining());
+}
+
 TEST_F(ClientDoorTest, RoomIsKeptForRepliesThatAreUnderWay) {
   net::testing::Stranger client(number_);
   client.Say({Frame(1, std::vector<api::CallBody>(3, api::Read{"key"}))});
