@@ -55,8 +55,10 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   }
   if (call.view != api::View::kVersions && !call.goes_on &&
       call.revision + (is_change ? 1 : 0) < machine_->compacted()) {
+    const Skip* const skip = machine_->skips().Over(machine_->compacted());
+    const Revision first = skip == nullptr ? machine_->compacted() : skip->to;
     return Status(Code::kCompacted, "the past was compacted up to revision " +
-                                        std::to_string(machine_->compacted()) +
+                                        std::to_string(first) +
                                         ": that is the first one that can be read");
   }
   if (!is_change && index_->slot() < machine_->applied()) {
@@ -77,8 +79,9 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
 }
 
 Revision History::FirstAfter(const api::RangeCall& call) const {
-  const Skip* const skip = SkipOver(*machine_, call);
-  return std::max(machine_->compacted(), skip == nullptr ? 0 : skip->to + 1);
+  const auto after = [](const Skip* skip) { return skip == nullptr ? 0 : skip->to + 1; };
+  const Revision first = std::max(machine_->compacted(), after(SkipOver(*machine_, call)));
+  return std::max(first, after(machine_->skips().Over(first)));
 }
 
 Result<const Changes*> History::ChangesIn(Slot slot) {

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "api/compaction.h"
 #include "chain/block_format.h"
 #include "kv/history.h"
 
@@ -103,6 +104,19 @@ TEST_F(SkipsTest, ACallInTheGapIsCompactedThoughItGoesOn) {
   }
   EXPECT_EQ(CodeOf(api::View::kChanges, 5, 1), Code::kCompacted);
   EXPECT_EQ(CodeOf(api::View::kChanges, 4, 1), Code::kOk);
+}
+
+TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
+  Add({SkipRequest(kJump)});
+  ++sequence_;
+  const Request compact{7, sequence_, sequence_, 0, Op::kCompact, "", api::EncodeCompaction(100)};
+  ASSERT_EQ(Add({compact}).code, Code::kOk);
+  const api::RangeCall call{.from = "k", .view = api::View::kAt, .revision = 3};
+  EXPECT_EQ(history_.Read(call).status().message(), "the past was compacted up to revision " +
+                                                        std::to_string(kJump) +
+                                                        ": that is the first one that can be read");
+  EXPECT_TRUE(history_.Read({.from = "k", .view = api::View::kAt, .revision = kJump}).ok());
+  EXPECT_EQ(history_.FirstAfter(call), kJump + 1);
 }
 
 TEST_F(SkipsTest, AWatchInBlocksThatWereInDoubtIsCompactedAndAReadIsNot) {
