@@ -21,6 +21,15 @@ Status CopyState(const storage::DataDirectory& from, const storage::DataDirector
   return error ? storage::SystemError("copy the state to", to.Sub("state"), error.value()) : made;
 }
 
+Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirectory& directory,
+                                                      const BlockPtr& genesis, bool read_only) {
+  storage::Ledger::Options options;
+  options.read_only = read_only;
+  options.node = directory.identity().node;
+  options.incarnation = directory.identity().incarnation;
+  return storage::Ledger::Open(directory.path(), genesis, options);
+}
+
 }  // namespace
 
 std::string DirectoryName(NodeId node) { return "node" + std::to_string(node); }
@@ -40,7 +49,7 @@ Status NewDirectories::Make() {
     directories_.push_back(std::move(directory).value());
   }
   Status status = storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, "");
-  status = status.ok() ? OpenLedgers(false) : status;
+  status = status.ok() ? OpenLedgers() : status;
   if (!status.ok()) {
     return status;
   }
@@ -57,14 +66,9 @@ Status NewDirectories::Make() {
   return Status::Ok();
 }
 
-Status NewDirectories::OpenLedgers(bool read_only) {
-  ledgers_.clear();
+Status NewDirectories::OpenLedgers() {
   for (const storage::DataDirectory& directory : directories_) {
-    storage::Ledger::Options options;
-    options.read_only = read_only;
-    options.node = directory.identity().node;
-    options.incarnation = directory.identity().incarnation;
-    auto ledger = storage::Ledger::Open(directory.path(), genesis_, options);
+    auto ledger = OpenLedgerOf(directory, genesis_, false);
     if (!ledger.ok()) {
       return ledger.status();
     }
@@ -108,20 +112,33 @@ void NewDirectories::Close(const BlockPtr& closing) {
   machine_->Apply(*closing);
 }
 
+Status NewDirectories::FinishLedgers() {
+  ledgers_.clear();
+  Status status;
+  for (const storage::DataDirectory& directory : directories_) {
+    // One at a time: an open ledger holds its log in memory.
+    status = status.ok() ? OpenLedgerOf(directory, genesis_, true).status() : status;
+    status = status.ok() ? storage::SyncFiles(directory.Sub("ledger")) : status;
+  }
+  return status;
+}
+
 Status NewDirectories::Finish(const OldChain& old) {
   const Slot tip = machine_->applied() - 1;
   Status status = state_->Flush();
   machine_.reset();
   state_.reset();
-  status = status.ok() ? OpenLedgers(true) : status;
-  ledgers_.clear();
+  // The check of the ledgers takes processor time, and the copies of the state wait for the disk.
+  std::future<Status> checked = std::async([this] { return FinishLedgers(); });
   for (const storage::DataDirectory& directory : directories_) {
     if (status.ok() && &directory != &directories_.front()) {
       status = CopyState(directories_.front(), directory);
     }
-    for (const char* folder : {"ledger", "state"}) {
-      status = status.ok() ? storage::SyncFiles(directory.Sub(folder)) : status;
-    }
+    status = status.ok() ? storage::SyncFiles(directory.Sub("state")) : status;
+  }
+  const Status ledgers = checked.get();
+  status = status.ok() ? ledgers : status;
+  for (const storage::DataDirectory& directory : directories_) {
     status = status.ok() ? old.CopyHeads(directory.path(), tip) : status;
     status = status.ok() ? storage::SyncDirectory(directory.path()) : status;
   }

@@ -41,7 +41,8 @@ class NewDirectories {
   [[nodiscard]] Status Finish(const OldChain& old);
 
  private:
-  [[nodiscard]] Status OpenLedgers(bool read_only);
+  [[nodiscard]] Status OpenLedgers();
+  [[nodiscard]] Status FinishLedgers();
   [[nodiscard]] replica::LedgerWrite WriteOf(std::vector<BlockPtr> blocks) const;
 
   BlockPtr genesis_;

@@ -15,7 +15,7 @@ class OldChain {
  public:
   /// A piece ends with the block that reaches one of these. Each new ledger syncs once for each piece.
   static constexpr std::size_t kPieceBlocks = 4096;
-  static constexpr std::size_t kPieceBytes = std::size_t{8} << 20;
+  static constexpr std::size_t kPieceBytes = std::size_t{4} << 20;
 
   virtual ~OldChain() = default;
 
