@@ -41,7 +41,10 @@ std::string ConsequencesText(const NewCluster& made) {
   }
   return text +
          "\n\n  `cairn head` with that option remembers it for its user, and keeps a remembered "
-         "head\n  of the lost history as evidence.\n";
+         "head\n  of the lost history as evidence.\n"
+         "- Backups from cron fail until you add that to `cairn backup` and `cairn backup "
+         "verify`.\n"
+         "  Begin a new series, too: make the next backup without --after.\n";
 }
 
 text::Json NewClusterJson(const NewCluster& made) {

@@ -148,6 +148,9 @@ class Restore(RestoreCase):
             self.assertEqual(refused.code, 6, refused)
             self.assertIn(restored, refused.err)
             self.assertIn(" ".join(accept), refused.err)
+        self.assertIn(f"add {' '.join(accept)} to `cairn backup` and `cairn backup verify`",
+                      refused.err)
+        self.assertIn("without --after", refused.err)
         taken = run_cairn("head", *accept, environment=user)
         self.assertEqual(taken.code, 0, taken)
         self.assertIn(restored, taken.err)
@@ -229,6 +232,7 @@ class RestoreInput(RestoreCase):
         text = self.ok("restore", "-", "--out", self.out, stdin=self.backup.read_bytes()).text
         self.assertRegex(text, rf"^restored to slot \d+, revision {self.kept['revision']}, ")
         self.assertRegex(text, r"\n  --accept-recovery \d+:[0-9a-f]{64}\n")
+        self.assertRegex(text, r"Backups from cron fail until .*\n.* without --after")
         shutil.rmtree(self.out)
         self.restore(self.backup, later, "--at-revision", str(good["revision"]))
         self.assertEqual(cluster.get("k"), b"good")
@@ -242,6 +246,9 @@ class RestoreInput(RestoreCase):
         self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "it is empty")
         done = self.ok(*words, "--at-time", "2100-01-01T00:00:00Z")
         self.assertIn("no block of the time that you named", done.text)
+        for point, early in ((("--at-time", "2100-01-01T00:00:00Z"), True), ((), False)):
+            shutil.rmtree(self.out)
+            self.assertIs(self.ok(*words, *point, "--json").json["ends_early"], early)
 
         partial = self.out.rename(cluster.directory / "restored.partial")
         done = cluster.cairn(*words)

@@ -124,6 +124,7 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
   }
   if (words.json) {
     text::Json json{{"ok", true}, {"cluster", restored->name}, {"key_given", restored->key_given}};
+    json["ends_early"] = restored->ends_early;
     json.update(offline::NewClusterJson(restored->made));
     *streams.out << text::Dump(json) << "\n";
   } else {

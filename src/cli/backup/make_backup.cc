@@ -53,9 +53,20 @@ Status CheckContinues(client::Client* client, const std::string& path, const bac
   if (head.older.size != old.head.size || head.older.root != old.head.root) {
     return Status::Integrity("the cluster's chain does not continue " + path +
                              ": the file is from before a restore or a recovery. Keep it, and make "
-                             "a full backup");
+                             "a full backup, without --after");
   }
   return Status::Ok();
+}
+
+/// The error of a proof ends with the option that accepts a recovery. A job in cron needs more than that.
+Status WithAdviceForCron(const Status& status) {
+  return status.message().find("--accept-recovery") == std::string::npos
+             ? status
+             : Status(
+                   status.code(),
+                   status.message() +
+                       " to `cairn backup` and `cairn backup verify`, also where cron runs them, "
+                       "and make the next backup without --after");
 }
 
 /// Gets the head, and finds the nodes.
@@ -78,7 +89,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   if (head.ok() && !order.after.empty()) {
     head = proofs.HeadSince(0, old->head.size);
   }
-  Status status = head.status();
+  Status status = WithAdviceForCron(head.status());
   if (status.ok() && !order.after.empty()) {
     status = CheckContinues(client, order.after, old.value(), head->proven);
   }
