@@ -251,7 +251,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
     report.failure = EndsInTime(&world, {});
   }
   if (!report.failure && plan.hardship) {
-    report.failure = Endure(world, *plan.hardship);
+    if (const auto breach = Endure(world, *plan.hardship)) {
+      report.failure = Late(world, *breach);
+    }
   }
   if (!report.failure) {
     // After a hardship the chain is long, and each start replays it.

@@ -26,16 +26,16 @@ bool OnlyOnce(const replica::Message& message) { return !replica::IsSaidAgain(me
 }  // namespace
 
 void World::Endure(const Hardship& hardship) {
+  // Each clock goes on from where it is: a leap would end leases early.
+  for (const NodeId id : nodes_.ids()) {
+    Node& node = nodes_.at(id);
+    node.clock = Clock(node);
+    node.looked_at = now_;
+    node.stood = now_ - node.clock;
+  }
   hardship_ = hardship;
   options_.delay_min = hardship.delay_min;
   options_.delay_max = hardship.delay_max;
-  if (!options_.labour.none()) {
-    return;  // their clocks stand still now and then anyway
-  }
-  for (const NodeId id : nodes_.ids()) {
-    nodes_.at(id).clock = nodes_.at(id).looked_at = now_;
-    nodes_.at(id).stood = 0;
-  }
 }
 
 Micros World::Clock(Node& node) {
