@@ -65,6 +65,25 @@ TEST_F(ClientTest, RetriesTheSameSequenceOverALeaderChange) {
   EXPECT_EQ(fake_.nodes[3].WriteAt(0), fake_.nodes[1].WriteAt(0));
 }
 
+TEST_F(ClientTest, DiscardsWaitingCopiesBeforeItLowersItsBase) {
+  fake_.nodes[1].answer = [this](const api::CallBody&) {
+    fake_.nodes[1].up = false;
+    return std::nullopt;
+  };
+  fake_.nodes[2].answer = [](const api::CallBody&) {
+    return FakeCluster::Failed(Code::kUnavailable, "the chain was restored to slot 3", 3);
+  };
+  fake_.nodes[3].answer = [this](const api::CallBody&) {
+    EXPECT_TRUE(fake_.nodes[1].transport.expired());
+    EXPECT_FALSE(fake_.nodes[2].transport.expired());
+    return FakeCluster::Ok(4);
+  };
+  fake_.nodes[3].welcome.decided = 3;
+  ASSERT_TRUE(client_.Put("k", "v").ok());
+  EXPECT_EQ(fake_.nodes[1].WriteAt(0).session_base, 10U);
+  EXPECT_EQ(fake_.nodes[3].WriteAt(0).session_base, 3U);
+}
+
 TEST_F(ClientTest, FollowsTheHintOfALeaderAtOnce) {
   fake_.nodes[1].answer = [](const api::CallBody&) {
     return FakeCluster::Failed(Code::kUnavailable, "ask the leader", 0, 4);

@@ -32,6 +32,7 @@ struct FakeNode {
   /// The calls except Hello that reached the node, with the time.
   std::vector<std::pair<Micros, api::CallBody>> calls;
   int hellos = 0;
+  std::weak_ptr<int> transport;  ///< Expires when the client closes its last transport to the node.
 
   [[nodiscard]] const Request& WriteAt(std::size_t i) const {
     return std::get<api::Write>(calls.at(i).second).request;
@@ -93,7 +94,9 @@ class FakeCluster {
  private:
   class FakeTransport final : public Transport {
    public:
-    FakeTransport(FakeCluster* cluster, NodeId id) : cluster_(cluster), id_(id) {}
+    FakeTransport(FakeCluster* cluster, NodeId id) : cluster_(cluster), id_(id) {
+      cluster_->nodes.at(id_).transport = open_;
+    }
 
     Status Send(std::uint64_t id, const api::CallBody& body) override {
       FakeNode& node = cluster_->nodes.at(id_);
@@ -136,6 +139,7 @@ class FakeCluster {
    private:
     FakeCluster* cluster_;
     NodeId id_;
+    std::shared_ptr<int> open_ = std::make_shared<int>();
     std::deque<std::pair<Micros, api::ClientReply>> replies_;
   };
 };

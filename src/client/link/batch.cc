@@ -215,7 +215,9 @@ void Batch::TakeAnswer(NodeId node, std::size_t index, const api::Answer& answer
     item.result.node = node;
     return;
   }
-  view_->Unlearn(answer);
+  if (view_->Unlearn(answer)) {
+    DropWaitingCalls(links_);
+  }
   item.said = answer.message;
   refuses_ = true;
   refused_ = true;

@@ -32,10 +32,12 @@ struct ClusterView {
   /// From an answer that does not settle a request. A leader refuses a request whose session began
   /// at a slot that its chain has not reached, and names a slot that its chain has (R10). The
   /// client learned the higher slot from a false report, or a recovery of the cluster lost it.
-  void Unlearn(const api::Answer& answer) {
-    if (answer.code == Code::kUnavailable && answer.slot > 0) {
-      decided = std::min(decided, answer.slot);
-    }
+  /// True if the client has given up a slot.
+  [[nodiscard]] bool Unlearn(const api::Answer& answer) {
+    const bool falls =
+        answer.code == Code::kUnavailable && answer.slot > 0 && answer.slot < decided;
+    decided = falls ? answer.slot : decided;
+    return falls;
   }
 
  private:

@@ -134,7 +134,9 @@ void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
     settled_->node = node;
     return;
   }
-  view_->Unlearn(answer);
+  if (view_->Unlearn(answer)) {
+    DropWaitingCalls(links_);
+  }
   hint_ = answer.leader;
   if (!answer.message.empty()) {
     said_ = "node " + std::to_string(node) + " says: " + answer.message;

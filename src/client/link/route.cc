@@ -5,6 +5,14 @@
 
 namespace cairn::client {
 
+void DropWaitingCalls(Links* links) {
+  for (auto& [node, link] : *links) {
+    if (!link.Connected()) {
+      link.Close();
+    }
+  }
+}
+
 Route::Route(const Options& options, const Links* links, const ClusterView* view)
     : preferred_(options.preferred),
       only_(options.only_preferred ? options.preferred : 0),

@@ -17,6 +17,10 @@ namespace cairn::client {
 
 using Links = std::map<NodeId, Link>;
 
+/// Discards the calls that wait for a connection. R10 needs this before a session's base falls: a copy of a
+/// write with the old base could arrive after the session's eviction, and would be applied again.
+void DropWaitingCalls(Links* links);
+
 class Route {
  public:
   /// The pointers are not owned. Requires: there is at least one link.
