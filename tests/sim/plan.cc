@@ -177,7 +177,11 @@ class Striker {
   void RollingRestart() {
     Micros at = world_->now();
     for (const NodeId id : world_->ids()) {
-      world_->At(at, [world = world_, id] { world->KillFor(id, 150'000); });
+      world_->At(at, [world = world_, id] {
+        if (!world->healed()) {
+          world->KillFor(id, 150'000);
+        }
+      });
       at += 300'000;
     }
   }
