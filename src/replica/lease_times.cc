@@ -240,12 +240,13 @@ bool LeaseTimes::HasEnough() {
   if (question_->answers.size() + 1 < QuorumOf(core_.options.nodes.size())) {
     return false;
   }
-  // More answers can only make the ages more exact.
+  // More answers can only make the ages more exact. A node may answer before its heartbeats say that it
+  // hears this one.
   question_->enough_at = std::min(question_->enough_at, core_.now);
   const Micros patience = kBeatsForLateAges * core_.AtLeast(core_.options.timing.heartbeat);
   return core_.now - question_->enough_at >= patience ||
          std::ranges::none_of(question_->awaited, [this](NodeId node) {
-           return !question_->answers.contains(node) && core_.election.Linked(node, core_.now);
+           return !question_->answers.contains(node) && core_.election.Heard(node, core_.now);
          });
 }
 

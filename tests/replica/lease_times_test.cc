@@ -174,6 +174,15 @@ TEST(AgesTest, ANewLeaderTakesTheGreatestAgeThatAQuorumReaches) {
   EXPECT_EQ(leader.Left(), 80 * kSecond);
 }
 
+TEST(AgesTest, ANewLeaderWaitsForANodeWhoseLastHeartbeatDoesNotNameIt) {
+  Ager leader;
+  leader.Lead();
+  leader.node->election.OnHeartbeat(3, leader.beat, leader.node->now);
+  ASSERT_FALSE(leader.node->election.Linked(3, leader.node->now));
+  leader.Answer(2, 30 * kSecond);
+  EXPECT_FALSE(leader.times.Serves());
+}
+
 TEST(AgesTest, ANodeThatMayHaveForgottenAKeepAliveHoldsTheLeaseBack) {
   Ager leader;
   leader.Lead();
