@@ -266,7 +266,7 @@ void Load::Take(LoadConnection& from, const api::ClientReply& reply) {
     NoteAnswer(client, now);
   }
   if (verdict == LoadClient::Verdict::kAgain) {
-    view_.Unlearn(*answer);
+    (void)view_.Unlearn(*answer);
     TryAgain(client, now);
   } else if (verdict == LoadClient::Verdict::kSettled) {
     if (answer != nullptr) {

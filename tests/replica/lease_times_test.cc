@@ -177,7 +177,7 @@ TEST(AgesTest, ANewLeaderTakesTheGreatestAgeThatAQuorumReaches) {
 TEST(AgesTest, ANewLeaderWaitsForANodeWhoseLastHeartbeatDoesNotNameIt) {
   Ager leader;
   leader.Lead();
-  leader.node->election.OnHeartbeat(3, leader.beat, leader.node->now);
+  leader.node->election.OnHeartbeat(3, LifeOf(3), leader.beat, leader.node->now);
   ASSERT_FALSE(leader.node->election.Linked(3, leader.node->now));
   leader.Answer(2, 30 * kSecond);
   EXPECT_FALSE(leader.times.Serves());
