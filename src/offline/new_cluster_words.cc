@@ -27,7 +27,9 @@ std::string ConsequencesText(const NewCluster& made) {
       "What clients must know:\n"
       "- Writes after slot {0} (revision {1}) are lost. Leases have their full time again.\n"
       "- Revisions go on from {2}, so none is given out twice. A read or a watch\n"
-      "  at a lost revision gets `compacted`, and its client must read the keys again.\n",
+      "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
+      "- Restart programs that use the client of 3b89c5c: a write that they have queued\n"
+      "  for a lost node could be applied twice.\n",
       tip, made.revision, made.new_revision);
   if (made.recoveries.empty()) {
     return text;

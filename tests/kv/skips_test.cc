@@ -117,6 +117,9 @@ TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
                                                         ": that is the first one that can be read");
   EXPECT_TRUE(history_.Read({.from = "k", .view = api::View::kAt, .revision = kJump}).ok());
   EXPECT_EQ(history_.FirstAfter(call), kJump + 1);
+  const api::RangeCall watch{.from = "k", .view = api::View::kChanges, .revision = 2};
+  EXPECT_NE(history_.Read(watch).status().message().find(std::to_string(kJump + 1)),
+            std::string::npos);
 }
 
 TEST_F(SkipsTest, AWatchInBlocksThatWereInDoubtIsCompactedAndAReadIsNot) {
