@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "api/situation.h"
-#include "chain/checkpoint.h"
 #include "chain/closing.h"
+#include "chain/head.h"
 #include "chain/recovery.h"
 #include "text/text.h"
 

@@ -16,7 +16,7 @@
 #include "api/answer.h"
 #include "api/lease.h"
 #include "api/manage.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "common/block.h"
 #include "paxos/message.h"
 #include "replica/lease_messages.h"
