@@ -183,6 +183,11 @@ class RandomMessages {
     report.replica.goal = AnySlot();
     report.replica.lost = AnySlot();
     report.replica.full = true;
+    report.replica.base = AnySlot();
+    report.replica.installs = AnySlot();
+    report.replica.parts = 700;
+    report.replica.parts_here = 30;
+    report.replica.lost_parts = 2;
     report.verified = AnySlot();
     report.sessions = Wide();
     report.longest_turn = Wide();
@@ -196,7 +201,7 @@ class RandomMessages {
         api::Welcome{Node(), Bytes(20), AnyHash(), AnySlot(), Node()},
         Answer(),
         report,
-        api::ChainPart{Chain(4), AnySlot(), AnySlot()},
+        api::ChainPart{Chain(4), AnySlot(), AnySlot(), AnySlot()},
         api::FaultDone{Bytes(40)},
         api::BackupPart{Bytes(300)},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
@@ -317,7 +322,8 @@ inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
 }
 inline auto Fields(const paxos::Promise& m) {
-  return std::make_tuple(m.ballot, m.accepted, m.tip, m.decided, Fields(m.blocks), m.tip_hash);
+  return std::make_tuple(m.ballot, m.accepted, m.tip, m.decided, m.base, Fields(m.blocks),
+                         m.tip_hash);
 }
 inline auto Fields(const paxos::Refuse& m) { return std::tie(m.promised); }
 inline auto Fields(const paxos::AcceptSync& m) {
@@ -387,7 +393,8 @@ inline auto Fields(const api::StatusReport& m) {
   return std::make_tuple(r.node, r.role, r.ballot, r.promised, r.accepted, r.decided, r.applied,
                          r.tip, r.tip_hash, r.leader, r.quorum, r.heard, r.missing, r.words,
                          m.backup_age, m.backup_slot, m.incarnation, links, m.dropped, m.verified,
-                         m.notes, m.formed, m.cluster_key, m.signers);
+                         m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
+                         r.parts_here, r.lost_parts);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
