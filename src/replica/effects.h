@@ -38,6 +38,13 @@ struct Hole {
   friend bool operator==(const Hole&, const Hole&) = default;
 };
 
+/// A checkpoint that takes the place of the blocks below its own. Its file is durable already.
+struct NewBase {
+  BlockPtr block = nullptr;  ///< The checkpoint holds the state after this decided block.
+  Hash digest = {};
+  ClusterVersion version = kSecondVersion;  ///< The cluster version after that block.
+};
+
 /// One atomic, synced batch. It removes the blocks above head.tip.
 struct LedgerWrite {
   bool needed = false;   ///< False: nothing to commit.
@@ -45,12 +52,16 @@ struct LedgerWrite {
   LedgerHead head;
   std::vector<BlockPtr> blocks;    ///< Written at their slots, replacing what is there.
   std::vector<BlockPtr> repaired;  ///< Decided blocks that were lost, put back into their holes.
+  /// Writes its block, gives up the blocks below that, and strikes out the holes up to it. The block
+  /// may be above the old tip. It must be above the old base, and head.decided must reach it.
+  std::optional<NewBase> base = {};
 };
 
 /// Whether the write counts as a commit in a node's stamps. R7: peers recognize an old copy by that count,
-/// so the copy's repairs must not raise it.
+/// so the copy's repairs and new bases must not raise it.
 [[nodiscard]] inline bool CountsAsCommit(const LedgerWrite& write, const LedgerHead& before) {
-  return write.repaired.empty() || !write.blocks.empty() || write.promise || write.head != before;
+  return (write.repaired.empty() && !write.base) || !write.blocks.empty() || write.promise ||
+         write.head != before;
 }
 
 /// The cluster version in the ledger's head after the write. The batch of a block raises it, whether the
