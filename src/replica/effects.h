@@ -9,12 +9,19 @@
 //
 // R6 requires this order.
 
+#include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/version.h"
 #include "replica/peer_message.h"
+
+namespace cairn::checkpoint {
+class Index;
+}  // namespace cairn::checkpoint
 
 namespace cairn::replica {
 
@@ -78,6 +85,28 @@ struct ServeBlocks {
   bool by_hash = false;  ///< As in the Fetch. If only a part is sent, it is then the upper one.
 };
 
+/// The driver must answer with a Part: the verified bytes, or none if it lacks them. It may drop the request.
+struct ServePart {
+  NodeId to = 0;
+  FetchPart ask = {};
+};
+
+/// One step in storing a checkpoint file that peers send. All bytes are verified. At most one file is
+/// unfinished at a time.
+struct FileStep {
+  enum class Kind : std::uint8_t {
+    kBegin,   ///< Drop the unfinished file, if any, and begin one.
+    kPart,    ///< Store a part of it. Parts come in any order, each once.
+    kFinish,  ///< Make it durable under its name, replacing such a file; then call OnFileStored.
+    kDrop,    ///< Drop the unfinished file, if any.
+    kMend,    ///< Replace a damaged part in the file of this node's base.
+  };
+  Kind kind = Kind::kDrop;
+  std::shared_ptr<const checkpoint::Index> index = {};  ///< Of the file; null for kDrop.
+  std::size_t part = 0;
+  std::string bytes = {};
+};
+
 /// An answer for a client that is connected to this node.
 struct LocalAnswer {
   Token token = 0;
@@ -107,10 +136,12 @@ struct Effects {
   /// The node has taken this era (era.h). Before step 1 the ledger records it, and messages name it.
   std::optional<Hash> era;
   std::vector<Outbound> before_sync;
-  LedgerWrite write;
+  LedgerWrite write;  ///< With a new base it is the last one: the node must restart after it.
   std::vector<Outbound> after_sync;
   std::vector<Outbound> after_apply;
   std::vector<ServeBlocks> serve;
+  std::vector<ServePart> serve_parts;
+  std::vector<FileStep> file;  ///< In order.
   std::vector<LocalAnswer> answers;
   std::vector<AppliedBlock> applied;  ///< In order, without a gap.
   std::vector<SignHead> sign;
