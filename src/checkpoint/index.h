@@ -25,6 +25,8 @@ namespace cairn::checkpoint {
 
 /// What a file has before its first part. The last byte is the version of the format.
 inline constexpr std::string_view kFileStart = "cairnckp\x01";
+/// Bytes of version, slot and count.
+inline constexpr std::size_t kIndexStartBytes = 16;
 /// Bytes behind the index.
 inline constexpr std::size_t kFileEndBytes = 8;
 /// Bytes of an index. With keys of 100 bytes it has 2 MB for each GB of the file, so it may exceed a
@@ -40,6 +42,8 @@ class Index {
   /// Like Parse, but also Integrity unless it is the index of that checkpoint.
   static Result<std::shared_ptr<const Index>> Parse(std::string bytes, Slot slot,
                                                     const Hash& digest);
+  /// Integrity unless this is the index of that checkpoint.
+  [[nodiscard]] Status Expect(Slot slot, const Hash& digest) const;
 
   /// The file holds the state after the block at this slot.
   [[nodiscard]] Slot slot() const { return slot_; }

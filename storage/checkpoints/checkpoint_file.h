@@ -50,9 +50,10 @@ class CheckpointFile {
  private:
   friend class NewCheckpoint;
   struct Shared;
-  CheckpointFile(std::shared_ptr<Shared> shared, checkpoint::IndexPtr index);
-  static Result<std::shared_ptr<CheckpointFile>> OpenPath(const std::string& path, Slot slot,
-                                                          const Hash& digest);
+  CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint::IndexPtr index);
+  /// Opens a file whose index is known.
+  static Result<std::shared_ptr<CheckpointFile>> Attach(const std::string& path,
+                                                        const checkpoint::IndexPtr& index);
 
   std::shared_ptr<Shared> shared_;
   checkpoint::FileReader reader_;

@@ -23,13 +23,13 @@ class NewCheckpoint {
  public:
   /// Writes `directory`/checkpoints/`slot`.new, syncs it, reads it back and renames it. It takes long, so it
   /// belongs on a thread of its own. `goes_on` counts each byte twice. A file with that name is replaced
-  /// only if it has the same digest or a damaged index; otherwise the result is Integrity. A failure
-  /// leaves no new file.
+  /// only if it has the same digest or no readable index; otherwise the result is Integrity. A failure
+  /// leaves no unfinished file.
   static Result<std::shared_ptr<CheckpointFile>> Write(const std::string& directory,
                                                        const checkpoint::Source& source,
                                                        const CheckpointProgress& goes_on = {});
 
-  /// Begins an empty `directory`/checkpoints/`slot`.parts. It syncs nothing.
+  /// Begins an empty `directory`/checkpoints/`slot`.parts. It syncs only a folder that it makes.
   static Result<std::unique_ptr<NewCheckpoint>> Begin(const std::string& directory,
                                                       checkpoint::IndexPtr index);
   /// Deletes the file unless it was finished. That may take long if the file is large.
