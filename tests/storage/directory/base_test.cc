@@ -87,6 +87,30 @@ TEST_F(StartAtBaseTest, ANodeThatWasLoadedFromABaseGetsTheSameNextDigest) {
   ExpectWhole(StartAt(kTip), kBase);
 }
 
+TEST_F(StartAtBaseTest, ACrashBeforeTheCommitKeepsTheOldBase) {
+  PruneAt(200);
+  {
+    const node::DurableState node = StartAt(kBase);
+    CheckpointTaker taker(path_, kBase, node.state.get(), node.ledger.get(), Levels());
+    ASSERT_TRUE(AwaitCheckpoint(&taker).ok());
+  }
+  ExpectWhole(StartAt(kTip), 200);
+}
+
+TEST_F(StartAtBaseTest, ACheckpointFindsItsValuesInABaseThatMovesMeanwhile) {
+  std::shared_ptr<CheckpointFile> older;
+  {
+    const node::DurableState node = StartAt(200);
+    CheckpointTaker taker(path_, 200, node.state.get(), node.ledger.get(), Levels());
+    older = AwaitCheckpoint(&taker).value();
+  }
+  const node::DurableState node = StartAt(kBase);
+  CheckpointTaker taker(path_, kBase, node.state.get(), node.ledger.get(), Levels());
+  (void)taker.Poll();
+  ASSERT_TRUE(MoveBase(older, node.ledger.get(), node.base.get()).ok());
+  EXPECT_EQ(AwaitCheckpoint(&taker).value()->index()->digest(), DigestAt(kBase));
+}
+
 TEST_F(StartAtBaseTest, AStateWithoutTheEffectsAboveTheBaseIsRebuilt) {
   PruneAt(kBase);
   {
