@@ -34,5 +34,7 @@ struct DurableState {
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says
 /// what this means and what can be done about it. Otherwise empty.
 [[nodiscard]] std::string WordsOfALostMember(const DurableState& durable);
+/// For a client that asks for a block below the base: a sentence that says where the chain begins.
+[[nodiscard]] std::string WordsOfPrunedBlocks(const DurableState& durable);
 
 }  // namespace cairn::node
