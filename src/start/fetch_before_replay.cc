@@ -200,11 +200,4 @@ Status FetchBaseBeforeReplay(const config::Cluster& cluster,
   return Status::Ok();
 }
 
-Status FetchBaseBeforeReplay(const config::Cluster& /*cluster*/,
-                             const storage::DataDirectory& directory, storage::Ledger* /*ledger*/,
-                             const std::function<void(const std::string&)>& /*say*/) {
-  return Status::Integrity("the base in " + directory.Sub("checkpoints") +
-                           " is not whole: copy that file from another node");
-}
-
 }  // namespace cairn::start

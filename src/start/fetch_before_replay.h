@@ -23,8 +23,8 @@ namespace cairn::start {
 
 /// Returns when the ledger has no hole that reaches up to `needed` or beyond. Errors: those of
 /// PeerNetwork::Open and ClientDoor::Open; Integrity if there is no other node to ask; NotFound if
-/// the node must forget. `say` is called with a sentence now and then. If the ledger's base has moved, the
-/// node must restart.
+/// the node must forget. `say` is called with a sentence now and then. The ledger's base may have moved up
+/// on return.
 Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDirectory& directory,
                          Slot needed, storage::Ledger* ledger,
                          const std::function<void(const std::string&)>& say);

@@ -1,4 +1,4 @@
-"""Nodes whose blocks below a base are pruned: what they serve, and how they install and repair it."""
+"""Nodes that have a base: what they serve, and how they install and repair it."""
 
 import base64
 import json
@@ -8,7 +8,7 @@ import urllib.request
 
 from case import ProcessTest, SharedClusterTest, report_of
 from cluster import wait_until
-from pruned import Past
+from pruned import TILE, Past
 from rot import flip
 
 VOTERS = ("leader", "follower")
@@ -26,7 +26,7 @@ def fetch_json(port, path, request=None):
 
 
 class ServicesAtABase(SharedClusterTest):
-    """Node 1 keeps all that it has derived, node 2 loses its state, and node 3 also its history tree."""
+    """Node 1 keeps its derived files, node 2 loses its state, and node 3 also its history tree."""
 
     options = {"http": True, "etcd": True}
 
@@ -34,7 +34,7 @@ class ServicesAtABase(SharedClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         cluster = cls.cluster
-        cls.past = Past(cluster)
+        cls.past = Past(cluster, TILE)
         cls.receipt = cluster.directory / "old.receipt"
         cls.backup = cluster.directory / "old.cairn"
         for words in (
@@ -49,7 +49,7 @@ class ServicesAtABase(SharedClusterTest):
         cls.past.prune(1, 2, 3)
         cls.past.delete_derived(2)
         cls.past.delete_derived(3)
-        shutil.rmtree(cluster[3].data / "history" / "tree", ignore_errors=True)
+        (cluster[3].data / "history" / "0").unlink()
         cluster.start()
         cluster.leader()
         cluster.settle(1, 2, 3)
@@ -86,7 +86,8 @@ class ServicesAtABase(SharedClusterTest):
             at_base = ("--at", str(self.past.at_base["revision"]), "--node", node, "--raw")
             self.assertEqual(self.ask("get", "k", *at_base).out, b"second")
             self.assertEqual(self.ask("get", "large/3", *at_base).out, self.past.values["large/3"])
-            self.assert_compacted("get", "k", "--at", str(self.past.first["revision"]), "--node", node)
+            first = str(self.past.first["revision"])
+            self.assert_compacted("get", "k", "--at", first, "--node", node)
 
     def test_a_watch_gets_every_change_or_is_told_of_the_gap(self):
         last_pruned = self.past.at_base["revision"]
@@ -95,9 +96,8 @@ class ServicesAtABase(SharedClusterTest):
             self.assertEqual(len(done.lines), 1, done)
         output = self.cluster.directory / "watched"
         with open(output, "wb") as file:
-            watcher = self.cluster.start_client(
-                "watch", "k", "--from", str(last_pruned + 1), "--json", "--timeout", "60", stdout=file
-            )
+            words = ("watch", "k", "--from", str(last_pruned + 1), "--json", "--timeout", "60")
+            watcher = self.cluster.start_client(*words, stdout=file)
         wait_until("the change arrives", lambda: output.read_text().endswith("\n"))
         watcher.terminate()
         watcher.wait()
@@ -155,7 +155,8 @@ class ServicesAtABase(SharedClusterTest):
 
         status, body = read_at(self.past.first)
         self.assertEqual((status, body.get("code")), (400, 11))
-        self.assertEqual(base64.b64decode(read_at(self.past.at_base)[1]["kvs"][0]["value"]), b"second")
+        _, body = read_at(self.past.at_base)
+        self.assertEqual(base64.b64decode(body["kvs"][0]["value"]), b"second")
 
 
 class InstallOfABase(ProcessTest):
@@ -177,7 +178,7 @@ class InstallOfABase(ProcessTest):
         cluster.verify_all()
 
     def test_a_wiped_node_installs_and_is_readmitted(self):
-        past = Past(self.cluster)
+        past = Past(self.cluster, TILE)
         self.cluster.stop()
         past.prune(1, 2)
         shutil.rmtree(self.cluster[3].data)
@@ -194,7 +195,7 @@ class InstallOfABase(ProcessTest):
         self.assertEqual((self.cluster[3].data / "identity").read_text(encoding="utf-8"), identity)
 
     def test_an_install_shows_its_progress_and_survives_a_kill(self):
-        """The only peer that runs lacks a part, so the install stands still until the other one is up."""
+        """The only peer that runs lacks a part, so the install waits for the other one."""
         cluster = self.cluster
         cluster.settle()
         cluster[3].stop()

@@ -6,19 +6,27 @@ import shutil
 
 from case import report_of
 from cluster import PROGRAM, run_cairn, wait_until
+from load import Shell
 
 MAKE_BASE = pathlib.Path(PROGRAM).with_name("cairn-make-base")
 # Bytes. The state of a node keeps only the place of such a value, and each one fills a part.
 LARGE = 200_000
+# Blocks. The history tree has files only for whole tiles of so many.
+TILE = 256
 
 
 class Past:
     """Writes a past into a running cluster, and remembers what its nodes must have."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, blocks=0):
+        """`blocks`: so many more of them lie below the base."""
         self.cluster = cluster
         self.values = {}
         self.first = self.put("k", b"first")
+        shell = Shell(cluster, 1, timeout=60)
+        for number in range(blocks):
+            assert shell.ask(f"put small {number}")["ok"]
+        shell.close()
         for number in range(6):
             self.put(f"large/{number}", self.large(number))
         self.put("gone", b"soon")
