@@ -44,7 +44,7 @@ class ServicesAtABase(SharedClusterTest):
         ):
             done = cluster.cairn(*words, "--timeout", "60")
             assert done.code == 0, done
-        cls.key = cluster.status()["cluster_key"]
+        cls.key = report_of(cluster, 1)["cluster_key"]
         cluster.stop()
         cls.past.prune(1, 2, 3)
         cls.past.delete_derived(2)
@@ -108,15 +108,19 @@ class ServicesAtABase(SharedClusterTest):
         for node in "123":
             copy = self.cluster.directory / f"copy{node}.receipt"
             shutil.copy(self.receipt, copy)
-            self.ask("receipt", "refresh", copy, "--node", node)
-            self.assertNotEqual(copy.read_bytes(), self.receipt.read_bytes())
+
+            def is_renewed(copy=copy, node=node):
+                self.ask("head", "--node", node)
+                self.ask("receipt", "refresh", copy, "--node", node)
+                return copy.read_bytes() != self.receipt.read_bytes()
+
+            wait_until("the receipt has a newer head", is_renewed)
             for file in (self.receipt, copy):
-                done = self.cluster.cairn("verify", file, "--cluster-key", self.key)
+                done = self.cluster.cairn("prove", "verify", file, "--cluster-key", self.key)
                 self.assertEqual(done.code, 0, done)
         self.assert_compacted("receipt", str(self.past.first["slot"]))
         self.assert_compacted("receipt", "--of", "last")
         self.ask("receipt", "--of", "k")
-        self.ask("head")
 
     def test_the_chain_is_read_and_verified_from_the_base_on(self):
         base = self.past.base
@@ -218,6 +222,8 @@ class InstallOfABase(ProcessTest):
         words = f"node 3: installs the checkpoint of slot {past.base}: "
         wait_until("status says so", lambda: words in cluster.cairn("status").text)
         wait_until("node 1 lacks it, too", lambda: report_of(cluster, 1)["lost_parts"] == 1)
+        words = f"node 3: not compared: it has not reached slot {past.base}"
+        wait_until("verify says so", lambda: words in cluster.cairn("verify", "--cluster").text)
         cluster.kill(3)
         cluster.start()
         past.await_base(3)
