@@ -48,7 +48,7 @@ Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read) {
   if (!end.ok()) {
     return end.status();
   }
-  const Status misplaced = Status::Integrity("the end of a checkpoint does not lead to its index");
+  Status misplaced = Status::Integrity("the end of a checkpoint does not lead to its index");
   const std::uint64_t offset = Reader(end.value()).U64();
   if (offset > behind - kIndexStartBytes) {
     return misplaced;

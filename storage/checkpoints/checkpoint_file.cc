@@ -158,7 +158,7 @@ Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
   (void)::posix_fadvise(shared_->file.get(), 0, 0, POSIX_FADV_DONTNEED);
   Status first;
   for (std::size_t part = 0; part < index()->parts(); ++part) {
-    const Status status = reader_.ReadPart(part).status();
+    Status status = reader_.ReadPart(part).status();
     if (status.ok()) {
       shared_->Note(part, false);
     } else if (status.code() != Code::kIntegrity) {

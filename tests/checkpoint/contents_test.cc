@@ -56,6 +56,8 @@ TEST(ContentsTest, AStateWithEveryKindOfRowHasAKnownDigest) {
   EXPECT_EQ(file.Find("kleased")->value, "held");
   EXPECT_EQ(file.Find(std::string("T\x01") + OrderedU64(0))->head.size(), 32U);
   EXPECT_EQ(file.index()->version(), kSecondVersion);
+  EXPECT_EQ(file.index()->digest().Hex(),
+            "f2ea0647dd439e138c983e6680903217682620fa3198fe412e32494356846f59");
 }
 
 TEST(ContentsTest, ABaseAndTheBlocksAboveItGiveTheSameTableAndTheSameNextFile) {
