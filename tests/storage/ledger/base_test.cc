@@ -369,10 +369,10 @@ TEST_F(LedgerBaseTest, AFileOfLargeBlocksGoesWhenNoPlaceNamesIt) {
   Append(8, 8);
   Reopen();
   Append(12, 9);
-  Prune(8);
+  Prune(7);  // The block of a base is written anew, into the newest file.
   EXPECT_EQ(Files(".blocks"), (std::vector<std::string>{"000002.blocks", "000003.blocks"}));
   Append(16, 9);
-  Prune(9);  // Only undecided blocks name the last file.
+  Prune(9);  // Only undecided blocks name file 3.
   EXPECT_EQ(Files(".blocks"), (std::vector<std::string>{"000003.blocks", "000004.blocks"}));
   ExpectWhole(9, 16);
   chain_.push_back(Extend(chain_.back()));
@@ -396,7 +396,7 @@ TEST_F(LedgerBaseTest, NoFileOfLargeBlocksGoesWhileARecordAboveTheBaseIsMissing)
   EXPECT_EQ(ledger_->AwaitReclaim().code(), Code::kIntegrity);
   EXPECT_EQ(reported, std::vector{Code::kIntegrity});
   EXPECT_TRUE(ledger_->damage());
-  EXPECT_EQ(Files(".blocks").size(), 3U);
+  EXPECT_EQ(Files(".blocks").size(), 4U);  // The last one has the block of the base.
   ledger_.reset();
 }
 
