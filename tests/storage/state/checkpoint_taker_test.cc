@@ -106,10 +106,8 @@ TEST_F(CheckpointTakerTest, ItWaitsForTheHistoryAndCanBeGivenUp) {
 TEST_F(CheckpointTakerTest, AValueThatCantBeReadLeavesNoFile) {
   Open("rotten", 12 << 20, true);
   ApplyUpTo(kBase);
-  for (const std::string& name : ListFiles(path_ + "/ledger", ".blocks").value()) {
-    const std::string file = path_ + "/ledger/" + name;
-    FlipBit(file, ReadFile(file).find("290xxxxx") + 1000);
-  }
+  const std::string file = path_ + "/ledger/" + ListFiles(path_ + "/ledger", ".blocks")->at(0);
+  FlipBit(file, ReadFile(file).find("290xxxxx") + 1000);
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).status().code(), Code::kIntegrity);
   EXPECT_TRUE(ListFiles(CheckpointFolder(path_), "")->empty());
 }
