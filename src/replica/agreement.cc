@@ -361,6 +361,8 @@ void Replica::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
 }
 
 void Replica::OnBase(NodeId from, const Base& base) {
+  // A piece that begins below the base would be asked for in vain, even after its first blocks are decided.
+  learner_.ForgetPieces();
   install_->OnBase(from, base);
   if (candidate_) {
     WeighPromises();

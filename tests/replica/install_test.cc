@@ -138,6 +138,16 @@ TEST_F(InstallTest, ALogThatHoldsTheBlockOnlyLearnsIt) {
   EXPECT_TRUE(node.Said<FetchPart>().empty());
 }
 
+TEST_F(InstallTest, CatchUpGoesOnAboveABaseThatCameMeanwhile) {
+  OneNode node(UpTo(10, 8));
+  node.Peer(2).tip = node.Peer(2).decided = 30;
+  Run(node, 200'000);
+  ASSERT_EQ(node.Said<paxos::Fetch>().back().from, 9U);
+  PruneBoth(node, file_);
+  Run(node, kSecond);
+  EXPECT_EQ(node.Said<paxos::Fetch>().back().from, 11U);
+}
+
 TEST_F(InstallTest, ItLooksAgainBeforeItWrites) {
   for (const Slot decided : {8U, 12U}) {
     OneNode node(UpTo(8, 8));
