@@ -71,10 +71,7 @@ enum class TraceVerb : std::uint8_t {
   kTakeOver,
   kAskAges,
   kTellAges,
-  kBase,
-  kFetchPart,
-  kPart,
-  kLast = kPart,
+  kLast = kTellAges,
 };
 
 struct TraceRow {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "backup/format.h"
-#include "chain/head.h"
+#include "chain/checkpoint.h"
 
 namespace cairn::backup {
 

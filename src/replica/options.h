@@ -55,8 +55,7 @@ struct Recovered {
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.
   std::uint64_t commits = 0;     ///< Of the ledger, over all lives of the directory.
   KnownHeads heads = {};
-  Hash era = {};   ///< See era.h.
-  Base base = {};  ///< No block and no hole is below it.
+  Hash era = {};  ///< See era.h.
 };
 
 }  // namespace cairn::replica

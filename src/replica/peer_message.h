@@ -16,10 +16,9 @@
 #include "api/answer.h"
 #include "api/lease.h"
 #include "api/manage.h"
-#include "chain/head.h"
+#include "chain/checkpoint.h"
 #include "common/block.h"
 #include "paxos/message.h"
-#include "replica/base_messages.h"
 #include "replica/lease_messages.h"
 #include "replica/peer_memory.h"
 
@@ -86,8 +85,7 @@ using Message =
     std::variant<paxos::Heartbeat, paxos::Prepare, paxos::Promise, paxos::Refuse, paxos::AcceptSync,
                  paxos::Accept, paxos::Accepted, paxos::Behind, paxos::Fetch, paxos::Blocks,
                  paxos::Probe, paxos::ProbeAck, ForwardWrite, ForwardRead, ForwardAnswer, AskMemory,
-                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges, Base,
-                 FetchPart, Part>;
+                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges>;
 
 /// A message with its sender, as the network certifies it.
 struct Inbound {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "chain/head.h"
+#include "chain/checkpoint.h"
 #include "chain/recovery.h"
 #include "common/check.h"
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <type_traits>
 
 #include "api/operation.h"
 #include "common/roster.h"
@@ -121,8 +120,6 @@ ClusterVersion VersionToRead(const Message& message) {
           needed = VersionNeeded(*each.block);
         } else if constexpr (requires { each.request; }) {
           needed = VersionNeeded(each.request);
-        } else if constexpr (std::is_same_v<std::decay_t<decltype(each)>, Base>) {
-          needed = each.version;
         }
         return needed;
       },

@@ -31,8 +31,6 @@ class OneNode {
     std::uint64_t max_sessions = 100;
     bool was_member = false;
     SignerKey key = {};
-    std::vector<Hole> holes{};
-    Base base = {};
   };
   explicit OneNode(Made made)
       : options_(OptionsOf(Completed(made))),
@@ -99,7 +97,6 @@ class OneNode {
     replica_.Apply(&effects);
     Take(effects.after_apply);
     serves.insert(serves.end(), effects.serve.begin(), effects.serve.end());
-    steps.insert(steps.end(), effects.file.begin(), effects.file.end());
     answers.insert(answers.end(), effects.answers.begin(), effects.answers.end());
     signs.insert(signs.end(), effects.sign.begin(), effects.sign.end());
   }
@@ -130,7 +127,6 @@ class OneNode {
     writes.clear();
     answers.clear();
     serves.clear();
-    steps.clear();
     signs.clear();
   }
 
@@ -185,7 +181,6 @@ class OneNode {
   std::vector<LedgerWrite> writes;
   std::vector<LocalAnswer> answers;
   std::vector<ServeBlocks> serves;
-  std::vector<FileStep> steps;
   std::vector<SignHead> signs;
   std::map<NodeId, Incarnation> lives;  ///< Of peers with a new incarnation (R7).
 
@@ -213,10 +208,10 @@ class OneNode {
       machine->Apply(*made.chain[slot]);
     }
     const Slot tip = made.chain.back()->slot();
-    return {.head = {made.ballot, made.ballot, tip, made.decided},
-            .blocks = paxos::Part(made.chain, made.decided, tip),
-            .holes = made.holes,
-            .base = made.base};
+    return {{made.ballot, made.ballot, tip, made.decided},
+            paxos::Part(made.chain, made.decided, tip),
+            {},
+            0};
   }
   /// The heartbeat of a peer that hears this node and follows no leader.
   static paxos::Heartbeat Silent(const Made& made) {

@@ -80,11 +80,8 @@ void RangeReader::ReadVersions(client::Client& client) {
 void RangeReader::Watch(client::Client& client) {
   client::OperationResult result = client.NextChanges(&watch_);
   if (result.code == Code::kCompacted) {
-    const Revision pruned = world_->PrunedUpTo(result.revision - 1);
-    world_->Note(watched_.revision < pruned ? Situation::kWatchEndedByABase
-                                            : Situation::kWatchCutOff);
-    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision,
-                        pruned);
+    world_->Note(Situation::kWatchCutOff);
+    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision);
     watch_.revision = watched_.revision;
     watch_.place = 0;
   }

@@ -1,9 +1,8 @@
 #pragma once
-// The scrub: a thread that slowly reads and verifies the whole chain, the file of its base and the state's
-// files, again and again. The first pass after a start is faster, because the start itself has read only what
+// The scrub: a thread that slowly reads and verifies the whole chain and the state's files, again
+// and again. The first pass after a start is faster, because the start itself has read only what
 // was written last. A pass goes from the newest block down, so that each block is checked against
-// the hash that the block above names. It ends at the base, whose file remembers its damaged parts:
-// the running node fetches them (base/base_keeper.h).
+// the hash that the block above names.
 
 #include <atomic>
 #include <condition_variable>
@@ -15,7 +14,6 @@
 #include "common/limits.h"
 #include "common/status.h"
 #include "paxos/log.h"
-#include "storage/checkpoints/base_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
 
@@ -28,10 +26,10 @@ class Scrub {
     bool of_state = false;
     Status problem;
   };
-  /// Begins at once. Ledger, state and `base`, which may be null, must outlive it. `log`: as for SetTop;
-  /// its first block must be decided and on the disk.
+  /// Begins at once. Ledger and state must outlive it. `log`: as for SetTop; its first block must
+  /// be decided and on the disk.
   Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
-        double rest_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);
+        double rest_seconds = kScrubRestSeconds);
   ~Scrub();
   Scrub(const Scrub&) = delete;
   Scrub& operator=(const Scrub&) = delete;
@@ -56,7 +54,6 @@ class Scrub {
   /// False: the thread must end.
   bool Pass();
   bool WalkChain(Slot top, const Hash& hash);
-  void VerifyBase(const storage::CheckpointProgress& goes_on);
   /// Records the problem. False if it is damage: the thread must end.
   bool Judge(bool of_state, const Status& problem);
   /// Rests after a piece of work that began then: limits both bytes per second and the share of a
@@ -66,7 +63,6 @@ class Scrub {
 
   const storage::Ledger* ledger_;
   const storage::State* state_;
-  const storage::BaseFile* base_;
   const double rest_seconds_;  // Between two passes.
   std::atomic<Slot> verified_ = 0;
   std::atomic<Slot> all_ = 0;

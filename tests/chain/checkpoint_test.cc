@@ -1,4 +1,4 @@
-#include "chain/head.h"
+#include "chain/checkpoint.h"
 
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ std::string NoteWith(std::vector<NoteSignature> signatures, const Head& head = k
 }
 
 // Printed by sigsum-go.
-TEST(HeadTest, CosignsAsOtherProgramsDo) {
+TEST(CheckpointTest, CosignsAsOtherProgramsDo) {
   SignerSeed seed{};
   seed[0] = 17;
   Head head{"example.org/log", 10, {}};
@@ -32,7 +32,7 @@ TEST(HeadTest, CosignsAsOtherProgramsDo) {
       "RTXFtxz1vo9+Cg==");
 }
 
-TEST(HeadTest, AHeadHasOneForm) {
+TEST(CheckpointTest, AHeadHasOneForm) {
   const std::string text = FormatHead(kHead);
   EXPECT_EQ(ParseHead(text).value(), kHead);
   for (std::size_t length = 0; length < text.size(); ++length) {
@@ -48,7 +48,7 @@ TEST(HeadTest, AHeadHasOneForm) {
   }
 }
 
-TEST(HeadTest, AMajorityOfNodesSignsAHead) {
+TEST(CheckpointTest, AMajorityOfNodesSignsAHead) {
   const Signers signers = SignersOf(5);
   const auto judge = [&](std::vector<NoteSignature> lines) {
     const Result<SignedHead> head = OpenHead(NoteWith(std::move(lines)), kHead.origin, signers);
@@ -64,7 +64,7 @@ TEST(HeadTest, AMajorityOfNodesSignsAHead) {
   EXPECT_FALSE(judge({}).ok());
 }
 
-TEST(HeadTest, AWrongSignatureOfAMemberSpoilsTheHead) {
+TEST(CheckpointTest, AWrongSignatureOfAMemberSpoilsTheHead) {
   NoteSignature spoiled = Line(4, "4");
   spoiled.payload.back() ^= 1;
   const std::string note = NoteWith({Line(1, "1"), Line(2, "2"), Line(5, "5"), spoiled});
@@ -72,7 +72,7 @@ TEST(HeadTest, AWrongSignatureOfAMemberSpoilsTheHead) {
             "the signature of node 4 under the head of 1000000 blocks is wrong");
 }
 
-TEST(HeadTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
+TEST(CheckpointTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
   const std::vector<NoteSignature> lines{Line(1, "1"), Line(2, "2"), Line(3, "3")};
   const Signers signers = SignersOf(5);
   Head other = kHead;
@@ -81,7 +81,7 @@ TEST(HeadTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
   EXPECT_FALSE(OpenHead(NoteWith(lines), OriginOf(Sha256("other")), signers).ok());
 }
 
-TEST(HeadTest, AWitnessMaySignBesideTheMembers) {
+TEST(CheckpointTest, AWitnessMaySignBesideTheMembers) {
   const SignerSeed seed = SeedOf("witness");
   const Verifier witness{"example.org/w", SignatureType::kCosignature, PublicHalf(seed)};
   const std::string note = NoteWith(
@@ -94,12 +94,12 @@ TEST(HeadTest, AWitnessMaySignBesideTheMembers) {
   EXPECT_FALSE(HasSignature(NoteWith({LineOf(witness, Cosign(other, seed, 5))}), witness));
 }
 
-TEST(HeadTest, ItsTimeIsTheMedianOfTheSigners) {
+TEST(CheckpointTest, ItsTimeIsTheMedianOfTheSigners) {
   const SignedHead head{kHead, {{1, 7}, {2, 1'000'000}, {3, 9}}};
   EXPECT_EQ(head.Time(), 9U);
 }
 
-TEST(HeadTest, AClusterKeyIsAHashWithAName) {
+TEST(CheckpointTest, AClusterKeyIsAHashWithAName) {
   EXPECT_TRUE(IsOrigin(kHead.origin));
   EXPECT_FALSE(IsOrigin(kHead.origin + "0"));
   EXPECT_FALSE(IsOrigin("cairn/"));

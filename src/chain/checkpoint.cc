@@ -1,4 +1,4 @@
-#include "chain/head.h"
+#include "chain/checkpoint.h"
 
 #include <algorithm>
 #include <charconv>
