@@ -56,9 +56,7 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   if (call.view != api::View::kVersions && !call.goes_on &&
       call.revision + (is_change ? 1 : 0) < machine_->compacted()) {
     const Skip* const skip = machine_->skips().Over(machine_->compacted());
-    const Revision first = skip == nullptr ? machine_->compacted()
-                           : is_change     ? skip->to + 1
-                                           : skip->to;
+    const Revision first = skip == nullptr ? machine_->compacted() : skip->to + (is_change ? 1 : 0);
     return Status(Code::kCompacted, "the past was compacted up to revision " +
                                         std::to_string(first) +
                                         ": that is the first one that can be read");
