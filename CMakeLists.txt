@@ -97,7 +97,8 @@ cairn_library(paxos src/paxos cairn_common)
 cairn_library(chain src/chain cairn_api cairn_text PkgConfig::SODIUM OpenSSL::Crypto)
 cairn_library(backup src/backup cairn_chain PkgConfig::XXHASH)
 cairn_library(kv src/kv cairn_api)
-cairn_library(replica src/replica cairn_paxos cairn_chain cairn_kv)
+cairn_library(checkpoint src/checkpoint cairn_chain cairn_kv)
+cairn_library(replica src/replica cairn_paxos cairn_checkpoint)
 cairn_library(storage storage cairn_replica cairn_rocksdb PkgConfig::XXHASH Threads::Threads)
 cairn_library(config src/config cairn_chain cairn_keys)  # with the headers of toml++ alone
 # One library for the messages of each folder of proto. The program has the whole Protobuf library,

@@ -37,11 +37,13 @@ LAYERS = {
     "src/chain": 2,
     "src/kv": 2,
     "src/ops": 2,
+    "src/checkpoint": 2.5,
     "src/backup": 3,
     "src/replica": 3,
     "src/config": 3,
     "src/codec": 3,
     "storage/files": 4,
+    "storage/checkpoints": 4.5,
     "storage/ledger": 5,
     "storage/state": 6, "storage/history": 6,
     "storage/salvage": 6,
@@ -61,7 +63,8 @@ LAYERS = {
     "src/cli": 11,
 }
 
-PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/backup", "src/replica")
+PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/checkpoint", "src/backup",
+        "src/replica")
 # How a process ends is told to a person, by common alone.
 IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(

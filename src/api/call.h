@@ -136,6 +136,7 @@ struct ChainPart {
   std::vector<BlockPtr> blocks;
   Slot tip = 0;  ///< The node's newest slot.
   Slot decided = 0;
+  Slot base = 0;  ///< The blocks below it are pruned, except those that its checkpoint keeps.
 };
 struct FaultDone {
   std::string words;

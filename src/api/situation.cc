@@ -62,6 +62,11 @@ std::string Describe(const Situation& situation) {
              std::to_string(situation.needed) + ", and it runs versions up to " +
              std::to_string(situation.speaks) +
              ". It takes no further block, and its data is unharmed. Start it with a newer program";
+    case Kind::kInstalling:
+      return node +
+             " lacks blocks that the other nodes have pruned: it fetches their checkpoint, and "
+             "then "
+             "restarts from it";
     case Kind::kLostChain:
       return node +
              " was a member of a cluster that had formed, and has lost the chain: it learns it "

@@ -27,6 +27,7 @@ struct FullDisks {
 struct Situation {
   enum class Kind : std::uint8_t {
     kTooOld,            ///< Its program does not run the cluster version.
+    kInstalling,        ///< It fetches a checkpoint, because the blocks that it lacks are pruned.
     kLostChain,         ///< It was a member of a formed cluster and has no chain.
     kOtherEra,          ///< It has no majority, and `other` is of another era.
     kNotHeeded,         ///< A peer says that the chain has replaced it for good.

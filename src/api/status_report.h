@@ -39,7 +39,12 @@ struct ReplicaStatus {
   /// The greatest one that all nodes run; 0 if it does not hear them all.
   ClusterVersion all_speak = 0;
   bool leaving =
-      false;  ///< It is about to stop. Only its own doors learn this; others read `words`.
+      false;          ///< It is about to stop. Only its own doors learn this; others read `words`.
+  Slot base = 0;      ///< The blocks below it are pruned; 0: none is.
+  Slot installs = 0;  ///< The slot of the checkpoint that it fetches as its base; 0: none.
+  std::uint32_t parts = 0;       ///< The parts of that checkpoint; 0 until its index is here.
+  std::uint32_t parts_here = 0;  ///< Those that it has fetched.
+  std::uint32_t lost_parts = 0;  ///< Parts of its own base that are damaged and fetched again.
 };
 
 /// One waiting request, for printQueue.

@@ -48,6 +48,9 @@ constexpr std::array<TraceRow, static_cast<std::size_t>(Verb::kLast) + 1> kRows 
     {Verb::kTakeOver, "TakeOver", kTracePeers, "ballot", "tip", ""},
     {Verb::kAskAges, "AskAges", kTracePeers, "ballot", "", ""},
     {Verb::kTellAges, "TellAges", kTracePeers, "ballot", "", ""},
+    {Verb::kBase, "Base", kTraceBlocks, "ballot", "slot", ""},
+    {Verb::kFetchPart, "FetchPart", kTraceBlocks, "ballot", "slot", ""},
+    {Verb::kPart, "Part", kTraceBlocks, "ballot", "slot", "bytes"},
 }};
 
 bool IsRange(const TraceEvent& event) { return event.first != 0 && event.first != event.slot; }

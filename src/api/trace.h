@@ -71,7 +71,10 @@ enum class TraceVerb : std::uint8_t {
   kTakeOver,
   kAskAges,
   kTellAges,
-  kLast = kTellAges,
+  kBase,
+  kFetchPart,
+  kPart,
+  kLast = kPart,
 };
 
 struct TraceRow {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "backup/format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "common/block.h"
 
 namespace cairn::backup {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "backup/format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 
 namespace cairn::backup {
 

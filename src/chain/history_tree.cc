@@ -49,7 +49,11 @@ std::optional<HistoryTree> HistoryTree::Resume(std::uint64_t size, const ReadLev
 }
 
 std::vector<Hash> HistoryTree::Append(const Hash& block) {
-  Hash top = LeafOf(ViewOf(block.bytes));
+  return AppendLeaf(LeafOf(ViewOf(block.bytes)));
+}
+
+std::vector<Hash> HistoryTree::AppendLeaf(const Hash& leaf) {
+  Hash top = leaf;
   std::vector<Hash> entries{top};
   const int merged = std::countr_one(size_);  // subtrees that the new block completes
   for (int height = 1; height <= merged; ++height) {

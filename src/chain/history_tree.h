@@ -36,6 +36,8 @@ class HistoryTree {
   /// Appends the block at slot size(). Returns the next entry of each level that gets one, level 0
   /// first: one hash, and in one of 256 cases two or more.
   std::vector<Hash> Append(const Hash& block);
+  /// The same for an entry of level 0, which is all that remains of a pruned block.
+  std::vector<Hash> AppendLeaf(const Hash& leaf);
 
   /// The number of blocks.
   [[nodiscard]] std::uint64_t size() const { return size_; }

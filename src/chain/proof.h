@@ -1,6 +1,6 @@
 #pragma once
 // Proof files: they show that a request or a block stands in the history of a cluster, to everybody
-// who knows the cluster key (chain/checkpoint.h). A file is a tlog-proof of C2SP whose entry is the
+// who knows the cluster key (chain/head.h). A file is a tlog-proof of C2SP whose entry is the
 // hash of the block, so other programs can check that much:
 //
 //   c2sp.org/tlog-proof@v1
@@ -8,7 +8,7 @@
 //   index <slot of the block>
 //   <base64 of a hash, for each one of the block's path in the history>
 //
-//   <head: a signed note, chain/checkpoint.h>
+//   <head: a signed note, chain/head.h>
 //
 // The body shows what only cairn's verifiers check: the request, and who had to sign.
 //

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/proof.h"
 #include "common/block.h"
 #include "common/signers.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "chain/block_format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/record.h"
 #include "chain/recovery.h"
 #include "common/check.h"

@@ -37,7 +37,8 @@ int RunStatus(const Invocation& verb) {
   return Written(verb.streams, summary.problem.code());
 }
 
-int RunChain(const Invocation& verb, NodeId node, Slot from, std::optional<Slot> to) {
+int RunChain(const Invocation& verb, NodeId node, std::optional<Slot> from,
+             std::optional<Slot> to) {
   const Status status =
       client::ReadChain(*verb.client, node, from, to, [&verb](const Block& block, Slot decided) {
         if (verb.json) {
@@ -87,10 +88,13 @@ void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto range = std::make_shared<Words>();
   CLI::App* chain = AddVerb(app, context, "chain", "Print the blocks that a node has", range,
                             [](const Invocation& verb, const Words& given) {
-                              return RunChain(verb, given.node, given.from, given.to);
+                              return RunChain(verb, given.node, given.first, given.to);
                             });
   AddNode(chain, "--node", &range->node, "this node's chain (else: of one that answers)");
-  chain->add_option("--from", range->from, "the first slot (0)")->type_name("SLOT");
+  chain
+      ->add_option_function<Slot>(
+          "--from", [range](const Slot& slot) { range->first = slot; }, "the first slot (0)")
+      ->type_name("SLOT");
   chain
       ->add_option_function<Slot>(
           "--to", [range](const Slot& slot) { range->to = slot; }, "the last slot (the newest)")

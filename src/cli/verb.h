@@ -29,6 +29,7 @@ struct Words {
   NodeId node = 0;
   NodeId other = 0;
   Slot from = 0;
+  std::optional<Slot> first;
   std::optional<Slot> to;
   bool raw = false;
   bool stale = false;

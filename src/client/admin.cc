@@ -49,7 +49,7 @@ Result<NodeId> FirstThatAnswers(Client& client) {
 
 }  // namespace
 
-Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
+Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block&, Slot)>& visit) {
   const bool any_node = node == 0;
   if (any_node) {
@@ -59,12 +59,13 @@ Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
     }
     node = first.value();
   }
-  if (to && *to < from) {
-    return Status::Usage("--from " + std::to_string(from) + " is after --to " +
+  Slot first = from.value_or(0);
+  if (to && *to < first) {
+    return Status::Usage("--from " + std::to_string(first) + " is after --to " +
                          std::to_string(*to) + "; write the smaller slot first");
   }
-  Slot next = from;
-  Slot last = from;  // The first part says how far the chain reaches.
+  Slot next = first;
+  Slot last = first;  // The first part says how far the chain reaches.
   BlockPtr previous;
   const auto ask = [&] {
     Result<api::ReplyBody> reply = client.Ask(node, api::ChainCall{next, last}, true);
@@ -82,15 +83,20 @@ Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
   };
   while (next <= last) {
     const Result<api::ChainPart> part =
-        Expect<api::ChainPart>(client.AskUntilReady(ask, next != from));
+        Expect<api::ChainPart>(client.AskUntilReady(ask, next != first));
     if (!part.ok()) {
       return part.status();
     }
-    if (next == from && previous == nullptr) {
+    if (!from && next < part->base && previous == nullptr) {
+      first = next = last = std::min(part->base, to.value_or(part->base));
+      from = first;
+      continue;
+    }
+    if (previous == nullptr) {
       last = std::min(to.value_or(part->tip), part->tip);
-      if (part->tip < from) {
+      if (part->tip < first) {
         return Status::NotFound("node " + std::to_string(node) + " has no block " +
-                                std::to_string(from) + "; its newest one is " +
+                                std::to_string(first) + "; its newest one is " +
                                 std::to_string(part->tip));
       }
     }

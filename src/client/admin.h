@@ -9,10 +9,10 @@
 
 namespace cairn::client {
 
-/// Visits the blocks from..to of one node (0: the first that answers) in order; without `to`, up
-/// to the node's tip. `decided` is the last slot that the node knows as decided. Each part must
+/// Visits the blocks from..to of one node (0: the first that answers) in order; without `from`, from
+/// the node's base; without `to`, up to its tip. `decided` is the last slot that the node knows as decided. Each part must
 /// arrive within the timeout. Integrity if the blocks that the node sends are no chain.
-Status ReadChain(Client& client, NodeId node, Slot from, std::optional<Slot> to,
+Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
 /// Sends a call, such as a fault (node/faults/stops.h), at most once. Returns the text of the reply.

@@ -10,7 +10,7 @@
 #include <system_error>
 #include <utility>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "system/read_all.h"
 
 namespace cairn::client {

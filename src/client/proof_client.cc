@@ -63,7 +63,11 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   Result<HeadMemory::Met> met = memory_.Check(client_->formed(), trusted_, FormatProof(renewed));
   // The cluster's own receipt of that place shows the caller whether the block is another one.
   call.header.clear();
-  return met.status().code() == Code::kIntegrity ? Ask(call) : std::move(met);
+  if (met.status().code() != Code::kIntegrity) {
+    return met;
+  }
+  Result<HeadMemory::Met> own = Ask(call);
+  return own.status().code() == Code::kCompacted ? std::move(met) : std::move(own);
 }
 
 Result<HeadMemory::Met> ProofClient::ReceiptOf(const std::string& key, bool hash_only) {

@@ -210,6 +210,11 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.goal = CheckedSlot(from->goal(), check);
   replica.lost = CheckedSlot(from->lost(), check);
   replica.full = from->full();
+  replica.base = CheckedSlot(from->base(), check);
+  replica.installs = CheckedSlot(from->installs(), check);
+  replica.parts = from->parts();
+  replica.parts_here = from->parts_here();
+  replica.lost_parts = from->lost_parts();
   replica.version = std::max(from->version(), kFirstVersion);
   replica.speaks = std::max(from->speaks(), kFirstVersion);
   replica.all_speak = from->all_speak();
@@ -237,7 +242,8 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
 api::ChainPart Take(const wire::ChainPart& from, FieldCheck& check) {
   return {.blocks = CheckedBlocks(from.blocks(), check, true),
           .tip = CheckedSlot(from.tip(), check),
-          .decided = CheckedSlot(from.decided(), check)};
+          .decided = CheckedSlot(from.decided(), check),
+          .base = CheckedSlot(from.base(), check)};
 }
 
 api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {

@@ -159,6 +159,11 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   to->set_goal(replica.goal);
   to->set_lost(replica.lost);
   to->set_full(replica.full);
+  to->set_base(replica.base);
+  to->set_installs(replica.installs);
+  to->set_parts(replica.parts);
+  to->set_parts_here(replica.parts_here);
+  to->set_lost_parts(replica.lost_parts);
   to->set_version(replica.version);
   to->set_speaks(replica.speaks);
   to->set_all_speak(replica.all_speak);
@@ -187,6 +192,7 @@ void Put(const api::ChainPart& from, wire::Reply& reply, BlockLoan& loan) {
   loan.Lend(from.blocks, to->mutable_blocks());
   to->set_tip(from.tip);
   to->set_decided(from.decided);
+  to->set_base(from.base);
 }
 
 std::string EntryBytes(const std::vector<api::Entry>& entries) {

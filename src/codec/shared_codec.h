@@ -150,6 +150,8 @@ template <typename Verb>
     return LoadOf(verb.answer);
   } else if constexpr (requires { verb.items; }) {
     return kSmall + verb.items.size();
+  } else if constexpr (requires { verb.bytes.size(); }) {
+    return kSmall + verb.bytes.size();
   } else if constexpr (requires { verb.text; }) {
     return kSmall + verb.text.size();
   } else if constexpr (requires { verb.key; }) {

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "common/limits.h"
 #include "config/clients.h"
 #include "config/host.h"

@@ -61,8 +61,7 @@ struct Cluster {
   bool allow_faults = false;
   bool insecure = false;
   bool plain_links = false;
-  std::string cluster_key =
-      {};  ///< chain/checkpoint.h; empty: clients trust the first one they meet.
+  std::string cluster_key = {};    ///< chain/head.h; empty: clients trust the first one they meet.
   std::vector<NodeAddress> nodes;  ///< Ascending by id.
   std::vector<Client> clients = {};
   /// This process's own key (own_key.h); null if the cluster has no keys.

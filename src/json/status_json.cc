@@ -50,6 +50,14 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
       json["backup_age"] = *report->backup_age;
       json["backup_slot"] = report->backup_slot;
     }
+    if (status.base != 0) {
+      json["base"] = status.base;
+      json["lost_parts"] = status.lost_parts;
+    }
+    if (status.installs != 0) {
+      json["installs"] = {
+          {"slot", status.installs}, {"parts", status.parts}, {"parts_here", status.parts_here}};
+    }
     json["notes"] = report->notes;
     json["formed"] = report->formed ? text::Json(report->formed->Hex()) : text::Json(nullptr);
     if (!report->era.IsZero()) {

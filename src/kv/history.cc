@@ -31,37 +31,16 @@ Entry Shown(const api::RangeCall& call, Entry entry) {
   return entry;
 }
 
-/// The skip that has left out the revision of a read, or behind which a watch may have seen lost changes.
-const Skip* SkipOver(const StateMachine& machine, const api::RangeCall& call) {
-  if (call.view != api::View::kChanges) {
-    return machine.skips().Over(call.revision);
-  }
-  const Skip* const skip = machine.skips().Doubting(call.revision);
-  return skip == nullptr && call.place > 0 ? machine.skips().Doubting(call.revision + 1) : skip;
-}
-
 }  // namespace
 
 Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimits& limits) {
   limits_ = limits;
   Forget();
   read_blocks_ = read_bytes_ = 0;
-  const bool is_change = call.view == api::View::kChanges;
-  if (const Skip* const skip = SkipOver(*machine_, call)) {
-    return Status(Code::kCompacted, "the cluster was restored to revision " +
-                                        std::to_string(skip->from) + " and went on at revision " +
-                                        std::to_string(skip->to) +
-                                        ": what it had in between is lost, so read the keys again");
+  if (Status readable = CheckReadable(*machine_, base(), call); !readable.ok()) {
+    return readable;
   }
-  if (call.view != api::View::kVersions && !call.goes_on &&
-      call.revision + (is_change ? 1 : 0) < machine_->compacted()) {
-    const Skip* const skip = machine_->skips().Over(machine_->compacted());
-    const Revision first = skip == nullptr ? machine_->compacted() : skip->to + (is_change ? 1 : 0);
-    return Status(Code::kCompacted, "the past was compacted up to revision " +
-                                        std::to_string(first) +
-                                        ": that is the first one that can be read");
-  }
-  if (!is_change && index_->slot() < machine_->applied()) {
+  if (call.view != api::View::kChanges && index_->slot() < machine_->applied()) {
     return IndexLags();
   }
   switch (call.view) {
@@ -78,10 +57,11 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   return Status::Other("");
 }
 
-Revision History::FirstAfter(const api::RangeCall& call) const {
-  const auto after = [](const Skip* skip) { return skip == nullptr ? 0 : skip->to + 1; };
-  const Revision first = std::max(machine_->compacted(), after(SkipOver(*machine_, call)));
-  return std::max(first, after(machine_->skips().Over(first)));
+void History::SetBase(Base base) {
+  for (; !told_.empty() && told_.begin()->first <= base.slot; told_.erase(told_.begin())) {
+    told_bytes_ -= told_.begin()->second.bytes;
+  }
+  base_ = BaseEntries(std::move(base));
 }
 
 Result<const Changes*> History::ChangesIn(Slot slot) {
@@ -103,7 +83,7 @@ Result<History::Told*> History::Tell(Slot slot) {
   if (known != told_.end()) {
     return &known->second;
   }
-  const Result<BlockPtr> block = read_(slot);
+  const Result<BlockPtr> block = slot > base().slot ? read_(slot) : Pruned(base());
   if (!block.ok()) {
     return block.status();
   }
@@ -133,6 +113,9 @@ bool History::HasToldEnough() const {
 }
 
 Result<Entry> History::EntryOf(std::string_view key, const Version& version) {
+  if (version.slot <= base().slot) {
+    return base_.Get(key, &read_bytes_);
+  }
   const Result<Told*> told = Tell(version.slot);
   if (!told.ok()) {
     return told.status();
@@ -156,7 +139,7 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
                                              std::to_string(call.revision) + "; it is at " +
                                              std::to_string(machine_->revision()));
   }
-  api::RangePart part{.slot = machine_->applied(), .compacted = machine_->compacted()};
+  api::RangePart part{.slot = machine_->applied(), .compacted = Compacted()};
   part.revision = call.revision;
   if (!call.to.empty() && call.to <= call.from) {
     return part;
@@ -243,22 +226,28 @@ std::size_t History::TakePresentValues(const std::vector<std::size_t>& places,
 }
 
 Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
-  api::RangePart part{.slot = machine_->applied(), .compacted = machine_->compacted()};
+  api::RangePart part{.slot = machine_->applied(), .compacted = Compacted()};
   std::vector<Version> versions;
   const std::size_t most = std::min<std::size_t>(
       {call.limit == 0 ? limits_.blocks : call.limit, limits_.blocks, limits_.entries});
-  index_->Visit(call.from, call.revision == 0 ? machine_->revision() : call.revision,
-                [&](const Version& version) {
-                  if (versions.size() == most) {
-                    part.revision = version.revision;
-                    return false;
-                  }
-                  const bool is_last = version.revision <= machine_->compacted();
-                  if (!is_last || !version.deleted()) {
-                    versions.push_back(version);
-                  }
-                  return !is_last;
-                });
+  const Revision at = call.revision == 0 ? machine_->revision() : call.revision;
+  if (at < base().revision) {  // The version that the base has may be older than the base.
+    const std::optional<Version> kept = index_->Find(call.from, base().revision);
+    if (!kept || kept->deleted() || kept->revision > at) {
+      return Pruned(base());
+    }
+  }
+  index_->Visit(call.from, at, [&](const Version& version) {
+    if (versions.size() == most) {
+      part.revision = version.revision;
+      return false;
+    }
+    const bool is_last = version.revision <= part.compacted;
+    if (!is_last || !version.deleted()) {
+      versions.push_back(version);
+    }
+    return !is_last;
+  });
   std::size_t bytes = 0;
   for (const Version& version : versions) {
     if (bytes >= limits_.bytes || HasToldEnough()) {
@@ -285,10 +274,10 @@ Slot History::SlotAfter(Revision revision) const {
     const std::string effects = machine_->EffectsOf(slot);
     return Reader(effects).Varint();
   };
-  Slot low = 1;  // before(low) <= revision
+  Slot low = base().slot + 1;  // before(low) <= revision
   Slot high = machine_->applied() + 1;
   // Most callers are near the end.
-  for (Slot back = 1; back < machine_->applied(); back *= 4) {
+  for (Slot back = 1; back < machine_->applied() - base().slot; back *= 4) {
     if (before(machine_->applied() + 1 - back) <= revision) {
       low = machine_->applied() + 1 - back;
       break;
@@ -303,7 +292,7 @@ Slot History::SlotAfter(Revision revision) const {
 }
 
 Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
-  api::RangePart part{.slot = machine_->applied(), .compacted = machine_->compacted()};
+  api::RangePart part{.slot = machine_->applied(), .compacted = Compacted()};
   part.revision = std::max(call.revision, Revision{1});
   if (call.revision >= machine_->revision()) {
     part.place = call.place;  // The caller may have it from a node that is ahead.
@@ -383,7 +372,7 @@ Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
   std::size_t n = found.size();     // The search has not yet passed so many.
   std::size_t of_unknown_slot = 0;  // Of the sought ones, those that have not created their keys.
   const auto needs_search = [&](Slot slot) {
-    return of_unknown_slot > 0 && slot > index_->slot() &&
+    return of_unknown_slot > 0 && slot > std::max(index_->slot(), base().slot) &&
            (told_.contains(slot) || !HasToldEnough());
   };
   const auto seek = [&](std::string_view key, Replaced* one) {
@@ -442,6 +431,11 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
   }
   const Changes& changes = told_.at(change.slot).changes;
   const std::string_view key = change.change.key;
+  const bool is_from_base = searched <= base().slot + 1 ||
+                            (replaced.age.version == 1 && replaced.age.created <= base().revision);
+  if (!replaced.place && base().slot > 0 && is_from_base) {
+    return base_.Get(key, &read_bytes_);
+  }
   if (!replaced.place && searched <= index_->slot() + 1) {
     const std::optional<Version> version = index_->Find(key, changes.before());
     CAIRN_CHECK(version && !version->deleted(), "the index has what a change has replaced");

@@ -7,7 +7,12 @@
 // all of a change but the age of its key (record.h). That is counted back from the state: from what the
 // key has now, or had when it was next deleted, less the puts since. What a change has
 // replaced needs no index either if a recent block has put it, or if that put created the key.
+//
+// A base (base.h) stands for the blocks up to its slot. The store can be read as it was at the base's
+// revision and later, and changes can be read after that revision. A version that the base has comes
+// without time and author.
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,8 +23,11 @@
 
 #include "api/range.h"
 #include "common/status.h"
+#include "kv/base.h"
+#include "kv/base_entries.h"
 #include "kv/change_finder.h"
 #include "kv/part_limits.h"
+#include "kv/readable.h"
 #include "kv/state_machine.h"
 #include "kv/version_index.h"
 
@@ -32,19 +40,27 @@ class History {
   History(const StateMachine* machine, const VersionIndex* index, ReadBlock read)
       : machine_(machine), index_(index), read_(std::move(read)) {}
 
+  /// From now on no block up to the base is read. Requires: the machine has applied it; it does not fall.
+  void SetBase(Base base);
+  [[nodiscard]] const Base& base() const { return base_.base(); }
+
   /// What an applied block changed; valid until the next call of this object. The newest blocks stay in
-  /// memory, so that reads of their changes need no ledger. An error of `read` is passed on.
+  /// memory, so that reads of their changes need no ledger. An error of `read` is passed on. Compacted
+  /// up to the base.
   [[nodiscard]] Result<const Changes*> ChangesIn(Slot slot);
   /// The first part of what the call asks for, within the limits.
   /// FutureRevision if the store has not reached the revision of a kAt, and Compacted if the call begins
   /// below the revision that was compacted, or at one that was skipped. Versions end with the one that the key had there. An error of
   /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied;
   /// a call for recent changes may also succeed when it is repeated.
+  /// Compacted below the base, even if the call goes on. Errors of the base are passed on, too.
   /// Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call,
                                             const PartLimits& limits = {});
   /// The revision that an answer names if Read has said Compacted.
-  [[nodiscard]] Revision FirstAfter(const api::RangeCall& call) const;
+  [[nodiscard]] Revision FirstAfter(const api::RangeCall& call) const {
+    return FirstReadable(*machine_, base(), call);
+  }
 
  private:
   /// A block that was read, and what it changed.
@@ -100,12 +116,17 @@ class History {
   [[nodiscard]] bool HasToldEnough() const;
   /// The entry of a version, with its value from its block.
   [[nodiscard]] Result<Entry> EntryOf(std::string_view key, const Version& version);
-  /// The first block that ends beyond this revision.
+  /// The first revision at which the store can be read.
+  [[nodiscard]] Revision Compacted() const {
+    return std::max(machine_->compacted(), base().revision);
+  }
+  /// The first block that ends beyond this revision. Requires: that is not below the base's.
   [[nodiscard]] Slot SlotAfter(Revision revision) const;
 
   const StateMachine* machine_;
   const VersionIndex* index_;
   ReadBlock read_;
+  BaseEntries base_;
   std::map<Slot, Told> told_;
   std::size_t told_bytes_ = 0;
   std::map<Place, std::unique_ptr<const Piece>> pieces_;  // of this part, by slot and number

@@ -10,6 +10,12 @@ namespace {
 
 constexpr std::uint8_t kFormat = 2;
 constexpr std::string_view kPositionKey = "a";
+constexpr std::string_view kStageKey = "F";
+/// All rows of blocks and keys lie between these two.
+constexpr std::string_view kFirstRow = "b";
+constexpr std::string_view kEndOfRows = "w";
+/// A step of seeding ends early when it has read so many bytes of the base.
+constexpr std::size_t kSeededBytes = std::size_t{512} << 10;
 constexpr std::size_t kRevisionBytes = 8;
 /// A scan steps over so many versions of one key; then a new scan is cheaper. That counts as many again.
 constexpr std::size_t kFewVersions = 32;
@@ -87,6 +93,12 @@ VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table
   } else {
     filter_.resize(filter_bits);
   }
+  if (const std::optional<std::string> stage = table->Get(kStageKey)) {
+    Reader r(*stage);
+    floor_ = r.U64();
+    stage_ = static_cast<Stage>(r.U8());
+    next_ = r.Raw(r.left());
+  }
 }
 
 bool VersionIndex::Note(std::string_view key) {
@@ -163,9 +175,143 @@ void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
     }
     ++pieces_;
   }
+  SavePosition();
+  table_->EndBlock();
+}
+
+void VersionIndex::SavePosition() {
   Writer w;
   w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_);
   table_->Put(kPositionKey, (pieces_ == 0 ? w : w.U32(pieces_)).bytes());
+}
+
+void VersionIndex::SaveStage() {
+  table_->Put(kStageKey,
+              Writer().U64(floor_).U8(static_cast<std::uint8_t>(stage_)).Raw(next_).bytes());
+}
+
+Status VersionIndex::Seed(const Base& base, const Hash& block, std::size_t rows) {
+  CAIRN_CHECK(slot_ < base.slot && floor_ <= base.slot, "an index is seeded from a base above it");
+  if (floor_ != base.slot) {
+    slot_ = pieces_ = 0;
+    hash_ = {};
+    revision_ = 1;
+    floor_ = base.slot;
+    stage_ = Stage::kClearing;
+    next_ = kFirstRow;
+    pass_ = {};
+  }
+  Status status;
+  if (stage_ == Stage::kClearing) {
+    next_ = EraseSome(table_, next_, kEndOfRows, rows);
+    if (next_.empty()) {
+      stage_ = Stage::kSeeding;
+      next_ = std::string(1, kEntryPrefix);
+    }
+  } else if (status = AddSomeOf(base, rows); next_.empty()) {
+    stage_ = Stage::kSwept;
+    slot_ = base.slot;
+    hash_ = block;
+    revision_ = base.revision;
+  }
+  SavePosition();
+  SaveStage();
+  table_->EndBlock();
+  return status;
+}
+
+Status VersionIndex::AddSomeOf(const Base& base, std::size_t rows) {
+  std::string rest;
+  std::size_t added = 0;
+  std::size_t bytes = 0;
+  const auto add = [&](std::string_view row, std::string_view record) {
+    if (added++ == rows || bytes >= kSeededBytes) {
+      rest = row;
+      return false;
+    }
+    bytes += row.size() + record.size();
+    const EntryView entry{row.substr(1), record};
+    const RecordHead head = entry.Head();
+    Note(entry.key);
+    table_->Put(NewestKey(entry.key), Writer().U64(head.created).U64(head.version).bytes());
+    table_->Put(VersionsOf(entry.key) + OrderedU64(~head.revision),
+                Encode({head.revision, head.slot, 0, head.created, head.version, head.lease}));
+    return true;
+  };
+  Status status = base.scan(next_, std::string(1, kEntryPrefix + 1), add);
+  if (status.ok()) {
+    next_ = std::move(rest);
+  }
+  return status;
+}
+
+// The versions of a key come newest first. A delete goes after all versions before it, or a read between
+// two steps would find one of these.
+void VersionIndex::Judge(std::string_view row, std::string_view value,
+                         std::vector<std::string>* gone) {
+  if (row.front() == 'n') {
+    if (Reader(value.substr(sizeof(Revision))).U64() == 0) {
+      gone->emplace_back(row);  // AddChange takes a deleted key for a new one.
+    }
+    return;
+  }
+  const Version version = Decode(value, ~ParseOrderedU64(row.substr(row.size() - kRevisionBytes)));
+  if (version.slot > floor_) {
+    return;
+  }
+  if (pass_.kept.size() == row.size() &&
+      pass_.kept.starts_with(row.substr(0, row.size() - kRevisionBytes))) {
+    gone->emplace_back(row);
+    return;
+  }
+  if (pass_.is_delete) {
+    gone->push_back(pass_.kept);
+  }
+  pass_.kept = row;
+  pass_.is_delete = version.deleted();
+}
+
+void VersionIndex::Sweep(Slot base, std::size_t rows) {
+  CAIRN_CHECK(floor_ <= base && base <= slot_, "an index is swept up to a base that it has passed");
+  if (IsSwept(base)) {
+    return;
+  }
+  // A pass keeps its base to its end, so it ends however often the base moves.
+  if (stage_ == Stage::kSwept) {
+    floor_ = base;
+    stage_ = Stage::kSweeping;
+    SaveStage();
+  }
+  std::vector<std::string> gone;
+  if (pass_.next < "n") {
+    const std::string rest = EraseSome(table_, pass_.next, BlockKey(floor_ + 1), rows);
+    pass_.next = rest.empty() ? "n" : rest;
+  } else {
+    std::string rest;
+    std::size_t seen = 0;
+    const auto look = [&](std::string_view row, std::string_view value) {
+      if (seen++ == rows) {
+        rest = row;
+        return false;
+      }
+      Judge(row, value, &gone);
+      return true;
+    };
+    const std::string gave_up =
+        table_->ScanSome(pass_.next, kEndOfRows, look, {.most_erased = 4 * rows});
+    pass_.next = gave_up.empty() ? rest : gave_up;
+  }
+  if (pass_.next.empty()) {
+    if (pass_.is_delete) {
+      gone.push_back(pass_.kept);
+    }
+    pass_ = {};
+    stage_ = Stage::kSwept;
+    SaveStage();
+  }
+  for (const std::string& row : gone) {
+    table_->Erase(row);
+  }
   table_->EndBlock();
 }
 
@@ -242,7 +388,7 @@ std::string VersionIndex::VisitAt(std::string_view from, std::string_view to, Re
     looked += kFewVersions;
     return false;
   };
-  const std::string end = to.empty() ? "w" : VersionsOf(to);
+  const std::string end = to.empty() ? std::string(kEndOfRows) : VersionsOf(to);
   while (const std::optional<std::string> first = std::exchange(begin, std::nullopt)) {
     table_->Scan(*first, end, look);
   }

@@ -6,7 +6,12 @@
 // The index is derived from the blocks and their effects (changes.h), and lags behind the state. A
 // node works on it when it is idle, or when a client asks for what it has: so it costs a put nothing.
 //
+// Of the blocks up to a base (base.h) it needs only the versions that the base has. An index that has not
+// reached the base is seeded from it. One that has passed it is swept. Both go in short steps.
+//
 // In its own table:
+//   "F"                                once it has met a base: u64 slot of that base | u8 Stage | the key at
+//                                      which clearing or seeding goes on
 //   "a"                                u8 format version=2, u64 slot, hash of the block, u64 revision;
 //                                      unless it is 0: u32 pieces of the next block that were added
 //   "n" key                            of its newest version: u64 created, or at which it was deleted;
@@ -25,7 +30,9 @@
 #include <string_view>
 #include <vector>
 
+#include "kv/base.h"
 #include "kv/changes.h"
+#include "kv/effects_sweep.h"
 #include "kv/record.h"
 #include "kv/state_machine.h"
 #include "kv/table.h"
@@ -59,6 +66,17 @@ class VersionIndex {
   /// is the block's, the index must be asked only about revisions up to revision().
   void AddSome(const Block& block, const StateMachine& machine);
 
+  /// One step towards the base: it erases what the index had, then adds the versions of the base. After
+  /// the last step slot() is the base's; until then it is 0, and the index must not be read. An error of
+  /// the base is passed on, and the step can be repeated. Requires: slot() < base.slot; floor() <= base.slot.
+  [[nodiscard]] Status Seed(const Base& base, const Hash& block, std::size_t rows = 4 * kSweptRows);
+  /// One step of the sweep. Of each key's versions up to the base it keeps the newest, unless that is a
+  /// delete. Requires: floor() <= base <= slot().
+  void Sweep(Slot base, std::size_t rows = kSweptRows);
+  [[nodiscard]] bool IsSwept(Slot base) const { return floor_ >= base && stage_ == Stage::kSwept; }
+  /// The greatest base that it has met. It can't serve a node whose base is lower.
+  [[nodiscard]] Slot floor() const { return floor_; }
+
   /// The last block that was added, and its hash.
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] const Hash& hash() const { return hash_; }
@@ -81,6 +99,19 @@ class VersionIndex {
                                     std::size_t most, const VisitKey& visit) const;
 
  private:
+  enum class Stage : std::uint8_t { kSwept = 0, kSweeping = 1, kClearing = 2, kSeeding = 3 };
+  /// Where a sweep stands.
+  struct Pass {
+    std::string next = "b";
+    std::string kept = {};  // the row of the last version that was the newest one up to the base
+    bool is_delete = false;
+  };
+
+  Status AddSomeOf(const Base& base, std::size_t rows);
+  /// Adds what a row makes needless to `gone`.
+  void Judge(std::string_view row, std::string_view value, std::vector<std::string>* gone);
+  void SavePosition();
+  void SaveStage();
   /// False if the index surely does not have the key yet.
   bool Note(std::string_view key);
   Version AddChange(const Change& change, Slot slot, std::size_t place);
@@ -91,6 +122,10 @@ class VersionIndex {
   Hash hash_;
   Revision revision_ = 1;
   std::uint32_t pieces_ = 0;  // of the next block that were added
+  Slot floor_ = 0;
+  Stage stage_ = Stage::kSwept;
+  std::string next_;  // of clearing or seeding
+  Pass pass_;
 };
 
 }  // namespace cairn::kv

@@ -30,6 +30,9 @@ void Driver::Turn() {
   if (effects.write.needed) {
     Commit(effects.write);
   }
+  if (effects.write.base) {
+    return;
+  }
   replica_->OnDurable(&effects);
   Send(effects.after_sync);
   for (const NodeId peer : peers_->peers()) {
@@ -44,6 +47,7 @@ void Driver::Turn() {
     door_->Flush();
   }
   Serve(effects.serve);
+  Send(hooks_.on_files(&effects));
   if (!effects.applied.empty() || !effects.sign.empty() || !effects.keep.empty()) {
     Send(hooks_.on_history(effects));
   }
@@ -105,7 +109,8 @@ void Driver::ServeOne(const replica::ServeBlocks& serve) {
     return;
   }
   // Replies neither with blocks nor with "none": the other node asks elsewhere.
-  if (storage::HoleAt(ledger_->holes(), serve.by_hash ? serve.last : serve.from) == nullptr) {
+  if (blocks.status().code() != Code::kCompacted &&
+      storage::HoleAt(ledger_->holes(), serve.by_hash ? serve.last : serve.from) == nullptr) {
     hooks_.on_damage(blocks.status());
   }
 }

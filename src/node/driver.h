@@ -30,6 +30,10 @@ class Driver {
     /// Does what a turn asks for the history (head_signer.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(const replica::Effects&)> on_history =
         [](const auto&) { return std::vector<replica::Outbound>(); };
+    /// Does what a turn asks for checkpoint files (base/base_keeper.h), and returns what is to be sent.
+    std::function<std::vector<replica::Outbound>(replica::Effects*)> on_files = [](const auto*) {
+      return std::vector<replica::Outbound>();
+    };
     /// A block on the disk can't be read or does not verify.
     std::function<void(const Status&)> on_damage = [](const Status&) {};
   };
@@ -37,7 +41,8 @@ class Driver {
   Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,
          door::Door* door, Hooks hooks);
 
-  /// Carries out what the replica wants done. Call it after telling the replica what happened.
+  /// Carries out what the replica wants done. Call it after telling the replica what happened. A
+  /// turn ends with the commit of a new base; the node must restart then.
   void Turn();
   /// True if there is work that needs no further event: the caller must not sleep before the next
   /// Turn.

@@ -20,4 +20,9 @@ std::string WordsOfALostMember(const DurableState& durable) {
       durable.directory.identity().node, path);
 }
 
+std::string WordsOfPrunedBlocks(const DurableState& durable) {
+  return fmt::format("node {} has pruned the blocks below slot {}, and has the chain from there on",
+                     durable.directory.identity().node, durable.ledger->base());
+}
+
 }  // namespace cairn::node

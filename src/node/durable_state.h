@@ -8,6 +8,7 @@
 #include "chain/ed25519.h"
 #include "kv/state_machine.h"
 #include "replica/replica.h"
+#include "storage/checkpoints/base_file.h"
 #include "storage/directory/data_directory.h"
 #include "storage/history/history_store.h"
 #include "storage/ledger/ledger.h"
@@ -26,10 +27,14 @@ struct DurableState {
   std::unique_ptr<storage::HistoryStore> history = nullptr;
   /// Begins this program again, for damage that can't wait for the end of a turn (start/restart.h).
   std::function<void(const std::string& why)> restart = nullptr;
+  /// The file of the ledger's base. Never null.
+  std::shared_ptr<storage::BaseFile> base = std::make_shared<storage::BaseFile>();
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says
 /// what this means and what can be done about it. Otherwise empty.
 [[nodiscard]] std::string WordsOfALostMember(const DurableState& durable);
+/// For a client that asks for a block below the base: a sentence that says where the chain begins.
+[[nodiscard]] std::string WordsOfPrunedBlocks(const DurableState& durable);
 
 }  // namespace cairn::node

@@ -2,7 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "system/clock.h"
 
 namespace cairn::node {

@@ -102,6 +102,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       settings_(cluster, memory, peers_.get(), door_.get(), &replica_),
       memory_watch_(&replica_, memory),
       signer_(&replica_, memory),
+      base_keeper_(&replica_, memory),
       service_(door_.get(), &replica_, memory, cluster.name,
                {.report = [this] { return Report(); },
                 .fault = [this](const api::FaultCall& call) { return DoFault(call); },
@@ -124,6 +125,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                  }
                },
            .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
+           .on_files = [this](replica::Effects* effects) { return base_keeper_.Work(effects); },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
   settings_.AdmitCallers();
@@ -133,7 +135,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
 }
 
 int Node::WaitMs() const {
-  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork()) {
+  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || base_keeper_.HasWork()) {
     return 0;
   }
   if (replica_.IsBatching()) {
@@ -178,6 +180,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     SayWhoIsSilent();
     LearnIdentity();
     TellOfStrangers();
+    base_keeper_.Look(last_turn_);
     memory_watch_.Look(last_turn_, driver_.stops().full_disk());
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
@@ -187,6 +190,10 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   int turns = 0;
   do {
     driver_.Turn();
+    if (has_new_base()) {
+      memory_watch_.OnNewBase();
+      return called;  // The state may name blocks that are gone now, so nothing may read it.
+    }
     service_.AnswerQuestions();
   } while (driver_.HasWork() && ++turns < kTurnsInARow &&
            system::MonotonicNow() - now < kLongestDelay &&

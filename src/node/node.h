@@ -12,6 +12,7 @@
 #include "config/cluster.h"
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
+#include "node/base/base_keeper.h"
 #include "node/departure.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
@@ -46,6 +47,8 @@ class Node {
   [[nodiscard]] const std::optional<std::string>& must_restart() const {
     return memory_watch_.must_restart();
   }
+  /// Whether the reason for that is a new base, and no damage.
+  [[nodiscard]] bool has_new_base() const { return replica_.installed(); }
 
   /// Begins to stop (departure.h). Call RunOnce until HasLeft.
   void Leave() { departure_.Begin(system::MonotonicNow()); }
@@ -122,6 +125,7 @@ class Node {
   Settings settings_;
   MemoryWatch memory_watch_;
   HeadSigner signer_;
+  BaseKeeper base_keeper_;
   Service service_;
   Driver driver_;
   Departure departure_{&replica_, &service_};

@@ -10,8 +10,8 @@
 #include <future>
 #include <system_error>
 
-#include "chain/checkpoint.h"
 #include "chain/closing.h"
+#include "chain/head.h"
 #include "chain/recovery.h"
 #include "offline/new_directories.h"
 #include "storage/files/files.h"

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/checkpoints/base_file.h"
+
 namespace cairn::offline {
 namespace {
 
@@ -53,8 +55,9 @@ ScratchState::~ScratchState() {
   (void)storage::DeleteTree(path_);
 }
 
-Result<std::unique_ptr<ScratchState>> ScratchState::Make(const storage::Ledger* ledger,
-                                                         std::uintmax_t bytes) {
+Result<std::unique_ptr<ScratchState>> ScratchState::Make(
+    const storage::Ledger* ledger, std::uintmax_t bytes,
+    std::shared_ptr<const storage::BaseFile> base) {
   const char* const chosen = std::getenv("TMPDIR");
   const std::string parent = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
   RemoveLeftovers(parent);
@@ -68,12 +71,19 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(const storage::Ledger* 
     return Status::Other(
         fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20, parent, free >> 20));
   }
-  auto state = storage::State::Open(
-      path, {.name = "replay", .ledger = ledger, .places_values = ledger != nullptr});
+  const bool has_base = base != nullptr && base->slot() > 0;
+  auto state = storage::State::Open(path, {.name = "replay",
+                                           .ledger = ledger,
+                                           .places_values = ledger != nullptr,
+                                           .base = std::move(base)});
   if (!state.ok()) {
     return state.status();
   }
   scratch->state_ = std::move(state).value();
+  if (Status loaded = has_base ? scratch->state_->LoadBase([](std::size_t) {}) : Status::Ok();
+      !loaded.ok()) {
+    return loaded;
+  }
   return scratch;
 }
 

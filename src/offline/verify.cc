@@ -8,10 +8,12 @@
 #include <utility>
 
 #include "chain/block_format.h"
+#include "checkpoint/contents.h"
 #include "offline/scratch_state.h"
 #include "offline/verify_files.h"
 #include "offline/verify_history.h"
 #include "offline/verify_state.h"
+#include "storage/directory/base.h"
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/block_stream.h"
 #include "storage/ledger/ledger.h"
@@ -39,8 +41,10 @@ class ChainWalk {
   VerifyReport Run() {
     report_.holes = ledger_->holes();
     report_.decided = ledger_->head().decided;
-    Slot next = 0;
-    bool ok = true;
+    report_.base = ledger_->base();
+    Slot next = report_.base;
+    bool ok = next == 0 || Segment(0, 0);
+    last_ = nullptr;
     for (const replica::Hole& hole : report_.holes) {
       ok = ok && (next == hole.first || Segment(next, hole.first - 1));
       next = hole.last + 1;
@@ -167,12 +171,13 @@ struct StateInDoubt {
   Status problem;
   std::vector<std::string> notes;
 };
+using BasePtr = std::shared_ptr<storage::BaseFile>;
 
-/// An empty table for the replay of the state in `path`.
+/// A table for the replay of the state in `path`: that of the base, or an empty one.
 kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger,
-                          StateInDoubt* doubt) {
+                          const BasePtr& base, StateInDoubt* doubt) {
   // A merge of its tables needs their room once more.
-  auto scratch = ScratchState::Make(&ledger, 2 * storage::BytesOfFiles(path));
+  auto scratch = ScratchState::Make(&ledger, 2 * storage::BytesOfFiles(path), base);
   if (scratch.ok()) {
     doubt->scratch = std::move(scratch).value();
     doubt->scratch->state()->SetRebuilding(true);
@@ -182,12 +187,16 @@ kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger
   std::cerr << "note: the chain is replayed in memory, not on a disk: "
             << scratch.status().message() << ". Name another folder with TMPDIR.\n";
   doubt->memory = std::make_unique<kv::MemoryTable>();
-  return doubt->memory.get();
+  if (base->slot() > 0) {
+    doubt->problem = checkpoint::LoadTable(base->get()->reader(), doubt->memory.get());
+  }
+  return doubt->problem.ok() ? doubt->memory.get() : nullptr;
 }
 
-StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger) {
+StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger,
+                       const BasePtr& base) {
   StateInDoubt doubt;
-  auto state = OpenDerived(directory, "state", &ledger);
+  auto state = OpenDerived(directory, "state", &ledger, base);
   if (state.ok() && IsOfOlderFormat(*state.value())) {
     doubt.notes.push_back(directory.Sub("state") +
                           " has the format of an older program, and is not compared; the next "
@@ -200,12 +209,37 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
   if (!doubt.problem.ok() || !genesis.ok() || !ledger.holes().empty()) {
     return doubt;
   }
+  if (kv::PositionOf(*state.value())->applied < base->slot()) {
+    doubt.notes.push_back(directory.Sub("state") +
+                          " has not reached the base, and is not compared; the next start loads it "
+                          "from " +
+                          base->get()->path());
+    return doubt;
+  }
   doubt.state = std::move(state).value();
   if (const auto parameters = chain::ReadGenesis(*genesis.value()); parameters.ok()) {
-    doubt.replay.emplace(doubt.state.get(), TableForReplay(directory.Sub("state"), ledger, &doubt),
-                         parameters->max_sessions);
+    if (kv::Table* const table = TableForReplay(directory.Sub("state"), ledger, base, &doubt)) {
+      doubt.replay.emplace(doubt.state.get(), table, parameters->max_sessions);
+    }
   }
   return doubt;
+}
+
+/// Checks the file of the base, and begins the history with it.
+Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledger,
+                 const BasePtr& base, HistoryCheck* history) {
+  Status status = storage::OpenBase(directory.path(), ledger, base, /*verifies=*/true);
+  if (status.code() == Code::kIntegrity) {
+    const std::string& why = status.message();
+    return Status::Integrity(why.substr(0, why.find_last_not_of('.') + 1) +
+                             ". Start the node beside the others, which send it what it lacks.");
+  }
+  if (status.ok() && base->slot() > 0 &&
+      base->blocks().front()->hash != directory.identity().cluster) {
+    return Status::Integrity("the file " + base->get()->path() +
+                             " begins with another genesis block than the identity names");
+  }
+  return status.ok() ? history->Begin(*base) : status;
 }
 
 /// Checks everything except the blocks. The blocks are the truth, so they are checked first.
@@ -246,6 +280,9 @@ nlohmann::ordered_json ReportJson(const VerifyReport& report) {
     json["first_bad"] = *report.first_bad;
   }
   json["decided"] = report.decided;
+  if (report.base > 0) {
+    json["base"] = report.base;
+  }
   json["state"] = nullptr;
   if (report.state) {
     json["state"] = *report.state;
@@ -276,8 +313,14 @@ VerifyReport Verify(const std::string& path) {
   if (!ledger.ok()) {
     return Failed({}, ledger.status());
   }
-  StateInDoubt doubt = OpenState(directory.value(), *ledger.value());
+  const BasePtr base = std::make_shared<storage::BaseFile>();
   HistoryCheck history(directory->Sub("history"));
+  if (Status based = CheckBase(directory.value(), ledger->get(), base, &history); !based.ok()) {
+    VerifyReport report;
+    report.base = ledger.value()->base();
+    return Failed(std::move(report), std::move(based), ledger.value()->base());
+  }
+  StateInDoubt doubt = OpenState(directory.value(), *ledger.value(), base);
   VerifyReport report = ChainWalk(ledger->get(), directory.operator->(),
                                   doubt.replay ? &*doubt.replay : nullptr, &history)
                             .Run();
@@ -319,6 +362,12 @@ int RunVerify(const VerifyCommand& command) {
             ? fmt::format("state/ is their replay up to slot {}", *report.state)
             : "state/ is their replay",
         report.tip, report.tip_hash.Hex());
+    if (report.base > 0) {
+      std::cout << fmt::format(
+          "this proves the chain from slot {0} on; the blocks before are pruned, and "
+          "checkpoints/{0} has the digest that the ledger names\n",
+          report.base);
+    }
   }
   return ExitCode(report.problem.code());
 }

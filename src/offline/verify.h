@@ -26,6 +26,7 @@ struct VerifyReport {
   Slot tip = 0;  ///< The last block that was verified.
   Hash tip_hash;
   Slot decided = 0;
+  Slot base = 0;  ///< The blocks between genesis and this slot are pruned, and are not counted.
   std::vector<replica::Hole> holes;  ///< Decided blocks that are known to be lost.
   std::optional<Slot> state;         ///< The slot that the compared state has applied.
   std::optional<Slot> first_bad;
@@ -43,6 +44,9 @@ struct VerifyReport {
 /// blocks are known to be lost, and whether state/ is the replay of the chain up to the slot that
 /// it has applied (scratch_state.h says where that is made). Last come history/ with its heads, and
 /// the checksums of the ledger's tables and of versions/. Changes nothing in the directory.
+///
+/// With a base, it first checks the whole checkpoint file against the digest in the ledger. The blocks are
+/// then read from the base on, and the replay begins with the file's state.
 [[nodiscard]] VerifyReport Verify(const std::string& directory);
 
 /// Prints the report. Returns the exit code (6 if anything does not verify).

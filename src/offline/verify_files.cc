@@ -1,5 +1,7 @@
 #include "offline/verify_files.h"
 
+#include <utility>
+
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
 #include "storage/ledger/ledger_fragments.h"
@@ -9,9 +11,11 @@ namespace cairn::offline {
 
 Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory& directory,
                                                     const std::string& name,
-                                                    const storage::Ledger* ledger) {
-  auto table =
-      storage::State::Open(directory.path(), {.read_only = true, .name = name, .ledger = ledger});
+                                                    const storage::Ledger* ledger,
+                                                    std::shared_ptr<const storage::BaseFile> base) {
+  auto table = storage::State::Open(
+      directory.path(),
+      {.read_only = true, .name = name, .ledger = ledger, .base = std::move(base)});
   if (table.status().code() == Code::kNotFound) {
     const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
     if (tables.ok() && !tables->empty()) {

@@ -9,9 +9,12 @@
 #include <utility>
 
 #include "api/situation.h"
-#include "chain/checkpoint.h"
 #include "chain/closing.h"
+#include "chain/head.h"
+#include "chain/merkle_path.h"
 #include "chain/recovery.h"
+#include "checkpoint/contents.h"
+#include "common/coding.h"
 #include "text/text.h"
 
 namespace cairn::offline {
@@ -61,12 +64,39 @@ const Hash* HistoryCheck::EntryAt(std::size_t level, std::uint64_t index) {
   return &from.tile.at(index % kTileEntries);
 }
 
+Status HistoryCheck::Begin(const storage::BaseFile& base) {
+  const std::shared_ptr<storage::CheckpointFile> file = base.get();
+  if (file == nullptr) {
+    return Status::Ok();
+  }
+  const std::vector<BlockPtr> blocks = base.blocks();
+  auto kept = blocks.begin();
+  const Status read = checkpoint::ScanTiles(file->reader(), [&](const checkpoint::Tile& tile) {
+    for (std::size_t i = 0; i < tile.hashes.size() && tile.level == 0; ++i) {
+      if (kept != blocks.end() && (*kept)->slot() == tree_.size() &&
+          tile.hashes[i] == chain::LeafOf(ViewOf((*kept)->hash.bytes))) {
+        NoteSigners(**kept++);
+      }
+      AddLeaf(tile.hashes[i]);
+    }
+    return true;
+  });
+  return !read.ok() || kept == blocks.end()
+             ? read
+             : Status::Integrity("the block of slot " + std::to_string((*kept)->slot()) + " in " +
+                                 file->path() + " is not the one that the file's history names");
+}
+
 void HistoryCheck::Add(const Block& block) {
   if (!problem_.ok() || block.slot() != tree_.size()) {
     return;
   }
-  const std::vector<Hash> entries = tree_.Append(block.hash);
   NoteSigners(block);
+  AddLeaf(chain::LeafOf(ViewOf(block.hash.bytes)));
+}
+
+void HistoryCheck::AddLeaf(const Hash& leaf) {
+  const std::vector<Hash> entries = tree_.AppendLeaf(leaf);
   if (const auto kept = kept_.find(tree_.size()); kept != kept_.end()) {
     kept->second.root = tree_.Root();
   }
@@ -75,7 +105,7 @@ void HistoryCheck::Add(const Block& block) {
     if (entry != nullptr && *entry != entries[level]) {
       problem_ =
           Status::Integrity("the history for proofs in " + path_ + "/" + std::to_string(level) +
-                            " differs from the chain at block " + std::to_string(block.slot()) +
+                            " differs from the chain at block " + std::to_string(tree_.size() - 1) +
                             ". Remove the directory's numbered files and start the node, "
                             "which makes them again from the chain.");
     }

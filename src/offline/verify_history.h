@@ -13,6 +13,7 @@
 #include "common/block.h"
 #include "common/signers.h"
 #include "common/status.h"
+#include "storage/checkpoints/base_file.h"
 #include "storage/files/files.h"
 
 namespace cairn::offline {
@@ -22,6 +23,9 @@ class HistoryCheck {
   /// Only reads the files. What is missing is no problem: a node makes it from its chain.
   explicit HistoryCheck(std::string path);
 
+  /// Takes the blocks up to the base from its file, before any other one. Integrity if the blocks that it
+  /// keeps are not those of its history. Errors of the file are passed on.
+  [[nodiscard]] Status Begin(const storage::BaseFile& base);
   /// Call it for each block, from block 0 on. After a gap nothing is compared any more.
   void Add(const Block& block);
   /// Call it after the last block. The first entry or head that does not fit the chain: Integrity.
@@ -39,6 +43,7 @@ class HistoryCheck {
   };
   /// Nothing if the file has no such entry.
   const Hash* EntryAt(std::size_t level, std::uint64_t index);
+  void AddLeaf(const Hash& leaf);
   void NoteSigners(const Block& block);
   [[nodiscard]] Status CheckHead(std::uint64_t size, const std::string& bytes) const;
 

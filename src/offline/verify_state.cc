@@ -71,10 +71,11 @@ StateReplay::StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_
     : stored_(stored),
       stands_(kv::PositionOf(*stored).value()),
       table_(table),
-      replayed_(table, max_sessions) {}
+      replayed_(table, max_sessions),
+      base_(replayed_.applied()) {}
 
 void StateReplay::Apply(const Block& block) {
-  if (block.slot() > stands_.applied) {
+  if (block.slot() <= base_ || block.slot() > stands_.applied) {
     return;
   }
   replayed_.Apply(block);
@@ -136,6 +137,9 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
       return;  // It may name an older format.
     }
     Entry found = Describe(key);
+    if (base_ > 0 && key.starts_with('e') && found.slot && *found.slot <= base_) {
+      return;  // The node has not swept it yet.
+    }
     constexpr Slot kNever = ~Slot{0};
     if (count++ == 0 || std::pair(found.slot.value_or(kNever), key) <
                             std::pair(entry.slot.value_or(kNever), first)) {

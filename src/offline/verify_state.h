@@ -18,20 +18,21 @@ namespace cairn::offline {
 
 class StateReplay {
  public:
-  /// Owns neither table. Requires: kv::CheckFormat(*stored) is ok; `table` is empty.
+  /// Owns neither table. Requires: kv::CheckFormat(*stored) is ok; `table` is empty, or has the state of the
+  /// base, which is not above the stored one.
   StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions);
 
   /// The position of the stored state in the chain.
   [[nodiscard]] const kv::Position& stands() const { return stands_; }
-  /// Must be called with every block from slot 1 on, in order. Blocks above the stored state's
-  /// position are ignored.
+  /// Must be called with every block after the base, in order. Other blocks, and those above the stored
+  /// state's position, are ignored.
   void Apply(const Block& block);
 
   struct Difference {
     std::optional<Slot> slot;  ///< The lowest at which a different entry was written.
     Status problem;            ///< Integrity, naming `path`.
   };
-  /// Nothing if the two are equal, entry by entry.
+  /// Nothing if the two are equal, entry by entry. The effects of blocks up to the base do not count.
   [[nodiscard]] std::optional<Difference> Compare(const std::string& path) const;
 
  private:
@@ -45,6 +46,7 @@ class StateReplay {
   kv::Position stands_;
   kv::Table* table_;
   kv::StateMachine replayed_;
+  Slot base_;
   Slot roster_slot_ = 0;  // slot of the last block that named the nodes' incarnations
 };
 

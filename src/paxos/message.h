@@ -50,6 +50,7 @@ struct Heartbeat {
   /// The cluster version that the sender has applied; if nothing is decided, the one that it would form.
   ClusterVersion version = kFirstVersion;
   bool leaving = false;  ///< The sender is about to stop.
+  Slot base = 0;         ///< The sender has pruned the blocks below this slot.
 };
 
 struct Prepare {
@@ -69,6 +70,7 @@ struct Promise {
   /// begin after the candidate's tip if the sender has that block, otherwise after a decided one.
   std::vector<BlockPtr> blocks;
   Hash tip_hash = {};
+  Slot base = 0;  ///< The sender has pruned the blocks below this slot.
 };
 
 struct Refuse {

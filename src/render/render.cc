@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <tuple>
 
 #include "api/compaction.h"
@@ -147,6 +148,22 @@ std::string LastBackupLine(const std::vector<client::NodeReport>& reports) {
   return "last backup: " + ago + " ago, up to slot " + std::to_string(newest->backup_slot) + "\n";
 }
 
+/// One line for each base that nodes have.
+std::string BaseLines(const std::vector<client::NodeReport>& reports) {
+  std::map<Slot, std::vector<NodeId>> nodes_at;
+  for (const client::NodeReport& node : reports) {
+    if (node.report && node.report->replica.base != 0) {
+      nodes_at[node.report->replica.base].push_back(node.node);
+    }
+  }
+  std::string text;
+  for (const auto& [base, nodes] : nodes_at) {
+    text += "base: slot " + std::to_string(base) + " at " + text::NodesText(nodes) +
+            " (the blocks below it are pruned)\n";
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string RequestText(const Request& request, const std::string& author) {
@@ -217,7 +234,12 @@ text::Json BlockJson(const Block& block, const config::Cluster& cluster) {
 std::vector<std::string> NotesOf(const api::StatusReport& report) {
   const api::ReplicaStatus& status = report.replica;
   std::vector<std::string> notes;
-  if (status.goal > status.decided + api::kNewsBehind) {
+  if (status.installs != 0) {
+    notes.push_back("installs the checkpoint of slot " + text::CountText(status.installs) + ": " +
+                    (status.parts == 0 ? "it fetches the index"
+                                       : text::CountText(status.parts_here) + " of " +
+                                             text::CountText(status.parts) + " parts"));
+  } else if (status.goal > status.decided + api::kNewsBehind) {
     notes.push_back("catching up: " + text::CountText(status.decided) + " of " +
                     text::CountText(status.goal) + " blocks");
   }
@@ -226,6 +248,12 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
                         ? "1 decided block is lost on its disk and being fetched again"
                         : text::CountText(status.lost) +
                               " decided blocks are lost on its disk and being fetched again");
+  }
+  if (status.lost_parts > 0) {
+    notes.push_back(
+        text::CountText(status.lost_parts) +
+        (status.lost_parts == 1 ? " part of its checkpoint is" : " parts of its checkpoint are") +
+        " damaged and being fetched again");
   }
   if (status.full) {
     notes.emplace_back("its disk is full: it takes no new blocks until there is room again");
@@ -250,7 +278,7 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
   if (!summary.cluster_key.empty()) {
     text += "cluster key: " + summary.cluster_key + " (it checks proofs)\n";
   }
-  text += LastBackupLine(reports);
+  text += BaseLines(reports) + LastBackupLine(reports);
   for (const client::NodeReport& report : reports) {
     for (const std::string& note :
          report.report ? NotesOf(*report.report) : std::vector<std::string>()) {

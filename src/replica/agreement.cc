@@ -6,6 +6,7 @@
 #include "chain/block_format.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/install.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
 
@@ -33,7 +34,8 @@ bool Replica::NoteRound(const Ballot& ballot) {
 }
 
 void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Heartbeat& heartbeat) {
-  if (heartbeat.decided > heartbeat.tip || heartbeat.accepted > heartbeat.promised) {
+  if (heartbeat.decided > heartbeat.tip || heartbeat.accepted > heartbeat.promised ||
+      heartbeat.base > heartbeat.decided) {
     return;  // no correct node says this
   }
   const bool within = NoteRound(heartbeat.promised);
@@ -76,6 +78,7 @@ void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepa
   auto answer = core_.acceptor.OnPrepare(prepare);
   if (auto* promise = std::get_if<paxos::Promise>(&answer)) {
     hopeful_until_ = core_.now + core_.ElectionTime();
+    promise->base = core_.base.slot;
     core_.Send(from, std::move(*promise));
   } else if (auto* refuse = std::get_if<paxos::Refuse>(&answer)) {
     core_.refusal = api::Refusal::kPromisedMore;
@@ -114,6 +117,9 @@ void Replica::WeighPromises() {
     candidate_.reset();
   } else if (decision.kind == Kind::kFetch) {
     learner_.FetchForCandidate(decision.node);
+    if (candidate_->promises().at(decision.node).base > core_.log().decided() + 1) {
+      candidate_.reset();  // it must install first, which takes too long for an election
+    }
   }
 }
 
@@ -350,6 +356,15 @@ void Replica::SpreadBlocks() {
 
 void Replica::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
   if (learner_.OnBlocks(from, blocks) && candidate_) {
+    WeighPromises();
+  }
+}
+
+void Replica::OnBase(NodeId from, const Base& base) {
+  // A piece that begins below the base would be asked for in vain, even after its first blocks are decided.
+  learner_.ForgetPieces();
+  install_->OnBase(from, base);
+  if (candidate_) {
     WeighPromises();
   }
 }

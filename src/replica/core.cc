@@ -40,10 +40,12 @@ Core::Core(Options given, const Recovered& recovered, kv::StateMachine* state, M
                paxos::Log(recovered.blocks, recovered.head.decided, state->incarnations())),
       election(options.self, Others(options.nodes, options.self), options.timing, at),
       now(at),
+      base(recovered.base),
       random_(options.seed) {
   CAIRN_CHECK(machine->applied() == recovered.head.decided,
               "the state is the chain up to what is known as decided");
   CAIRN_CHECK(log().tip() == recovered.head.tip, "the blocks of a ledger end at its tip");
+  CAIRN_CHECK(base.slot <= recovered.head.decided, "the block of a base is decided");
   CAIRN_CHECK(std::ranges::find(options.nodes, options.self) != options.nodes.end(),
               "a replica is one of its cluster's nodes");
   CAIRN_CHECK(options.life != 0, "0 is no life");
@@ -78,6 +80,16 @@ Slot Core::GoalSlot() const {
     }
   }
   return goal;
+}
+
+Slot Core::GreatestBase() const {
+  Slot greatest = 0;
+  for (const NodeId node : election.peers()) {
+    if (election.Linked(node, now)) {
+      greatest = std::max(greatest, election.Last(node)->base);
+    }
+  }
+  return greatest;
 }
 
 std::vector<NodeId> Core::Missing() const {

@@ -47,6 +47,8 @@ struct Core {
 
   /// The greatest slot that any connected peer knows as decided.
   [[nodiscard]] Slot GoalSlot() const;
+  /// The greatest base of a connected peer.
+  [[nodiscard]] Slot GreatestBase() const;
   /// Nodes that this node does not hear, or that do not hear it.
   [[nodiscard]] std::vector<NodeId> Missing() const;
   /// Connected nodes whose incarnation differs from the one that the chain names (R7).
@@ -69,6 +71,7 @@ struct Core {
   Micros now;                                  ///< Monotonic.
   Micros wall = 0;                             ///< The time of day.
   Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
+  Base base;            ///< Of the ledger. The log may still have older blocks in memory.
 
  private:
   std::uint64_t random_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/limits.h"
+#include "replica/install.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
 
@@ -36,6 +37,7 @@ api::Situation Replica::Assess() const {
   there.speaks = core_.options.speaks;
   there.needed = UnspokenVersion(core_).value_or(0);
   there.kind = there.needed != 0                                   ? Kind::kTooOld
+               : install_->replaces_log()                          ? Kind::kInstalling
                : core_.MustNotForm()                               ? Kind::kLostChain
                : core_.now < replaced_until_                       ? Kind::kNotHeeded
                : doubter != 0                                      ? Kind::kDoubted
@@ -85,11 +87,11 @@ std::uint32_t Replica::AcceptedBy(Slot slot) const {
 api::ReplicaStatus Replica::Report() const {
   api::ReplicaStatus status;
   status.node = core_.options.self;
-  status.role = !IsVoter()                                  ? "learner"
-                : !core_.Formed() && core_.log().tip() == 0 ? "forming"
-                : core_.leader                              ? "leader"
-                : candidate_                                ? "candidate"
-                                                            : "follower";
+  status.role = !IsVoter() || (!core_.Formed() && install_->replaces_log()) ? "learner"
+                : !core_.Formed() && core_.log().tip() == 0                 ? "forming"
+                : core_.leader                                              ? "leader"
+                : candidate_                                                ? "candidate"
+                                                                            : "follower";
   const NodeId leader = core_.LeaderHint();
   status.leader = leader;
   status.promised = core_.acceptor.promised();
@@ -108,6 +110,7 @@ api::ReplicaStatus Replica::Report() const {
   status.missing = core_.Missing();
   status.goal = std::max(status.decided, core_.GoalSlot());
   status.lost = learner_.lost();
+  install_->Report(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
   status.full = !disks_.HasRoom();

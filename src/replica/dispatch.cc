@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "replica/install.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -34,6 +35,9 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const paxos::Behind& message) { OnBehind(from, incarnation, message); },
           [&](const paxos::Fetch& message) { learner_.OnFetch(from, message); },
           [&](const paxos::Blocks& message) { OnBlocks(from, message); },
+          [&](const Base& message) { OnBase(from, message); },
+          [&](const FetchPart& message) { install_->OnFetchPart(from, message); },
+          [&](const Part& message) { install_->OnPart(from, message); },
           [&](const paxos::Probe& message) { OnProbe(from, incarnation, message); },
           [&](const paxos::ProbeAck& message) { OnProbeAck(from, incarnation, message); },
           [&](const paxos::TakeOver& message) { OnTakeOver(from, incarnation, message); },

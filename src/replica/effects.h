@@ -9,12 +9,19 @@
 //
 // R6 requires this order.
 
+#include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/version.h"
 #include "replica/peer_message.h"
+
+namespace cairn::checkpoint {
+class Index;
+}  // namespace cairn::checkpoint
 
 namespace cairn::replica {
 
@@ -38,6 +45,13 @@ struct Hole {
   friend bool operator==(const Hole&, const Hole&) = default;
 };
 
+/// A checkpoint that takes the place of the blocks below its own. Its file is durable already.
+struct NewBase {
+  BlockPtr block = nullptr;  ///< The checkpoint holds the state after this decided block.
+  Hash digest = {};
+  ClusterVersion version = kSecondVersion;  ///< The cluster version after that block.
+};
+
 /// One atomic, synced batch. It removes the blocks above head.tip.
 struct LedgerWrite {
   bool needed = false;   ///< False: nothing to commit.
@@ -45,12 +59,16 @@ struct LedgerWrite {
   LedgerHead head;
   std::vector<BlockPtr> blocks;    ///< Written at their slots, replacing what is there.
   std::vector<BlockPtr> repaired;  ///< Decided blocks that were lost, put back into their holes.
+  /// Writes its block, gives up the blocks below that, and strikes out the holes up to it. The block
+  /// may be above the old tip. It must be above the old base, and head.decided must reach it.
+  std::optional<NewBase> base = {};
 };
 
 /// Whether the write counts as a commit in a node's stamps. R7: peers recognize an old copy by that count,
-/// so the copy's repairs must not raise it.
+/// so the copy's repairs and new bases must not raise it.
 [[nodiscard]] inline bool CountsAsCommit(const LedgerWrite& write, const LedgerHead& before) {
-  return write.repaired.empty() || !write.blocks.empty() || write.promise || write.head != before;
+  return (write.repaired.empty() && !write.base) || !write.blocks.empty() || write.promise ||
+         write.head != before;
 }
 
 /// The cluster version in the ledger's head after the write. The batch of a block raises it, whether the
@@ -65,6 +83,28 @@ struct ServeBlocks {
   Slot last = 0;
   Slot decided = 0;
   bool by_hash = false;  ///< As in the Fetch. If only a part is sent, it is then the upper one.
+};
+
+/// The driver must answer with a Part: the verified bytes, or none if it lacks them. It may drop the request.
+struct ServePart {
+  NodeId to = 0;
+  FetchPart ask = {};
+};
+
+/// One step in storing a checkpoint file that peers send. All bytes are verified. At most one file is
+/// unfinished at a time.
+struct FileStep {
+  enum class Kind : std::uint8_t {
+    kBegin,   ///< Drop the unfinished file, if any, and begin one.
+    kPart,    ///< Store a part of it. Parts come in any order, each once.
+    kFinish,  ///< Make it durable under its name, replacing such a file; then call OnFileStored.
+    kDrop,    ///< Drop the unfinished file, if any.
+    kMend,    ///< Replace a damaged part in the file of this node's base.
+  };
+  Kind kind = Kind::kDrop;
+  std::shared_ptr<const checkpoint::Index> index = {};  ///< Of the file; null for kDrop.
+  std::size_t part = 0;
+  std::string bytes = {};
 };
 
 /// An answer for a client that is connected to this node.
@@ -96,10 +136,12 @@ struct Effects {
   /// The node has taken this era (era.h). Before step 1 the ledger records it, and messages name it.
   std::optional<Hash> era;
   std::vector<Outbound> before_sync;
-  LedgerWrite write;
+  LedgerWrite write;  ///< With a new base it is the last one: the node must restart after it.
   std::vector<Outbound> after_sync;
   std::vector<Outbound> after_apply;
   std::vector<ServeBlocks> serve;
+  std::vector<ServePart> serve_parts;
+  std::vector<FileStep> file;  ///< In order.
   std::vector<LocalAnswer> answers;
   std::vector<AppliedBlock> applied;  ///< In order, without a gap.
   std::vector<SignHead> sign;

@@ -16,7 +16,8 @@ Era::Verdict Era::Judge(const Inbound& inbound, bool is_empty, bool led, Micros 
   }
   const bool listens = now < listens_until_;
   if (inbound.era.IsZero()) {
-    const bool teaches = std::holds_alternative<paxos::Blocks>(inbound.message);
+    const bool teaches = std::holds_alternative<paxos::Blocks>(inbound.message) ||
+                         std::holds_alternative<Base>(inbound.message);
     return teaches && !led && (listens || has_heard_one_) ? Verdict::kIgnore : Verdict::kHeed;
   }
   has_heard_one_ = true;

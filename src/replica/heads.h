@@ -1,5 +1,5 @@
 #pragma once
-// Signed heads of the history (chain/checkpoint.h). A head says which blocks are decided up to some
+// Signed heads of the history (chain/head.h). A head says which blocks are decided up to some
 // slot; clients keep it as a proof.
 //
 // Any node gathers a head when its clients want one. It names the number of blocks that it has
@@ -72,7 +72,7 @@ class Heads {
 
   void OnApplied(const Block& block);
   void OnAskHead(NodeId from, const AskHead& ask) { asked_[from] = ask; }
-  /// This node's own signature, and its line as the log (chain/checkpoint.h): a head has one such line.
+  /// This node's own signature, and its line as the log (chain/head.h): a head has one such line.
   void TakeSignature(const Cosigned& own, chain::NoteSignature log);
   void OnCosigned(NodeId from, const Cosigned& cosigned);
   void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);

@@ -15,6 +15,7 @@ Learner::Learner(Core& core, const Disks& disks, const Recovered& recovered,
       catch_up_(core.options.catch_up_blocks, core.options.timing.election),
       last_decided_(recovered.head.decided),
       decided_at_(core.now),
+      restored_at_(core.now),
       repair_(recovered.holes) {}
 
 void Learner::Run(bool goes_on) {
@@ -55,6 +56,9 @@ void Learner::AskForMore(bool goes_on) {
       continue;
     }
     const paxos::Heartbeat& last = *core_.election.Last(node);
+    if (last.base > decided + 1) {
+      continue;  // it has pruned the next block (install.h)
+    }
     sources.push_back({node, last.decided, last.leading});
     far = far || last.decided > decided + core_.options.recent_blocks / 2;
   }
@@ -94,8 +98,9 @@ void Learner::AskForRepair() {
   // Choose the node after the one asked last, so that a useless one is not asked twice in a row.
   NodeId chosen = 0;
   for (const NodeId node : core_.election.peers()) {
-    const bool able =
-        core_.election.Linked(node, core_.now) && core_.election.Last(node)->tip >= range.last;
+    const bool able = core_.election.Linked(node, core_.now) &&
+                      core_.election.Last(node)->tip >= range.last &&
+                      core_.election.Last(node)->base <= range.last;
     if (able && (chosen == 0 || (chosen <= repair_asked_ && node > repair_asked_))) {
       chosen = node;
     }
@@ -113,18 +118,31 @@ void Learner::OnFetch(NodeId from, const paxos::Fetch& fetch) {
   if (fetch.from == 0 || fetch.from > last) {
     return;
   }
-  if (fetch.from >= log.first()) {
+  // A hole is filled from its upper end, so the blocks from the base on help it, too.
+  if ((fetch.by_hash ? last : fetch.from) < core_.base.slot) {
+    AnswerWithBase(from);
+    return;
+  }
+  const Slot first = std::max(fetch.from, core_.base.slot);
+  if (first >= log.first()) {
     const std::size_t most = core_.options.catch_up_blocks;
     core_.Send(
-        from, paxos::Blocks{fetch.by_hash
-                                ? log.Part(fetch.from, last, most, kMaxCatchUpBytes)
-                                : log.DecidedFrom(fetch.from, std::min(most, last - fetch.from + 1),
-                                                  kMaxCatchUpBytes),
+        from, paxos::Blocks{fetch.by_hash ? log.Part(first, last, most, kMaxCatchUpBytes)
+                                          : log.DecidedFrom(first, std::min(most, last - first + 1),
+                                                            kMaxCatchUpBytes),
                             log.decided(), fetch.by_hash});
   } else if (last > log.decided()) {  // A hole is filled from its upper end.
     core_.Send(from, paxos::Blocks{{log.At(last)}, log.decided(), fetch.by_hash});
   } else {
-    core_.effects.serve.push_back({from, fetch.from, last, log.decided(), fetch.by_hash});
+    core_.effects.serve.push_back({from, first, last, log.decided(), fetch.by_hash});
+  }
+}
+
+void Learner::AnswerWithBase(NodeId to) {
+  // A program that is too old learns that from the heartbeats, and says so.
+  const paxos::Heartbeat* const last = core_.election.Last(to);
+  if (last == nullptr || last->speaks >= core_.base.version) {
+    core_.Send(to, core_.base);
   }
 }
 
@@ -135,6 +153,7 @@ bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
   if (const std::vector<BlockPtr> fitting = repair_.Take(blocks.blocks); !fitting.empty()) {
     fetched_[from] += fitting.size();
     restored_ += fitting.size();
+    restored_at_ = core_.now;
     repaired_.insert(repaired_.end(), fitting.begin(), fitting.end());
     repair_until_ = core_.now;
     AskForRepair();

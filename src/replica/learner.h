@@ -32,6 +32,9 @@ class Learner {
   /// Drops the blocks that wait for earlier ones, and the open questions.
   void ForgetPieces() { catch_up_.Stop(); }
 
+  /// The ledger's base has moved.
+  void OnBaseMoved() { repair_.StrikeBelow(core_.base.slot); }
+
   void OnFetch(NodeId from, const paxos::Fetch& fetch);
   /// True if more is decided now.
   bool OnBlocks(NodeId from, const paxos::Blocks& blocks);
@@ -49,11 +52,16 @@ class Learner {
   [[nodiscard]] Slot restored() const { return restored_; }
   /// When the decided slot last moved, as Run saw it.
   [[nodiscard]] Micros decided_at() const { return decided_at_; }
+  /// When a lost block last came back, or the node started.
+  [[nodiscard]] Micros restored_at() const { return restored_at_; }
+  /// The highest block that the disk has lost; 0: none.
+  [[nodiscard]] Slot last_lost() const { return repair_.whole() ? 0 : repair_.holes().back().last; }
 
  private:
   void AskForMore(bool goes_on);
   /// A node without a vote that is ahead of the leader may have another chain. Its blocks show that.
   void AskWhoIsAhead();
+  void AnswerWithBase(NodeId to);
   void Learn(const std::vector<BlockPtr>& blocks);
   void LearnInOrder();
 
@@ -67,6 +75,7 @@ class Learner {
   Micros fetch_until_ = 0;  // the deadline of a candidate's Fetch
   std::map<NodeId, Slot> fetched_;
   Slot restored_ = 0;
+  Micros restored_at_;
   Repair repair_;
   std::vector<BlockPtr> repaired_;
   NodeId repair_asked_ = 0;

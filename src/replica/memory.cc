@@ -1,5 +1,6 @@
 // Which senders this node heeds, and what others remember of it (R7; peer_memory.h explains why).
 
+#include "replica/install.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -79,6 +80,7 @@ bool Replica::SharesEra(const Inbound& inbound) {
     core_.effects.era = era_.hash();
     // What peers have sent so far is of a lost history, which may continue the restored blocks.
     learner_.ForgetPieces();
+    install_->Forget();
     candidate_.reset();
   } else if (verdict == Era::Verdict::kOther) {
     strangers_.Note({Stranger::Kind::kOtherEra, inbound.from, inbound.incarnation,
@@ -91,7 +93,11 @@ bool Replica::SharesEra(const Inbound& inbound) {
 bool Replica::IsForked(const Inbound& inbound) {
   const auto* blocks = std::get_if<paxos::Blocks>(&inbound.message);
   const auto* promise = std::get_if<paxos::Promise>(&inbound.message);
-  if ((blocks != nullptr && !blocks->by_hash && core_.acceptor.Contradicts(blocks->blocks)) ||
+  const auto* base = std::get_if<Base>(&inbound.message);
+  const paxos::Log& log = core_.log();
+  if ((base != nullptr && base->slot >= log.first() && base->slot <= log.decided() &&
+       !log.Has(base->slot, base->hash)) ||
+      (blocks != nullptr && !blocks->by_hash && core_.acceptor.Contradicts(blocks->blocks)) ||
       (promise != nullptr && core_.acceptor.Contradicts(*promise))) {
     forked_[inbound.from] = inbound.stamp.life;
   }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/recovery.h"
 
 namespace cairn::replica {

@@ -55,7 +55,8 @@ struct Recovered {
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.
   std::uint64_t commits = 0;     ///< Of the ledger, over all lives of the directory.
   KnownHeads heads = {};
-  Hash era = {};  ///< See era.h.
+  Hash era = {};   ///< See era.h.
+  Base base = {};  ///< No block and no hole is below it.
 };
 
 }  // namespace cairn::replica

@@ -16,9 +16,10 @@
 #include "api/answer.h"
 #include "api/lease.h"
 #include "api/manage.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "common/block.h"
 #include "paxos/message.h"
+#include "replica/base_messages.h"
 #include "replica/lease_messages.h"
 #include "replica/peer_memory.h"
 
@@ -85,7 +86,8 @@ using Message =
     std::variant<paxos::Heartbeat, paxos::Prepare, paxos::Promise, paxos::Refuse, paxos::AcceptSync,
                  paxos::Accept, paxos::Accepted, paxos::Behind, paxos::Fetch, paxos::Blocks,
                  paxos::Probe, paxos::ProbeAck, ForwardWrite, ForwardRead, ForwardAnswer, AskMemory,
-                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges>;
+                 TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges, Base,
+                 FetchPart, Part>;
 
 /// A message with its sender, as the network certifies it.
 struct Inbound {

@@ -69,6 +69,13 @@ std::vector<BlockPtr> Repair::Take(const std::vector<BlockPtr>& blocks) {
   return taken;
 }
 
+void Repair::StrikeBelow(Slot base) {
+  std::erase_if(holes_, [&](const Hole& hole) { return hole.last < base; });
+  if (!holes_.empty()) {
+    holes_.front().first = std::max(holes_.front().first, base);
+  }
+}
+
 std::vector<BlockPtr> Repair::Fill(Hole* hole, const std::vector<BlockPtr>& blocks) {
   const Slot first = blocks.front()->slot();
   if (hole->last < first || hole->last > blocks.back()->slot() ||

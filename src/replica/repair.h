@@ -31,6 +31,8 @@ class Repair {
   /// Takes a peer's blocks, in slot order, each linked to the one before. Returns those that fill
   /// holes; they are no longer missing.
   std::vector<BlockPtr> Take(const std::vector<BlockPtr>& blocks);
+  /// The ledger has this base now: the blocks below it are no longer missing.
+  void StrikeBelow(Slot base);
 
  private:
   std::vector<BlockPtr> Fill(Hole* hole, const std::vector<BlockPtr>& blocks);

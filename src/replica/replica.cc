@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/install.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -33,6 +34,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                  }
                  candidate_.reset();
                }),
+      install_(std::make_unique<Install>(core_, disks_, learner_)),
       heads_(core_, recovered.heads),
       greatest_round_(core_.acceptor.promised().round),
       era_(recovered.era, now),
@@ -40,6 +42,8 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
       doubts_(core_.options.timing.expire, core_.options.timing.heartbeat),
       strangers_(2 * core_.options.timing.silence),
       began_{core_.options.life, recovered.commits, recovered.commits} {}
+
+Replica::~Replica() = default;
 
 // --- the turn
 
@@ -75,11 +79,12 @@ void Replica::Tick(Micros now, Micros wall) {
   AskToReturn();
   learner_.Run(false);
   learner_.AskForRepair();
+  install_->Run();
   heads_.Run();
 }
 
 void Replica::Step(const Inbound& inbound) {
-  if (forgotten_ || inbound.from == core_.options.self ||
+  if (Ended() || inbound.from == core_.options.self ||
       std::ranges::find(core_.options.nodes, inbound.from) == core_.options.nodes.end()) {
     return;
   }
@@ -103,14 +108,15 @@ void Replica::Step(const Inbound& inbound) {
 }
 
 Effects Replica::TakeEffects() {
-  if (forgotten_) {
+  if (Ended()) {
     return {};
   }
   SealBlocks();
   StartProbe();
   TellWatched();
+  installed_ = install_->ready() && install_->LookAgain();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
-  if (changes.any || learner_.has_repaired()) {
+  if (changes.any || learner_.has_repaired() || installed_) {
     core_.effects.write.needed = true;
     core_.effects.write.promise = changes.promise;
     core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
@@ -118,11 +124,16 @@ Effects Replica::TakeEffects() {
     core_.effects.write.blocks = std::move(changes.blocks);
     core_.effects.write.repaired = learner_.TakeRepaired();
   }
+  if (installed_) {
+    install_->AddBase(&core_.effects.write);
+    core_.effects.after_sync.clear();  // they may describe blocks that are never written
+    core_.effects.serve.clear();
+  }
   return std::exchange(core_.effects, {});
 }
 
 void Replica::OnDurable(Effects* effects) {
-  if (forgotten_) {
+  if (Ended()) {
     return;
   }
   CAIRN_CHECK(!core_.acceptor.changed(), "a turn ends before the next one thinks");
@@ -147,7 +158,7 @@ void Replica::OnDurable(Effects* effects) {
 }
 
 void Replica::Apply(Effects* effects) {
-  if (forgotten_) {
+  if (Ended()) {
     return;
   }
   ApplyDecided();
@@ -167,6 +178,8 @@ void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
   MoveInto(core_.effects.before_sync, *messages);
   MoveInto(core_.effects.after_sync, *messages);
   MoveInto(core_.effects.serve, effects->serve);
+  MoveInto(core_.effects.serve_parts, effects->serve_parts);
+  MoveInto(core_.effects.file, effects->file);
   MoveInto(core_.effects.answers, effects->answers);
   MoveInto(core_.effects.applied, effects->applied);
   MoveInto(core_.effects.sign, effects->sign);
@@ -174,7 +187,7 @@ void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
 }
 
 bool Replica::HasWork() const {
-  if (forgotten_) {
+  if (Ended()) {
     return false;
   }
   const bool can_seal = MaySeal() && !requests_.IsBatching();
@@ -184,7 +197,9 @@ bool Replica::HasWork() const {
   return core_.acceptor.changed() || can_seal || can_probe || MustApply() ||
          requests_.HasReadyRead() || !core_.effects.before_sync.empty() ||
          !core_.effects.after_sync.empty() || !core_.effects.answers.empty() ||
-         !core_.effects.serve.empty() || !core_.effects.sign.empty() || !core_.effects.keep.empty();
+         !core_.effects.serve.empty() || !core_.effects.sign.empty() ||
+         !core_.effects.keep.empty() || !core_.effects.serve_parts.empty() ||
+         !core_.effects.file.empty() || install_->ready();
 }
 
 bool Replica::IsIdle() const {
@@ -198,7 +213,7 @@ bool Replica::IsIdle() const {
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
          core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
-         requests_.empty() && !learner_.busy() && IsVoter() && !HasWork();
+         requests_.empty() && !learner_.busy() && !install_->busy() && IsVoter() && !HasWork();
 }
 
 bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
@@ -282,7 +297,8 @@ void Replica::ConsiderElection() {
                                                                          log.tip(), core_.now));
   const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
                          !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
-                         core_.LinkedVoters() >= QuorumOf(core_.options.nodes.size());
+                         core_.LinkedVoters() >= QuorumOf(core_.options.nodes.size()) &&
+                         core_.GreatestBase() <= log.decided();
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
     next_stand_ = 0;
@@ -370,7 +386,8 @@ paxos::Heartbeat Replica::Beat() const {
           .watched = core_.now < watched_until_,
           .speaks = core_.options.speaks,
           .version = VersionToTell(core_),
-          .leaving = handover_.leaving()};
+          .leaving = handover_.leaving(),
+          .base = core_.base.slot};
 }
 
 void Replica::SendHeartbeats() {

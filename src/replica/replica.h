@@ -15,15 +15,19 @@
 //                                    waits for this
 //     send effects.after_apply, effects.answers, serve effects.serve        speak
 //     note effects.applied, sign effects.sign, keep effects.keep            prove
+//     serve effects.serve_parts, store effects.file                         checkpoint files
 //
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), memory.cc (which senders are
-// heeded), describe.cc (what people are told), manage.cc (calls of admins). Four objects do the rest:
+// heeded), describe.cc (what people are told), manage.cc (calls of admins), bases.cc (checkpoints).
+// Five objects do the rest:
 // ClientRequests takes a client's request to its answer, Learner fetches decided blocks from peers,
-// Heads gathers signatures of the history, Handover finds a successor. They share Core and Disks (which disks are full).
+// Install fetches a checkpoint in place of pruned ones, Heads gathers signatures of the history, Handover
+// finds a successor. They share Core and Disks (which disks are full).
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -48,10 +52,15 @@
 
 namespace cairn::replica {
 
+class Install;
+
 class Replica {
  public:
   /// `machine` has applied exactly head.decided blocks; it is not owned.
   Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now);
+  ~Replica();
+  Replica(const Replica&) = delete;
+  Replica& operator=(const Replica&) = delete;
 
   /// Sets the time: `now` is monotonic, `wall` is the time of day. Call it before passing on queued
   /// messages, so that a node that was delayed does not take a peer for silent whose messages it
@@ -128,6 +137,24 @@ class Replica {
   /// that. If this is never called for a node, there is no limit.
   void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
 
+  /// P3: the ledger has this base now. Requires: its slot is decided, and not below that of base().
+  void SetBase(const Base& base);
+  [[nodiscard]] const Base& base() const { return core_.base; }
+  /// Ends FileStep::Kind::kFinish: the file of this slot is durable, and `block` is the one that it has for
+  /// that slot. Null reports that this or an earlier step has failed: the replica begins anew after a pause.
+  void OnFileStored(Slot slot, BlockPtr block);
+  /// Bytes of Effects::file that the driver has not stored yet. While they are many, no part is asked for.
+  void SetFileBacklog(std::size_t bytes);
+  /// These parts of the base's file are damaged. The replica fetches them (FileStep::Kind::kMend), or a
+  /// later checkpoint if no peer has them. The call may be repeated.
+  void NoteDamagedBase(std::shared_ptr<const checkpoint::Index> index,
+                       std::span<const std::size_t> parts);
+  /// Whether a connected peer knows less than this slot as decided. P3 waits for such a peer, so that
+  /// it need not install one checkpoint after the other.
+  [[nodiscard]] bool HearsOneBelow(Slot slot) const;
+  /// Whether a write with a new base was given out. From then on the replica sends and does nothing.
+  [[nodiscard]] bool installed() const { return installed_; }
+
   [[nodiscard]] Effects TakeEffects();
   void OnDurable(Effects* effects);
   void Apply(Effects* effects);
@@ -195,6 +222,8 @@ class Replica {
   void Dispatch(const Inbound& inbound);
   void HandOver(Effects* effects, std::vector<Outbound>* messages);
   void HandOnRequests();
+  /// Whether this life is over: the replica sends and does nothing.
+  [[nodiscard]] bool Ended() const { return forgotten_ || installed_; }
 
   // Roles (replica.cc).
   void KeepLeading();
@@ -227,6 +256,7 @@ class Replica {
   void OnAccepted(NodeId from, Incarnation incarnation, const paxos::Accepted& accepted);
   void OnBehind(NodeId from, Incarnation incarnation, const paxos::Behind& behind);
   void OnBlocks(NodeId from, const paxos::Blocks& blocks);
+  void OnBase(NodeId from, const Base& base);
   void OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& probe);
   void OnProbeAck(NodeId from, Incarnation incarnation, const paxos::ProbeAck& ack);
   void AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict verdict);
@@ -281,6 +311,7 @@ class Replica {
   Disks disks_;
   ClientRequests requests_;
   Learner learner_;
+  std::unique_ptr<Install> install_;
   Heads heads_;
   Handover handover_{core_};
 
@@ -320,6 +351,7 @@ class Replica {
   std::map<NodeId, std::uint64_t> forked_;  // the life that has shown another chain
   Stamp began_;                             // the stamp with which this life began
   std::optional<std::string> forgotten_;
+  bool installed_ = false;
 };
 
 }  // namespace cairn::replica

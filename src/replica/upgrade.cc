@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <type_traits>
 
 #include "api/operation.h"
 #include "common/roster.h"
@@ -120,6 +121,8 @@ ClusterVersion VersionToRead(const Message& message) {
           needed = VersionNeeded(*each.block);
         } else if constexpr (requires { each.request; }) {
           needed = VersionNeeded(each.request);
+        } else if constexpr (std::is_same_v<std::decay_t<decltype(each)>, Base>) {
+          needed = each.version;
         }
         return needed;
       },

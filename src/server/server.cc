@@ -366,6 +366,9 @@ int RunServer(const ServerCommand& command) {
   Serve(node->get(), command.id, signals, &manager);
   if (const auto& why = node.value()->must_restart()) {
     keeper.Restore();
+    if (node.value()->has_new_base()) {
+      start::RestartOnNewBase(*why);
+    }
     start::RestartNow(*why);
   }
   manager.Stopping();

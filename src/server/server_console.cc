@@ -172,6 +172,9 @@ Page Console::PrintBlockchain(const Arguments& arguments) {
                : last_ones         ? tip + 1 - std::min(numbers[0], tip + 1)
                                    : 0;
   last_slot_ = numbers.size() == 2 ? std::min(numbers[1], tip) : tip;
+  if (numbers.size() < 2) {
+    next_slot_ = std::max(next_slot_, node_->ledger().base());
+  }
   if (next_slot_ > tip) {
     return Sentence(
         fmt::format("the newest block of node {} is that of slot {}", node_->self(), tip));
@@ -205,10 +208,14 @@ Page Console::BlocksPage() {
 Page Console::BlocksEnd() const {
   const Slot decided = node_->Report().replica.decided;
   const Slot tip = node_->ledger().head().tip;
+  const Slot base = node_->ledger().base();
+  const std::string blocks =
+      base == 0 ? fmt::format("{} blocks", tip + 1)
+                : fmt::format("{} blocks from the base at slot {} on", tip + 1 - base, base);
   return Sentence(decided < tip
-                      ? fmt::format("{} blocks, of which the last {} are not yet known as decided",
-                                    tip + 1, tip - decided)
-                      : fmt::format("{} blocks, all decided", tip + 1));
+                      ? fmt::format("{}, of which the last {} are not yet known as decided", blocks,
+                                    tip - decided)
+                      : blocks + ", all decided");
 }
 
 Page Console::PrintKvStore(const Arguments& /*arguments*/) {

@@ -1,140 +1,94 @@
 #include "start/fetch_before_replay.h"
 
 #include <fmt/core.h>
-#include <spdlog/spdlog.h>
 
-#include <array>
 #include <memory>
-#include <utility>
 #include <variant>
 #include <vector>
 
-#include "common/limits.h"
-#include "door/native/client_door.h"
-#include "net/peers/peer_network.h"
-#include "node/node.h"
 #include "replica/repair.h"
+#include "start/base_fetcher.h"
+#include "start/fetch_links.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "system/clock.h"
 
 namespace cairn::start {
 namespace {
 
-constexpr int kWaitMs = 50;
-// A peer that asks without pause must not keep the loop from opening its own connections.
-constexpr int kFetcherMessagesATurn = 64;
-constexpr Micros kPatience = 300'000;
 constexpr Micros kSayEvery = 5'000'000;
-/// For so long a leader with a majority is heard, and no block comes, before one is given up.
-constexpr Micros kLeaderWithoutBlock = 3'000'000;
 
 class BlockFetcher {
  public:
-  BlockFetcher(net::PeerNetwork* network, door::Door* door, storage::Ledger* ledger,
-               std::vector<NodeId> peers)
-      : network_(network),
-        door_(door),
-        ledger_(ledger),
-        peers_(std::move(peers)),
-        repair_(ledger->holes()),
-        stamp_{system::RandomBits() | 1, ledger->commits(), ledger->commits()} {}
+  BlockFetcher(FetchLinks* links, storage::Ledger* ledger)
+      : links_(links), ledger_(ledger), repair_(ledger->holes()) {}
 
-  [[nodiscard]] bool Done(Slot needed) const {
-    return repair_.whole() || repair_.holes().back().last < needed;
-  }
+  [[nodiscard]] bool Done(Slot needed) const { return repair_.whole() || highest() < needed; }
   [[nodiscard]] Slot missing() const { return repair_.missing(); }
-  /// The highest lost block is not known as decided, and a majority works without it.
+  /// The highest lost block. Requires: there is one.
+  [[nodiscard]] Slot highest() const { return repair_.holes().back().last; }
+  /// Each peer was asked for that block, and has not sent it.
+  [[nodiscard]] bool AskedAll() const { return asked_ > links_->peers().size(); }
+  /// That block is not known as decided, and a majority works without it.
   [[nodiscard]] bool InVain() const {
-    return repair_.holes().back().last > ledger_->head().decided &&
-           led_last_ - led_since_ >= kLeaderWithoutBlock;
+    return highest() > ledger_->head().decided && links_->LedInVain();
   }
 
-  void Turn() {
-    const std::array<net::Port*, 2> ports = {network_, door_};
-    net::WaitFor(ports, kWaitMs, {});
-    for (int i = 0; i < kFetcherMessagesATurn; ++i) {
-      const auto message = network_->Next();
-      if (!message) {
-        break;
-      }
-      if (message->era != ledger_->era()) {
-        continue;
-      }
-      if (const auto* fetch = std::get_if<paxos::Fetch>(&message->message)) {
-        Serve(message->from, *fetch);
-      } else if (const auto* blocks = std::get_if<paxos::Blocks>(&message->message)) {
-        Take(*blocks);
-      } else if (const auto* beat = std::get_if<paxos::Heartbeat>(&message->message)) {
-        Hear(*beat);
-      }
-    }
-    while (const auto call = door_->Next()) {
-      door_->Reply(call->address,
-                   api::Answer{Code::kUnavailable,
-                               "this node fetches blocks that its disk has lost, and serves "
-                               "nothing until it has them",
-                               0,
-                               {},
-                               0});
-    }
-    if (!repair_.whole() && system::MonotonicNow() >= ask_at_) {
-      Ask();
-    }
-  }
-
- private:
-  void Ask() {
-    const replica::Repair::Range range = repair_.Next();
-    const NodeId peer = peers_[next_peer_++ % peers_.size()];
-    Send(peer, paxos::Fetch{range.first, range.last, true});
-    ask_at_ = system::MonotonicNow() + kPatience;
-  }
-  void Hear(const paxos::Heartbeat& beat) {
-    if (beat.leading && beat.satisfied) {
-      const Micros now = system::MonotonicNow();
-      led_since_ = led_last_ == 0 || now - led_last_ > kSecond ? now : led_since_;
-      led_last_ = now;
-    }
-  }
   void Take(const paxos::Blocks& blocks) {
-    storage::Ledger& ledger = *ledger_;
     replica::LedgerWrite write;
     write.repaired = repair_.Take(blocks.blocks);
     if (!write.repaired.empty()) {
       write.needed = true;
-      write.head = ledger.head();
-      ledger.Commit(write);
-      repair_ = replica::Repair(ledger.holes());  // Blocks that were in doubt may verify now.
-      ask_at_ = led_since_ = led_last_ = 0;
+      write.head = ledger_->head();
+      ledger_->Commit(write);
+      repair_ = replica::Repair(ledger_->holes());  // Blocks that were in doubt may verify now.
+      ask_at_ = 0;
+      asked_ = 0;
+      links_->NoteProgress();
     }
   }
-  void Serve(NodeId to, const paxos::Fetch& fetch) {
-    const replica::LedgerHead& head = ledger_->head();
-    const Slot last = std::min(fetch.last, fetch.by_hash ? head.tip : head.decided);
-    if (fetch.from == 0 || fetch.from > last) {
+  void AskIfDue() {
+    if (repair_.whole() || system::MonotonicNow() < ask_at_) {
       return;
     }
-    auto blocks = fetch.by_hash
-                      ? ledger_->ReadUpperEnd(fetch.from, last, kMaxCatchUpBlocks, kMaxCatchUpBytes)
-                      : ledger_->ReadRange(fetch.from, last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
-    if (blocks.ok()) {
-      Send(to, paxos::Blocks{std::move(blocks).value(), head.decided, fetch.by_hash});
-    }
-  }
-  void Send(NodeId to, replica::Message message) {
-    network_->Send({to, std::move(message)}, stamp_, {});
+    const replica::Repair::Range range = repair_.Next();
+    const NodeId peer = links_->peers()[next_peer_++ % links_->peers().size()];
+    links_->Send({peer, paxos::Fetch{range.first, range.last, true}});
+    ask_at_ = system::MonotonicNow() + FetchLinks::kPatience;
+    ++asked_;
   }
 
-  net::PeerNetwork* network_;
-  door::Door* door_;
+ private:
+  FetchLinks* links_;
   storage::Ledger* ledger_;
-  std::vector<NodeId> peers_;
-  std::size_t next_peer_ = 0;
   replica::Repair repair_;
-  replica::Stamp stamp_;
+  std::size_t next_peer_ = 0;
+  std::size_t asked_ = 0;  // since the last block came
   Micros ask_at_ = 0;
-  Micros led_since_ = 0;  // A leader with a majority was heard, without a pause, from then
-  Micros led_last_ = 0;   // until then.
 };
+
+/// True now and then.
+bool IsTimeToSay(Micros* said) {
+  const Micros now = system::MonotonicNow();
+  const bool is_time = *said == 0 || now - *said >= kSayEvery;
+  *said = is_time ? now : *said;
+  return is_time;
+}
+
+/// Opens and reads the file of the ledger's base, and repairs what lies around its parts. The result may
+/// have damaged parts.
+Result<std::shared_ptr<storage::CheckpointFile>> ExamineBase(const std::string& directory,
+                                                             const storage::Ledger& ledger) {
+  auto file = storage::CheckpointFile::Open(directory, ledger.base(), ledger.base_digest());
+  Status status = file.ok() ? file.value()->Verify() : Status::Ok();
+  if (status.code() == Code::kIntegrity) {
+    status = file.value()->RewriteIndex();
+  }
+  return status.ok() ? file : status;
+}
+
+std::string WordsOfANewBase(const storage::Ledger& ledger) {
+  return fmt::format("has installed the checkpoint of slot {} as its base", ledger.base());
+}
 
 }  // namespace
 
@@ -145,50 +99,104 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   if (holes.empty() || holes.back().last < needed) {
     return Status::Ok();
   }
-  net::PeerNetworkOptions options = node::PeerOptions(cluster, directory.identity());
-  std::vector<NodeId> peers;
-  peers.reserve(options.peers.size());
-  for (const net::PeerAddress& peer : options.peers) {
-    peers.push_back(peer.id);
-  }
-  if (peers.empty()) {
+  if (cluster.nodes.size() == 1) {
     return Status::Integrity(fmt::format(
         "slots {} to {} of {} are lost, and there is no other node that could have them: "
         "put back a copy of {} if there is one, or see what `cairn recover` makes of this one",
         holes.front().first, holes.back().last, directory.Sub("ledger"), directory.path()));
   }
-  auto network = net::PeerNetwork::Open(std::move(options));
-  if (!network.ok()) {
-    return network.status();
+  const auto opened = FetchLinks::Open(cluster, directory, ledger);
+  if (!opened.ok()) {
+    return opened.status();
   }
-  network.value()->SetEra(ledger->era());
-  auto door = door::ClientDoor::Open(node::DoorOptions(cluster, directory.identity()));
-  if (!door.ok()) {
-    return door.status();
+  FetchLinks* const links = opened.value().get();
+  if (ledger->base() != 0) {
+    const auto file =
+        storage::CheckpointFile::Open(directory.path(), ledger->base(), ledger->base_digest());
+    links->Offer(file.ok() ? file.value() : nullptr);
   }
-  door.value()->SetCallers(node::CallersOf(cluster), cluster.plain_links);
-  BlockFetcher fetcher(network.value().get(), door.value().get(), ledger, std::move(peers));
-  Micros said = 0;
-  while (!fetcher.Done(needed)) {
-    if (fetcher.InVain()) {
+  BlockFetcher blocks(links, ledger);
+  BaseFetcher base(links, &directory, ledger);
+  for (Micros said = 0; !blocks.Done(needed) && !base.done();) {
+    if (blocks.InVain() && (links->greatest_base() <= blocks.highest() || links->IsAccused())) {
       return Status::NotFound(
           fmt::format("the block of slot {} in {}, which is not decided, can't be read, and no "
-                      "other node sends "
-                      "it, though a majority works",
-                      ledger->holes().back().last, directory.Sub("ledger")));
+                      "other node sends it, though a majority works",
+                      blocks.highest(), directory.Sub("ledger")));
     }
-    if (system::MonotonicNow() - said >= kSayEvery) {
-      said = system::MonotonicNow();
-      say(fmt::format(
-          "{} blocks of {} are lost and needed for the state: they are fetched from the "
-          "other nodes; until then this node neither votes nor serves. If that takes long, see "
-          "whether they run, and what their logs say of this node. If no node has them, stop all "
-          "nodes and run `cairn recover`",
-          fetcher.missing(), directory.Sub("ledger")));
+    if (IsTimeToSay(&said)) {
+      say(base.busy()
+              ? base.Progress()
+              : fmt::format(
+                    "{} blocks of {} are lost and needed for the state: they are fetched from the "
+                    "other nodes; until then this node neither votes nor serves. If that takes "
+                    "long, see "
+                    "whether they run, and what their logs say of this node. If no node has them, "
+                    "stop all "
+                    "nodes and run `cairn recover`",
+                    blocks.missing(), directory.Sub("ledger")));
     }
-    fetcher.Turn();
+    if (blocks.AskedAll()) {
+      base.SeekAbove(blocks.highest());
+    }
+    links->Turn([&](const replica::Inbound& message) {
+      if (const auto* sent = std::get_if<paxos::Blocks>(&message.message)) {
+        blocks.Take(*sent);
+      }
+      base.Take(message);
+    });
+    blocks.AskIfDue();
+    if (Status worked = base.Work(); !worked.ok()) {
+      return worked;
+    }
   }
-  say("the blocks that were lost are back, verified by the hashes of their neighbours");
+  say(base.done()
+          ? WordsOfANewBase(*ledger)
+          : "the blocks that were lost are back, verified by the hashes of their neighbours");
+  return Status::Ok();
+}
+
+Status FetchBaseBeforeReplay(const config::Cluster& cluster,
+                             const storage::DataDirectory& directory, storage::Ledger* ledger,
+                             const std::function<void(const std::string&)>& say) {
+  const Slot own = ledger->base();
+  const auto file = ExamineBase(directory.path(), *ledger);
+  if (file.ok() ? file.value()->damaged().empty() : file.status().code() == Code::kOther) {
+    return file.status();
+  }
+  const std::string problem =
+      fmt::format("the checkpoint {} is {}", storage::CheckpointPath(directory.path(), own),
+                  file.status().code() == Code::kNotFound ? "missing" : "damaged");
+  if (cluster.nodes.size() == 1) {
+    return Status::Integrity(problem +
+                             ", and there is no other node that could have it: put back "
+                             "a copy of that file, or restore a backup");
+  }
+  const auto opened = FetchLinks::Open(cluster, directory, ledger);
+  if (!opened.ok()) {
+    return opened.status();
+  }
+  FetchLinks* const links = opened.value().get();
+  BaseFetcher base(links, &directory, ledger);
+  base.RepairOwn(file);
+  say(problem +
+      ": it is fetched from the other nodes; until then this node neither votes nor "
+      "serves. If that takes long, see whether they run, and what their logs say");
+  for (Micros said = system::MonotonicNow(); !base.done();) {
+    if (links->LedInVain() && (links->greatest_base() < own || links->IsAccused())) {
+      return Status::NotFound(problem + ", and no other node sends it, though a majority works");
+    }
+    if (IsTimeToSay(&said)) {
+      say(base.Progress());
+    }
+    base.SeekAbove(own);
+    links->Turn([&base](const replica::Inbound& message) { base.Take(message); });
+    if (Status worked = base.Work(); !worked.ok()) {
+      return worked;
+    }
+  }
+  say(ledger->base() != own ? WordsOfANewBase(*ledger)
+                            : "the checkpoint is whole again, verified by its digest");
   return Status::Ok();
 }
 

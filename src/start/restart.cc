@@ -48,6 +48,19 @@ bool MayRestart() {
   return count < kMost && ::setenv(kVariable, told.c_str(), 1) == 0;
 }
 
+[[noreturn]] void ExecuteAgain(const std::vector<std::string>& arguments, const std::string& why) {
+  std::vector<char*> argv;
+  argv.reserve(arguments.size() + 1);
+  for (const std::string& argument : arguments) {
+    argv.push_back(const_cast<char*>(argument.c_str()));
+  }
+  argv.push_back(nullptr);
+  if (!arguments.empty()) {
+    ::execv("/proc/self/exe", argv.data());
+  }
+  StopNow(Status::Integrity(why + ". It could not start anew by itself: start it again"));
+}
+
 }  // namespace
 
 void RestartNow(const std::string& sentence) {
@@ -59,14 +72,12 @@ void RestartNow(const std::string& sentence) {
                                     "empty one"));
   }
   spdlog::warn("{}. This node starts anew.", why);
-  std::vector<char*> argv;
-  argv.reserve(arguments.size() + 1);
-  for (const std::string& argument : arguments) {
-    argv.push_back(const_cast<char*>(argument.c_str()));
-  }
-  argv.push_back(nullptr);
-  ::execv("/proc/self/exe", argv.data());
-  StopNow(Status::Integrity(why + ". It could not start anew by itself: start it again"));
+  ExecuteAgain(arguments, why);
+}
+
+void RestartOnNewBase(const std::string& sentence) {
+  spdlog::info("{}. This node starts anew.", sentence);
+  ExecuteAgain(Arguments(), sentence);
 }
 
 }  // namespace cairn::start

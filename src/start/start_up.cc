@@ -11,6 +11,7 @@
 #include "start/fetch_before_replay.h"
 #include "start/needs.h"
 #include "start/replay.h"
+#include "storage/directory/base.h"
 #include "storage/directory/membership.h"
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
@@ -21,6 +22,8 @@ namespace cairn::start {
 namespace {
 
 using Clock = std::chrono::steady_clock;
+
+constexpr auto kLoadIsToldEvery = std::chrono::seconds(2);
 
 /// Handles damage of the ledger that shows only when it is read: the next start salvages.
 Status SalvageNext(const std::string& directory, const Status& damage, const StartUpTalk& talk) {
@@ -44,6 +47,13 @@ storage::State::Options StateOptions(const node::DurableState& memory,
   options.places_values = cluster.nodes.size() > 1;
   options.on_ledger_damage = [directory, talk](const Status& damage) {
     StopNow(SalvageNext(directory, damage, talk));
+  };
+  options.base = memory.base;
+  options.on_base_damage = [directory, restart = talk.restart](const Status& damage) {
+    if (const Status marked = storage::MarkBaseForCheck(directory); !marked.ok()) {
+      StopNow(marked);
+    }
+    restart(damage.message());
   };
   options.on_damage = [directory, restart = talk.restart](const Status& damage) {
     const auto moved = storage::MoveToQuarantine(directory, "state");
@@ -86,6 +96,11 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   if (machine.applied() > ledger.head().tip) {
     return false;
   }
+  // A state that was swept up to a higher base lacks the effects of blocks that this ledger has.
+  if (machine.applied() > ledger.base() &&
+      !machine.store().table().Get(kv::Effects::RowKey(ledger.base() + 1))) {
+    return false;
+  }
   const auto block = ledger.Read(machine.applied());
   if (!block.ok()) {
     return block.status();
@@ -111,6 +126,67 @@ Status ForgetAndRestart(node::DurableState* memory, const config::Cluster& clust
   return why;
 }
 
+/// Opens the file of the base. If that is missing or damaged, it fetches what is needed from the others.
+Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluster, bool verifies,
+                       const StartUpTalk& talk) {
+  const std::string& path = memory->directory.path();
+  Status status = storage::OpenBase(path, memory->ledger.get(), memory->base, verifies);
+  if (status.code() != Code::kIntegrity) {
+    return status;
+  }
+  talk.say(status.message());
+  status = FetchBaseBeforeReplay(cluster, memory->directory, memory->ledger.get(), talk.say);
+  if (status.code() == Code::kNotFound) {
+    return ForgetAndRestart(memory, cluster, status, talk);
+  }
+  return status.ok() ? storage::OpenBase(path, memory->ledger.get(), memory->base, true) : status;
+}
+
+Status StartFromBase(node::DurableState* memory, const config::Cluster& cluster,
+                     const StartUpTalk& talk) {
+  const std::string& path = memory->directory.path();
+  const Result<bool> is_marked = memory->ledger->base() > 0 ? storage::IsBaseMarked(path) : false;
+  if (!is_marked.ok()) {
+    return is_marked.status();
+  }
+  const Status opened = OpenOrFetchBase(memory, cluster, is_marked.value(), talk);
+  return opened.ok() ? storage::TidyAroundBase(path, memory->ledger->base()) : opened;
+}
+
+/// Replaces a state that has not reached the base by the state that the base has.
+Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
+                    const StartUpTalk& talk) {
+  const std::string& path = memory->directory.path();
+  const auto& inform = talk.inform ? talk.inform : talk.say;
+  memory->machine.reset();
+  memory->state.reset();
+  Clock::time_point said_at = Clock::now();
+  const auto load = [&] {
+    inform("loads the state from " + memory->base->get()->path());
+    return storage::LoadState(
+        path, StateOptions(*memory, cluster, talk), [&](std::uint64_t done, std::uint64_t all) {
+          if (Clock::now() - said_at >= kLoadIsToldEvery) {
+            said_at = Clock::now();
+            inform(fmt::format("loads the state: {} of {} MiB", done >> 20, all >> 20));
+          }
+        });
+  };
+  Status status = load();
+  if (status.code() == Code::kIntegrity) {
+    status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
+    status = status.ok() ? load() : status;
+  }
+  if (!status.ok()) {
+    return status;
+  }
+  auto state = storage::State::Open(path, StateOptions(*memory, cluster, talk));
+  if (!state.ok()) {
+    return state.status();
+  }
+  memory->state = std::move(state).value();
+  return Status::Ok();
+}
+
 /// Fetches lost blocks that the replay will need, that have the values of keys, or that the replica
 /// wants in memory.
 Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
@@ -119,22 +195,38 @@ Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
                                memory->ledger->head().decided);
   const Status fetched =
       FetchBeforeReplay(cluster, memory->directory, needed, memory->ledger.get(), talk.say);
-  return fetched.code() == Code::kNotFound ? ForgetAndRestart(memory, cluster, fetched, talk)
-                                           : fetched;
+  if (fetched.code() == Code::kNotFound) {
+    return ForgetAndRestart(memory, cluster, fetched, talk);
+  }
+  // If the others had pruned the lost blocks, the ledger has their base now.
+  return fetched.ok() && memory->ledger->base() != memory->base->slot()
+             ? StartFromBase(memory, cluster, talk)
+             : fetched;
 }
 
-/// Opens the state machine on the state if that belongs to the chain, otherwise on an empty one.
+/// Opens the state machine on the state if that belongs to the chain, otherwise on that of the base, or on an
+/// empty one.
 Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
                    const StartUpTalk& talk) {
-  for (;;) {  // twice at most: an empty state belongs to every chain
+  for (bool is_loaded = false;
+       ;) {  // An empty state belongs to every chain, and so does its base's.
     std::string why;
     if (Status known = kv::CheckFormat(*memory->state); !known.ok()) {
       why = known.message() + ".";
+    } else if (kv::PositionOf(*memory->state)->applied < memory->base->slot()) {
+      if (Status loaded = LoadFromBase(memory, cluster, talk); !loaded.ok()) {
+        return loaded;
+      }
+      is_loaded = true;
+      continue;
     } else {
       memory->machine = std::make_unique<kv::StateMachine>(
           memory->state.get(), config::ParametersOf(cluster).max_sessions);
       if (Status mended = FetchFor(memory, cluster, talk); !mended.ok()) {
         return mended;
+      }
+      if (memory->machine->applied() < memory->base->slot()) {
+        continue;
       }
       const auto belongs = BelongsTo(*memory->machine, *memory->ledger);
       if (!belongs.ok()) {
@@ -144,6 +236,10 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
         return Status::Ok();
       }
       why = "the state in " + memory->directory.Sub("state") + " does not belong to this chain.";
+    }
+    if (is_loaded) {
+      return Status::Integrity("the state in " + memory->base->get()->path() +
+                               " can't be used: " + why);
     }
     memory->machine.reset();
     memory->state.reset();
@@ -175,7 +271,7 @@ Status NoteMembership(node::DurableState* memory) {
 /// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
 Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
   auto history = storage::HistoryStore::Open(memory->directory.path(), memory->ledger.get(),
-                                             memory->machine->applied(), talk.say);
+                                             memory->machine->applied(), talk.say, memory->base);
   if (!history.ok()) {
     return history.status();
   }
@@ -190,6 +286,15 @@ Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
   }
   memory->recovered.heads.kept = std::move(kept).value();
   return Status::Ok();
+}
+
+void RecallLedger(node::DurableState* memory) {
+  memory->recovered.holes = memory->ledger->holes();
+  memory->recovered.commits = memory->ledger->commits();
+  if (const std::shared_ptr<storage::CheckpointFile> file = memory->base->get()) {
+    memory->recovered.base = {file->index()->slot(), memory->base->blocks().back()->hash,
+                              file->index()->digest(), file->index()->version()};
+  }
 }
 
 /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
@@ -226,6 +331,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
                      memory.directory.created() ? ", new" : ""));
   storage::Ledger::Options options;
   options.on_damage = [restart = talk.restart](const Status& damage) { restart(damage.message()); };
+  options.on_reclaim_failure = [say = talk.say](const Status& why) { say(why.message()); };
   auto recovery = storage::OpenOrSalvage(&memory.directory, genesis, options, talk.say);
   if (!recovery.ok()) {
     return recovery.status();
@@ -236,6 +342,9 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return seed.status();
   }
   memory.seed = seed.value();
+  if (Status based = StartFromBase(&memory, cluster, talk); !based.ok()) {
+    return based;
+  }
   if (Status noted = NoteMembership(&memory); !noted.ok()) {
     return noted;
   }
@@ -247,8 +356,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status opened = OpenMachine(&memory, cluster, talk); !opened.ok()) {
     return opened;
   }
-  memory.recovered.holes = memory.ledger->holes();
-  memory.recovered.commits = memory.ledger->commits();
+  RecallLedger(&memory);
   const auto began = Clock::now();
   const Slot applied = memory.machine->applied();
   const ReplayOf of{memory.ledger.get(), memory.directory.Sub("ledger"), memory.state.get(),

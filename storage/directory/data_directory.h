@@ -5,6 +5,7 @@
 //   LOCK         held while a process uses the directory; contains its pid
 //   guard        see guard.h
 //   ledger/      see ledger.h: the truth
+//   checkpoints/ the file of the ledger's base, if it has one: the truth below that slot
 //   state/       see state.h: derived, may be deleted
 //   quarantine/  damaged data is moved here
 //   salvage      asks the next start to salvage the ledger, see open_or_salvage.h

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/roster.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
@@ -179,6 +180,11 @@ class Opening {
   AtStep at_step_;
 };
 
+Result<bool> HasCheckpoint(const std::string& directory) {
+  const Result<std::vector<Slot>> slots = ListCheckpoints(directory);
+  return slots.ok() ? Result<bool>(!slots->empty()) : slots.status();
+}
+
 AtStep OrNothing(const AtStep& at_step) {
   return at_step ? at_step : [](const std::string& /*step*/) {};
 }
@@ -224,8 +230,10 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
   }
   std::string moved;
   std::string put_back = "mv " + kept.value() + " " + directory->Sub("identity");
-  for (const std::string name : {"ledger", "guard"}) {
-    const Result<bool> exists = Exists(directory->Sub(name));
+  for (const std::string name : {"ledger", "checkpoints", "guard"}) {
+    const bool of_base = name == "checkpoints";
+    const Result<bool> exists =
+        of_base ? HasCheckpoint(directory->path()) : Exists(directory->Sub(name));
     if (!exists.ok()) {
       return exists.status();
     }
@@ -236,6 +244,7 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
         return to.status();
       }
       moved += (moved.empty() ? "" : " and ") + to.value();
+      put_back += of_base ? " && mkdir -p " + directory->Sub(name) : "";
       put_back += " && mv " + directory->Sub(name) + " " + directory->Sub(name) + ".aside && mv " +
                   to.value() + " " + directory->Sub(name);
     }

@@ -45,7 +45,7 @@ Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& gen
 ///
 /// The identity gets its new incarnation first; then ledger, guard and mark are moved away. So a
 /// crash in between leaves a ledger of another incarnation or a guard without a ledger, and both
-/// are judged as forgotten again.
+/// are judged as forgotten again. Checkpoint files go with the ledger, whose pruned blocks they replace.
 Status Forget(DataDirectory* directory, const std::string& reason, const Say& say,
               const AtStep& at_step = {});
 

@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "chain/merkle.h"
+#include "chain/merkle_path.h"
 #include "common/check.h"
+#include "common/coding.h"
 
 namespace cairn::storage {
 namespace {
@@ -78,8 +80,10 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
   return files;
 }
 
-void HistoryFiles::Add(const Hash& block) {
-  const std::vector<Hash> entries = tree_.Append(block);
+void HistoryFiles::Add(const Hash& block) { AddLeaf(chain::LeafOf(ViewOf(block.bytes))); }
+
+void HistoryFiles::AddLeaf(const Hash& leaf) {
+  const std::vector<Hash> entries = tree_.AppendLeaf(leaf);
   for (std::size_t i = 0; i < entries.size(); ++i) {
     levels_.at(i).fresh.push_back(entries[i]);
   }

@@ -31,6 +31,8 @@ class HistoryFiles {
   [[nodiscard]] const chain::HistoryTree& tree() const { return tree_; }
   /// Adds the block at slot tree().size(), in memory only.
   void Add(const Hash& block);
+  /// The same for the block's entry of level 0.
+  void AddLeaf(const Hash& leaf);
   /// As chain::ReadLevel: fewer hashes come back if they can't be read.
   [[nodiscard]] std::vector<Hash> Read(std::size_t level, std::uint64_t first,
                                        std::size_t count) const;

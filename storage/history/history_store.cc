@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "chain/merkle_path.h"
+#include "checkpoint/contents.h"
 #include "common/coding.h"
+#include "storage/checkpoints/base_file.h"
 
 namespace cairn::storage {
 namespace {
@@ -52,7 +54,8 @@ Status CopyHeads(const std::string& from, const std::string& to) {
 
 Result<std::unique_ptr<HistoryStore>> HistoryStore::Open(const std::string& directory,
                                                          const Ledger* ledger, Slot decided,
-                                                         Say say) {
+                                                         Say say,
+                                                         std::shared_ptr<const BaseFile> base) {
   const std::string path = directory + "/history";
   if (Status made = MakeDirectories(path + "/heads"); !made.ok()) {
     return made;
@@ -61,15 +64,16 @@ Result<std::unique_ptr<HistoryStore>> HistoryStore::Open(const std::string& dire
   if (!files.ok()) {
     return files.status();
   }
-  return std::unique_ptr<HistoryStore>(
-      new HistoryStore(path, std::move(files).value(), ledger, decided, std::move(say)));
+  return std::unique_ptr<HistoryStore>(new HistoryStore(path, std::move(files).value(), ledger,
+                                                        decided, std::move(say), std::move(base)));
 }
 
 HistoryStore::HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided,
-                           Say say)
+                           Say say, std::shared_ptr<const BaseFile> base)
     : path_(std::move(path)),
       ledger_(ledger),
       say_(std::move(say)),
+      base_(std::move(base)),
       files_(std::move(files)),
       all_(decided + 1),
       said_at_(Clock::now()) {
@@ -122,6 +126,15 @@ chain::SubtreeRoot HistoryStore::Subtrees() const {
   };
 }
 
+chain::ReadLevel HistoryStore::Levels() const {
+  return [this](std::size_t level, std::uint64_t first, std::size_t count) {
+    const std::lock_guard lock(mutex_);
+    return compared_ && first + count <= chain::EntriesOf(level, files_.tree().size())
+               ? files_.ReadChecked(level, first, count)
+               : std::vector<Hash>();
+  };
+}
+
 Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
   return ReplaceFile(path_ + "/heads/" + HeadFileName(size), note);
 }
@@ -169,6 +182,30 @@ bool HistoryStore::Pause(Clock::duration time) {
   return !leave_;
 }
 
+Result<std::vector<Hash>> HistoryStore::LeavesOf(Slot first, Slot last) const {
+  std::vector<Hash> leaves;
+  const std::shared_ptr<CheckpointFile> file = base_ == nullptr ? nullptr : base_->get();
+  if (file != nullptr && first <= file->index()->slot()) {
+    const std::size_t count = std::min(last, file->index()->slot()) + 1 - first;
+    leaves = checkpoint::LevelsOf(file->reader())(0, first, count);
+    if (leaves.size() != count) {
+      return Status::Integrity("the hash of block " + std::to_string(first) + " in " +
+                               file->path() + " can't be read");
+    }
+    first += count;
+  }
+  if (first <= last) {
+    const Result<std::vector<Hash>> hashes = ledger_->HashesOf(first, last);
+    if (!hashes.ok()) {
+      return hashes.status();
+    }
+    for (const Hash& hash : hashes.value()) {
+      leaves.push_back(chain::LeafOf(ViewOf(hash.bytes)));
+    }
+  }
+  return leaves;
+}
+
 bool HistoryStore::CatchUp() {
   if (!compared_ && !Compare()) {
     return false;
@@ -178,8 +215,9 @@ bool HistoryStore::CatchUp() {
   if (there.whole()) {
     return false;
   }
-  const Slot last = std::min(there.all, there.size + HistoryFiles::kTile) - 1;
-  const Result<std::vector<Hash>> hashes = ledger_->HashesOf(there.size, last);
+  const Slot end_of_tile = (there.size / HistoryFiles::kTile + 1) * HistoryFiles::kTile;
+  const Result<std::vector<Hash>> hashes =
+      LeavesOf(there.size, std::min(there.all, end_of_tile) - 1);
   if (!hashes.ok()) {
     if (trouble_ != hashes.status().message()) {
       trouble_ = hashes.status().message();
@@ -189,7 +227,7 @@ bool HistoryStore::CatchUp() {
   }
   const std::lock_guard lock(mutex_);
   for (const Hash& hash : hashes.value()) {
-    files_.Add(hash);
+    files_.AddLeaf(hash);
   }
   return true;
 }
@@ -200,15 +238,11 @@ bool HistoryStore::Compare() {
   bool same = true;
   if (size > 0) {
     const Slot first = size - HistoryFiles::kTile;
-    const Result<std::vector<Hash>> hashes = ledger_->HashesOf(first, size - 1);
-    if (!hashes.ok()) {
+    const Result<std::vector<Hash>> leaves = LeavesOf(first, size - 1);
+    if (!leaves.ok()) {
       return false;
     }
-    std::vector<Hash> leaves;
-    for (const Hash& hash : hashes.value()) {
-      leaves.push_back(chain::LeafOf(ViewOf(hash.bytes)));
-    }
-    same = files_.Read(0, first, HistoryFiles::kTile) == leaves && files_.EdgeFits();
+    same = files_.Read(0, first, HistoryFiles::kTile) == leaves.value() && files_.EdgeFits();
   }
   for (std::uint64_t tile = 0; same && tile < kTilesAtStart && files_.HasWritten(0, tile); ++tile) {
     same = files_.FitsAbove(0, tile);

@@ -5,7 +5,8 @@
 // The event loop adds each block that it applies; that costs two hashes and touches no file. A
 // thread writes whole tiles now and then, and checks written ones. It also reads from the ledger what the tree lacks: the
 // newest blocks after each start, or the whole chain if history/ is missing, damaged or of another
-// chain. Until the tree is whole, the node signs and proves nothing, and does everything else.
+// chain. Until the tree is whole, the node signs and proves nothing, and does everything else. What the
+// tree lacks of the blocks up to a base comes from the base's file.
 
 #include <chrono>
 #include <condition_variable>
@@ -24,6 +25,8 @@
 
 namespace cairn::storage {
 
+class BaseFile;
+
 /// Copies the kept heads of one data directory into another one that is new.
 [[nodiscard]] Status CopyHeads(const std::string& from, const std::string& to);
 /// Stores a kept head of that size in a data directory that is new.
@@ -35,9 +38,10 @@ class HistoryStore {
   using Say = std::function<void(const std::string&)>;
 
   /// Opens `directory`/history, for a chain whose blocks up to `decided` are decided and on the
-  /// disk. `ledger` must outlive it. Other if the files can't be used.
+  /// disk. `ledger` must outlive it. Other if the files can't be used. `base`: null if the ledger has none.
   static Result<std::unique_ptr<HistoryStore>> Open(const std::string& directory,
-                                                    const Ledger* ledger, Slot decided, Say say);
+                                                    const Ledger* ledger, Slot decided, Say say,
+                                                    std::shared_ptr<const BaseFile> base = nullptr);
   ~HistoryStore();
   HistoryStore(const HistoryStore&) = delete;
   HistoryStore& operator=(const HistoryStore&) = delete;
@@ -56,6 +60,8 @@ class HistoryStore {
   /// For proofs (chain/merkle_path.h). Nothing for what the tree does not cover yet, and for what is
   /// damaged: the thread makes that again.
   [[nodiscard]] chain::SubtreeRoot Subtrees() const;
+  /// For a checkpoint, on any thread: the entries of the levels, under the same conditions.
+  [[nodiscard]] chain::ReadLevel Levels() const;
 
   /// Stores the note of a head of this size durably.
   [[nodiscard]] Status KeepHead(Slot size, const std::string& note) const;
@@ -63,8 +69,11 @@ class HistoryStore {
   [[nodiscard]] Result<std::vector<std::string>> KeptHeads() const;
 
  private:
-  HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided, Say say);
+  HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided, Say say,
+               std::shared_ptr<const BaseFile> base);
   void Run();
+  /// The entries of level 0 for the blocks first..last, which lie in one tile.
+  [[nodiscard]] Result<std::vector<Hash>> LeavesOf(Slot first, Slot last) const;
   /// True if there is more to do at once.
   bool CatchUp();
   /// Compares the newest tile with the ledger, and begins again if it is of another chain.
@@ -81,6 +90,7 @@ class HistoryStore {
   const std::string path_;
   const Ledger* const ledger_;
   const Say say_;
+  const std::shared_ptr<const BaseFile> base_;
   mutable std::mutex mutex_;  // for what follows
   std::condition_variable changed_;
   HistoryFiles files_;

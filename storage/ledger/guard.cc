@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cerrno>
+#include <tuple>
 #include <utility>
 
 #include "common/coding.h"
@@ -26,7 +27,8 @@ struct Slots {
 
   [[nodiscard]] int Newest() const {
     const auto age = [](const GuardRecord& record) {
-      return std::pair(record.commits, record.at_start);
+      return std::tuple(record.commits, record.copy ? record.copy->lifecycle.base : 0,
+                        record.at_start);
     };
     return records[1] && (!records[0] || age(*records[1]) > age(*records[0])) ? 1 : 0;
   }

@@ -47,19 +47,40 @@ std::string LargeBlocks::PathOf(std::uint32_t number) const {
   return path_ + "/" + digits.append(kEnding);
 }
 
+rocksdb::Status LargeBlocks::List(std::set<std::uint32_t>* numbers) const {
+  std::vector<std::string> names;
+  rocksdb::Status status = env_->GetChildren(path_, &names);
+  for (const std::string& name : names) {
+    std::uint32_t number = 0;
+    std::from_chars(name.data(), name.data() + name.size(), number);
+    if (PathOf(number) == path_ + "/" + name) {
+      numbers->insert(number);
+    }
+  }
+  return status;
+}
+
+rocksdb::Status LargeBlocks::Delete(std::uint32_t number) const {
+  return env_->DeleteFile(PathOf(number));
+}
+
+rocksdb::Status LargeBlocks::FindLastNumber() {
+  std::set<std::uint32_t> numbers;
+  rocksdb::Status status = number_ == 0 ? List(&numbers) : rocksdb::Status::OK();
+  if (status.ok() && !numbers.empty()) {
+    number_ = *numbers.rbegin();
+  }
+  return status;
+}
+
+std::uint32_t LargeBlocks::EndFile() {
+  file_.reset();
+  return FindLastNumber().ok() ? number_ : 0;
+}
+
 rocksdb::Status LargeBlocks::BeginFile() {
-  if (number_ == 0) {
-    std::vector<std::string> names;
-    if (rocksdb::Status status = env_->GetChildren(path_, &names); !status.ok()) {
-      return status;
-    }
-    for (const std::string& name : names) {
-      std::uint32_t number = 0;
-      if (name.ends_with(kEnding)) {
-        std::from_chars(name.data(), name.data() + name.size(), number);
-      }
-      number_ = std::max(number_, number);
-    }
+  if (rocksdb::Status found = FindLastNumber(); !found.ok()) {
+    return found;
   }
   ++number_;
   end_ = 0;
@@ -94,6 +115,11 @@ rocksdb::Status LargeBlocks::Sync() {
 
 std::string LargeBlocks::FileOf(std::string_view place) const {
   return PathOf(ParsePlace(place).value_or(Place{}).file);
+}
+
+std::optional<std::uint32_t> LargeBlocks::NumberOf(std::string_view record) {
+  const std::optional<Place> place = IsPlace(record) ? ParsePlace(record) : std::nullopt;
+  return place ? std::optional(place->file) : std::nullopt;
 }
 
 std::size_t LargeBlocks::LengthOf(std::string_view record) {

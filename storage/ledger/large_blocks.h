@@ -9,10 +9,12 @@
 // A block is synced before its place is written to the database. So a crash leaves no place without
 // its block, but perhaps bytes without a place: at the end of a file, because every start begins a
 // new file. Blocks that other ones replaced stay in their files, too. Both are few: only undecided
-// blocks are replaced.
+// blocks are replaced. A file goes when all its blocks are pruned (reclaimer.h).
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -37,12 +39,21 @@ class LargeBlocks {
   /// All appended blocks are durable on return. After an error this object must not be written.
   rocksdb::Status Sync();
 
+  /// Makes the next block begin a new file, whose number is above the returned one. Returns 0 if the
+  /// directory can't be read. Requires: all appended blocks are synced.
+  std::uint32_t EndFile();
+  /// The numbers of all files. These two may be called from any thread.
+  rocksdb::Status List(std::set<std::uint32_t>* numbers) const;
+  rocksdb::Status Delete(std::uint32_t number) const;
+
   /// Whether the record of a block is a place.
   [[nodiscard]] static bool IsPlace(std::string_view record) {
     return !record.empty() && static_cast<std::uint8_t>(record.front()) == kPlaceVersion;
   }
   /// The file that a place names.
   [[nodiscard]] std::string FileOf(std::string_view place) const;
+  /// Its number; empty unless the record is a well-formed place.
+  [[nodiscard]] static std::optional<std::uint32_t> NumberOf(std::string_view record);
   /// The length of the encoded block whose record this is, whatever its version.
   [[nodiscard]] static std::size_t LengthOf(std::string_view record);
   /// Reads the encoded block, which nobody has verified yet. Corruption if the place is damaged or
@@ -52,6 +63,7 @@ class LargeBlocks {
   rocksdb::Status ReadPart(std::string_view place, std::size_t offset, std::span<char> bytes) const;
 
  private:
+  rocksdb::Status FindLastNumber();
   rocksdb::Status BeginFile();
   [[nodiscard]] std::string PathOf(std::uint32_t number) const;
 

@@ -119,7 +119,10 @@ std::vector<replica::Hole> Ledger::Impl::Holes() const {
   return holes;
 }
 
-Status Ledger::Impl::Met(Status problem) {
+Status Ledger::Impl::Met(Slot slot, Status problem) {
+  if (Pruned(slot)) {
+    return Compacted(slot);
+  }
   const std::lock_guard<std::mutex> lock(damage_mutex);
   if (!first_damage && problem.code() == Code::kIntegrity) {
     first_damage = problem;
@@ -152,13 +155,16 @@ Result<BlockPtr> Ledger::Read(Slot slot) const {
   if (slot > head().tip) {
     return AboveTheTip(slot, head().tip);
   }
+  if (impl_->Pruned(slot)) {
+    return impl_->ReadKept(slot);
+  }
   // No lock: only the committing thread changes the holes, and only that thread calls Read.
   if (HoleAt(impl_->holes, slot) != nullptr) {
     return Status::Integrity("the block of slot " + std::to_string(slot) + " in " + impl_->path +
                              " is missing; it is being fetched from the other nodes.");
   }
   Result<BlockPtr> block = impl_->ReadBlock(slot);
-  return block.ok() ? std::move(block) : impl_->Met(block.status());
+  return block.ok() ? std::move(block) : impl_->Met(slot, block.status());
 }
 
 Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t max_blocks,
@@ -168,6 +174,10 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
   if (from > to) {
     return AboveTheTip(from, head().tip);
   }
+  if (impl_->Pruned(from)) {
+    return impl_->Compacted(from);
+  }
+  to = from == 0 && impl_->Pruned(1) ? 0 : to;
   std::vector<BlockPtr> blocks;
   std::size_t bytes = 0;
   rocksdb::ReadOptions options;
@@ -204,7 +214,10 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
 
 Result<std::string> Ledger::ReadEncoded(Slot from, Slot to, std::size_t max_blocks,
                                         std::size_t max_bytes) const {
-  to = std::min({to, head().tip, from + max_blocks - 1});
+  if (impl_->Pruned(from)) {
+    return impl_->Compacted(from);
+  }
+  to = from == 0 && impl_->Pruned(1) ? 0 : std::min({to, head().tip, from + max_blocks - 1});
   Writer blocks;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
@@ -238,13 +251,16 @@ Result<std::string> Ledger::ReadEncoded(Slot from, Slot to, std::size_t max_bloc
 
 Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size_t max_blocks,
                                                    std::size_t max_bytes) const {
+  if (impl_->Pruned(to)) {
+    return impl_->Compacted(to);
+  }
   const Result<BlockPtr> top = Read(to);
   if (!top.ok()) {
     return top.status();
   }
   std::vector<BlockPtr> blocks = {top.value()};
   std::size_t bytes = top.value()->encoded.size();
-  while (blocks.back()->slot() > from && blocks.size() < max_blocks) {
+  while (blocks.back()->slot() > std::max(from, base()) && blocks.size() < max_blocks) {
     const Result<BlockPtr> below = Read(blocks.back()->slot() - 1);
     if (!below.ok() || bytes + below.value()->encoded.size() > max_bytes ||
         !chain::VerifyLink(*below.value(), *blocks.back()).ok()) {
@@ -259,7 +275,8 @@ Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size
 
 bool Ledger::HasInAFile(const Block& block) const {
   std::string record;
-  if (!LargeBlocks::Takes(block) || HoleAt(impl_->holes, block.slot()) != nullptr ||
+  if (!LargeBlocks::Takes(block) || impl_->Pruned(block.slot()) ||
+      HoleAt(impl_->holes, block.slot()) != nullptr ||
       !impl_->db->Get({}, BlockKey(block.slot()), &record).ok() || !LargeBlocks::IsPlace(record)) {
     return false;
   }
@@ -271,6 +288,9 @@ Status Ledger::ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) co
   std::string record;
   rocksdb::Status status = impl_->db->Get({}, BlockKey(slot), &record);
   status = status.ok() ? impl_->large->ReadPart(record, offset, bytes) : status;
+  if (impl_->Pruned(slot)) {  // After the read: the base may move meanwhile.
+    return impl_->Compacted(slot);
+  }
   return status.ok() ? Status::Ok() : impl_->BlockFailure(slot, status);
 }
 
@@ -283,19 +303,23 @@ Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {
   std::vector<Hash> hashes;
   at->Seek(BlockKey(first));
   for (Slot slot = first; slot <= last; ++slot, at->Next()) {
+    if (impl_->Pruned(slot)) {
+      return impl_->Compacted(slot);
+    }
     if (HoleAt(holes, slot) != nullptr) {
       return impl_->BlockFailure(slot, rocksdb::Status::NotFound());
     }
     if (!at->Valid() || at->key() != BlockKey(slot)) {
-      return impl_->Met(impl_->BlockFailure(
-          slot, at->status().ok() ? rocksdb::Status::NotFound() : at->status()));
+      return impl_->Met(slot,
+                        impl_->BlockFailure(
+                            slot, at->status().ok() ? rocksdb::Status::NotFound() : at->status()));
     }
     const Result<HeaderFacts> header = HeaderOfRecord(at->value().ToStringView());
     if (!header.ok()) {
-      return impl_->Met(impl_->Damaged(slot, header.status().message()));
+      return impl_->Met(slot, impl_->Damaged(slot, header.status().message()));
     }
     if (!hashes.empty() && header->parent != hashes.back()) {
-      return impl_->Met(impl_->Damaged(slot - 1, "the block above it names another one"));
+      return impl_->Met(slot - 1, impl_->Damaged(slot - 1, "the block above it names another one"));
     }
     hashes.push_back(header->hash);
   }
@@ -324,21 +348,26 @@ Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
   const std::vector<replica::Hole> skipped = Holes();
   Descent descent(db.get());
   std::optional<Hash> expected = hash_of_last;
+  const auto bad = [&](Slot slot, Status problem) {
+    if (!Pruned(slot)) {  // The base may have moved during the read.
+      NoteBad(&checked, slot, std::move(problem));
+    }
+    expected.reset();
+  };
   for (Slot slot = last;; --slot) {
     std::string_view bytes;
-    if (HoleAt(skipped, slot) != nullptr) {
+    if (Pruned(slot)) {
+      slot = std::max<Slot>(first, 1);
+      expected.reset();
+    } else if (HoleAt(skipped, slot) != nullptr) {
       expected.reset();
     } else if (const rocksdb::Status status = descent.At(slot, &bytes); !status.ok()) {
-      NoteBad(&checked, slot, BlockFailure(slot, status));
-      expected.reset();
+      bad(slot, BlockFailure(slot, status));
     } else if (const auto facts = Verify(slot, bytes, bodies); !facts.ok()) {
-      NoteBad(&checked, slot, facts.status());
-      expected.reset();
+      bad(slot, facts.status());
     } else if (expected && facts->hash != *expected) {
-      NoteBad(&checked, slot,
-              Damaged(slot, "its hash is " + facts->hash.Hex() +
-                                ", and what stands above it names " + expected->Hex()));
-      expected.reset();
+      bad(slot, Damaged(slot, "its hash is " + facts->hash.Hex() +
+                                  ", and what stands above it names " + expected->Hex()));
     } else {
       checked.blocks += 1;
       checked.bytes += LargeBlocks::LengthOf(bytes);

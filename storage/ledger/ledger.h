@@ -16,6 +16,10 @@
 // same. Such holes are part of the ledger, which records their slots and the hash of their last
 // block.
 //
+// A ledger may have a base: a decided slot whose checkpoint file takes the place of the blocks below
+// it. The ledger then holds genesis and the blocks from the base on; the slots between them are
+// pruned. One commit moves the base, and a thread gives the space back afterwards (reclaimer.h).
+//
 // Creation is a commit like any other (genesis and a first head, commit 1, guard synced). If it is
 // interrupted, it leaves no guard and at most commit 1, and the next Open finishes it.
 
@@ -54,7 +58,13 @@ class Ledger {
     /// stopped if it does. Null: StopNow.
     std::function<void(const Status&)> on_damage = {};
     Hash era = {};  ///< Of a ledger that Open creates. An existing ledger keeps its own.
+    /// Called on the ledger's own thread if the space of pruned blocks can't be given back. The next
+    /// base or the next start tries again.
+    std::function<void(const Status&)> on_reclaim_failure = {};
   };
+  /// Returns a verified block that the base's file keeps. NotFound if the file has none for the slot.
+  using KeptBlocks = std::function<Result<BlockPtr>(Slot slot)>;
+
   /// Opens `directory`/ledger and `directory`/guard. Creates them (with `genesis` at slot 0) if the
   /// directory holds neither. With read_only, `genesis` may be null: then any genesis block is
   /// accepted.
@@ -81,8 +91,12 @@ class Ledger {
   [[nodiscard]] ClusterVersion version() const;
   /// The hash of the block of the last restore or recovery; zeros: there was none.
   [[nodiscard]] const Hash& era() const;
+  /// The slot of the base; 0: nothing is pruned. May be called from any thread.
+  [[nodiscard]] Slot base() const;
+  /// The digest of the base's checkpoint.
+  [[nodiscard]] const Hash& base_digest() const;
   /// The number of commits over all incarnations of the directory, including its creation. Those that
-  /// only fill holes do not count.
+  /// only fill holes or move the base do not count.
   [[nodiscard]] std::uint64_t commits() const;
   /// The blocks that this ledger has lost: ascending, not adjacent, durable. A salvage
   /// finds them (salvage.h), and Commit fills them. May be called from any thread.
@@ -100,7 +114,22 @@ class Ledger {
   /// decided don't decrease; accepted <= promised; there is no gap below the tip; the lowest new
   /// block links to the old tip if it is above it; a repaired block is already there, or is the
   /// highest missing one of its hole.
+  ///
+  /// With write.base this is the commit of an install. Blocks above the base stay up to head.tip, and
+  /// must descend from it. Only undecided ones that a hole separates from the base may turn out not to:
+  /// the repair that closes the hole then cuts the tip back to the base.
   void Commit(const replica::LedgerWrite& write);
+
+  /// Prunes the blocks below `slot` in one commit, and strikes out the holes among them. It is durable
+  /// on return; on any error the process ends. Requires: base() < slot <= head().decided; the slot is in
+  /// no hole; version() is 2 or later; the checkpoint file with that digest is durable.
+  void MoveBase(Slot slot, const Hash& digest);
+  /// Tells Read where the pruned blocks are that the base's file keeps. Call it again when the base has
+  /// moved. If the base's own block is lost and the file has it, this puts it back.
+  void SetKeptBlocks(KeptBlocks kept);
+  /// Waits until the space of the pruned blocks is given back, which every new base and every Open
+  /// start in the background. Returns the error of the last attempt.
+  Status AwaitReclaim();
 
   /// Gives this ledger a new incarnation (R7): the blocks stay where they are, and all promises and
   /// accepted ballots are cleared. The ledger and the guard are durable on return; on any error the
@@ -114,7 +143,8 @@ class Ledger {
 
   /// The block at the slot, decoded and verified. NotFound above the tip; Integrity (naming slot
   /// and file) if the block is missing, does not verify or belongs to another slot; Other if the
-  /// disk can't be read.
+  /// disk can't be read. A pruned block comes from SetKeptBlocks, whose errors are not damage of the
+  /// ledger; Compacted if it is not kept. All other reads answer Compacted for every pruned slot.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
   /// The blocks from..to (inclusive, `to` limited to the tip): at least one, up to the limits, each
   /// verified and linked to the one before it in the range. NotFound if `from` is above `to` or the
@@ -159,8 +189,8 @@ class Ledger {
   };
   /// Reads the blocks from `last` down to `first` and verifies each: by itself, and by the hash
   /// that the block above it names. The caller gives the hash for `last`, if it knows it. Known
-  /// holes are skipped. For decided slots, this may be called from any thread while another one
-  /// commits.
+  /// holes and pruned slots are skipped. For decided slots, this may be called from any thread while
+  /// another one commits.
   [[nodiscard]] Checked Check(Slot first, Slot last, const std::optional<Hash>& hash_of_last) const;
 
  private:

@@ -35,7 +35,8 @@ void CheckWrite(const HeadRecord& record, const replica::LedgerWrite& write) {
     slots.push_back(block->slot());
   }
   std::sort(slots.begin(), slots.end());
-  Slot covered = before.tip;
+  CAIRN_CHECK(after.tip >= record.lifecycle.base, "the tip is not cut below the base");
+  Slot covered = write.base ? std::max(before.tip, write.base->block->slot()) : before.tip;
   for (const Slot slot : slots) {
     CAIRN_CHECK(slot > 0 && slot <= after.tip, "a block is written between genesis and tip");
     covered = slot == covered + 1 ? slot : covered;
@@ -70,6 +71,16 @@ void Deepen(std::vector<replica::Hole>* holes, const Block& block) {
   }
 }
 
+/// Leaves of the holes what lies above a new base.
+void StrikeOut(std::vector<replica::Hole>* holes, Slot base, Slot tip) {
+  std::erase_if(
+      *holes, [base, tip](const replica::Hole& hole) { return hole.last <= base || tip == base; });
+  if (!holes->empty()) {
+    holes->front().first = std::max(holes->front().first, base + 1);
+    CAIRN_CHECK(holes->back().last <= tip, "the tip is not cut into a hole");
+  }
+}
+
 }  // namespace
 
 void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
@@ -90,6 +101,7 @@ void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
 }
 
 Ledger::Impl::~Impl() {
+  reclaimer.reset();
   std::uint64_t errors = 0;
   // RocksDB aborts when a database is closed after an I/O error. All committed data is on disk
   // already.
@@ -147,6 +159,9 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
 
 Hash Ledger::Impl::TipHashAfter(const replica::LedgerWrite& write) const {
   const Slot tip = write.head.tip;
+  if (write.base && write.base->block->slot() == tip) {
+    return write.base->block->hash;
+  }
   const auto written = std::ranges::find(write.blocks, tip, &Block::slot);
   if (written != write.blocks.end()) {
     return (*written)->hash;
@@ -165,8 +180,10 @@ Hash Ledger::Impl::TipHashAfter(const replica::LedgerWrite& write) const {
   return block.value()->hash;
 }
 
-void Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, std::vector<BlockPtr> repaired,
-                               std::vector<replica::Hole>* left) {
+BlockPtr Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, const replica::LedgerWrite& write,
+                                   std::vector<replica::Hole>* left) {
+  const Slot lowest = write.base ? write.base->block->slot() : record.lifecycle.base;
+  std::vector<BlockPtr> repaired = write.repaired;
   std::ranges::sort(repaired, std::ranges::greater(), &Block::slot);
   for (const BlockPtr& put : repaired) {
     BlockPtr block = put;
@@ -178,10 +195,18 @@ void Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, std::vector<BlockPtr>
       }
       const bool closed = hole->first == hole->last;
       Shrink(left, static_cast<std::size_t>(hole - left->data()), *block);
+      if (block->slot() == lowest) {
+        break;
+      }
       // The block below may be lost, in doubt, or sound; its hash tells which.
-      const Result<BlockPtr> below = ReadBlock(block->slot() - 1);
+      const bool on_base = lowest > 0 && block->slot() == lowest + 1;
+      const Result<BlockPtr> below =
+          on_base && write.base ? write.base->block : ReadBlock(block->slot() - 1);
       const bool fits = below.ok() && below.value()->hash == block->header.parent;
       if (closed && !fits) {
+        if (on_base && below.ok() && write.head.decided == lowest) {
+          return below.value();
+        }
         CAIRN_CHECK(block->slot() > 1, "block 1 stands on the genesis block");
         Deepen(left, *block);
       }
@@ -191,6 +216,7 @@ void Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, std::vector<BlockPtr>
       block = below.value();
     }
   }
+  return nullptr;
 }
 
 void Ledger::Commit(const replica::LedgerWrite& write) {
@@ -200,27 +226,47 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
   CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
   CheckWrite(impl_->record, write);
   HeadRecord next = impl_->record;
-  next.commits += replica::CountsAsCommit(write, next.head) ? 1 : 0;
+  rocksdb::WriteBatch& batch = impl_->kept_batch;
+  batch.Clear();
+  std::vector<replica::Hole> left = impl_->holes;
+  if (write.base) {
+    impl_->CheckNewBase(write, *write.base->block);
+    next.lifecycle.base = write.base->block->slot();
+    next.lifecycle.digest = write.base->digest;
+    impl_->PutBlock(&batch, *write.base->block);
+    StrikeOut(&left, next.lifecycle.base, write.head.tip);
+  }
   next.head = write.head;
   next.tip_hash = impl_->TipHashAfter(write);
   next.lifecycle.version = replica::HeadVersionAfter(write, next.lifecycle.version);
-  rocksdb::WriteBatch& batch = impl_->kept_batch;
-  batch.Clear();
-  for (Slot slot = write.head.tip + 1; slot <= head().tip; ++slot) {
+  for (const BlockPtr& block : write.blocks) {
+    if (block->slot() > next.lifecycle.base) {
+      impl_->PutBlock(&batch, *block);
+    }
+  }
+  if (const BlockPtr base_block = impl_->PutRepaired(&batch, write, &left)) {
+    next.head.tip = base_block->slot();
+    next.tip_hash = base_block->hash;
+    left.clear();
+  }
+  next.commits += replica::CountsAsCommit(write, head()) || next.head != head() ? 1 : 0;
+  for (Slot slot = next.head.tip + 1; slot <= std::max(head().tip, write.head.tip); ++slot) {
     CheckBatch(batch.Delete(BlockKey(slot)));
   }
-  for (const BlockPtr& block : write.blocks) {
-    impl_->PutBlock(&batch, *block);
-  }
-  std::vector<replica::Hole> left = impl_->holes;
-  impl_->PutRepaired(&batch, write.repaired, &left);
   if (left != impl_->holes) {
     CheckBatch(left.empty() ? batch.Delete(ToSlice(HolesKey()))
                             : batch.Put(ToSlice(HolesKey()), EncodeHoles(left)));
   }
   impl_->CommitOrStop(&batch, next, write.promise);
-  const std::lock_guard<std::mutex> lock(impl_->holes_mutex);
-  impl_->holes = std::move(left);
+  // The base first: a reader that no longer sees a hole must see that its slots are pruned.
+  *impl_->base = next.lifecycle.base;
+  {
+    const std::lock_guard<std::mutex> lock(impl_->holes_mutex);
+    impl_->holes = std::move(left);
+  }
+  if (write.base) {
+    impl_->Reclaim();
+  }
 }
 
 void Ledger::SetEra(const Hash& era) {

@@ -1,7 +1,8 @@
 #pragma once
 // The implementation of the ledger: ledger_open.cc opens and judges it, ledger_commit.cc commits,
-// ledger.cc reads and checks.
+// ledger_base.cc moves the base, ledger.cc reads and checks.
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "storage/ledger/guard.h"
 #include "storage/ledger/large_blocks.h"
 #include "storage/ledger/ledger.h"
+#include "storage/ledger/reclaimer.h"
 #include "storage/ledger/schema.h"
 #include "storage/ledger/torn_tail.h"
 
@@ -39,6 +41,11 @@ struct Ledger::Impl {
   std::vector<replica::Hole> holes;
   std::mutex damage_mutex;
   std::optional<Status> first_damage;
+  // The durable base, for other threads. The database's filter shares it, and may be left open.
+  std::shared_ptr<std::atomic<Slot>> base = std::make_shared<std::atomic<Slot>>(0);
+  KeptBlocks kept;
+  std::function<void(const Status&)> on_reclaim_failure;
+  std::unique_ptr<Reclaimer> reclaimer;  // Null without a base, and if read-only.
 
   ~Impl();
 
@@ -67,14 +74,26 @@ struct Ledger::Impl {
   [[noreturn]] void StopCommit(const rocksdb::Status& status) const;
   /// Puts the block at its slot.
   void PutBlock(rocksdb::WriteBatch* batch, const Block& block);
-  void PutRepaired(rocksdb::WriteBatch* batch, std::vector<BlockPtr> repaired,
-                   std::vector<replica::Hole>* left);
+  /// Returns the base's block if the repair shows that the undecided blocks above it do not descend
+  /// from it; else null.
+  [[nodiscard]] BlockPtr PutRepaired(rocksdb::WriteBatch* batch, const replica::LedgerWrite& write,
+                                     std::vector<replica::Hole>* left);
   [[nodiscard]] Hash TipHashAfter(const replica::LedgerWrite& write) const;
+
+  // ledger_base.cc
+  [[nodiscard]] bool Pruned(Slot slot) const { return IsPruned(slot, *base); }
+  [[nodiscard]] Status Compacted(Slot slot) const;
+  [[nodiscard]] Result<BlockPtr> ReadKept(Slot slot) const;
+  void CheckNewBase(const replica::LedgerWrite& write, const Block& block) const;
+  /// Begins to give back the space below the base.
+  void Reclaim();
+  Status Reclaimed(const rocksdb::Status& status);
 
   // ledger.cc
   [[nodiscard]] std::vector<replica::Hole> Holes() const;
   /// Returns the error of a read outside the holes, and keeps it if it is the first damage.
-  Status Met(Status problem);
+  /// Compacted if the slot was pruned during the read.
+  Status Met(Slot slot, Status problem);
   /// As Ledger::Check. Without `bodies`, of the blocks beside the database only the places are read.
   [[nodiscard]] Checked CheckRange(Slot first, Slot last, const std::optional<Hash>& hash_of_last,
                                    bool bodies) const;

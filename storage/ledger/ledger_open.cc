@@ -104,6 +104,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
     // longer.
     chosen.use_direct_io_for_flush_and_compaction = WritesDirectly(path);
     files = std::make_shared<PreallocatedLogs>(files);
+    chosen.compaction_filter_factory = Reclaimer::Filter(base);
   } else if (!tails.empty()) {
     files = std::make_shared<WithoutTornTails>(files, tails);
   }
@@ -144,6 +145,7 @@ Status Ledger::Impl::LoadHead(bool* found) {
                      : ".")};
   }
   record = decoded.value();
+  *base = record.lifecycle.base;
   return LoadHoles();
 }
 
@@ -163,6 +165,9 @@ Status Ledger::Impl::LoadHoles() {
             "the ledger " + path + " is not usable: " + decoded.status().message() + "."};
   }
   holes = std::move(decoded).value();
+  if (!holes.empty() && holes.front().first < record.lifecycle.base) {
+    return Status::Integrity("the ledger " + path + " names a hole below its base.");
+  }
   return holes.empty() || holes.back().last <= record.head.tip
              ? Status::Ok()
              : Status::Integrity("the ledger " + path + " names a hole above its tip.");
@@ -213,7 +218,13 @@ Status Ledger::Impl::CheckGuard() const {
                                    "something.");
   }
   if (!IsBehind({record.commits, head}, *guarded)) {
-    return Status::Ok();
+    // A new base alone does not count as a commit, and the blocks below it may be gone.
+    const Slot moved = guarded->copy ? guarded->copy->lifecycle.base : 0;
+    return moved <= record.lifecycle.base
+               ? Status::Ok()
+               : Status::Integrity("the ledger " + path +
+                                   " has lost the record of its base: its guard " + guard_path +
+                                   " remembers the base " + std::to_string(moved) + ".");
   }
   return Status::Integrity("the ledger " + path +
                            " has forgotten what it had synced: it stands at " +
@@ -347,6 +358,7 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   auto impl = std::make_unique<Impl>();
   impl->directory = AbsolutePath(directory);
   impl->on_damage = options.on_damage;
+  impl->on_reclaim_failure = options.on_reclaim_failure;
   impl->path = impl->directory + "/ledger";
   impl->guard_path = impl->directory + "/guard";
   Status status = impl->OpenGuard(options.read_only);
@@ -378,6 +390,9 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   }
   if (!status.ok()) {
     return status;
+  }
+  if (!options.read_only && *impl->base > 0) {
+    impl->Reclaim();
   }
   return std::unique_ptr<Ledger>(new Ledger(std::move(impl)));
 }

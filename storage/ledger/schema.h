@@ -58,7 +58,7 @@ inline constexpr std::size_t kChecksumBytes = 8;
 struct Lifecycle {
   /// The greatest cluster version that a block of this ledger has ever needed. It never falls.
   ClusterVersion version = kFirstVersion;
-  Slot base = 0;  ///< For pruning: the slot of the checkpoint on which the blocks stand. Always 0.
+  Slot base = 0;     ///< The slot of the checkpoint on which the blocks stand; 0: genesis.
   Hash digest = {};  ///< Of that checkpoint.
   Hash era = {};  ///< The hash of the block of the last restore or recovery; zeros: there was none.
   Slot erased = 0;  ///< For redaction: values are erased up to this slot. Always 0.

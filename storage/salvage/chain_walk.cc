@@ -1,5 +1,6 @@
 #include "storage/salvage/chain_walk.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace cairn::storage {
@@ -7,15 +8,16 @@ namespace cairn::storage {
 ChainWalk::ChainWalk(const HeadRecord& record, BlockPtr genesis, Find find)
     : genesis_(std::move(genesis)),
       find_(std::move(find)),
+      lowest_(std::max<Slot>(record.lifecycle.base, 1)),
       slot_(record.head.tip),
       expected_(record.tip_hash) {}
 
 BlockPtr ChainWalk::Next() {
   while (!done_) {
     const Slot slot = slot_;
-    if (slot == 0) {
+    if (slot < lowest_) {
       done_ = true;
-      CloseHole(1);
+      CloseHole(lowest_);
       return genesis_;
     }
     slot_ -= 1;

@@ -1,6 +1,6 @@
 #pragma once
-// Walks through the chain for a salvage, from the tip down to the genesis block, and determines
-// which blocks are right and which are missing. Pure: the caller provides the blocks.
+// Walks through the chain for a salvage, from the tip down to the base and then to the genesis block,
+// and determines which blocks are right and which are missing. Pure: the caller provides the blocks.
 
 #include <functional>
 #include <optional>
@@ -38,7 +38,8 @@ class ChainWalk {
 
   BlockPtr genesis_;
   Find find_;
-  Slot slot_;  // The next slot, if the walk is not done.
+  Slot lowest_;  // The lowest slot above genesis that is not pruned.
+  Slot slot_;    // The next slot, if the walk is not done.
   bool done_ = false;
   std::optional<Hash> expected_;       // The hash of the next block, if known.
   std::optional<replica::Hole> hole_;  // The open hole; its first slot is not yet known.

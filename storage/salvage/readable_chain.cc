@@ -27,6 +27,14 @@ Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& le
   std::unique_ptr<ReadableChain> readable(
       new ReadableChain(ledger, std::make_unique<LedgerFragments>(std::move(fragments).value())));
   const std::vector<HeadRecord>& heads = readable->fragments_->heads();
+  for (const HeadRecord& known : heads) {
+    if (known.genesis == options.genesis && known.lifecycle.base > 0) {
+      return Status::Usage(
+          "the blocks below slot " + std::to_string(known.lifecycle.base) + " in " + ledger +
+          " are pruned, and a recovery needs the chain from its first block. Nothing was changed. "
+          "Name only directories that are not pruned, or restore a backup.");
+    }
+  }
   const auto head = std::ranges::find(heads, options.genesis, &HeadRecord::genesis);
   HeadRecord& record = readable->record_;
   record.genesis = record.tip_hash = options.genesis;

@@ -28,7 +28,7 @@ class ReadableChain {
     Slot up_to = ~Slot{0};  ///< Blocks above it are left out.
   };
   /// Reads and verifies all blocks in the database directory. NotFound if there is neither a head
-  /// nor a block; Other if something can't be read for a reason other than damage.
+  /// nor a block; Usage if the ledger has a base; Other if something can't be read for a reason other than damage.
   static Result<std::unique_ptr<ReadableChain>> Open(const std::string& ledger,
                                                      const Options& options);
   ~ReadableChain();

@@ -192,14 +192,25 @@ Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::strin
   return readable->value_or(HeadRecord());
 }
 
-/// Repairs and a new era change the lifecycle and not the number of commits, so the head that counts
-/// as the newest may lack them.
-void CompleteLifecycle(const LedgerFragments& fragments, HeadRecord* record) {
+/// Repairs, a new era and a new base change the lifecycle and not the number of commits, so the head
+/// that counts as the newest may lack them.
+void CompleteLifecycle(const LedgerFragments& fragments, const std::string& directory,
+                       HeadRecord* record) {
   Lifecycle& lifecycle = record->lifecycle;
-  for (const HeadRecord& head : fragments.heads()) {
+  std::vector<HeadRecord> heads = fragments.heads();
+  if (const auto guard = Guard::Read(directory + "/guard");
+      guard.ok() && guard.value() && guard.value()->copy &&
+      guard.value()->copy->lifecycle.base > 0) {
+    heads.push_back(*guard.value()->copy);
+  }
+  for (const HeadRecord& head : heads) {
     if (head.incarnation == record->incarnation && head.commits == record->commits) {
       lifecycle.version = std::max(lifecycle.version, head.lifecycle.version);
       lifecycle.era = lifecycle.era.IsZero() ? head.lifecycle.era : lifecycle.era;
+      if (head.lifecycle.base > lifecycle.base) {
+        lifecycle.base = head.lifecycle.base;
+        lifecycle.digest = head.lifecycle.digest;
+      }
     }
   }
 }
@@ -246,7 +257,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
     return head.ok() ? Result<Salvaged>(salvaged) : Result<Salvaged>(head.status());
   }
   HeadRecord record = head.value();
-  CompleteLifecycle(fragments, &record);
+  CompleteLifecycle(fragments, directory, &record);
   at_step("build the salvaged ledger");
   for (const Status& status : {DeleteTree(building), MakeDirectories(building)}) {
     if (!status.ok()) {

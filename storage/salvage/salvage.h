@@ -8,6 +8,8 @@
 // undecided block, too: the head names it by its hash, and the node does not vote until it has that
 // very block again (start/fetch_before_replay.h), so it then knows all that it had accepted.
 //
+// The walk ends at the base. Pruned blocks that are still in the files are neither copied nor missed.
+//
 // Without its newest head this node can't tell what it has promised and accepted. It has forgotten:
 // the salvage changes nothing, and open_or_salvage.h gives the node a new incarnation (R7).
 //

@@ -5,8 +5,10 @@
 #include <optional>
 #include <utility>
 
+#include "checkpoint/contents.h"
 #include "common/fatal.h"
 #include "kv/record.h"
+#include "kv/store.h"
 #include "rocksdb/env.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
@@ -18,6 +20,8 @@ namespace {
 
 constexpr std::size_t kRebuildOverlays = 2;
 constexpr std::size_t kRebuildReplay = 16;
+/// Bytes of the base after which loading looks whether the overlay is full.
+constexpr std::size_t kLoadedAtATime = std::size_t{1} << 20;
 
 /// The limit plus up to a half of it, depending on the directory's path.
 std::size_t LimitOf(std::size_t limit, const std::string& path) {
@@ -118,25 +122,30 @@ std::optional<std::string> State::Impl::WithValue(std::string_view key,
     return record;
   }
   loaded_bytes += kv::WholeSize(*record);
-  return Loaded(*record, placed.LoadCached(*record));
+  return Loaded(key, *record, placed.LoadCached(key, *record));
 }
 
-std::string State::Impl::Loaded(std::string_view record, Result<std::string> whole) const {
+std::string State::Impl::Loaded(std::string_view key, std::string_view record,
+                                Result<std::string> whole) const {
   if (whole.ok()) {
     return std::move(whole).value();
   }
   if (whole.status().code() != Code::kIntegrity) {
     StopNow(whole.status());
   }
-  // The hashes of the block tell whether it or the state is wrong.
-  const Status block = options.ledger->Read(PlacedValues::SlotOf(record)).status();
-  if (block.ok() || block.code() == Code::kNotFound) {
+  // The hashes of the block, or of the base's part, tell whether that or the state is wrong.
+  const std::shared_ptr<CheckpointFile> file = placed.FileOf(record);
+  const Status source = file != nullptr
+                            ? file->reader().Find(key).status()
+                            : options.ledger->Read(PlacedValues::SlotOf(record)).status();
+  if (source.ok() || source.code() == Code::kNotFound) {
     Fail("read", rocksdb::Status::Corruption(whole.status().message()));
   }
-  if (block.code() == Code::kIntegrity && options.on_ledger_damage) {
-    options.on_ledger_damage(block);
+  const auto& on_damage = file != nullptr ? options.on_base_damage : options.on_ledger_damage;
+  if (source.code() == Code::kIntegrity && on_damage) {
+    on_damage(source);
   }
-  StopNow(block);
+  StopNow(source);
 }
 
 std::optional<std::string> State::Impl::Get(std::string_view key) {
@@ -183,7 +192,7 @@ Result<std::unique_ptr<State>> State::Open(const std::string& directory, const O
   impl->path = AbsolutePath(directory) + "/" + options.name;
   impl->options = options;
   impl->active = std::make_shared<Overlay>(options.is_scanned);
-  impl->placed = PlacedValues(options.ledger, options.read_bytes);
+  impl->placed = PlacedValues(options.ledger, options.read_bytes, options.base);
   impl->options.overlay_bytes = LimitOf(options.overlay_bytes, impl->path);
   impl->options.replay_bytes = LimitOf(options.replay_bytes, impl->path);
   if (options.read_only) {
@@ -235,7 +244,7 @@ std::optional<Slot> State::FirstLostValue() const {
   const auto look = [&](std::string_view key, std::string_view record) {
     if (impl_->placed.IsPlaced(key, record)) {
       const Slot slot = PlacedValues::SlotOf(record);
-      if (HoleAt(holes, slot) != nullptr && !impl_->placed.Load(record).ok()) {
+      if (HoleAt(holes, slot) != nullptr && !impl_->placed.Load(key, record).ok()) {
         first = std::min(slot, first.value_or(slot));
       }
     }
@@ -250,6 +259,40 @@ std::optional<Slot> State::FirstLostValue() const {
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
 
 std::uint64_t State::generation() const { return impl_->generation; }
+
+bool State::WriteUpTo(std::uint64_t generation) {
+  if (const rocksdb::Status status = impl_->PickUp(false); !status.ok()) {
+    impl_->Fail("write", status);
+  }
+  if (impl_->generation < generation && impl_->frozen == nullptr && !impl_->in_block) {
+    impl_->active->Settle();
+    impl_->Freeze();
+  }
+  return impl_->generation - (impl_->frozen == nullptr ? 0 : 1) >= generation;
+}
+
+Status State::LoadBase(const std::function<void(std::size_t bytes)>& progress) {
+  std::size_t bytes = 0;
+  const auto put = [&](std::string_view key, std::string_view row) {
+    std::optional<std::string> place;
+    if (impl_->options.places_values && key.starts_with(kv::kEntryPrefix)) {
+      std::string_view value;
+      kv::RecordHead head = kv::DecodeRecord(row, &value);
+      head.placed = true;
+      if (place = PlacedValues::PlaceInBase(value); place) {
+        kv::EncodeRecord(head, *place, &impl_->encoded);
+      }
+    }
+    Put(key, place ? impl_->encoded : row);
+    if (bytes += key.size() + row.size(); bytes >= kLoadedAtATime) {
+      EndBlock();
+      progress(std::exchange(bytes, 0));
+    }
+    return true;
+  };
+  const Status status = checkpoint::ScanTable(impl_->options.base->get()->reader(), "", "", put);
+  return status.ok() ? Flush() : status;
+}
 
 void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
   const std::optional<std::string> place = impl_->placed.Place(value);

@@ -31,6 +31,9 @@ class Env;
 
 namespace cairn::storage {
 
+class BaseFile;
+class FrozenState;
+
 class State final : public kv::Table {
  public:
   struct Options {
@@ -58,6 +61,10 @@ class State final : public kv::Table {
     bool places_values = false;
     /// Like on_damage, when the block of a value is damaged. The state itself is sound.
     std::function<void(const Status&)> on_ledger_damage = {};
+    /// Has the placed values of the blocks up to the base. Null: the ledger has no base.
+    std::shared_ptr<const BaseFile> base = nullptr;
+    /// Like on_damage, when the part of the base that has a value is damaged.
+    std::function<void(const Status&)> on_base_damage = {};
   };
   /// Opens or creates its folder in `directory`. Integrity if it is damaged: the state is derived, so the
   /// caller may move it to quarantine (quarantine.h) and open again. Other if the disk is full or
@@ -95,6 +102,17 @@ class State final : public kv::Table {
   [[nodiscard]] std::unique_ptr<const kv::TableView> Snapshot();
   /// Counts the overlays that were frozen. Snapshots of one generation share their overlays.
   [[nodiscard]] std::uint64_t generation() const;
+
+  /// The state as it is now, for another thread (frozen_state.h). It waits for nothing, and blocks may go
+  /// on at once. It must be gone before this object is. Requires: as Snapshot.
+  [[nodiscard]] std::unique_ptr<FrozenState> Capture();
+  /// Whether the overlays up to that generation are durable. If they are not, it starts to write them as
+  /// soon as that needs no wait.
+  [[nodiscard]] bool WriteUpTo(std::uint64_t generation);
+  /// Puts all rows of the base's table into this state, which is empty, and flushes it. Large values stay
+  /// in the file if the state places values. `progress` gets the bytes since its last call. After an
+  /// error or a crash the state must be deleted.
+  Status LoadBase(const std::function<void(std::size_t bytes)>& progress);
 
   /// While the state is rebuilt and serves no reads, it uses larger overlays: fewer files, less
   /// merging. The end of the rebuild starts to write the active overlay. Requires: no block is half

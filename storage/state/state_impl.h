@@ -53,7 +53,8 @@ struct State::Impl {
   [[nodiscard]] std::optional<std::string> WithValue(std::string_view key,
                                                      std::optional<std::string> record);
   /// Stops if the value of that record could not be loaded.
-  [[nodiscard]] std::string Loaded(std::string_view record, Result<std::string> whole) const;
+  [[nodiscard]] std::string Loaded(std::string_view key, std::string_view record,
+                                   Result<std::string> whole) const;
   void Forget();
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;

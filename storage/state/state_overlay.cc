@@ -252,6 +252,20 @@ std::vector<const Overlay::Entry*> Overlay::Sorted() const {
   return sorted;
 }
 
+std::unique_ptr<Overlay> Overlay::CopyAt(Mark mark) const {
+  auto copy = std::make_unique<Overlay>(/*sorts=*/true);
+  for (const Entry* const present : Sorted()) {
+    if (const Entry* const entry = AtMark(present, mark)) {
+      copy->Note(entry->key(), entry->value().value_or(""),
+                 entry->erased_   ? Change::kErase
+                 : entry->merges_ ? Change::kMerge
+                                  : Change::kPut);
+    }
+  }
+  copy->Settle();
+  return copy;
+}
+
 /// Sorts some of the entries that are in no run yet.
 void Overlay::Order() const {
   const std::size_t count = std::min(unsorted_.size(), kSortedAtATime);

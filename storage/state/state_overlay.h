@@ -77,6 +77,9 @@ class Overlay {
   [[nodiscard]] const Entry* Find(std::string_view key) const;
   /// All entries, sorted by key.
   [[nodiscard]] std::vector<const Entry*> Sorted() const;
+  /// A copy of the entries as they were at the mark. Like Sorted, it may run on another thread than a
+  /// cursor, as long as the overlay does not change.
+  [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
 
   /// Whether a cursor has walked it.
   [[nodiscard]] bool was_walked() const { return was_walked_; }

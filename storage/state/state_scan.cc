@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "storage/state/frozen_state.h"
 #include "storage/state/state.h"
 #include "storage/state/state_impl.h"
 
@@ -72,7 +73,7 @@ const Tallies& State::Impl::PresentTallies() {
 std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
                               const Visit& visit, const Some& how) const {
   const Visit load = [&](std::string_view key, std::string_view record) {
-    return placed.IsPlaced(key, record) ? visit(key, Loaded(record, placed.Load(record)))
+    return placed.IsPlaced(key, record) ? visit(key, Loaded(key, record, placed.Load(key, record)))
                                         : visit(key, record);
   };
   std::string rest;
@@ -104,6 +105,19 @@ std::unique_ptr<const kv::TableView> State::Snapshot() {
   CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
   impl_->active->Settle();
   return std::make_unique<Kept>(impl_.get());
+}
+
+std::unique_ptr<FrozenState> State::Capture() {
+  CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
+  impl_->active->Settle();
+  FrozenState::Overlays overlays{.frozen = impl_->frozen, .generation = impl_->generation};
+  if (!impl_->active->empty()) {
+    overlays.active = impl_->active;
+    overlays.mark = impl_->active->SetMark();
+    ++overlays.generation;
+  }
+  return std::make_unique<FrozenState>(impl_->db.get(), std::move(overlays),
+                                       PlacedValues(impl_->options.ledger, 0, impl_->options.base));
 }
 
 }  // namespace cairn::storage

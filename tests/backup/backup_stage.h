@@ -9,7 +9,7 @@
 
 #include "backup/file_writer.h"
 #include "chain/block_format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/proof_maker.h"
 #include "common/coding.h"

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "chain/block_format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/proof_maker.h"
 #include "client/client.h"

@@ -9,7 +9,7 @@
 
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/proof_maker.h"
 #include "tests/chain/history_levels.h"

@@ -26,6 +26,7 @@
 #include "storage/ledger/schema.h"
 #include "tests/backup/backup_stage.h"
 #include "tests/chain/proof_stage.h"
+#include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/fuzz/curve_client.h"
 #include "tests/net/random_messages.h"
 
@@ -256,6 +257,41 @@ std::vector<std::string> BackupSamples(std::uint64_t seed) {
   return {stage.File(0, last) + (seed % 2 == 0 ? stage.File(last + 1) : "")};
 }
 
+void ReadCheckpoint(const checkpoint::FileReader& file) {
+  kv::MemoryTable table;
+  (void)checkpoint::LoadTable(file, &table);
+  (void)checkpoint::ReadRevision(file);
+  (void)checkpoint::ReadBlocks(file);
+  (void)checkpoint::ScanTiles(file, [](const checkpoint::Tile&) { return true; });
+  (void)checkpoint::LevelsOf(file)(0, 3, 128);
+  (void)file.Find("kleased", [](const checkpoint::Row& row) { return row.value == "held"; });
+}
+/// The bytes as a file, as an index, and as a part. The part gets a file with right hashes.
+void Checkpoints(std::string_view bytes) {
+  if (const auto file = checkpoint::FileReader::Of(std::string(bytes)); file.ok()) {
+    ReadCheckpoint(file.value());
+  }
+  if (const auto index = checkpoint::Index::Parse(std::string(bytes)); index.ok()) {
+    (void)index.value()->Check(index.value()->PartOf(bytes), bytes);
+  }
+  if (const auto rows = checkpoint::ParsePart(bytes); rows.ok()) {
+    std::string written;
+    checkpoint::FileWriter writer(kSecondVersion, 12, checkpoint::AppendTo(&written));
+    for (const checkpoint::Row& row : rows.value()) {
+      (void)writer.Add(row);
+    }
+    CAIRN_CHECK(writer.Finish().ok() &&
+                    written.substr(checkpoint::kFileStart.size(), bytes.size()) == bytes,
+                "a part has one form");
+    ReadCheckpoint(checkpoint::FileReader::Of(written).value());
+  }
+}
+std::vector<std::string> CheckpointSamples(std::uint64_t seed) {
+  const std::string file = checkpoint::CheckpointStage(12, seed % 100).File();
+  const checkpoint::FileReader reader = checkpoint::FileReader::Of(file).value();
+  return {file, reader.index()->bytes(), reader.ReadPart(0).value()};
+}
+
 /// What a disk returns.
 void Records(std::string_view bytes) {
   (void)storage::DecodeHead(bytes);
@@ -377,7 +413,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 13> kTargets = {{
+constexpr std::array<Target, 14> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -387,6 +423,7 @@ constexpr std::array<Target, 13> kTargets = {{
     {"transactions", Transactions, TransactionSamples},
     {"proofs", Proofs, ProofSamples},
     {"backups", Backups, BackupSamples},
+    {"checkpoints", Checkpoints, CheckpointSamples},
     {"grpc", Grpc, GrpcSamples},
     {"http", Http, HttpSamples},
     {"records", Records, RecordSamples},

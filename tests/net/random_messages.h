@@ -88,38 +88,42 @@ class RandomMessages {
 
   /// One message of every type between nodes.
   std::vector<replica::Message> EveryPeerMessage() {
-    return {paxos::Heartbeat{Ballot(), true, true, static_cast<std::uint32_t>(Number(1, 511)) << 1,
-                             Ballot(), AnySlot(), AnySlot(), true, Wide(), Wide(), Wide(), true,
-                             SignerKey{AnyHash().bytes}, true},
-            paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
-            paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash()},
-            paxos::Refuse{Ballot()},
-            paxos::AcceptSync{Ballot(), AnySlot(), AnySlot(), AnyHash(), Chain(2)},
-            paxos::Accept{Ballot(), AnySlot(), Chain(1).front()},
-            paxos::Accepted{Ballot(), AnySlot()},
-            paxos::Behind{Ballot(), Ballot(), AnySlot(), AnySlot()},
-            paxos::Fetch{AnySlot(), AnySlot(), true},
-            paxos::Blocks{Chain(5), AnySlot(), true},
-            paxos::Probe{Ballot(), Wide(), {Wide(), Wide()}},
-            paxos::ProbeAck{Ballot(), Wide()},
-            replica::ForwardWrite{Wide(), AnyRequest()},
-            replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor()},
-            replica::ForwardRead{Wide(), "", api::LeaseCall{Wide(), true, AnyAuthor()}},
-            replica::ForwardRead{Wide(), "", {}, AnyAuthor(), api::ManageCall{.node = Node()}},
-            replica::ForwardAnswer{Wide(), Answer()},
-            replica::AskMemory{Wide()},
-            replica::TellMemory{Wide(), Seen()},
-            replica::AskHead{AnySlot(), AnySlot()},
-            replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
-            replica::KeptHead{Bytes(300)},
-            paxos::TakeOver{Ballot(), AnySlot()},
-            replica::AskAges{Ballot(), Wide(), Wide()},
-            replica::TellAges{
-                Ballot(),
-                Wide(),
-                Ballot(),
-                Ballot(),
-                {{{1, AnySlot(), 7}, {Wide() | 2U, AnySlot(), replica::kGreatestAge}}, Wide()}}};
+    return {
+        paxos::Heartbeat{Ballot(), true, true, static_cast<std::uint32_t>(Number(1, 511)) << 1,
+                         Ballot(), AnySlot(), AnySlot(), true, Wide(), Wide(), Wide(), true,
+                         SignerKey{AnyHash().bytes}, true, Wide(), 2, 2, true, AnySlot()},
+        paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
+        paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
+        paxos::Refuse{Ballot()},
+        paxos::AcceptSync{Ballot(), AnySlot(), AnySlot(), AnyHash(), Chain(2)},
+        paxos::Accept{Ballot(), AnySlot(), Chain(1).front()},
+        paxos::Accepted{Ballot(), AnySlot()},
+        paxos::Behind{Ballot(), Ballot(), AnySlot(), AnySlot()},
+        paxos::Fetch{AnySlot(), AnySlot(), true},
+        paxos::Blocks{Chain(5), AnySlot(), true},
+        paxos::Probe{Ballot(), Wide(), {Wide(), Wide()}},
+        paxos::ProbeAck{Ballot(), Wide()},
+        replica::ForwardWrite{Wide(), AnyRequest()},
+        replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor()},
+        replica::ForwardRead{Wide(), "", api::LeaseCall{Wide(), true, AnyAuthor()}},
+        replica::ForwardRead{Wide(), "", {}, AnyAuthor(), api::ManageCall{.node = Node()}},
+        replica::ForwardAnswer{Wide(), Answer()},
+        replica::AskMemory{Wide()},
+        replica::TellMemory{Wide(), Seen()},
+        replica::AskHead{AnySlot(), AnySlot()},
+        replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
+        replica::KeptHead{Bytes(300)},
+        paxos::TakeOver{Ballot(), AnySlot()},
+        replica::Base{AnySlot(), AnyHash(), AnyHash(), 2},
+        replica::FetchPart{AnySlot(), AnyHash(), true, AnySlot()},
+        replica::Part{AnySlot(), true, AnySlot(), AnySlot(), Bytes(300)},
+        replica::AskAges{Ballot(), Wide(), Wide()},
+        replica::TellAges{
+            Ballot(),
+            Wide(),
+            Ballot(),
+            Ballot(),
+            {{{1, AnySlot(), 7}, {Wide() | 2U, AnySlot(), replica::kGreatestAge}}, Wide()}}};
   }
 
   api::TraceEvent AnyEvent() {
@@ -183,6 +187,11 @@ class RandomMessages {
     report.replica.goal = AnySlot();
     report.replica.lost = AnySlot();
     report.replica.full = true;
+    report.replica.base = AnySlot();
+    report.replica.installs = AnySlot();
+    report.replica.parts = 700;
+    report.replica.parts_here = 30;
+    report.replica.lost_parts = 2;
     report.verified = AnySlot();
     report.sessions = Wide();
     report.longest_turn = Wide();
@@ -196,7 +205,7 @@ class RandomMessages {
         api::Welcome{Node(), Bytes(20), AnyHash(), AnySlot(), Node()},
         Answer(),
         report,
-        api::ChainPart{Chain(4), AnySlot(), AnySlot()},
+        api::ChainPart{Chain(4), AnySlot(), AnySlot(), AnySlot()},
         api::FaultDone{Bytes(40)},
         api::BackupPart{Bytes(300)},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
@@ -310,14 +319,15 @@ inline auto Fields(const api::Answer& m) {
 }
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
-                  m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched,
-                  m.leaving);
+                  m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
+                  m.base);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
 }
 inline auto Fields(const paxos::Promise& m) {
-  return std::make_tuple(m.ballot, m.accepted, m.tip, m.decided, Fields(m.blocks), m.tip_hash);
+  return std::make_tuple(m.ballot, m.accepted, m.tip, m.decided, m.base, Fields(m.blocks),
+                         m.tip_hash);
 }
 inline auto Fields(const paxos::Refuse& m) { return std::tie(m.promised); }
 inline auto Fields(const paxos::AcceptSync& m) {
@@ -338,6 +348,13 @@ inline auto Fields(const paxos::Probe& m) { return std::tie(m.ballot, m.number, 
 inline auto Fields(const replica::AskAges& m) { return std::tie(m.ballot, m.number, m.from); }
 inline auto Fields(const replica::TellAges& m) {
   return std::tie(m.ballot, m.number, m.covers, m.vouched, m.page);
+}
+inline auto Fields(const replica::Base& m) { return std::tie(m); }
+inline auto Fields(const replica::FetchPart& m) {
+  return std::tie(m.slot, m.digest, m.of_index, m.at);
+}
+inline auto Fields(const replica::Part& m) {
+  return std::tie(m.slot, m.of_index, m.at, m.index_bytes, m.bytes);
 }
 inline auto Fields(const paxos::ProbeAck& m) { return std::tie(m.ballot, m.number); }
 inline auto Fields(const paxos::TakeOver& m) { return std::tie(m.ballot, m.tip); }
@@ -387,7 +404,8 @@ inline auto Fields(const api::StatusReport& m) {
   return std::make_tuple(r.node, r.role, r.ballot, r.promised, r.accepted, r.decided, r.applied,
                          r.tip, r.tip_hash, r.leader, r.quorum, r.heard, r.missing, r.words,
                          m.backup_age, m.backup_slot, m.incarnation, links, m.dropped, m.verified,
-                         m.notes, m.formed, m.cluster_key, m.signers);
+                         m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
+                         r.parts_here, r.lost_parts);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));

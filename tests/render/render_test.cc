@@ -196,6 +196,27 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
   EXPECT_EQ(text::Dump(json["notes"]), R"(["the disk is slow","it rains"])");
 }
 
+TEST(RenderTest, StatusShowsBasesAndInstalls) {
+  std::vector<client::NodeReport> reports = {Report(1, "leader", 900, 1, true),
+                                             Report(2, "follower", 5, 1, true)};
+  reports[0].report->replica.base = 800;
+  reports[0].report->replica.lost_parts = 1;
+  api::ReplicaStatus& behind = reports[1].report->replica;
+  behind.goal = 900;
+  behind.installs = 800;
+  behind.parts = 40;
+  behind.parts_here = 12;
+  const std::string text = StatusText(reports, Summarize(reports));
+  EXPECT_NE(text.find("base: slot 800 at node 1 (the blocks below it are pruned)\n"
+                      "node 1: 1 part of its checkpoint is damaged and being fetched again\n"
+                      "node 2: installs the checkpoint of slot 800: 12 of 40 parts\n"),
+            std::string::npos)
+      << text;
+  const text::Json json = StatusJson(reports, Summarize(reports))["nodes"];
+  EXPECT_EQ(json[0]["base"], 800);
+  EXPECT_EQ(text::Dump(json[1]["installs"]), R"({"slot":800,"parts":40,"parts_here":12})");
+}
+
 TEST(RenderTest, AFollowerThatIsAsFarAsTheNetworkLetsItIsNotCatchingUp) {
   client::NodeReport near = Report(2, "follower", 1200, 1, true);
   near.report->replica.goal = 1210;

@@ -9,7 +9,6 @@
 namespace cairn::replica {
 namespace {
 
-using paxos::Part;
 using Sources = std::vector<CatchUp::Source>;
 
 constexpr Micros kPatience = 100;
@@ -30,7 +29,7 @@ class CatchUpTest : public testing::Test {
     for (const CatchUp::Question& q : std::exchange(questions_, {})) {
       if (q.to == peer) {
         const Slot last = std::min(q.fetch.last, q.fetch.from + most - 1);
-        EXPECT_TRUE(catch_up_.Take(peer, Part(chain_, q.fetch.from, last), now));
+        EXPECT_TRUE(catch_up_.Take(peer, paxos::Part(chain_, q.fetch.from, last), now));
       } else {
         questions_.push_back(q);
       }
@@ -160,7 +159,7 @@ TEST_F(CatchUpTest, WhatWasLearnedElsewhereIsAskedForNoMore) {
 }
 
 TEST_F(CatchUpTest, UnaskedBlocksAreNotKept) {
-  EXPECT_FALSE(catch_up_.Take(3, Part(chain_, 40, 50), 0));
+  EXPECT_FALSE(catch_up_.Take(3, paxos::Part(chain_, 40, 50), 0));
   EXPECT_FALSE(catch_up_.Take(3, {}, 0));
   EXPECT_FALSE(catch_up_.busy());
 }

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {

@@ -31,6 +31,8 @@ class OneNode {
     std::uint64_t max_sessions = 100;
     bool was_member = false;
     SignerKey key = {};
+    std::vector<Hole> holes{};
+    Base base = {};
   };
   explicit OneNode(Made made)
       : options_(OptionsOf(Completed(made))),
@@ -97,6 +99,7 @@ class OneNode {
     replica_.Apply(&effects);
     Take(effects.after_apply);
     serves.insert(serves.end(), effects.serve.begin(), effects.serve.end());
+    steps.insert(steps.end(), effects.file.begin(), effects.file.end());
     answers.insert(answers.end(), effects.answers.begin(), effects.answers.end());
     signs.insert(signs.end(), effects.sign.begin(), effects.sign.end());
   }
@@ -127,6 +130,7 @@ class OneNode {
     writes.clear();
     answers.clear();
     serves.clear();
+    steps.clear();
     signs.clear();
   }
 
@@ -181,6 +185,7 @@ class OneNode {
   std::vector<LedgerWrite> writes;
   std::vector<LocalAnswer> answers;
   std::vector<ServeBlocks> serves;
+  std::vector<FileStep> steps;
   std::vector<SignHead> signs;
   std::map<NodeId, Incarnation> lives;  ///< Of peers with a new incarnation (R7).
 
@@ -208,10 +213,10 @@ class OneNode {
       machine->Apply(*made.chain[slot]);
     }
     const Slot tip = made.chain.back()->slot();
-    return {{made.ballot, made.ballot, tip, made.decided},
-            paxos::Part(made.chain, made.decided, tip),
-            {},
-            0};
+    return {.head = {made.ballot, made.ballot, tip, made.decided},
+            .blocks = paxos::Part(made.chain, made.decided, tip),
+            .holes = made.holes,
+            .base = made.base};
   }
   /// The heartbeat of a peer that hears this node and follows no leader.
   static paxos::Heartbeat Silent(const Made& made) {

@@ -7,8 +7,6 @@
 namespace cairn::replica {
 namespace {
 
-using paxos::Part;
-
 Hole HoleIn(const std::vector<BlockPtr>& chain, Slot first, Slot last) {
   return {first, last, chain[last]->hash};
 }
@@ -19,18 +17,18 @@ TEST(RepairTest, TakesTheBlocksOfAHoleByTheirHash) {
   EXPECT_EQ(repair.missing(), 4U);
   EXPECT_EQ(repair.Next().first, 5U);
   EXPECT_EQ(repair.Next().last, 8U);
-  EXPECT_EQ(repair.Take(Part(chain, 3, 12)), Part(chain, 5, 8));
+  EXPECT_EQ(repair.Take(paxos::Part(chain, 3, 12)), paxos::Part(chain, 5, 8));
   EXPECT_TRUE(repair.whole());
 }
 
 TEST(RepairTest, TakesNobodysWordForABlock) {
   const auto chain = paxos::Chain(20);
-  const auto other = paxos::Grow(Part(chain, 0, 4), 10, "forged");
+  const auto other = paxos::Grow(paxos::Part(chain, 0, 4), 10, "forged");
   Repair repair({HoleIn(chain, 5, 8)});
-  EXPECT_TRUE(repair.Take(Part(other, 5, 8)).empty());
+  EXPECT_TRUE(repair.Take(paxos::Part(other, 5, 8)).empty());
   EXPECT_TRUE(repair.Take({}).empty());
   // The right end on a wrong beginning.
-  std::vector<BlockPtr> mixed = Part(other, 5, 7);
+  std::vector<BlockPtr> mixed = paxos::Part(other, 5, 7);
   mixed.push_back(chain[8]);
   EXPECT_TRUE(repair.Take(mixed).empty());
   EXPECT_EQ(repair.missing(), 4U);
@@ -40,18 +38,18 @@ TEST(RepairTest, TakesNobodysWordForABlock) {
 TEST(RepairTest, AHoleIsFilledFromAbove) {
   const auto chain = paxos::Chain(20);
   Repair repair({HoleIn(chain, 5, 9)});
-  EXPECT_TRUE(repair.Take(Part(chain, 5, 7)).empty());
+  EXPECT_TRUE(repair.Take(paxos::Part(chain, 5, 7)).empty());
   EXPECT_EQ(repair.Next().first, 7U);  // as many blocks as the last answer had, up to the end
-  EXPECT_EQ(repair.Take(Part(chain, 7, 9)), Part(chain, 7, 9));
+  EXPECT_EQ(repair.Take(paxos::Part(chain, 7, 9)), paxos::Part(chain, 7, 9));
   EXPECT_EQ(repair.holes(), (std::vector<Hole>{{5, 6, chain[6]->hash}}));
-  EXPECT_EQ(repair.Take(Part(chain, 5, 6)), Part(chain, 5, 6));
+  EXPECT_EQ(repair.Take(paxos::Part(chain, 5, 6)), paxos::Part(chain, 5, 6));
   EXPECT_TRUE(repair.whole());
 }
 
 TEST(RepairTest, OneAnswerMayFillSeveralHoles) {
   const auto chain = paxos::Chain(20);
   Repair repair({HoleIn(chain, 2, 3), HoleIn(chain, 6, 6), HoleIn(chain, 15, 15)});
-  EXPECT_EQ(repair.Take(Part(chain, 1, 10)).size(), 3U);
+  EXPECT_EQ(repair.Take(paxos::Part(chain, 1, 10)).size(), 3U);
   EXPECT_EQ(repair.holes(), (std::vector<Hole>{HoleIn(chain, 15, 15)}));
 }
 
@@ -108,10 +106,10 @@ TEST_F(RepairAtANodeTest, FetchesWhatIsLostAndWritesItBack) {
   ASSERT_EQ(asked_.size(), 1U);
   EXPECT_EQ(asked_[0], std::tuple(2U, 3U, 4U));
   EXPECT_EQ(replica_->Report().lost, 2U);
-  replica_->Step({2, paxos::LifeOf(2), paxos::Blocks{Part(chain_, 3, 4), 8}});
+  replica_->Step({2, paxos::LifeOf(2), paxos::Blocks{paxos::Part(chain_, 3, 4), 8}});
   Turn();
   ASSERT_EQ(writes_.size(), 1U);
-  EXPECT_EQ(writes_[0].repaired, Part(chain_, 3, 4));
+  EXPECT_EQ(writes_[0].repaired, paxos::Part(chain_, 3, 4));
   EXPECT_TRUE(writes_[0].blocks.empty());
   EXPECT_EQ(writes_[0].head.tip, 8U);
   EXPECT_EQ(replica_->Report().lost, 0U);
@@ -126,15 +124,15 @@ TEST_F(RepairAtANodeTest, AsksAnotherWhenOneKeepsSilent) {
 // The only other copy may be at a node that does not know the block as decided.
 TEST_F(RepairAtANodeTest, ABlockThatIsNotKnownAsDecidedElsewhereWillDo) {
   Tick(10'000);
-  replica_->Step({2, paxos::LifeOf(2), paxos::Blocks{Part(chain_, 3, 4), 2, true}});
+  replica_->Step({2, paxos::LifeOf(2), paxos::Blocks{paxos::Part(chain_, 3, 4), 2, true}});
   Turn();
   EXPECT_EQ(replica_->Report().lost, 0U);
-  OneNode other({.chain = Part(chain_, 0, 4), .decided = 2});
+  OneNode other({.chain = paxos::Part(chain_, 0, 4), .decided = 2});
   other.Hear(3, paxos::Fetch{3, 4, true});
   other.Hear(2, paxos::Fetch{3, 4, false});
   other.Turns();
   ASSERT_EQ(other.Said<paxos::Blocks>().size(), 1U);
-  EXPECT_EQ(other.Said<paxos::Blocks>(3)[0].blocks, Part(chain_, 3, 4));
+  EXPECT_EQ(other.Said<paxos::Blocks>(3)[0].blocks, paxos::Part(chain_, 3, 4));
 }
 
 // An answer by hash does not say that the blocks are decided.

@@ -53,8 +53,9 @@ class AnswerCheck {
   /// The watch has had these events next, and stands at `revision` now. Updates `watch`.
   void AddEvents(Watched* watch, Revision revision, std::vector<api::Entry> events);
   /// The watch, which may have seen changes up to `seen`, has ended with kCompacted and `first`. Only a
-  /// restore may do that. Sets `watch` to where it begins again.
-  void AddCutOff(Watched* watch, Revision seen, Revision first);
+  /// restore or a base may do that: `pruned` is the greatest revision below `first` at which a node had one.
+  /// Sets `watch` to where it begins again.
+  void AddCutOff(Watched* watch, Revision seen, Revision first, Revision pruned = 0);
   /// A keep-alive was confirmed at slot `first`, and `last` was decided before its time was over: the
   /// blocks between them must not expire the lease.
   void AddKeepAlive(api::LeaseId lease, Slot first, Slot last, std::size_t era = 0) {

@@ -172,11 +172,12 @@ void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
                      holds});
 }
 
-void AnswerCheck::AddCutOff(Watched* watch, Revision seen, Revision first) {
+void AnswerCheck::AddCutOff(Watched* watch, Revision seen, Revision first, Revision pruned) {
   claims_.push_back({"the end of a watch at revision " + std::to_string(watch->revision) +
                          " with `compacted` and " + std::to_string(first),
-                     [revision = watch->revision, seen, first](const Replay& replay) {
-                       return replay.CutsOff(revision, seen, first - 1);
+                     [revision = watch->revision, seen, first, pruned](const Replay& replay) {
+                       return replay.CutsOff(revision, seen, first - 1) ||
+                              (revision < pruned && replay.Had(first - 1));
                      }});
   *watch = {first - 1, first - 1, 0};
 }

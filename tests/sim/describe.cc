@@ -62,6 +62,15 @@ struct Describer {
   std::string operator()(const replica::TellAges& m) const {
     return "TellAges " + m.ballot.ToString() + " leases " + std::to_string(m.page.ages.size());
   }
+  std::string operator()(const replica::Base& m) const { return "Base " + std::to_string(m.slot); }
+  std::string operator()(const replica::FetchPart& m) const {
+    return "FetchPart of " + std::to_string(m.slot) + (m.of_index ? " index " : " part ") +
+           std::to_string(m.at);
+  }
+  std::string operator()(const replica::Part& m) const {
+    return "Part of " + std::to_string(m.slot) + (m.of_index ? " index " : " part ") +
+           std::to_string(m.at) + " bytes " + std::to_string(m.bytes.size());
+  }
   std::string operator()(const replica::ForwardWrite& m) const {
     return "ForwardWrite " + m.request.key;
   }

@@ -1,6 +1,10 @@
 #pragma once
-// The disk of one simulated node: it keeps what a ledger keeps, and loses what was not synced.
+// The disk of one simulated node: it keeps what a ledger keeps, and loses what was not synced. Blocks
+// below its base stay for the checks, which use Read; the node itself reads by ReadKept.
 
+#include <algorithm>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,8 +13,10 @@
 #include "common/block.h"
 #include "common/coding.h"
 #include "replica/effects.h"
+#include "replica/file_fetch.h"
 #include "replica/heads.h"
 #include "replica/replica.h"
+#include "sim/checkpoint.h"
 
 namespace cairn::sim {
 
@@ -22,6 +28,9 @@ class Disk {
   /// Writes one synced batch. If a crash comes first, nothing of it is written.
   void Commit(const replica::LedgerWrite& write) {
     blocks_.resize(write.head.tip + 1);
+    if (write.base && HasFile(write.base->digest)) {
+      MoveBase(files_.at(write.base->digest));
+    }
     for (const BlockPtr& block : write.blocks) {
       blocks_.at(block->slot()) = block;
     }
@@ -52,6 +61,8 @@ class Disk {
     commits_ = 0;
     blocks_.resize(1);
     rotten_ = 0;
+    base_ = nullptr;
+    rotten_part_.reset();
   }
   /// Whether the cluster that the node belongs to had formed.
   [[nodiscard]] bool member() const { return member_; }
@@ -60,6 +71,47 @@ class Disk {
   void Rot(Slot slot) { rotten_ = slot; }
   [[nodiscard]] bool rotten() const { return rotten_ != 0; }
   [[nodiscard]] bool IsRotten(Slot slot) const { return rotten() && slot == rotten_; }
+  /// The same for a part of the base's file.
+  void RotPart(std::optional<std::size_t> part) { rotten_part_ = part; }
+  [[nodiscard]] std::optional<std::size_t> rotten_part() const { return rotten_part_; }
+  [[nodiscard]] bool damaged() const { return rotten() || rotten_part_; }
+
+  void StoreFile(const CheckpointPtr& file) { files_[file->base.digest] = file; }
+  [[nodiscard]] bool HasFile(const Hash& digest) const { return files_.contains(digest); }
+  /// It also deletes the older files.
+  void MoveBase(const CheckpointPtr& file) {
+    base_ = file;
+    std::ranges::copy(base_->chain, blocks_.begin());
+    std::erase_if(files_, [this](const auto& one) { return one.second->base.slot < base_slot(); });
+    rotten_ = rotten_ <= base_slot() ? 0 : rotten_;
+    rotten_part_.reset();
+  }
+  /// Null if there is none.
+  [[nodiscard]] const CheckpointPtr& base() const { return base_; }
+  [[nodiscard]] Slot base_slot() const { return base_ ? base_->base.slot : 0; }
+  /// Like Read, but a block below the base comes from the base's file, or is null.
+  [[nodiscard]] BlockPtr ReadKept(Slot slot) const {
+    if (slot >= base_slot()) {
+      return Read(slot);
+    }
+    const auto kept = std::ranges::find(base_->kept, slot, &Block::slot);
+    return kept == base_->kept.end() ? nullptr : *kept;
+  }
+  [[nodiscard]] replica::Part Serve(const replica::FetchPart& ask) const {
+    replica::Part part{ask.slot, ask.of_index, ask.at};
+    const CheckpointPtr file = HasFile(ask.digest) ? files_.at(ask.digest) : nullptr;
+    if (file == nullptr || file->base.slot != ask.slot) {
+      return part;
+    }
+    const checkpoint::Index& index = *file->reader.index();
+    if (ask.of_index) {
+      return replica::PieceOfIndex(ask, index.bytes());
+    }
+    if (ask.at < index.parts() && (file != base_ || rotten_part_ != ask.at)) {
+      part.bytes = file->bytes.substr(index.OffsetOf(ask.at), index.LengthOf(ask.at));
+    }
+    return part;
+  }
 
   [[nodiscard]] const replica::LedgerHead& head() const { return head_; }
   /// The cluster version in the head: an older program does not start.
@@ -89,13 +141,14 @@ class Disk {
   /// `signers`: the slot of the last kIdentify request that is applied.
   [[nodiscard]] replica::KnownHeads ReadSigners(Slot signers) const {
     return replica::ReadSigners(
-        signers, [this](Slot slot) { return IsRotten(slot) ? nullptr : Read(slot); });
+        signers, [this](Slot slot) { return IsRotten(slot) ? nullptr : ReadKept(slot); });
   }
   [[nodiscard]] replica::Recovered Recover(Slot signers) const {
     replica::Recovered recovered{head_, {}, {}, commits_};
     recovered.heads = ReadSigners(signers);
     recovered.heads.kept = heads_;
     recovered.era = era_;
+    recovered.base = base_ ? base_->base : replica::Base();
     if (rotten()) {
       recovered.holes.push_back({rotten_, rotten_, blocks_.at(rotten_)->hash});
     }
@@ -116,6 +169,9 @@ class Disk {
   std::uint64_t keys_lost_ = 0;
   Slot rotten_ = 0;  // 0: none
   bool member_ = false;
+  std::map<Hash, CheckpointPtr> files_;  // by digest
+  CheckpointPtr base_;
+  std::optional<std::size_t> rotten_part_;
 };
 
 }  // namespace cairn::sim

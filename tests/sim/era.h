@@ -14,6 +14,7 @@ struct TableSeen {
   Slot slot = 0;
   NodeId node = 0;
   std::uint64_t digest = 0;
+  Slot base = 0;
 };
 
 struct Era {

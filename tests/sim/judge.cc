@@ -89,7 +89,8 @@ std::optional<std::string> Fold(const Era& era, Replay* replay) {
     const auto [first, end] = tables.equal_range(block->slot());
     const std::uint64_t digest = first == end ? 0 : DigestOf(replay->table());
     for (auto seen = first; seen != end; ++seen) {
-      if (seen->second->digest != digest) {
+      const Slot base = seen->second->base;
+      if (seen->second->digest != (base == 0 ? digest : DigestOf(replay->table(), base))) {
         return "R11: the state of node " + std::to_string(seen->second->node) + " at slot " +
                std::to_string(block->slot()) + " is not the fold of the chain";
       }
@@ -145,8 +146,12 @@ std::optional<std::string> Judge(const World& world, const History& history,
       return breach;
     }
   }
-  if (!std::ranges::all_of(world.ids(),
-                           [&](NodeId id) { return world.table(id) == replays.back().table(); })) {
+  const auto is_the_fold = [&, &fold = replays.back().table()](NodeId id) {
+    const Slot base = world.disk(id).base_slot();
+    return base == 0 ? world.table(id) == fold
+                     : DigestOf(world.table(id), base) == DigestOf(fold, base);
+  };
+  if (!std::ranges::all_of(world.ids(), is_the_fold)) {
     return "R11: a node's state is not the fold of the chain";
   }
   if (auto breach = RevisionsNeverRepeat(replays)) {

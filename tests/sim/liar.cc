@@ -108,6 +108,19 @@ class Liar {
     Any(&m.number);
     Any(&m.page.next);
   }
+  void operator()(replica::Base& m) { Number(&m.slot); }
+  void operator()(replica::FetchPart& m) {
+    Number(&m.slot);
+    Number(&m.at);
+    Flip(&m.of_index);
+  }
+  void operator()(replica::Part& m) {
+    Number(&m.slot);
+    Number(&m.at);
+    Number(&m.index_bytes);
+    Flip(&m.of_index);
+    ways_.emplace_back([&m] { m.bytes.resize(m.bytes.size() / 2); });
+  }
   void operator()(replica::ForwardWrite& m) { Any(&m.token); }
   void operator()(replica::ForwardRead& m) { Any(&m.token); }
   void operator()(replica::ForwardAnswer& m) { Any(&m.token); }

@@ -25,6 +25,7 @@ bool PassOldCodec(replica::Message* message) {
   if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
     beat->speaks = beat->version = kFirstVersion;
     beat->leaving = false;
+    beat->base = 0;
   } else if (auto* read = std::get_if<replica::ForwardRead>(message)) {
     read->manage.reset();
   } else if (auto* probe = std::get_if<paxos::Probe>(message)) {
@@ -33,6 +34,9 @@ bool PassOldCodec(replica::Message* message) {
     return write->request.value.size() <= kOldValueBytes;
   } else if (const auto* accept = std::get_if<paxos::Accept>(message)) {
     return !IsNewBlock(*accept->block);
+  }
+  if (auto* promise = std::get_if<paxos::Promise>(message)) {
+    promise->base = 0;
   }
   const auto has_new_block = [](const auto& body) {
     if constexpr (requires { body.blocks.begin(); }) {

@@ -273,12 +273,14 @@ void OpClient::Watch(OpDriver* driver) {
   };
   driver->Run(op, on_output, [this, driver, op, era = world_->era()] {
     if (op->status().code() == Code::kCompacted) {
-      world_->Note(Situation::kWatchCutOff);
+      const Revision pruned = world_->PrunedUpTo(op->compacted() - 1);
+      world_->Note(watched_.revision < pruned ? Situation::kWatchEndedByABase
+                                              : Situation::kWatchCutOff);
       // During a restore it may have held later changes, whose previous values it could not read.
       const Revision seen = era != world_->era()
                                 ? op->compacted()
                                 : position_.revision + (position_.within() ? 1 : 0);
-      answers_->AddCutOff(&watched_, seen, op->compacted());
+      answers_->AddCutOff(&watched_, seen, op->compacted(), pruned);
       position_ = {watched_.revision};
     }
     Schedule(driver);

@@ -1,5 +1,6 @@
 #include "sim/past.h"
 
+#include <algorithm>
 #include <array>
 
 #include "common/check.h"
@@ -7,6 +8,9 @@
 
 namespace cairn::sim {
 namespace {
+
+/// Few, so that seeding an index takes several steps.
+constexpr std::size_t kSeededRows = 7;
 
 struct SmallLimit {
   std::size_t kv::PartLimits::* limit;
@@ -74,9 +78,32 @@ Past::Past(World* world, NodeId node)
     : world_(world),
       machine_(&world->machine(node)),
       disk_(&world->disk(node)),
-      history_(machine_, &index_, [this](Slot slot) { return disk_->Read(slot); }) {}
+      history_(machine_, &index_, [this](Slot slot) {
+        CAIRN_CHECK(slot > disk_->base_slot(), "no pruned block is read");
+        return disk_->Read(slot);
+      }) {}
+
+void Past::MeetBase(Random& random) {
+  const CheckpointPtr& file = disk_->base();
+  const Slot slot = file->base.slot;
+  if (history_.base().slot != slot) {
+    history_.SetBase(
+        {slot, file->revision,
+         [file](std::string_view from, std::string_view to, const kv::TableView::Visit& visit) {
+           file->table.Scan(from, to, visit);
+           return Status::Ok();
+         }});
+  }
+  if (index_.slot() >= slot && !index_.IsSwept(slot)) {
+    index_.Sweep(slot, random.Between(1, 200));
+  }
+}
 
 void Past::IndexUpTo(Slot slot) {
+  while (index_.slot() < std::min(slot, disk_->base_slot())) {
+    const Status seeded = index_.Seed(history_.base(), disk_->base()->base.hash, kSeededRows);
+    CAIRN_CHECK(seeded.ok(), "a base in memory can be read");
+  }
   while (index_.slot() < slot) {
     const BlockPtr block = disk_->Read(index_.slot() + 1);
     index_.Add(*block, *machine_);
@@ -98,6 +125,9 @@ Result<api::RangePart> Past::ReadWithin(const api::RangeCall& call, const kv::Pa
 }
 
 Result<api::RangePart> Past::Read(const api::RangeCall& call, Random& random) {
+  if (disk_->base()) {
+    MeetBase(random);
+  }
   if (random.Chance(0.1)) {
     IndexUpTo(random.Below(machine_->applied() + 1));
   }

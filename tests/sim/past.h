@@ -23,6 +23,8 @@ class Past {
   }
 
  private:
+  /// Follows the base of the node's disk, and sweeps the index a little.
+  void MeetBase(Random& random);
   void IndexUpTo(Slot slot);
   [[nodiscard]] Result<api::RangePart> ReadWithin(const api::RangeCall& call,
                                                   const kv::PartLimits& limits);

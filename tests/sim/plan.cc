@@ -288,6 +288,19 @@ void DrawRestores(Plan* plan) {
   }
 }
 
+/// In some plans the nodes prune, and more blocks and parts rot. Uses its own random numbers.
+void DrawPruning(Plan* plan) {
+  Random random(plan->seed * 122'949'823 + 23);
+  if (!random.Chance(0.25)) {
+    return;
+  }
+  plan->world.prune_every = random.Between(50'000, kSecond);
+  plan->world.padding = random.Chance(0.5) ? 0 : random.Between(1, random.Chance(0.1) ? 20 : 3);
+  for (std::uint64_t i = random.Below(4); i > 0; --i) {
+    AddStep(plan, random.Chance(0.7) ? FaultKind::kRotBlock : FaultKind::kLoseDisk, 10, 99, random);
+  }
+}
+
 /// Draws one hardship of each kind. Uses its own random numbers.
 Hardship HardshipOf(std::uint64_t seed) {
   Random random(seed * 104'729 + 3);
@@ -357,6 +370,7 @@ Plan PlanOf(std::uint64_t seed) {
   DrawVersions(&plan);
   DrawRestores(&plan);
   DrawHandovers(&plan);
+  DrawPruning(&plan);
   return plan;
 }
 

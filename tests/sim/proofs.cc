@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "chain/checkpoint.h"
 #include "chain/closing.h"
+#include "chain/head.h"
 
 namespace cairn::sim {
 

@@ -80,8 +80,11 @@ void RangeReader::ReadVersions(client::Client& client) {
 void RangeReader::Watch(client::Client& client) {
   client::OperationResult result = client.NextChanges(&watch_);
   if (result.code == Code::kCompacted) {
-    world_->Note(Situation::kWatchCutOff);
-    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision);
+    const Revision pruned = world_->PrunedUpTo(result.revision - 1);
+    world_->Note(watched_.revision < pruned ? Situation::kWatchEndedByABase
+                                            : Situation::kWatchCutOff);
+    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision,
+                        pruned);
     watch_.revision = watched_.revision;
     watch_.place = 0;
   }

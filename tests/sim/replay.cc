@@ -4,6 +4,8 @@
 #include <span>
 #include <string_view>
 
+#include "common/coding.h"
+
 namespace cairn::sim {
 namespace {
 
@@ -24,13 +26,15 @@ std::span<const api::Entry> ChangesAt(const kv::StoreModel& model, Revision revi
 
 }  // namespace
 
-std::uint64_t DigestOf(const kv::TableView& table) {
+std::uint64_t DigestOf(const kv::TableView& table, Slot base) {
   std::uint64_t digest = 0;
-  table.Scan("", "", [&digest](std::string_view key, std::string_view value) {
+  const kv::TableView::Visit add = [&digest](std::string_view key, std::string_view value) {
     const std::hash<std::string_view> hash;
     digest = (digest * 31 + hash(key)) * 31 + hash(value);
     return true;
-  });
+  };
+  table.Scan("", "e", add);
+  table.Scan(base == 0 ? "e" : "e" + OrderedU64(base + 1), "", add);
   return digest;
 }
 

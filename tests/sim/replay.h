@@ -15,8 +15,8 @@
 
 namespace cairn::sim {
 
-/// Equal tables have equal digests.
-[[nodiscard]] std::uint64_t DigestOf(const kv::TableView& table);
+/// Equal tables have equal digests. The effects of the blocks up to `base` do not count.
+[[nodiscard]] std::uint64_t DigestOf(const kv::TableView& table, Slot base = 0);
 
 class Replay {
  public:

@@ -88,6 +88,13 @@ enum class Situation : std::uint8_t {
   kLostEraTaken,
   kWatchCutOff,
   kWatchPassedASkip,
+  kBaseMoved,
+  kBaseInstalled,
+  kInstallDroppedBlocks,
+  kFetchedFileDropped,
+  kDamageClosedByABase,
+  kPartMended,
+  kWatchEndedByABase,
   kCount,
 };
 
@@ -172,6 +179,13 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "empty node joined a lost era",
         "watch ended by a restore",
         "watch went on over a restore",
+        "base moved",
+        "base installed",
+        "install dropped undecided blocks",
+        "fetched checkpoint given up",
+        "lost block or part replaced by a later base",
+        "part of a base mended",
+        "watch ended by a base",
 };
 
 class Situations {

@@ -38,6 +38,9 @@ World::World(const WorldOptions& options)
   for (const NodeId id : ids_) {
     Start(id);
   }
+  if (options_.prune_every > 0) {
+    SchedulePruning();
+  }
 }
 
 // --- time
@@ -84,11 +87,12 @@ void World::Start(NodeId id) {
   ++node.life;
   node.heard_new = 0;
   Trace("start " + std::to_string(id));
-  node.table = std::make_unique<kv::MemoryTable>();
+  node.table = std::make_unique<kv::MemoryTable>(node.disk.base() ? node.disk.base()->table
+                                                                  : kv::MemoryTable());
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
                                                     options_.session_rest, options_.piece_keys);
   // The state is a separate file: rot in the ledger does not affect it.
-  for (Slot slot = 1; slot <= node.disk.head().decided; ++slot) {
+  for (Slot slot = node.disk.base_slot() + 1; slot <= node.disk.head().decided; ++slot) {
     node.machine->Apply(*node.disk.Read(slot));
   }
   node.holes_known = node.disk.rotten();
@@ -200,6 +204,10 @@ void World::FinishTurn(NodeId id) {
     }
     Commit(id);
   }
+  if (node.replica->installed()) {
+    node.syncing.reset();
+    return IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
+  }
   if (node.replica->forgotten()) {
     BeginAnew(id);
     return;
@@ -220,6 +228,7 @@ void World::FinishTurn(NodeId id) {
   }
   Speak(id, effects);
   WorkOnHistory(id, effects);
+  WorkOnFiles(id, effects);
   AnswerQuestions(node);
   if (node.replica && node.worked > 0) {
     Rest(id);
@@ -274,6 +283,9 @@ void World::Speak(NodeId id, const replica::Effects& effects) {
   SayAll(id, effects.after_apply);
   const std::size_t serves = std::min(effects.serve.size(), node::kMostServes);
   for (const replica::ServeBlocks& serve : std::span(effects.serve).first(serves)) {
+    if (serve.from < node.disk.base_slot()) {
+      continue;  // the base has moved since
+    }
     const Slot count = std::min<Slot>(serve.last + 1 - serve.from, options_.catch_up_blocks);
     const auto slot = [&serve](Slot i) { return serve.by_hash ? serve.last - i : serve.from + i; };
     situations_.Note(Situation::kBlocksServedFromDisk);
@@ -406,7 +418,7 @@ bool World::Converged() const {
     const bool at_rest = !node.syncing && !node.replica->acceptor().changed();
     return at_rest && log.tip() == log.decided() &&
            log.tip_hash() == first.replica->acceptor().log().tip_hash() &&
-           node.machine->applied() == log.tip() && node.replica->IsVoter() && !node.disk.rotten();
+           node.machine->applied() == log.tip() && node.replica->IsVoter() && !node.disk.damaged();
   });
 }
 

@@ -20,6 +20,7 @@
 #include "replica/lane.h"
 #include "replica/replica.h"
 #include "sim/agenda.h"
+#include "sim/checkpoint_maker.h"
 #include "sim/disk.h"
 #include "sim/era.h"
 #include "sim/hardship.h"
@@ -51,6 +52,8 @@ struct WorldOptions {
   /// If not 0, each life of a node draws the budget of Apply from 1 to this.
   std::size_t keys_a_turn = 0;
   std::size_t piece_keys = 4096;  ///< See kv::StateMachine.
+  Micros prune_every = 0;         ///< About the time between checkpoints; 0: no node prunes.
+  std::size_t padding = 0;        ///< See CheckpointMaker.
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
 };
@@ -103,7 +106,8 @@ class World {
   /// The process dies and its ledger is lost. The directory still says that the node was a member.
   void LoseLedger(NodeId node);
   /// A decided block on the node's disk rots. The node stops when it reads the block; its next life
-  /// knows that the block is lost, and fetches it. Returns false like LoseDisk.
+  /// knows that the block is lost, and fetches it. If the block is pruned, a part of the base
+  /// rots in its place. Returns false like LoseDisk.
   bool RotBlock(NodeId node, std::uint64_t dice);
   /// Cuts one direction.
   void Cut(NodeId from, NodeId to) { cuts_.insert({from, to}); }
@@ -202,12 +206,27 @@ class World {
   [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
   /// The lost eras and the present one.
   [[nodiscard]] std::vector<Era> Eras() const;
+  /// The greatest revision up to `most` at which nodes may have a base; 0: there is none.
+  [[nodiscard]] Revision PrunedUpTo(Revision most) const;
 
  private:
   /// A copy's key in nodes_ is the node's id plus this.
   static constexpr NodeId kCopies = 10;
   [[nodiscard]] static bool IsCopy(NodeId place) { return place > kCopies; }
   [[nodiscard]] static NodeId IdOf(NodeId place) { return place % kCopies; }
+
+  /// The parts of an unfinished file.
+  using Fetching = std::set<std::size_t>;
+  struct Pruning {
+    Random random;
+    CheckpointMaker maker;
+    CheckpointPtr pending = nullptr;  // no quorum has it yet
+    CheckpointPtr agreed = nullptr;   // the newest one of this era that may be a base
+    Micros taken_at = 0;
+    Micros agreed_at = 0;
+    std::size_t taken = 0;
+    std::set<Revision> revisions = {};  // of all that were agreed
+  };
 
   struct Node {
     explicit Node(Disk d) : disk(std::move(d)) {}
@@ -243,6 +262,7 @@ class World {
     std::size_t questions_open = 0;
     std::map<replica::Token, OnAnswer> calls;
     std::optional<bool> kill_at_commit;  // true: before the write
+    std::shared_ptr<Fetching> fetching;
   };
 
   bool RunOne();
@@ -311,6 +331,22 @@ class World {
   void BeginAnew(NodeId id);
   void Trace(const std::string& line) const;
 
+  // Pruning (world_pruning.cc).
+  void SchedulePruning();
+  void TakeCheckpoint(NodeId id);
+  void RemakeCheckpoint(NodeId id, const CheckpointPtr& wanted);
+  CheckpointPtr StoreCheckpoint(NodeId id, const kv::TableView& table, Slot slot);
+  void Agree();
+  /// `holds`: it waits for peers that are behind.
+  bool MoveBase(NodeId id, bool holds);
+  /// Like the scrub.
+  void ReportDamage(NodeId id);
+  void WorkOnFiles(NodeId id, const replica::Effects& effects);
+  void Store(NodeId id, const replica::FileStep& step);
+  void FinishFile(NodeId id, const CheckpointPtr& file);
+  /// Before the write is committed.
+  void CheckNewBase(NodeId id, const replica::LedgerWrite& write);
+
   WorldOptions options_;
   Random random_;
   std::vector<NodeId> ids_;
@@ -337,6 +373,7 @@ class World {
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;
   std::optional<std::string> failure_;
+  Pruning pruning_{Random(options_.seed * 179'424'673 + 29), CheckpointMaker(options_.padding)};
 };
 
 }  // namespace cairn::sim

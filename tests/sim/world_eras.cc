@@ -19,6 +19,7 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
   invariants_ = Invariants(ids_.size());
   invariants_.BeginWith(first.blocks());
   seen_requests_.clear();
+  pruning_.pending = pruning_.agreed = nullptr;
   StartCopies(go_on);
   for (std::size_t i = 0; i < ids_.size(); ++i) {
     Node& node = nodes_.at(ids_[i]);
@@ -40,7 +41,8 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
   Node& node = nodes_.at(id);
   replica::Replica& replica = *node.replica;
   const bool has_era = !replica.era().IsZero() || replica.acceptor().log().tip() > 0;
-  const bool crosses = has_era && inbound.era != replica.era() && !replica.forgotten();
+  const bool crosses =
+      has_era && inbound.era != replica.era() && !replica.forgotten() && !replica.installed();
   replica.Step(inbound);
   if (crosses && replica.refusal() != api::Refusal::kReplaced) {
     Fail("D3: node " + std::to_string(IdOf(id)) + " heeds node " + std::to_string(inbound.from) +
@@ -56,7 +58,8 @@ bool World::TakesEra(NodeId id) {
     node.disk.SetEra(*node.syncing->era);
     situations_.Note(Situation::kEraTaken);
   }
-  const bool is_empty = node.disk.era().IsZero() && node.syncing->write.blocks.empty();
+  const bool is_empty =
+      node.disk.era().IsZero() && node.syncing->write.blocks.empty() && !node.syncing->write.base;
   if (IsCopy(id) || is_empty || node.disk.era() == era_hash_) {
     return true;
   }

@@ -17,12 +17,14 @@ void World::Kill(NodeId id) {
   if (node.machine && node.machine->paused()) {
     situations_.Note(Situation::kKilledInAPause);
   } else if (node.machine && !IsCopy(id)) {
-    eras_.back().tables.push_back({node.machine->applied(), id, DigestOf(*node.table)});
+    const Slot base = node.disk.base_slot();
+    eras_.back().tables.push_back({node.machine->applied(), id, DigestOf(*node.table, base), base});
   }
   node.replica.reset();
   node.machine.reset();
   node.table.reset();
   node.syncing.reset();
+  node.fetching.reset();
   node.inbox.Clear();
   node.worked = 0;
   node.questions = node.questions_open = 0;
@@ -70,7 +72,7 @@ void World::Heal() {
 }
 
 bool World::HasForgotten(NodeId id) const {
-  if (nodes_.at(id).disk.rotten()) {
+  if (nodes_.at(id).disk.damaged()) {
     return true;  // a rotten block counts as forgotten
   }
   if (!nodes_.at(id).lost) {
@@ -101,7 +103,13 @@ bool World::RotBlock(NodeId id, std::uint64_t dice) {
     return false;
   }
   // Below the newest decided block, which a node has in memory.
-  disk.Rot(1 + dice % (disk.head().decided - 1));
+  const Slot slot = 1 + dice % (disk.head().decided - 1);
+  if (slot <= disk.base_slot()) {
+    disk.RotPart(dice % disk.base()->reader.index()->parts());
+    Trace("a part rots at " + std::to_string(id));
+    return true;
+  }
+  disk.Rot(slot);
   nodes_.at(id).holes_known = false;
   Trace("a block rots at " + std::to_string(id));
   return true;

@@ -1,6 +1,6 @@
 // What the nodes of a world sign: heads of the history (replica/heads.h).
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

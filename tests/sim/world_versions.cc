@@ -77,6 +77,9 @@ void World::Commit(NodeId id) {
   Node& node = nodes_.at(id);
   const replica::LedgerWrite& write = node.syncing->write;
   const ClusterVersion before = node.disk.version();
+  if (write.base) {
+    CheckNewBase(id, write);
+  }
   node.disk.Commit(write);
   if (node.disk.version() < before) {
     Fail("V3: the version in the head of node " + std::to_string(id) + " has fallen");

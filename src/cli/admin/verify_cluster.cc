@@ -24,6 +24,7 @@ class Comparison {
       node.node = report.node;
       node.reachable = report.report.has_value();
       node.decided = node.reachable ? report.report->replica.decided : 0;
+      node.base = node.reachable ? report.report->replica.base : 0;
       node.problem = node.reachable
                          ? Status::Ok()
                          : Status(report.refused == Code::kOk ? Code::kUnavailable : report.refused,
@@ -34,6 +35,7 @@ class Comparison {
         eras_[report.node] = report.report->era;
       }
     }
+    LeaveOutBelowBases();
     if (ChooseReference()) {
       for (NodeVerdict& node : verdict_.nodes) {
         CompareWithReference(&node);
@@ -59,6 +61,18 @@ class Comparison {
     for (const std::string& note : notes) {
       if (note.starts_with(api::kNoProofs)) {
         proofs_ = Status::Integrity(note);
+      }
+    }
+  }
+
+  /// A node that has not reached the base of another one has no block in common with it.
+  void LeaveOutBelowBases() {
+    const Slot base = std::ranges::max(verdict_.nodes, {}, &NodeVerdict::base).base;
+    for (NodeVerdict& node : verdict_.nodes) {
+      if (node.reachable && node.decided < base) {
+        node.below_a_base = true;
+        Note(&node, Status::Unavailable("it has not reached slot " + std::to_string(base) +
+                                        ", below which another node has pruned its blocks"));
       }
     }
   }
@@ -139,7 +153,8 @@ class Comparison {
 
   /// Equal hashes mean equal histories: below the first difference all are equal, from it on none.
   void FindFirstDifference(NodeVerdict* node) {
-    Slot low = 0;
+    const Slot base = std::max(node->base, reference_->base);
+    Slot low = base;
     Slot high = node->compared;
     while (low < high) {
       const Slot middle = low + (high - low) / 2;
@@ -159,7 +174,8 @@ class Comparison {
     node->problem = Status::Integrity(
         "DISAGREEMENT: " + Name(node->node) + " and " + Name(reference_->node) +
         " know different blocks as decided from slot " + std::to_string(low) +
-        " on: " + its->Hex() + " and " + reference->Hex() +
+        (base != 0 && low == base ? " on, or earlier: " : " on: ") + its->Hex() + " and " +
+        reference->Hex() +
         (eras_[node->node] == eras_[reference_->node]
              ? ". This must never happen: stop both and run `cairn verify` on their directories."
              : ". They are of different eras: stop the one that runs on a directory from before "
@@ -174,7 +190,7 @@ class Comparison {
     std::uint64_t requests = 0;
     Hash last;
     const Status status = client::ReadChain(
-        *client_, node->node, 0, node->decided, [&](const Block& block, Slot /*decided*/) {
+        *client_, node->node, node->base, node->decided, [&](const Block& block, Slot /*decided*/) {
           if (block.slot() == 0 && block.hash != genesis->hash) {
             node->problem = Status::Integrity(
                 Name(node->node) + " begins with another genesis block than the cluster file " +
@@ -226,7 +242,9 @@ class Comparison {
 
 std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
   if (!node.reachable) {
-    return node.problem.code() == Code::kUnavailable ? "no answer" : "NOT COMPARED";
+    return node.problem.code() != Code::kUnavailable ? "NOT COMPARED"
+           : node.below_a_base                       ? "not compared: " + node.problem.message()
+                                                     : "no answer";
   }
   std::string line = "decided up to slot " + text::CountText(node.decided);
   if (node.first_difference) {
@@ -240,7 +258,10 @@ std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
         ", equal to " + Name(verdict.reference) + " up to slot " + text::CountText(node.compared);
   }
   return line + (node.blocks > 0 && node.problem.ok()
-                     ? ", " + text::CountText(node.blocks) + " blocks verified"
+                     ? ", " + text::CountText(node.blocks) + " blocks verified" +
+                           (node.base == 0
+                                ? ""
+                                : ", from its base at slot " + text::CountText(node.base) + " on")
                      : "");
 }
 
@@ -291,6 +312,9 @@ text::Json VerdictJson(const ClusterVerdict& verdict) {
     one["first_difference"] =
         node.first_difference ? text::Json(*node.first_difference) : text::Json(nullptr);
     one["blocks"] = node.blocks;
+    if (node.base != 0) {
+      one["base"] = node.base;
+    }
     one["message"] = message(node.problem);
     json["nodes"].push_back(std::move(one));
   }

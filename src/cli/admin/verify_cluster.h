@@ -6,6 +6,7 @@
 // common slot, the smallest decided slot that any node reports, and another one at the highest slot
 // that each node knows. Decided blocks never change, so a cluster under load can be compared, too.
 // Then the chain of one node, or of each node (`full`), is fetched and verified block by block.
+// A node that has a base is compared and verified from there on.
 
 #include <cstdint>
 #include <optional>
@@ -23,7 +24,9 @@ struct NodeVerdict {
   NodeId node = 0;
   bool reachable = false;
   Slot decided = 0;
-  Slot compared = 0;                     ///< The slot at which it was compared with the reference.
+  Slot base = 0;              ///< Its blocks below this slot are pruned.
+  bool below_a_base = false;  ///< It answers, but can't be compared, and counts as not reachable.
+  Slot compared = 0;          ///< The slot at which it was compared with the reference.
   std::optional<Slot> first_difference;  ///< The first slot that differs from the reference.
   std::uint64_t blocks = 0;              ///< Fetched from this node and verified.
   Status problem;                        ///< Why it does not verify, or not answer.
@@ -46,7 +49,7 @@ struct ClusterVerdict {
 /// One line for each node, and a summary of what was verified.
 [[nodiscard]] std::string VerdictText(const ClusterVerdict& verdict);
 /// Fields: ok error message common_slot hash reference blocks requests, nodes. Each node has id
-/// reachable decided compared equal first_difference blocks message.
+/// reachable decided compared equal first_difference blocks message, and base if it has one.
 [[nodiscard]] text::Json VerdictJson(const ClusterVerdict& verdict);
 
 }  // namespace cairn::cli

@@ -45,11 +45,31 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
   return node.node == preferred ? 0 : !is_current ? 3 : status.role == "leader" ? 2 : 1;
 }
 
+/// Compacted if all nodes that answer have pruned the block at `first`.
+Status CheckNotPruned(const std::vector<client::NodeReport>& reports, Slot first) {
+  std::optional<Slot> lowest;
+  for (const client::NodeReport& node : reports) {
+    if (node.report) {
+      lowest = std::min(lowest.value_or(~Slot{0}), node.report->replica.base);
+    }
+  }
+  if (lowest.value_or(0) <= first) {
+    return Status::Ok();
+  }
+  return {Code::kCompacted, "the backup needs the blocks from slot " + std::to_string(first) +
+                                " on, and the nodes have pruned those below slot " +
+                                std::to_string(*lowest) +
+                                "; use `cairn export`, or copy the directory of a stopped node"};
+}
+
 }  // namespace
 
 Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
-                                    const chain::Head& head) {
+                                    const chain::Head& head, Slot first) {
   std::vector<client::NodeReport> reports = client->StatusOfAll();
+  if (Status kept = CheckNotPruned(reports, first); !kept.ok()) {
+    return kept;
+  }
   std::ranges::stable_sort(reports, {}, [&](const client::NodeReport& node) {
     return RankForBackup(node, client->preferred(), head.size - 1);
   });
@@ -66,14 +86,16 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
       old.push_back(node.node);
       continue;
     }
-    nodes.order.push_back(node.node);
+    if (!node.report || node.report->replica.base <= first) {
+      nodes.order.push_back(node.node);
+    }
     if (asked.ok()) {
       nodes.answering.push_back(node.node);
     } else {
       refusal = asked;
     }
   }
-  if (nodes.answering.empty()) {
+  if (nodes.answering.empty() || nodes.order.empty()) {
     std::ranges::sort(old);
     return old.empty() ? refusal
                        : Status::Usage("the program of " + text::NodesText(old) +

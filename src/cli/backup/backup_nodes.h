@@ -18,10 +18,10 @@ struct BackupNodes {
   std::map<Slot, std::string> heads = {};  ///< The notes of the kept heads, by their sizes.
 };
 
-/// For a backup up to the head of `proof`. Usage if all nodes that answer are too old for backups; Denied
-/// if this client may not read all keys.
+/// For a backup from slot `first` up to the head of `proof`. Usage if all nodes that answer are too old for
+/// backups; Compacted if they have pruned that slot; Denied if this client may not read all keys.
 [[nodiscard]] Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
-                                                  const chain::Head& head);
+                                                  const chain::Head& head, Slot first = 0);
 /// Tells the nodes that a backup up to `last` is complete. False if none has noted it.
 [[nodiscard]] bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last);
 

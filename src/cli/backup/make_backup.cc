@@ -97,7 +97,8 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
     status = Status::Integrity("a node has sent a head without its newest block; try again");
   }
   Result<BackupNodes> nodes =
-      status.ok() ? FindBackupNodes(client, head->proof, head->proven.head.head) : status;
+      status.ok() ? FindBackupNodes(client, head->proof, head->proven.head.head, old->head.size)
+                  : status;
   if (!nodes.ok()) {
     return nodes.status();
   }

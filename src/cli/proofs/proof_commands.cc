@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
 #include "client/proof_client.h"

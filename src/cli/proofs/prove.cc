@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/operation.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/sha256.h"
 #include "cli/proofs/proof_file.h"
 #include "client/head_memory.h"

@@ -279,15 +279,14 @@ Shell::Reply Shell::RunChain(const Arguments& arguments) {
   Reply reply;
   reply.asked.op = "chain";
   text::Json blocks = text::Json::array();
-  const Status status =
-      client::ReadChain(*client_, options.node, options.from.value_or(0), options.to,
-                        [&](const Block& block, Slot /*decided*/) {
-                          if (json_) {
-                            blocks.push_back(BlockJson(block, client_->cluster()));
-                          } else {
-                            print_(BlockText(block, client_->cluster()));
-                          }
-                        });
+  const Status status = client::ReadChain(
+      *client_, options.node, options.from, options.to, [&](const Block& block, Slot /*decided*/) {
+        if (json_) {
+          blocks.push_back(BlockJson(block, client_->cluster()));
+        } else {
+          print_(BlockText(block, client_->cluster()));
+        }
+      });
   reply.result = client::ResultOf(status);
   reply.more["blocks"] = std::move(blocks);
   return reply;

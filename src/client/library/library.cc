@@ -7,7 +7,7 @@
 #include "api/operation.h"
 #include "api/range.h"
 #include "api/transaction_format.h"
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/recovery.h"
 #include "client/admin.h"

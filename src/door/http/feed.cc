@@ -83,8 +83,8 @@ void Feed::TakeStatus() {
   if (decided == told_decided_) {
     return AskTrace();
   }
-  const Slot first = std::max(told_decided_ < decided ? told_decided_ + 1 : 0,
-                              decided - std::min(decided, kMostBlocks - 1));
+  const Slot first = std::max({told_decided_ < decided ? told_decided_ + 1 : 0,
+                               decided - std::min(decided, kMostBlocks - 1), report->replica.base});
   Ask(api::ChainCall{first, decided}, &Feed::TakeBlocks);
 }
 

@@ -94,6 +94,10 @@ bool Refuses(Errand& errand, std::initializer_list<Status> statuses) {
   return why != statuses.end();
 }
 void Refuse(Errand& errand, const Status& why) { (void)Refuses(errand, {why}); }
+void RefuseReply(Errand& errand, const ops::Call& call) {
+  Refuse(errand,
+         call.status().ok() ? Status::Other("the node gave an unexpected answer") : call.status());
+}
 
 /// Runs one call, and passes its reply on if that has the expected type. Otherwise it refuses the request.
 template <typename Expected, typename Then>
@@ -102,8 +106,7 @@ void AskFor(Errand& errand, api::CallBody body, Then then, Errand::Size size = E
     if (auto* const reply = std::get_if<Expected>(&call.reply())) {
       then(*reply);
     } else {
-      Refuse(errand, call.status().ok() ? Status::Other("the node gave an unexpected answer")
-                                        : call.status());
+      RefuseReply(errand, call);
     }
   });
 }
@@ -193,24 +196,42 @@ void ServeEvents(Errand& errand) {
   }
 }
 
+void SendBlocks(Errand& errand, const api::ChainPart& part) {
+  const bool summary = errand.request().Parameter("summary").has_value();
+  Json about{{"tip", part.tip}, {"decided", part.decided}};
+  if (part.base != 0) {
+    about["base"] = part.base;
+  }
+  errand.SendList(std::move(about), "blocks", part.blocks.size(),
+                  [&errand, &part, summary](std::size_t i) {
+                    return summary ? json::BlockSummary(*part.blocks[i])
+                                   : json::BlockJson(*part.blocks[i], errand.facts().name_of);
+                  });
+}
+
+/// A request that names no first slot gets the blocks from the node's base on.
+void AskForBlocks(Errand& errand, api::ChainCall range) {
+  errand.Run(std::make_unique<ops::Call>(range), Errand::kLarge, [&errand, range](ops::Call& call) {
+    const auto* const refusal = std::get_if<api::Answer>(&call.reply());
+    if (const auto* const part = std::get_if<api::ChainPart>(&call.reply())) {
+      SendBlocks(errand, *part);
+    } else if (refusal != nullptr && refusal->code == Code::kCompacted &&
+               !errand.request().Parameter("from") && refusal->slot > range.first &&
+               refusal->slot <= range.last) {
+      AskForBlocks(errand, {refusal->slot, range.last});
+    } else {
+      RefuseReply(errand, call);
+    }
+  });
+}
+
 void ServeBlocksUpTo(Errand& errand, Slot decided) {
   const auto to = NumberIn(errand.request(), "to", decided);
   const Slot last = to.ok() ? to.value() : 0;
   const auto from = NumberIn(errand.request(), "from", last - std::min(last, kBlocksAtOnce - 1));
-  if (Refuses(errand, {to.status(), from.status()})) {
-    return;
+  if (!Refuses(errand, {to.status(), from.status()})) {
+    AskForBlocks(errand, {from.value(), std::min(last, from.value() + kBlocksAtOnce - 1)});
   }
-  const bool summary = errand.request().Parameter("summary").has_value();
-  const auto send = [&errand, summary](const api::ChainPart& part) {
-    errand.SendList({{"tip", part.tip}, {"decided", part.decided}}, "blocks", part.blocks.size(),
-                    [&errand, &part, summary](std::size_t i) {
-                      return summary ? json::BlockSummary(*part.blocks[i])
-                                     : json::BlockJson(*part.blocks[i], errand.facts().name_of);
-                    });
-  };
-  AskFor<api::ChainPart>(
-      errand, api::ChainCall{from.value(), std::min(last, from.value() + kBlocksAtOnce - 1)}, send,
-      Errand::kLarge);
 }
 
 void ServeChain(Errand& errand) {

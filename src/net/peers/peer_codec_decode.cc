@@ -47,7 +47,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .forked = from.forked(),
           .speaks = std::max(from.speaks(), kFirstVersion),
           .version = std::max(from.version(), kFirstVersion),
-          .leaving = from.leaving()};
+          .leaving = from.leaving(),
+          .base = CheckedSlot(from.base(), check)};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
@@ -64,7 +65,8 @@ paxos::Promise Take(const wire::Promise& from, FieldCheck& check) {
           .tip = CheckedSlot(from.tip(), check),
           .decided = CheckedSlot(from.decided(), check),
           .blocks = CheckedBlocks(from.blocks(), check),
-          .tip_hash = CheckedHash(from.tip_hash(), check)};
+          .tip_hash = CheckedHash(from.tip_hash(), check),
+          .base = CheckedSlot(from.base(), check)};
 }
 
 paxos::Refuse Take(const wire::Refuse& from, FieldCheck& check) {
@@ -197,6 +199,31 @@ replica::KeptHead Take(wire::KeptHead* from, FieldCheck& check) {
   return {.note = CheckedText(from->mutable_note(), check)};
 }
 
+replica::Base Take(const wire::Base& from, FieldCheck& check) {
+  check.Require(from.slot() != 0, "its base has no slot");
+  return {.slot = CheckedSlot(from.slot(), check),
+          .hash = CheckedHash(from.hash(), check),
+          .digest = CheckedHash(from.digest(), check),
+          .version = from.version()};
+}
+
+replica::FetchPart Take(const wire::FetchPart& from, FieldCheck& check) {
+  return {.slot = CheckedSlot(from.slot(), check),
+          .digest = CheckedHash(from.digest(), check),
+          .of_index = from.of_index(),
+          .at = CheckedSlot(from.at(), check)};
+}
+
+replica::Part Take(wire::Part* from, FieldCheck& check) {
+  check.Require(!from->of_index() || from->bytes().size() <= replica::kIndexPieceBytes,
+                "its piece of an index is too long");
+  return {.slot = CheckedSlot(from->slot(), check),
+          .of_index = from->of_index(),
+          .at = CheckedSlot(from->at(), check),
+          .index_bytes = CheckedSlot(from->index_bytes(), check),
+          .bytes = std::move(*from->mutable_bytes())};
+}
+
 Result<PeerHeader> TakeHeader(const PeerEnvelope& envelope) {
   FieldCheck check;
   PeerHeader header;
@@ -269,6 +296,12 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return Message(Take(message.cosigned(), check));
     case PeerMessage::kKeptHead:
       return Message(Take(message.mutable_kept_head(), check));
+    case PeerMessage::kBase:
+      return Message(Take(message.base(), check));
+    case PeerMessage::kFetchPart:
+      return Message(Take(message.fetch_part(), check));
+    case PeerMessage::kPart:
+      return Message(Take(message.mutable_part(), check));
     case PeerMessage::kLinkFault:
       return LinkFault{.cut = message.link_fault().cut(),
                        .reminder = message.link_fault().reminder()};

@@ -49,6 +49,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_forked(from.forked);
   to->set_speaks(from.speaks);
   to->set_version(from.version);
+  to->set_base(from.base);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -68,6 +69,7 @@ void Put(const paxos::Promise& from, PeerMessage& message, BlockLoan& loan) {
   to->set_decided(from.decided);
   loan.Lend(from.blocks, to->mutable_blocks());
   to->set_tip_hash(ToBytes(from.tip_hash));
+  to->set_base(from.base);
 }
 
 void Put(const paxos::Refuse& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -214,6 +216,31 @@ void Put(const replica::Cosigned& from, PeerMessage& message, BlockLoan& /*loan*
 
 void Put(const replica::KeptHead& from, PeerMessage& message, BlockLoan& /*loan*/) {
   message.mutable_kept_head()->set_note(from.note);
+}
+
+void Put(const replica::Base& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::Base* to = message.mutable_base();
+  to->set_slot(from.slot);
+  to->set_hash(ToBytes(from.hash));
+  to->set_digest(ToBytes(from.digest));
+  to->set_version(from.version);
+}
+
+void Put(const replica::FetchPart& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::FetchPart* to = message.mutable_fetch_part();
+  to->set_slot(from.slot);
+  to->set_digest(ToBytes(from.digest));
+  to->set_of_index(from.of_index);
+  to->set_at(from.at);
+}
+
+void Put(const replica::Part& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::Part* to = message.mutable_part();
+  to->set_slot(from.slot);
+  to->set_of_index(from.of_index);
+  to->set_at(from.at);
+  to->set_index_bytes(from.index_bytes);
+  to->set_bytes(from.bytes);
 }
 
 void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {

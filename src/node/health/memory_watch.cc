@@ -22,7 +22,8 @@ MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
     : replica_(replica),
       memory_(memory),
       disk_(memory->directory.path()),
-      scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log()) {}
+      scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log(),
+             kScrubRestSeconds, memory->base.get()) {}
 
 void MemoryWatch::Look(Micros now, bool plays_full) {
   const auto say = [](const std::string& line) { spdlog::warn(line); };
@@ -74,6 +75,11 @@ void MemoryWatch::Salvage(const Status& damage) {
   }
   const Status marked = storage::MarkForSalvage(memory_->directory.path(), damage.message());
   must_restart_ = marked.ok() ? damage.message() : marked.message();
+}
+
+void MemoryWatch::OnNewBase() {
+  must_restart_ = "has installed the checkpoint of slot " +
+                  std::to_string(memory_->ledger->base()) + " as its base";
 }
 
 void MemoryWatch::Wipe() {

@@ -25,6 +25,8 @@ class MemoryWatch {
   /// A read that failed for another reason is logged, and the next pass of the scrub tries it
   /// again.
   void OnBadRead(const Status& problem, Micros now);
+  /// The ledger has taken a peer's base, from which the next start loads the state.
+  void OnNewBase();
   /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
   void Wipe();
 

@@ -1,7 +1,10 @@
 #include "node/health/scrub.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "common/limits.h"
@@ -15,9 +18,10 @@ constexpr Slot kBlocksAStep = 64;
 }  // namespace
 
 Scrub::Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
-             double rest_seconds)
+             double rest_seconds, const storage::BaseFile* base)
     : ledger_(ledger),
       state_(state),
+      base_(base),
       rest_seconds_(rest_seconds),
       top_(log.first()),
       hash_(log.At(log.first())->hash) {
@@ -99,11 +103,16 @@ bool Scrub::Pass() {
     return false;
   }
   bool leaves = false;
-  const auto goes_on = [this, &leaves, began = system::MonotonicNow()](std::size_t bytes) mutable {
+  Micros began = system::MonotonicNow();
+  const auto goes_on = [&](std::size_t bytes) {
     leaves = !Rest(bytes, began);
     began = system::MonotonicNow();
     return !leaves;
   };
+  VerifyBase(goes_on);
+  if (leaves) {
+    return false;
+  }
   if (const Status status = state_->VerifyFiles(goes_on);
       leaves || (!status.ok() && !Judge(true, status))) {
     return false;
@@ -116,12 +125,29 @@ bool Scrub::Pass() {
   return true;
 }
 
+void Scrub::VerifyBase(const storage::CheckpointProgress& goes_on) {
+  const std::shared_ptr<storage::CheckpointFile> file = base_ == nullptr ? nullptr : base_->get();
+  if (file == nullptr) {
+    return;
+  }
+  Status status = file->Verify(goes_on);
+  if (status.code() == Code::kIntegrity) {
+    // The damage may also lie around the parts, and this node has those bytes in memory.
+    spdlog::warn(status.message());
+    status = file->RewriteIndex();
+  }
+  if (!status.ok() && status.code() != Code::kUnavailable) {
+    (void)Judge(false, Status::Other(status.message()));
+  }
+}
+
 bool Scrub::WalkChain(Slot top, const Hash& hash) {
-  all_ = top;
+  const Slot lowest = std::max<Slot>(ledger_->base(), 1);
+  all_ = top + 1 - std::min(top + 1, lowest);
   verified_ = 0;
   std::optional<Hash> known = hash;
-  for (Slot last = top; last > 0;) {
-    Slot first = last - std::min(last - 1, kBlocksAStep - 1);
+  for (Slot last = top; last >= lowest;) {
+    Slot first = last - std::min(last - lowest, kBlocksAStep - 1);
     const Micros began = system::MonotonicNow();
     const storage::Ledger::Checked checked = ledger_->Check(first, last, known);
     known = checked.below;

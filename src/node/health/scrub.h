@@ -1,8 +1,9 @@
 #pragma once
-// The scrub: a thread that slowly reads and verifies the whole chain and the state's files, again
-// and again. The first pass after a start is faster, because the start itself has read only what
+// The scrub: a thread that slowly reads and verifies the whole chain, the file of its base and the state's
+// files, again and again. The first pass after a start is faster, because the start itself has read only what
 // was written last. A pass goes from the newest block down, so that each block is checked against
-// the hash that the block above names.
+// the hash that the block above names. It ends at the base, whose file remembers its damaged parts:
+// the running node fetches them (base/base_keeper.h).
 
 #include <atomic>
 #include <condition_variable>
@@ -14,6 +15,7 @@
 #include "common/limits.h"
 #include "common/status.h"
 #include "paxos/log.h"
+#include "storage/checkpoints/base_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
 
@@ -26,10 +28,10 @@ class Scrub {
     bool of_state = false;
     Status problem;
   };
-  /// Begins at once. Ledger and state must outlive it. `log`: as for SetTop; its first block must
-  /// be decided and on the disk.
+  /// Begins at once. Ledger, state and `base`, which may be null, must outlive it. `log`: as for SetTop;
+  /// its first block must be decided and on the disk.
   Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
-        double rest_seconds = kScrubRestSeconds);
+        double rest_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);
   ~Scrub();
   Scrub(const Scrub&) = delete;
   Scrub& operator=(const Scrub&) = delete;
@@ -54,6 +56,7 @@ class Scrub {
   /// False: the thread must end.
   bool Pass();
   bool WalkChain(Slot top, const Hash& hash);
+  void VerifyBase(const storage::CheckpointProgress& goes_on);
   /// Records the problem. False if it is damage: the thread must end.
   bool Judge(bool of_state, const Status& problem);
   /// Rests after a piece of work that began then: limits both bytes per second and the share of a
@@ -63,6 +66,7 @@ class Scrub {
 
   const storage::Ledger* ledger_;
   const storage::State* state_;
+  const storage::BaseFile* base_;
   const double rest_seconds_;  // Between two passes.
   std::atomic<Slot> verified_ = 0;
   std::atomic<Slot> all_ = 0;

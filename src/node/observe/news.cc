@@ -56,7 +56,10 @@ std::string Speed(Slot blocks, Micros took) {
 
 void News::Look(const Facts& facts, Micros now) {
   LookAtLead(facts);
-  LookAtDistance(facts, now);
+  LookAtInstall(facts.status, now);
+  if (facts.status.installs == 0) {
+    LookAtDistance(facts, now);
+  }
   LookAtHoles(facts);
   LookAtWho(facts);
 }
@@ -159,6 +162,24 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   }
   return_->said_at = now;
   return_->said = status.tip;
+}
+
+void News::LookAtInstall(const api::ReplicaStatus& status, Micros now) {
+  if (status.installs == 0) {
+    installs_ = 0;
+    return;
+  }
+  if (std::exchange(installs_, status.installs) != status.installs) {
+    Tell(fmt::format("fetches the checkpoint of slot {} from the other nodes", installs_));
+  } else if (now - install_said_at_ < kProgressEvery) {
+    return;
+  } else if (status.parts == 0) {
+    Tell(fmt::format("still waits for the index of the checkpoint of slot {}", installs_));
+  } else {
+    Tell(fmt::format("has {} of {} parts of the checkpoint of slot {}",
+                     text::CountText(status.parts_here), text::CountText(status.parts), installs_));
+  }
+  install_said_at_ = now;
 }
 
 void News::LookAtHoles(const Facts& facts) {

@@ -1,7 +1,7 @@
 #pragma once
 // Logs what an operator wants to know about a running node: how it became leader and why it stopped
 // leading, how far behind it is when it comes back and when it has caught up, which nodes were
-// readmitted, and that lost blocks are back. It compares the replica's status from one tick to the
+// readmitted, how far an install is, and that lost blocks are back. It compares the replica's status from one tick to the
 // next. Each piece of news is one line.
 
 #include <cstdint>
@@ -44,6 +44,7 @@ class News {
   void LookAtLead(const Facts& facts);
   void LookAtDistance(const Facts& facts, Micros now);
   void TellOfReturn(const Facts& facts, Micros now);
+  void LookAtInstall(const api::ReplicaStatus& status, Micros now);
   void LookAtHoles(const Facts& facts);
   void LookAtWho(const Facts& facts);
   void Tell(const std::string& line) { limiter_.Warn(line); }
@@ -58,6 +59,8 @@ class News {
   std::map<NodeId, Slot> fetched_;
   std::optional<Return> return_;
   Slot lost_ = 0;
+  Slot installs_ = 0;           // the checkpoint of the last line about an install,
+  Micros install_said_at_ = 0;  // and when that was said
   Incarnations who_;
 };
 

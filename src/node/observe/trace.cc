@@ -64,6 +64,11 @@ void FillIn(const Verb& verb, TraceEvent* event) {
     event->slot = verb.answer.slot;
   } else if constexpr (requires { verb.size; }) {
     event->slot = verb.size;
+  } else if constexpr (requires { verb.slot; }) {
+    event->slot = verb.slot;
+  }
+  if constexpr (std::is_same_v<Verb, replica::Part>) {
+    event->count = verb.bytes.size();
   }
   if constexpr (requires { verb.blocks; }) {
     event->count = verb.blocks.size();

@@ -48,6 +48,9 @@ Result<api::BackupPart> Backups::Blocks(Slot first, Slot last) const {
   if (first > last) {
     return Status::Usage("the range of blocks ends before it begins");
   }
+  if (first < durable_->ledger->base()) {
+    return Status(Code::kCompacted, WordsOfPrunedBlocks(*durable_));
+  }
   // A replica that is ahead of its ledger may know another block as decided than the ledger has.
   const paxos::Acceptor& acceptor = replica_->acceptor();
   const Slot decided =

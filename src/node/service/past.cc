@@ -66,7 +66,11 @@ auto IdOf(const door::ReturnAddress& call) {
 
 Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr(Slot)> recent,
            std::function<bool()> learns)
-    : door_(door), durable_(durable), recent_(std::move(recent)), learns_(std::move(learns)) {}
+    : door_(door),
+      durable_(durable),
+      recent_(std::move(recent)),
+      learns_(std::move(learns)),
+      effects_sweep_(durable->state.get()) {}
 
 Past::~Past() = default;
 
@@ -90,13 +94,16 @@ Status Past::Open() {
     if (!damaged && kv::VersionIndex::IsKnown(*table.value())) {
       auto index = std::make_unique<kv::VersionIndex>(table.value().get(), kFilterBits);
       const Slot slot = index->slot();
-      const auto block = slot > 0 && slot <= durable_->machine->applied()
+      const Slot base = durable_->base->slot();
+      const bool needs_no_block = slot == 0 || slot < base;  // What it has is not used.
+      const auto block = !needs_no_block && slot <= durable_->machine->applied()
                              ? Read(slot)
                              : Result<BlockPtr>(Status::NotFound("there is none"));
       if (block.status().code() == Code::kOther) {
         return block.status();  // That says nothing about the index.
       }
-      if (slot == 0 || (block.ok() && block.value()->hash == index->hash())) {
+      if (index->floor() <= base &&
+          (needs_no_block || (block.ok() && block.value()->hash == index->hash()))) {
         table_ = std::move(table).value();
         index_ = std::move(index);
         history_ = std::make_unique<kv::History>(durable_->machine.get(), index_.get(),
@@ -104,12 +111,52 @@ Status Past::Open() {
         return Status::Ok();
       }
     }
-    // Damaged, of another format or of another chain: it is made anew.
+    // Damaged, of another format, of another chain or of a higher base: it is made anew.
     table = Status::Other("closed");
     if (const auto moved = storage::MoveToQuarantine(directory, kName); !moved.ok()) {
       return moved.status();
     }
   }
+}
+
+void Past::FollowBase() {
+  if (history_ == nullptr || history_->base().slot == durable_->base->slot()) {
+    return;
+  }
+  history_->SetBase(durable_->base->past());
+  if (followed_ < history_->base().slot) {
+    while (!watches_.empty()) {
+      Wake(watches_.begin()->first, followed_revision_);
+    }
+    followed_ = history_->base().slot;
+    followed_revision_ = history_->base().revision;
+  }
+}
+
+bool Past::SweepIndex() {
+  if (index_ == nullptr) {
+    return false;
+  }
+  const Slot base = history_->base().slot;
+  if (index_->slot() < base || index_->IsSwept(base) || table_->MayWait()) {
+    return false;
+  }
+  index_->Sweep(base);
+  return true;
+}
+
+Status Past::AddToIndex() {
+  const kv::Base& base = history_->base();
+  const Result<BlockPtr> block =
+      index_->slot() < base.slot ? durable_->base->Read(base.slot) : Read(index_->slot() + 1);
+  if (!block.ok()) {
+    return block.status();
+  }
+  if (index_->slot() < base.slot) {
+    return index_->Seed(base, block.value()->hash);
+  }
+  index_->AddSome(*block.value(), *durable_->machine);
+  return Status::Ok();
 }
 
 bool Past::CatchUp(const TimeIsUp& time_is_up) {
@@ -119,13 +166,10 @@ bool Past::CatchUp(const TimeIsUp& time_is_up) {
     defers_merges_ = true;
   }
   while (index_->slot() < machine.applied() && !table_->MayWait()) {
-    const Slot slot = index_->slot() + 1;
-    const Result<BlockPtr> block = Read(slot);
-    if (!block.ok()) {
-      blocked_by_ = block.status();
+    if (Status added = AddToIndex(); !added.ok()) {
+      blocked_by_ = std::move(added);
       return false;
     }
-    index_->AddSome(*block.value(), machine);
     if (time_is_up()) {
       break;
     }
@@ -176,6 +220,7 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
       return kSmallReply;
     }
   }
+  FollowBase();
   api::RangeCall& range = RangeOf(call);
   const bool is_watch = range.view == api::View::kChanges;
   follows_until_ = is_watch ? now + kFollowFor : follows_until_;
@@ -223,6 +268,13 @@ Slot Past::behind() const {
 
 void Past::Work(Micros now, const TimeIsUp& time_is_up) {
   blocked_by_ = Status::Ok();
+  FollowBase();
+  if (const Slot base = durable_->base->slot(); !effects_sweep_.HasReached(base) &&
+                                                !durable_->machine->paused() &&
+                                                !durable_->state->MayWait()) {
+    effects_sweep_.Step(base);
+  }
+  SweepIndex();
   if (Follows(now)) {
     Follow(time_is_up);
   } else {
@@ -264,8 +316,9 @@ bool Past::CanSpareIndex() {
 }
 
 void Past::WorkAhead(const TimeIsUp& time_is_up) {
-  if (index_ != nullptr) {
-    (void)CatchUp(time_is_up);
+  FollowBase();
+  for (bool more = index_ != nullptr && CatchUp(time_is_up); more;) {
+    more = SweepIndex() && !time_is_up();
   }
 }
 

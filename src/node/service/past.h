@@ -4,6 +4,9 @@
 // when a client first asks for the past; from then on it grows in a small share of the node's time, and at
 // full speed when a call needs it. A watch that keeps up does not (kv/history.h).
 //
+// The index and the effects in the state follow the node's base: the index is seeded if it has not reached the
+// base, and both are swept, some rows in each turn.
+//
 // A client that waits for changes (a watch) costs a node its open call and nothing else: it asks again
 // from the revision that it has reached, here or at another node.
 
@@ -16,6 +19,7 @@
 #include <vector>
 
 #include "door/door.h"
+#include "kv/effects_sweep.h"
 #include "kv/history.h"
 #include "node/durable_state.h"
 
@@ -59,6 +63,12 @@ class Past {
 
   [[nodiscard]] api::RangeCall& RangeOf(door::InboundCall& call) const;
   Status Open();
+  /// Tells the history if the base has moved. Watches that have not seen the blocks up to it ask again.
+  void FollowBase();
+  /// One step of the sweep of the index. False if there is nothing to do now.
+  bool SweepIndex();
+  /// Adds the next block, or some rows of the base.
+  Status AddToIndex();
   /// False if the time was up before the index had caught up with the state.
   bool CatchUp(const TimeIsUp& time_is_up);
   /// Looks at the blocks that were applied since, and wakes the watches of their changes.
@@ -84,6 +94,7 @@ class Past {
   std::unique_ptr<storage::State> table_;  // Null until the past was first asked for.
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
+  kv::EffectsSweep effects_sweep_;
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
   std::map<Id, Watch> watches_;

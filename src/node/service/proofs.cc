@@ -195,6 +195,16 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
     return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
   }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
+  // A request is found by its key in the effects of its block, and the base keeps none.
+  const bool needs_effects = call.sequence == 0 && !call.key.empty() && call.slot > 0;
+  if (block.status().code() == Code::kCompacted ||
+      (needs_effects && call.slot <= durable_->ledger->base())) {
+    return Status(
+        Code::kCompacted,
+        "the request at slot " + std::to_string(call.slot) +
+            " is pruned, so it gets no new receipt; `cairn receipt refresh FILE` renews one "
+            "that was made before");
+  }
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
   }

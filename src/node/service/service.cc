@@ -344,8 +344,19 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
   const Slot tip = ledger().head().tip;
   const Slot decided = replica_->acceptor().changed() ? ledger().head().decided
                                                       : replica_->acceptor().log().decided();
-  api::ChainPart part{{}, tip, std::min(decided, tip)};
-  if (call.first <= std::min(call.last, tip)) {
+  api::ChainPart part{{}, tip, std::min(decided, tip), ledger().base()};
+  if (call.first < part.base && call.first <= call.last) {
+    // The few blocks that are kept below the base are no chain, so each must be asked for alone.
+    const Result<BlockPtr> kept =
+        call.first == call.last ? ledger().Read(call.first) : Status(Code::kCompacted, {});
+    if (kept.status().code() == Code::kCompacted) {
+      return api::Answer{Code::kCompacted, WordsOfPrunedBlocks(*durable_), part.base, {}, 0};
+    }
+    if (!kept.ok()) {
+      return ErrorAnswer(kept.status());
+    }
+    part.blocks = {kept.value()};
+  } else if (call.first <= std::min(call.last, tip)) {
     auto blocks = ledger().ReadRange(call.first, call.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
       return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)

@@ -29,7 +29,7 @@ api::RangePart Snapshots::ReadPresent(const api::RangeCall& range, Micros now) {
     kept->is_spare = part.next.empty();
   } else if ((!part.next.empty() || range.goes_on) && MakeRoom()) {
     kept_.push_back({machine.revision(), durable_->state->generation(), durable_->state->Snapshot(),
-                     now, part.next.empty()});
+                     now, part.next.empty(), machine.applied()});
   }
   return part;
 }
@@ -75,7 +75,10 @@ std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, M
 }
 
 void Snapshots::Forget(Micros now) {
-  std::erase_if(kept_, [now](const Kept& one) { return now - one.used >= kUnreadFor; });
+  // A state from before the base may name values in blocks that are pruned.
+  std::erase_if(kept_, [&](const Kept& one) {
+    return now - one.used >= kUnreadFor || one.slot < durable_->ledger->base();
+  });
 }
 
 }  // namespace cairn::node

@@ -23,7 +23,8 @@ class Snapshots {
   api::RangePart ReadPresent(const api::RangeCall& range, Micros now);
   /// Reads a further part of a range that began at a kept state. Nothing if its state is not kept.
   std::optional<api::RangePart> ReadKept(const api::RangeCall& range, Micros now);
-  /// Forgets what nobody has read for some time. Call it each turn.
+  /// Forgets what nobody has read for some time, and the states from before the base. Call it each
+  /// turn, before any read.
   void Forget(Micros now);
 
  private:
@@ -33,6 +34,7 @@ class Snapshots {
     std::unique_ptr<const kv::TableView> state;
     Micros used = 0;
     bool is_spare = false;  // the last to read it has reached the end of its range
+    Slot slot = 0;
   };
   [[nodiscard]] Kept* Find(Revision revision);
   /// Drops spare states if need be. False if the present state can't be kept.

@@ -62,6 +62,17 @@ TEST_F(NewsTest, ANodeThatComesBackFarBehindSaysHowFarFromWhomAndHowFast) {
   EXPECT_EQ(At(9 * kSecond), "");
 }
 
+TEST_F(NewsTest, AnInstallTellsItsProgressInPlaceOfMissingBlocks) {
+  Stand(5, 90'000, 3);
+  status_.installs = 80'000;
+  EXPECT_EQ(At(kSecond), "fetches the checkpoint of slot 80000 from the other nodes|");
+  EXPECT_EQ(At(6 * kSecond), "still waits for the index of the checkpoint of slot 80000|");
+  status_.parts = 2000;
+  status_.parts_here = 1200;
+  EXPECT_EQ(At(7 * kSecond), "");
+  EXPECT_EQ(At(11 * kSecond), "has 1,200 of 2,000 parts of the checkpoint of slot 80000|");
+}
+
 TEST_F(NewsTest, AFewMissedBlocksAreOneLine) {
   Stand(5, 5, 0);
   EXPECT_EQ(At(kSecond), "");

@@ -300,6 +300,17 @@ TEST_F(OpenOrSalvageTest, ADirectoryOfSomethingElseIsStillRefused) {
   EXPECT_EQ(Open(dir_.Sub("photos")).status().code(), Code::kUsage);
 }
 
+TEST_F(OpenOrSalvageTest, AForgottenLedgerTakesItsCheckpointIntoQuarantine) {
+  fs::create_directory(node_ + "/checkpoints");
+  WriteFile(node_ + "/checkpoints/40", "all that is left of 39 blocks");
+  fs::remove(node_ + "/guard");
+  ExpectForgot(OpenOrFail(node_));
+  EXPECT_FALSE(fs::exists(node_ + "/checkpoints"));
+  EXPECT_EQ(ReadFile(node_ + "/quarantine/checkpoints-1/40"), "all that is left of 39 blocks");
+  ExpectSaid("mv " + node_ + "/quarantine/checkpoints-1 " + node_ + "/checkpoints");
+  ExpectNextStartIsSound();
+}
+
 TEST_F(OpenOrSalvageTest, ForgetMayBeCalledWhileTheLedgerIsOpen) {
   {
     auto opened = OpenOrFail(node_);

@@ -1,5 +1,5 @@
 // A power loss at every change that a node makes to its disk, while it elects, accepts, replaces,
-// decides, flushes, compacts, rolls its log and starts again. After each power loss the ledger must
+// decides, flushes, compacts, rolls its log, prunes, installs and starts again. After each power loss the ledger must
 // open without help and hold everything that was acknowledged. A run tries only some of the
 // changes; with CAIRN_EXHAUSTIVE set, all of them.
 
@@ -28,6 +28,7 @@ struct Knowledge {
   replica::LedgerHead head;
   std::vector<BlockPtr> chain = {Genesis()};
   std::uint64_t commits = 0;
+  Slot base = 0;
 };
 
 struct Wreck {
@@ -87,6 +88,36 @@ class Victim {
     write.head.decided = std::max(decided, known_.head.decided);
     Commit(write);
   }
+  /// Takes the block as base, and waits until the space is back. Blocks above the tip are made up.
+  void TakeBase(Slot slot) {
+    std::vector<BlockPtr> chain = known_.chain;
+    while (chain.size() <= slot) {
+      chain.push_back(storage::Extend(chain.back()));
+    }
+    replica::LedgerWrite write;
+    write.needed = true;
+    write.head = known_.head;
+    write.head.tip = chain.back()->slot();
+    write.head.decided = std::max(slot, write.head.decided);
+    write.base = {chain[slot], chain[slot]->hash, kSecondVersion};
+    {
+      const std::lock_guard<std::mutex> lock(mutex_);
+      coming_ = {write.head, chain, known_.commits + (write.head == known_.head ? 0 : 1), slot};
+    }
+    ledger_->Commit(write);
+    {
+      const std::lock_guard<std::mutex> lock(mutex_);
+      known_ = coming_;
+      synced_guard_ = ReadFile(directory_ + "/guard");
+    }
+    ASSERT_TRUE(ledger_->AwaitReclaim().ok());
+  }
+  /// Changes the stride; 0: records nothing.
+  void Watch(std::size_t stride) {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    stride_ = stride;
+  }
+  void Stop() { ledger_.reset(); }
   [[nodiscard]] Slot tip() const { return known_.head.tip; }
   [[nodiscard]] std::vector<Wreck>& wrecks() { return wrecks_; }
   [[nodiscard]] std::size_t changes() const { return changes_; }
@@ -122,11 +153,10 @@ class Victim {
                              : file.starts_with("MANIFEST")           ? "manifest"
                                                                       : "other";
     ++operations_[operation.substr(0, operation.find(' ')) + " " + kind];
-    if (changes_++ % stride_ == phase_) {
-      const std::string guard = directory_ + "/guard";
-      wrecks_.push_back({operation, disk_->Now(),
-                         std::filesystem::exists(guard) ? ReadFile(guard) : "", synced_guard_,
-                         known_, coming_});
+    if (stride_ != 0 && changes_++ % stride_ == phase_) {
+      // The guard first: it must not be newer than the image of the ledger.
+      const std::string guard = ReadFile(directory_ + "/guard");
+      wrecks_.push_back({operation, disk_->Now(), guard, synced_guard_, known_, coming_});
     }
   }
 
@@ -198,6 +228,8 @@ class PowerLossTest : public ::testing::Test {
     }
     cuts_ += said.find("power loss") != std::string::npos ? 1 : 0;
     salvages_ += recovery->salvaged ? 1 : 0;
+    const Status reclaimed = recovery->ledger->AwaitReclaim();
+    ASSERT_TRUE(reclaimed.ok()) << reclaimed.message();
     ExpectKnown(wreck, *recovery->ledger);
   }
 
@@ -211,17 +243,20 @@ class PowerLossTest : public ::testing::Test {
   }
 
   static void ExpectKnown(const Wreck& wreck, const Ledger& ledger) {
-    const bool coming = ledger.commits() != wreck.known.commits && wreck.known.commits != 0;
+    const bool coming =
+        (ledger.commits() != wreck.known.commits || ledger.base() != wreck.known.base) &&
+        wreck.known.commits != 0;
     const Knowledge& expected = coming ? wreck.coming : wreck.known;
     if (wreck.known.commits != 0) {
       ASSERT_EQ(ledger.commits(), expected.commits);
     }
     ASSERT_EQ(ledger.head(), expected.head);
+    ASSERT_EQ(ledger.base(), expected.base);
     ASSERT_TRUE(ledger.holes().empty());
     const Slot tip = ledger.head().tip;
     const auto checked = ledger.Check(0, tip, expected.chain.at(tip)->hash);
     ASSERT_FALSE(checked.highest_bad) << checked.problem.message();
-    ASSERT_EQ(checked.blocks, tip + 1);
+    ASSERT_EQ(checked.blocks, tip + 2 - std::max<Slot>(expected.base, 1));
   }
 
   void RecoverEach(const Victim& victim, const std::vector<Wreck>& wrecks) {
@@ -267,6 +302,35 @@ TEST_F(PowerLossTest, AtAnyChangeOfTheDiskNothingAcknowledgedIsLost) {
   }
   std::cout << tried_ << " power losses, " << cuts_ << " torn writes cut off, " << salvages_
             << " salvages\n";
+}
+
+TEST_F(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhole) {
+  std::filesystem::create_directories(dir_.Sub("victim"));
+  Victim victim(dir_.Sub("victim"), 0, 0);
+  for (int start = 0; start < 3; ++start) {  // Each leaves a table and a file of large blocks.
+    victim.Start();
+    for (int block = 0; block < 8; ++block) {
+      victim.Accept(1, victim.tip(), victim.tip());
+    }
+  }
+  victim.Watch(1);
+  victim.TakeBase(20);
+  victim.Accept(1, victim.tip(), victim.tip());
+  victim.TakeBase(40);
+  victim.Stop();
+  ASSERT_FALSE(HasFatalFailure());
+  EXPECT_EQ(victim.operations().at("delete large blocks"), 3);
+  if (std::getenv("CAIRN_EXHAUSTIVE") != nullptr) {
+    RecoverEach(victim, victim.wrecks());
+    return;
+  }
+  for (const Wreck& wreck : victim.wrecks()) {
+    SCOPED_TRACE(wreck.operation + ", base " + std::to_string(wreck.known.base));
+    ASSERT_NO_FATAL_FAILURE(Recover(wreck, Bytes::kKept, Names::kKept, true));  // A kill.
+    ++tried_;
+    ASSERT_NO_FATAL_FAILURE(Recover(wreck, tried_ % 2 == 0 ? Bytes::kLost : Bytes::kTorn,
+                                    tried_ % 4 < 2 ? Names::kLost : Names::kKept, false));
+  }
 }
 
 }  // namespace

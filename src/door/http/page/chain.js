@@ -89,14 +89,14 @@ export class Chain {
   async openHash(hash) {
     let to = this.newest;
     for (let seen = 0; to >= 0 && seen < SEARCHED;) {
-      const { blocks } = await this.cluster.ask(`/chain?summary&to=${to}`);
+      const { blocks, base = 0 } = await this.cluster.ask(`/chain?summary&to=${to}`);
       const found = blocks.find((block) => block.hash.startsWith(hash));
       if (found) {
         await this.open(found.slot);
         return true;
       }
       seen += blocks.length;
-      to = blocks.length ? blocks[0].slot - 1 : -1;
+      to = blocks.length && blocks[0].slot > base ? blocks[0].slot - 1 : -1;
     }
     return false;
   }

@@ -162,6 +162,9 @@ export function stateOf(node) {
   if (now.role === 'paused') {
     return { word: 'paused', kind: 'away' };
   }
+  if (now.installs) {
+    return { word: 'installs', kind: 'busy', part: now.installs.parts_here / Math.max(now.installs.parts, 1) };
+  }
   if (now.lost > 0) {
     return { word: 'repairs', kind: 'busy', part: 1 - now.lost / Math.max(now.tip, 1) };
   }

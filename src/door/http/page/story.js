@@ -80,6 +80,7 @@ export class Story {
       const words = {
         paused: 'is paused: it neither hears nor answers.',
         repairs: 'has lost blocks on its disk, and fetches them from the others by their hashes.',
+        installs: 'lacks blocks that the others have pruned, and fetches their checkpoint.',
         'disk full': 'has a full disk: it takes no new blocks, and serves what it has.',
         learns: 'has lost its memory: it learns without a vote, until a decided block readmits it.',
         'catches up': `catches up: ${count(node.now?.applied ?? 0)} of ${count(node.now?.goal ?? 0)} blocks.`,

@@ -1,4 +1,4 @@
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ std::string NoteWith(std::vector<NoteSignature> signatures, const Head& head = k
 }
 
 // Printed by sigsum-go.
-TEST(CheckpointTest, CosignsAsOtherProgramsDo) {
+TEST(HeadTest, CosignsAsOtherProgramsDo) {
   SignerSeed seed{};
   seed[0] = 17;
   Head head{"example.org/log", 10, {}};
@@ -32,7 +32,7 @@ TEST(CheckpointTest, CosignsAsOtherProgramsDo) {
       "RTXFtxz1vo9+Cg==");
 }
 
-TEST(CheckpointTest, AHeadHasOneForm) {
+TEST(HeadTest, AHeadHasOneForm) {
   const std::string text = FormatHead(kHead);
   EXPECT_EQ(ParseHead(text).value(), kHead);
   for (std::size_t length = 0; length < text.size(); ++length) {
@@ -48,7 +48,7 @@ TEST(CheckpointTest, AHeadHasOneForm) {
   }
 }
 
-TEST(CheckpointTest, AMajorityOfNodesSignsAHead) {
+TEST(HeadTest, AMajorityOfNodesSignsAHead) {
   const Signers signers = SignersOf(5);
   const auto judge = [&](std::vector<NoteSignature> lines) {
     const Result<SignedHead> head = OpenHead(NoteWith(std::move(lines)), kHead.origin, signers);
@@ -64,7 +64,7 @@ TEST(CheckpointTest, AMajorityOfNodesSignsAHead) {
   EXPECT_FALSE(judge({}).ok());
 }
 
-TEST(CheckpointTest, AWrongSignatureOfAMemberSpoilsTheHead) {
+TEST(HeadTest, AWrongSignatureOfAMemberSpoilsTheHead) {
   NoteSignature spoiled = Line(4, "4");
   spoiled.payload.back() ^= 1;
   const std::string note = NoteWith({Line(1, "1"), Line(2, "2"), Line(5, "5"), spoiled});
@@ -72,7 +72,7 @@ TEST(CheckpointTest, AWrongSignatureOfAMemberSpoilsTheHead) {
             "the signature of node 4 under the head of 1000000 blocks is wrong");
 }
 
-TEST(CheckpointTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
+TEST(HeadTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
   const std::vector<NoteSignature> lines{Line(1, "1"), Line(2, "2"), Line(3, "3")};
   const Signers signers = SignersOf(5);
   Head other = kHead;
@@ -81,7 +81,7 @@ TEST(CheckpointTest, SignaturesHoldForOneHeadOfOneClusterOnly) {
   EXPECT_FALSE(OpenHead(NoteWith(lines), OriginOf(Sha256("other")), signers).ok());
 }
 
-TEST(CheckpointTest, AWitnessMaySignBesideTheMembers) {
+TEST(HeadTest, AWitnessMaySignBesideTheMembers) {
   const SignerSeed seed = SeedOf("witness");
   const Verifier witness{"example.org/w", SignatureType::kCosignature, PublicHalf(seed)};
   const std::string note = NoteWith(
@@ -94,12 +94,12 @@ TEST(CheckpointTest, AWitnessMaySignBesideTheMembers) {
   EXPECT_FALSE(HasSignature(NoteWith({LineOf(witness, Cosign(other, seed, 5))}), witness));
 }
 
-TEST(CheckpointTest, ItsTimeIsTheMedianOfTheSigners) {
+TEST(HeadTest, ItsTimeIsTheMedianOfTheSigners) {
   const SignedHead head{kHead, {{1, 7}, {2, 1'000'000}, {3, 9}}};
   EXPECT_EQ(head.Time(), 9U);
 }
 
-TEST(CheckpointTest, AClusterKeyIsAHashWithAName) {
+TEST(HeadTest, AClusterKeyIsAHashWithAName) {
   EXPECT_TRUE(IsOrigin(kHead.origin));
   EXPECT_FALSE(IsOrigin(kHead.origin + "0"));
   EXPECT_FALSE(IsOrigin("cairn/"));

@@ -1,4 +1,4 @@
-#include "chain/checkpoint.h"
+#include "chain/head.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,0 +1,98 @@
+#pragma once
+// Takes a peer's base in place of blocks that the peers have pruned (P4 in docs/internals/consensus.md).
+//
+//   1 want      No peer sends the next block, a lost block, or a damaged part of this node's own base,
+//               and a peer has a base that covers it. A Fetch makes that peer name its base.
+//   2 fetch     The file comes from all peers that have it (file_fetch.h). The node stays with that file
+//               while parts arrive, whatever newer bases it hears of.
+//   3 store     The driver makes the file durable, and says so.
+//   4 look again  If the node has passed the slot meanwhile, or its log holds that block, it only learns
+//               the block as decided. Otherwise one write replaces its log by the base.
+//
+// Such a write equals learning all blocks up to the base as decided: it changes no ballot, and drops only
+// blocks that lie below a decided one or contradict it.
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "api/status_report.h"
+#include "replica/core.h"
+#include "replica/disks.h"
+#include "replica/file_fetch.h"
+#include "replica/learner.h"
+
+namespace cairn::replica {
+
+class Install {
+ public:
+  /// Nothing is owned.
+  Install(Core& core, const Disks& disks, const Learner& learner)
+      : core_(core), disks_(disks), learner_(learner) {}
+
+  /// Called once a tick.
+  void Run();
+  void OnBase(NodeId from, const Base& base);
+  void OnFetchPart(NodeId from, const FetchPart& ask);
+  void OnPart(NodeId from, const Part& part);
+
+  // These do what the functions of Replica with the same names say.
+  void OnFileStored(Slot slot, BlockPtr block);
+  void SetFileBacklog(std::size_t bytes) { backlog_ = bytes; }
+  void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
+
+  /// The ledger's base has moved.
+  void OnBaseMoved() { mend_.reset(); }
+  /// Drops all that peers have offered and sent.
+  void Forget();
+
+  /// Whether a file is durable and waits for step 4.
+  [[nodiscard]] bool ready() const { return block_ != nullptr && !disks_.HasNone(); }
+  /// Step 4, before the acceptor's changes are taken. True if the node still needs the base: this turn's
+  /// write must then go through AddBase.
+  [[nodiscard]] bool LookAgain();
+  /// `write` holds the changes of this turn, and the head of the log in memory.
+  void AddBase(LedgerWrite* write) const;
+
+  [[nodiscard]] bool busy() const { return fetch_ || mend_; }
+  /// Whether it fetches a base above the decided slot.
+  [[nodiscard]] bool replaces_log() const {
+    return fetch_ && fetch_->base().slot > core_.log().decided();
+  }
+  void Report(api::ReplicaStatus* status) const;
+
+ private:
+  void LearnIfHeld(const Base& base);
+  /// Whether a base at this slot would give the node something that it lacks.
+  [[nodiscard]] bool Helps(Slot slot) const;
+  /// Whether it also has no other way to get that.
+  [[nodiscard]] bool Needs(Slot slot) const;
+  /// Whether a connected peer says that it can send this decided block.
+  [[nodiscard]] bool SomePeerHas(Slot slot) const;
+  [[nodiscard]] bool IsStalled(Micros progress_at) const;
+  /// Connected peers that have a base. Only they get a FetchPart: older programs do not know it.
+  [[nodiscard]] std::vector<NodeId> Holders() const;
+  [[nodiscard]] bool MayFetch() const;
+  void AskForBases();
+  void Choose();
+  void Drop();
+  void AskForParts();
+
+  Core& core_;
+  const Disks& disks_;
+  const Learner& learner_;
+  std::map<NodeId, Base> offers_;  // the last base that each peer has named
+  Micros ask_at_ = 0;              // no base is asked for before this time
+  Micros begin_at_ = 0;            // no fetch begins before this time
+  Micros hindered_at_ = 0;         // when no base could help, or no part could be asked for
+  NodeId chosen_ = 0;              // whose offer is fetched
+  unsigned setbacks_ = 0;          // files that were given up or could not be stored
+  std::optional<FileFetch> fetch_;
+  BlockPtr block_;  // of the fetched file, once that is durable
+  std::optional<FileFetch> mend_;
+  std::size_t backlog_ = 0;
+};
+
+}  // namespace cairn::replica

@@ -1,0 +1,51 @@
+#include "storage/checkpoints/base_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "checkpoint/base.h"
+
+namespace cairn::storage {
+
+Status BaseFile::Set(std::shared_ptr<CheckpointFile> file) {
+  Result<kv::Base> past = checkpoint::BaseOf(file->reader());
+  if (!past.ok()) {
+    return past.status();
+  }
+  Result<std::vector<BlockPtr>> blocks = checkpoint::ReadBlocks(file->reader());
+  if (!blocks.ok()) {
+    return blocks.status();
+  }
+  const std::lock_guard lock(mutex_);
+  file_ = std::move(file);
+  past_ = std::move(past).value();
+  blocks_ = std::move(blocks).value();
+  slot_.store(past_.slot, std::memory_order_release);
+  return Status::Ok();
+}
+
+std::shared_ptr<CheckpointFile> BaseFile::get() const {
+  const std::lock_guard lock(mutex_);
+  return file_;
+}
+
+kv::Base BaseFile::past() const {
+  const std::lock_guard lock(mutex_);
+  return past_;
+}
+
+std::vector<BlockPtr> BaseFile::blocks() const {
+  const std::lock_guard lock(mutex_);
+  return blocks_;
+}
+
+Result<BlockPtr> BaseFile::Read(Slot slot) const {
+  const std::lock_guard lock(mutex_);
+  const auto kept = std::ranges::lower_bound(blocks_, slot, {}, &Block::slot);
+  if (kept == blocks_.end() || (*kept)->slot() != slot) {
+    return Status::NotFound("the base keeps no block of slot " + std::to_string(slot));
+  }
+  return *kept;
+}
+
+}  // namespace cairn::storage

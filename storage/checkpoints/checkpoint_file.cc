@@ -1,0 +1,220 @@
+#include "storage/checkpoints/checkpoint_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <mutex>
+#include <set>
+#include <utility>
+
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
+
+namespace cairn::storage {
+
+struct CheckpointFile::Shared {
+  static Result<std::shared_ptr<Shared>> Open(const std::string& path) {
+    auto shared = std::make_shared<Shared>();
+    shared->path = path;
+    shared->file = FileDescriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (shared->file.valid()) {
+      return shared;
+    }
+    const int error = errno;
+    const Result<bool> exists = error == ENOENT ? Exists(path) : Result<bool>(true);
+    if (!exists.ok()) {
+      return exists.status();
+    }
+    return exists.value() ? SystemError("open", path, error)
+                          : Status::NotFound("there is no " + path + ".");
+  }
+
+  [[nodiscard]] Result<std::string> Read(std::uint64_t offset, std::size_t length) const {
+    std::string bytes(length, '\0');
+    std::size_t done = 0;
+    while (done < length) {
+      const ssize_t got = ::pread(file.get(), bytes.data() + done, length - done,
+                                  static_cast<off_t>(offset + done));
+      if (got == 0) {
+        break;
+      }
+      if (got < 0 && errno != EINTR) {
+        return SystemError("read", path, errno);
+      }
+      done += got < 0 ? 0 : static_cast<std::size_t>(got);
+    }
+    bytes.resize(done);
+    return bytes;
+  }
+
+  [[nodiscard]] Result<checkpoint::IndexPtr> ReadIndex() const {
+    struct stat info{};
+    if (::fstat(file.get(), &info) != 0) {
+      return SystemError("look at", path, errno);
+    }
+    return checkpoint::ReadIndex(
+        static_cast<std::uint64_t>(info.st_size),
+        [this](std::uint64_t offset, std::size_t length) { return Read(offset, length); });
+  }
+
+  /// Another file may have taken the name, and a repair must not write into that one.
+  [[nodiscard]] Result<FileDescriptor> OpenForRepair() const {
+    FileDescriptor repaired(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    struct stat mine{};
+    struct stat named{};
+    if (!repaired.valid() || ::fstat(file.get(), &mine) != 0 ||
+        ::fstat(repaired.get(), &named) != 0) {
+      return SystemError("repair", path, errno);
+    }
+    if (mine.st_dev != named.st_dev || mine.st_ino != named.st_ino) {
+      return Status::Other("could not repair " + path + ": another file has taken its name.");
+    }
+    return repaired;
+  }
+
+  /// Adds the path to the message of damage; the other errors have it.
+  [[nodiscard]] Status Named(const Status& status) const {
+    return status.code() == Code::kIntegrity ? Status::Integrity(path + ": " + status.message())
+                                             : status;
+  }
+
+  void Note(std::size_t part, bool is_damaged) {
+    const std::lock_guard lock(mutex);
+    if (is_damaged) {
+      damaged.insert(part);
+    } else {
+      damaged.erase(part);
+    }
+  }
+
+  std::string path;
+  FileDescriptor file;
+  std::mutex mutex;  // for what follows
+  std::set<std::size_t> damaged;
+};
+
+CheckpointFile::CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint::IndexPtr index)
+    : shared_(shared),
+      reader_(
+          std::move(index),
+          [shared](std::uint64_t offset, std::size_t length) {
+            return shared->Read(offset, length);
+          },
+          [shared](std::size_t part) { shared->Note(part, true); }) {}
+
+Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Open(const std::string& directory,
+                                                             Slot slot, const Hash& digest) {
+  const Result<std::shared_ptr<Shared>> shared = Shared::Open(CheckpointPath(directory, slot));
+  if (!shared.ok()) {
+    return shared.status();
+  }
+  const Result<checkpoint::IndexPtr> index = shared.value()->ReadIndex();
+  const Status status =
+      index.ok() ? index.value()->Expect(slot, digest.IsZero() ? index.value()->digest() : digest)
+                 : index.status();
+  if (!status.ok()) {
+    return shared.value()->Named(status);
+  }
+  return std::shared_ptr<CheckpointFile>(new CheckpointFile(shared.value(), index.value()));
+}
+
+Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Attach(const std::string& path,
+                                                               const checkpoint::IndexPtr& index) {
+  const Result<std::shared_ptr<Shared>> shared = Shared::Open(path);
+  if (!shared.ok()) {
+    return shared.status();
+  }
+  return std::shared_ptr<CheckpointFile>(new CheckpointFile(shared.value(), index));
+}
+
+Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Mend(const std::string& directory,
+                                                             const checkpoint::IndexPtr& index) {
+  const std::string folder = CheckpointFolder(directory);
+  const std::string path = CheckpointPath(directory, index->slot());
+  if (Status made = MakeDirectories(folder); !made.ok()) {
+    return made;
+  }
+  const FileDescriptor created(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (!created.valid()) {
+    return SystemError("make", path, errno);
+  }
+  Result<std::shared_ptr<CheckpointFile>> file = Attach(path, index);
+  Status status = file.ok() ? file.value()->RewriteIndex() : file.status();
+  status = status.ok() ? SyncDirectory(folder) : status;
+  return status.ok() ? std::move(file) : status;
+}
+
+const std::string& CheckpointFile::path() const { return shared_->path; }
+
+std::vector<std::size_t> CheckpointFile::damaged() const {
+  const std::lock_guard lock(shared_->mutex);
+  return {shared_->damaged.begin(), shared_->damaged.end()};
+}
+
+Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
+  // The page cache would hide what the disk has.
+  (void)::posix_fadvise(shared_->file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  Status first;
+  for (std::size_t part = 0; part < index()->parts(); ++part) {
+    Status status = reader_.ReadPart(part).status();
+    if (status.ok()) {
+      shared_->Note(part, false);
+    } else if (status.code() != Code::kIntegrity) {
+      return status;
+    } else if (first.ok()) {
+      first = status;
+    }
+    if (goes_on && !goes_on(index()->LengthOf(part))) {
+      return Status::Unavailable("the check of " + path() + " was stopped.");
+    }
+  }
+  if (!first.ok()) {
+    return shared_->Named(first);
+  }
+  const Result<checkpoint::IndexPtr> stored = shared_->ReadIndex();
+  if (stored.ok() && stored.value()->bytes() != index()->bytes()) {
+    return shared_->Named(Status::Integrity("the index of a checkpoint has changed"));
+  }
+  return shared_->Named(stored.status());
+}
+
+Status CheckpointFile::ReplacePart(std::size_t part, std::string_view bytes) {
+  if (Status right = index()->Check(part, bytes); !right.ok()) {
+    return right;
+  }
+  const Result<FileDescriptor> file = shared_->OpenForRepair();
+  Status status =
+      file.ok() ? WriteAt(file.value(), path(), bytes, index()->OffsetOf(part)) : file.status();
+  if (!status.ok()) {
+    return status;
+  }
+  if (::fsync(file->get()) != 0) {
+    return SystemError("sync", path(), errno);
+  }
+  shared_->Note(part, false);
+  return Status::Ok();
+}
+
+Status CheckpointFile::RewriteIndex() {
+  const Result<FileDescriptor> file = shared_->OpenForRepair();
+  if (!file.ok()) {
+    return file.status();
+  }
+  const checkpoint::Index& whole = *index();
+  Status status = WriteAt(file.value(), path(), checkpoint::kFileStart, 0);
+  status = status.ok() ? WriteAt(file.value(), path(), whole.bytes(), whole.offset()) : status;
+  status = status.ok() ? WriteAt(file.value(), path(), whole.FileEnd(),
+                                 whole.file_bytes() - checkpoint::kFileEndBytes)
+                       : status;
+  if (!status.ok()) {
+    return status;
+  }
+  if (::ftruncate(file->get(), static_cast<off_t>(whole.file_bytes())) != 0) {
+    return SystemError("cut", path(), errno);
+  }
+  return ::fsync(file->get()) == 0 ? Status::Ok() : SystemError("sync", path(), errno);
+}
+
+}  // namespace cairn::storage

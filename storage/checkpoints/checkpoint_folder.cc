@@ -1,0 +1,70 @@
+#include "storage/checkpoints/checkpoint_folder.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "storage/files/files.h"
+
+namespace cairn::storage {
+namespace {
+
+/// The slots of the files with this ending, ascending.
+Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
+                                                std::string_view ending) {
+  const Result<std::vector<std::string>> names = ListFiles(CheckpointFolder(directory), ending);
+  if (!names.ok()) {
+    return names.status();
+  }
+  std::vector<Slot> slots;
+  for (const std::string& name : names.value()) {
+    Slot slot = 0;
+    std::from_chars(name.data(), name.data() + name.size(), slot);
+    if (name == std::to_string(slot).append(ending)) {
+      slots.push_back(slot);
+    }
+  }
+  std::ranges::sort(slots);
+  return slots;
+}
+
+Status DeleteCheckpoints(const std::string& directory, std::string_view ending, Slot below) {
+  const Result<std::vector<Slot>> slots = CheckpointsEndingWith(directory, ending);
+  if (!slots.ok()) {
+    return slots.status();
+  }
+  for (const Slot slot : slots.value()) {
+    if (slot >= below) {
+      break;
+    }
+    if (Status deleted = DeleteDurably(CheckpointPath(directory, slot).append(ending));
+        !deleted.ok()) {
+      return deleted;
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+std::string CheckpointFolder(const std::string& directory) {
+  return AbsolutePath(directory + "/checkpoints");
+}
+
+std::string CheckpointPath(const std::string& directory, Slot slot) {
+  return CheckpointFolder(directory) + "/" + std::to_string(slot);
+}
+
+Result<std::vector<Slot>> ListCheckpoints(const std::string& directory) {
+  return CheckpointsEndingWith(directory, "");
+}
+
+Status DeleteCheckpointsBelow(const std::string& directory, Slot slot) {
+  return DeleteCheckpoints(directory, "", slot);
+}
+
+Status DeleteUnfinishedCheckpoints(const std::string& directory) {
+  const Status written = DeleteCheckpoints(directory, kWrittenCheckpointEnding, ~Slot{0});
+  return written.ok() ? DeleteCheckpoints(directory, kFetchedCheckpointEnding, ~Slot{0}) : written;
+}
+
+}  // namespace cairn::storage

@@ -1,0 +1,146 @@
+#include "storage/checkpoints/new_checkpoint.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "common/check.h"
+#include "storage/checkpoints/checkpoint_folder.h"
+
+namespace cairn::storage {
+namespace {
+
+/// The kernel is told to write so many bytes at a time. Otherwise they would pile up, and a sync of the
+/// ledger would wait behind all of them.
+constexpr std::uint64_t kCheckpointWritebackBytes = std::uint64_t{1} << 20;
+
+}  // namespace
+
+NewCheckpoint::NewCheckpoint(std::string directory, std::string path, FileDescriptor file)
+    : directory_(std::move(directory)), path_(std::move(path)), file_(std::move(file)) {}
+
+NewCheckpoint::~NewCheckpoint() {
+  // Another object may have begun anew under this name. If the file stays, the next start deletes it.
+  struct stat info{};
+  if (file_.valid() && ::fstat(file_.get(), &info) == 0 && info.st_nlink > 0) {
+    (void)::unlink(path_.c_str());
+  }
+}
+
+Result<std::unique_ptr<NewCheckpoint>> NewCheckpoint::Create(const std::string& directory,
+                                                             const std::string& path) {
+  if (Status made = MakeDirectories(CheckpointFolder(directory)); !made.ok()) {
+    return made;
+  }
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
+    return SystemError("delete", path, errno);
+  }
+  FileDescriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file.valid()) {
+    return SystemError("make", path, errno);
+  }
+  return std::unique_ptr<NewCheckpoint>(new NewCheckpoint(directory, path, std::move(file)));
+}
+
+Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Write(const std::string& directory,
+                                                             const checkpoint::Source& source,
+                                                             const CheckpointProgress& goes_on) {
+  const Result<std::unique_ptr<NewCheckpoint>> created =
+      Create(directory, CheckpointPath(directory, source.slot).append(kWrittenCheckpointEnding));
+  if (!created.ok()) {
+    return created.status();
+  }
+  NewCheckpoint& made = *created.value();
+  std::uint64_t offset = 0;
+  const Result<checkpoint::IndexPtr> index = checkpoint::Write(source, [&](std::string_view bytes) {
+    if (goes_on && !goes_on(bytes.size())) {
+      return Status::Unavailable("the writing of " + made.path_ + " was stopped.");
+    }
+    return made.Store(bytes, std::exchange(offset, offset + bytes.size()));
+  });
+  if (!index.ok()) {
+    return index.status();
+  }
+  made.index_ = index.value();
+  const Result<std::shared_ptr<CheckpointFile>> old =
+      CheckpointFile::Open(directory, source.slot, {});
+  if (old.status().code() == Code::kOther) {
+    return old.status();
+  }
+  if (old.ok() && old.value()->index()->digest() != made.index_->digest()) {
+    return Status::Integrity(old.value()->path() + " has the digest " +
+                             old.value()->index()->digest().Hex() + ", but the state gives " +
+                             made.index_->digest().Hex() + ".");
+  }
+  return made.Publish(goes_on);
+}
+
+Result<std::unique_ptr<NewCheckpoint>> NewCheckpoint::Begin(const std::string& directory,
+                                                            checkpoint::IndexPtr index) {
+  Result<std::unique_ptr<NewCheckpoint>> created =
+      Create(directory, CheckpointPath(directory, index->slot()).append(kFetchedCheckpointEnding));
+  if (created.ok()) {
+    NewCheckpoint& made = *created.value();
+    made.missing_ = index->parts();
+    made.present_.resize(index->parts());
+    made.index_ = std::move(index);
+  }
+  return created;
+}
+
+Status NewCheckpoint::Store(std::string_view bytes, std::uint64_t offset) {
+  CAIRN_CHECK(file_.valid(), "a checkpoint that is finished takes nothing more");
+  unsent_ += bytes.size();
+  Status written = WriteAt(file_, path_, bytes, offset);
+  if (unsent_ >= kCheckpointWritebackBytes) {
+    (void)::sync_file_range(file_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);  // The sync reports errors.
+    unsent_ = 0;
+  }
+  return written;
+}
+
+Status NewCheckpoint::Put(std::size_t part, std::string_view bytes) {
+  if (part >= index_->parts() || bytes.size() != index_->LengthOf(part)) {
+    return index_->Check(part, bytes);
+  }
+  Status stored = Store(bytes, index_->OffsetOf(part));
+  if (stored.ok() && !present_[part]) {
+    present_[part] = true;
+    --missing_;
+  }
+  return stored;
+}
+
+Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Finish(const CheckpointProgress& goes_on) {
+  if (missing_ > 0) {
+    return Status::Integrity(path_ + " lacks " + std::to_string(missing_) + " of its " +
+                             std::to_string(index_->parts()) + " parts.");
+  }
+  Status status = Store(checkpoint::kFileStart, 0);
+  status = status.ok() ? Store(index_->bytes(), index_->offset()) : status;
+  status = status.ok() ? Store(index_->FileEnd(), index_->file_bytes() - checkpoint::kFileEndBytes)
+                       : status;
+  return status.ok() ? Publish(goes_on) : status;
+}
+
+Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Publish(const CheckpointProgress& goes_on) {
+  if (::fsync(file_.get()) != 0) {
+    return SystemError("sync", path_, errno);
+  }
+  const Result<std::shared_ptr<CheckpointFile>> unnamed = CheckpointFile::Attach(path_, index_);
+  Status status = unnamed.ok() ? unnamed.value()->Verify(goes_on) : unnamed.status();
+  const std::string path = CheckpointPath(directory_, index_->slot());
+  status = status.ok() ? MoveDurably(path_, path) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  file_ = FileDescriptor();
+  // A crash may have come between the making of the folder and the sync of its name.
+  status = SyncDirectory(directory_);
+  return status.ok() ? CheckpointFile::Attach(path, index_) : status;
+}
+
+}  // namespace cairn::storage

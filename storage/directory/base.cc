@@ -1,0 +1,104 @@
+#include "storage/directory/base.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr char kLoadedState[] = "state.new";
+
+std::string BaseMarkOf(const std::string& directory) {
+  return AbsolutePath(directory) + "/check-base";
+}
+
+Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFile* base,
+                      bool verifies) {
+  const auto file = CheckpointFile::Open(directory, ledger.base(), ledger.base_digest());
+  if (file.status().code() == Code::kNotFound) {
+    return Status::Integrity("the file " + CheckpointPath(directory, ledger.base()) +
+                             ", which stands for the pruned blocks, is missing");
+  }
+  Status status = file.ok() && verifies ? file.value()->Verify() : file.status();
+  status = status.ok() ? base->Set(file.value()) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  const Result<BlockPtr> own = ledger.Read(ledger.base());
+  if (own.ok() && own.value()->hash != base->blocks().back()->hash) {
+    return Status::Integrity("the file " + file.value()->path() +
+                             " has another block at its slot than the ledger");
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status OpenBase(const std::string& directory, Ledger* ledger, const std::shared_ptr<BaseFile>& base,
+                bool verifies) {
+  if (ledger->base() > 0) {
+    if (Status opened = OpenFileOfBase(directory, *ledger, base.get(), verifies); !opened.ok()) {
+      return opened;
+    }
+  }
+  ledger->SetKeptBlocks([base](Slot slot) { return base->Read(slot); });
+  return Status::Ok();
+}
+
+Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* base) {
+  const checkpoint::IndexPtr index = file->index();
+  Status status = base->Set(std::move(file));
+  if (status.ok()) {
+    ledger->MoveBase(index->slot(), index->digest());
+  }
+  return status;
+}
+
+Status LoadState(const std::string& directory, State::Options options,
+                 const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+  const std::string path = AbsolutePath(directory) + "/" + options.name;
+  const std::string loaded = AbsolutePath(directory) + "/" + kLoadedState;
+  // The old state loses its name first, so that no start meets half of it.
+  const Result<bool> exists = Exists(path);
+  Status status = exists.ok() ? DeleteTree(loaded) : exists.status();
+  if (status.ok() && exists.value()) {
+    status = MoveDurably(path, loaded);
+    status = status.ok() ? DeleteTree(loaded) : status;
+  }
+  if (!status.ok()) {
+    return status;
+  }
+  const std::uint64_t all = options.base->get()->index()->file_bytes();
+  std::uint64_t done = 0;
+  options.name = kLoadedState;
+  options.on_damage = nullptr;
+  {
+    const Result<std::unique_ptr<State>> state = State::Open(directory, options);
+    status = !state.ok() ? state.status() : state.value()->LoadBase([&](std::size_t bytes) {
+      done = std::min(all, done + bytes);
+      progress(done, all);
+    });
+  }
+  return status.ok() ? MoveDurably(loaded, path) : status;
+}
+
+Status MarkBaseForCheck(const std::string& directory) {
+  return ReplaceFile(BaseMarkOf(directory), "");
+}
+
+Result<bool> IsBaseMarked(const std::string& directory) { return Exists(BaseMarkOf(directory)); }
+
+Status TidyAroundBase(const std::string& directory, Slot base) {
+  Status status = DeleteUnfinishedCheckpoints(directory);
+  if (base == 0) {
+    return status;
+  }
+  status = status.ok() ? DeleteCheckpointsBelow(directory, base) : status;
+  status = status.ok() ? DeleteTree(AbsolutePath(directory) + "/" + kLoadedState) : status;
+  return status.ok() ? DeleteDurably(BaseMarkOf(directory)) : status;
+}
+
+}  // namespace cairn::storage

@@ -1,0 +1,176 @@
+#include "storage/ledger/reclaimer.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "rocksdb/compaction_filter.h"
+#include "rocksdb/convenience.h"
+#include "storage/ledger/schema.h"
+
+namespace cairn::storage {
+namespace {
+
+class PrunedBlockFilter final : public rocksdb::CompactionFilter {
+ public:
+  explicit PrunedBlockFilter(Slot base) : base_(base) {}
+  const char* Name() const override { return "PrunedBlockFilter"; }
+
+  bool Filter(int /*level*/, const rocksdb::Slice& key, const rocksdb::Slice& /*value*/,
+              std::string* /*new_value*/, bool* /*changed*/) const override {
+    const std::optional<Slot> slot = SlotOfKey(key.ToStringView());
+    return slot && IsPruned(*slot, base_);
+  }
+
+ private:
+  Slot base_;
+};
+
+class PrunedBlockFilters final : public rocksdb::CompactionFilterFactory {
+ public:
+  explicit PrunedBlockFilters(std::shared_ptr<const std::atomic<Slot>> base)
+      : base_(std::move(base)) {}
+  const char* Name() const override { return "PrunedBlockFilters"; }
+
+  std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
+      const rocksdb::CompactionFilter::Context& context) override {
+    return context.is_manual_compaction ? std::make_unique<PrunedBlockFilter>(*base_) : nullptr;
+  }
+
+ private:
+  std::shared_ptr<const std::atomic<Slot>> base_;
+};
+
+std::unique_ptr<rocksdb::Iterator> UncachedFrom(rocksdb::DB* db, Slot slot) {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
+  at->Seek(BlockKey(slot));
+  return at;
+}
+
+std::optional<Slot> SlotAt(const rocksdb::Iterator& at) {
+  return at.Valid() ? SlotOfKey(at.key().ToStringView()) : std::nullopt;
+}
+
+}  // namespace
+
+std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::Filter(
+    std::shared_ptr<const std::atomic<Slot>> base) {
+  return std::make_shared<PrunedBlockFilters>(std::move(base));
+}
+
+Reclaimer::Reclaimer(rocksdb::DB* db, const LargeBlocks* large, Report report)
+    : db_(db), large_(large), report_(std::move(report)), thread_([this] { Work(); }) {}
+
+Reclaimer::~Reclaimer() {
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    stop_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+void Reclaimer::Begin(Round round) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  waiting_ = std::move(round);
+  changed_.notify_all();
+}
+
+Status Reclaimer::Await() {
+  std::unique_lock<std::mutex> lock(mutex_);
+  changed_.wait(lock, [this] { return !waiting_ && !working_; });
+  return result_;
+}
+
+void Reclaimer::Work() {
+  std::unique_lock<std::mutex> lock(mutex_);
+  for (;;) {
+    changed_.wait(lock, [this] { return stop_ || waiting_; });
+    if (stop_) {
+      return;
+    }
+    const Round round = std::exchange(waiting_, std::nullopt).value_or(Round{});
+    working_ = true;
+    lock.unlock();
+    rocksdb::Status status = DropTables(round.base);
+    status = status.ok() ? DeleteLargeBlocks(round) : status;
+    status = status.ok() ? Compact(round.base) : status;
+    Status result = stop_ ? Status::Ok() : report_(status);
+    lock.lock();
+    result_ = std::move(result);
+    working_ = false;
+    changed_.notify_all();
+  }
+}
+
+rocksdb::Status Reclaimer::DropTables(Slot base) {
+  const std::string first = BlockKey(1);
+  const std::string end = BlockKey(base);
+  const rocksdb::Slice from(first);
+  const rocksdb::Slice to(end);
+  return rocksdb::DeleteFilesInRange(db_, db_->DefaultColumnFamily(), &from, &to,
+                                     /*include_end=*/false);
+}
+
+rocksdb::Status Reclaimer::DeleteLargeBlocks(const Round& round) {
+  std::set<std::uint32_t> files;
+  rocksdb::Status status = large_->List(&files);
+  files.erase(files.upper_bound(round.last_file), files.end());
+  status = status.ok() ? SpareNamed(round, &files) : status;
+  for (auto file = files.begin(); status.ok() && file != files.end() && !stop_; ++file) {
+    status = large_->Delete(*file);
+  }
+  return status;
+}
+
+rocksdb::Status Reclaimer::SpareNamed(const Round& round, std::set<std::uint32_t>* files) {
+  // A record that can't be read may be a place, and a salvage may find it: then every file stays.
+  const auto unreadable = [](Slot slot) {
+    return rocksdb::Status::Corruption("the record of slot " + std::to_string(slot) +
+                                       " is missing or damaged");
+  };
+  const std::unique_ptr<rocksdb::Iterator> at = UncachedFrom(db_, round.base);
+  for (Slot slot = round.base; !files->empty(); ++slot) {
+    if (stop_ || !at->status().ok()) {
+      return stop_ ? rocksdb::Status::Incomplete() : at->status();
+    }
+    const std::optional<Slot> found = SlotAt(*at);
+    const bool in_hole = std::ranges::any_of(round.holes, [slot](const replica::Hole& hole) {
+      return hole.first <= slot && slot <= hole.last;
+    });
+    if (found == slot) {
+      const std::string_view record = at->value().ToStringView();
+      if (const std::optional<std::uint32_t> file = LargeBlocks::NumberOf(record)) {
+        files->erase(*file);
+      } else if (!in_hole && !record.starts_with(static_cast<char>(kBlockRecordVersion))) {
+        return unreadable(slot);
+      }
+      at->Next();
+    } else if (!found && slot > round.decided) {
+      break;
+    } else if (!in_hole) {
+      return unreadable(slot);
+    }
+  }
+  return rocksdb::Status::OK();
+}
+
+rocksdb::Status Reclaimer::Compact(Slot base) {
+  if (const auto at = UncachedFrom(db_, 1);
+      at->status().ok() && SlotAt(*at).value_or(base) >= base) {
+    return rocksdb::Status::OK();
+  }
+  const std::string first = BlockKey(1);
+  const std::string last = BlockKey(base - 1);
+  const rocksdb::Slice from(first);
+  const rocksdb::Slice to(last);
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;  // Commits stall if level 0 must wait.
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  options.canceled = &stop_;
+  return db_->CompactRange(options, &from, &to);
+}
+
+}  // namespace cairn::storage

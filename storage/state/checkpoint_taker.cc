@@ -1,0 +1,50 @@
+#include "storage/state/checkpoint_taker.h"
+
+#include <utility>
+
+#include "common/check.h"
+#include "storage/checkpoints/new_checkpoint.h"
+#include "storage/state/frozen_state.h"
+
+namespace cairn::storage {
+
+CheckpointTaker::CheckpointTaker(std::string directory, Slot slot, State* state,
+                                 const Ledger* ledger, chain::ReadLevel levels)
+    : directory_(std::move(directory)),
+      slot_(slot),
+      state_(state),
+      ledger_(ledger),
+      levels_(std::move(levels)),
+      frozen_(state->Capture()),
+      generation_(frozen_->generation()) {}
+
+CheckpointTaker::~CheckpointTaker() {
+  gives_up_ = true;
+  if (thread_.joinable()) {
+    thread_.join();
+  }
+}
+
+std::optional<CheckpointTaker::Taken> CheckpointTaker::Poll() {
+  const bool is_durable = state_->WriteUpTo(generation_);
+  if (!thread_.joinable() && state_->generation() >= generation_ && !levels_(0, slot_, 1).empty()) {
+    thread_ = std::thread([this] { Run(); });
+  }
+  return is_durable && is_done_ ? taken_ : std::nullopt;
+}
+
+void CheckpointTaker::Run() {
+  const checkpoint::Source source{slot_, frozen_.get(),
+                                  [this](Slot slot) { return ledger_->Read(slot); }, levels_};
+  // A failed scan looks like the end of the table. This stops the file before it gets its name.
+  Taken taken = NewCheckpoint::Write(directory_, source, [this](std::size_t bytes) {
+    bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    return frozen_->status().ok() && !gives_up_;
+  });
+  CAIRN_CHECK(frozen_->status().ok() || !taken.ok(), "a checkpoint has the whole state");
+  taken_ = frozen_->status().ok() ? std::move(taken) : Taken(frozen_->status());
+  frozen_.reset();
+  is_done_ = true;
+}
+
+}  // namespace cairn::storage

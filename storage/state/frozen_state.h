@@ -1,0 +1,49 @@
+#pragma once
+// The state after one block, for a thread that reads all of it while the loop applies later blocks
+// (State::Capture). It consists of a snapshot of RocksDB, the frozen overlay, and the active overlay at a
+// mark. The loop still changes the active overlay, so the thread may begin only when that is frozen, too.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "common/status.h"
+#include "kv/table.h"
+#include "storage/state/placed_values.h"
+#include "storage/state/state_layers.h"
+
+namespace cairn::storage {
+
+class FrozenState final : public kv::TableView {
+ public:
+  struct Overlays {
+    std::shared_ptr<const Overlay> active = nullptr;  ///< Null: it was empty.
+    Overlay::Mark mark = 0;
+    std::shared_ptr<const Overlay> frozen = nullptr;
+    std::uint64_t generation = 0;  ///< Of the state, once both are frozen.
+  };
+  /// `db` is not owned. This takes its snapshot.
+  FrozenState(rocksdb::DB* db, Overlays overlays, PlacedValues placed);
+  ~FrozenState() override;
+  FrozenState(const FrozenState&) = delete;
+  FrozenState& operator=(const FrozenState&) = delete;
+
+  /// It can be read once State::generation() has reached this.
+  [[nodiscard]] std::uint64_t generation() const { return overlays_.generation; }
+
+  /// Gives whole values. One thread at a time may call it. A failure does not end the process: the scan
+  /// ends early, and status() says why.
+  void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
+  /// The first failure of a scan. Integrity: the state, a block or the base is damaged.
+  [[nodiscard]] const Status& status() const { return status_; }
+
+ private:
+  rocksdb::DB* db_;
+  const rocksdb::Snapshot* written_;
+  mutable Overlays overlays_;
+  mutable bool are_copies_ = false;
+  PlacedValues placed_;
+  mutable Status status_;
+};
+
+}  // namespace cairn::storage

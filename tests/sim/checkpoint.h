@@ -1,0 +1,27 @@
+#pragma once
+// A checkpoint file in a world. All nodes that have the file share one object.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "checkpoint/file_reader.h"
+#include "kv/table.h"
+#include "replica/base_messages.h"
+
+namespace cairn::sim {
+
+struct Checkpoint {
+  replica::Base base;
+  std::string bytes;
+  checkpoint::FileReader reader;
+  /// What was read back from the file.
+  Revision revision = 0;
+  kv::MemoryTable table = {};
+  std::vector<BlockPtr> kept = {};
+  /// All blocks up to its own. Only the checks read them: no node gets them from the file.
+  std::vector<BlockPtr> chain = {};
+};
+using CheckpointPtr = std::shared_ptr<const Checkpoint>;
+
+}  // namespace cairn::sim
