@@ -84,6 +84,7 @@ class Client {
   OperationResult AskLease(const api::LeaseCall& lease);
   /// Has the leader bring about a state of the cluster. The result's value says what holds now.
   OperationResult Manage(const api::ManageCall& call);
+  [[nodiscard]] const Environment& environment() const { return environment_; }
   /// A random id for a new lease.
   [[nodiscard]] api::LeaseId NewLeaseId() const { return api::LeaseIdFrom(environment_.random()); }
   /// Reads this node's own state, which may be old.

@@ -59,6 +59,7 @@ struct NodeFacts {
   Revision compacted = 0;  ///< As in api::RangePart.
   /// The node is about to stop: the door sends its clients elsewhere, and lets open calls end.
   bool leaving = false;
+  bool retains_all = false;  ///< The cluster's policy prunes nothing.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

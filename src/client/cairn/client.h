@@ -301,6 +301,28 @@ class Client {
   /// must neither wait for this client nor throw.
   void RunAsync(Operation operation, std::function<void(Reply)> done);
 
+  /// Which blocks a cluster keeps (docs/operate/disk.md).
+  struct Policy {
+    enum class Kind : std::uint8_t {
+      kAll,        ///< All blocks. This is the default.
+      kCompacted,  ///< Blocks are deleted when a client has compacted past them.
+      kPeriod,     ///< The blocks of the last one to two periods.
+    };
+    Kind kind = Kind::kAll;
+    std::chrono::seconds period{};  ///< kPeriod only: at least 1 s.
+    /// The hashes of pruned blocks are deleted too, so their receipts can't be refreshed.
+    bool drop_hashes = false;
+  };
+  /// Sets the policy. kDenied unless this client is an admin; kUsage below cluster version 3.
+  Reply Retain(const Policy& policy);
+  /// Sets `policy` to the cluster's, as the node that has applied most knows it.
+  Reply ReadPolicy(Policy* policy);
+  /// Deletes all blocks that are decided so far, under any policy, and with them all old revisions. The
+  /// present keys stay. For admins. It returns when the cluster has agreed on a checkpoint, whose slot is
+  /// in the reply; the nodes free the space afterwards. kUnavailable: that took longer than `patience`,
+  /// and may still happen. Other operations of this client wait meanwhile.
+  Reply Prune(std::chrono::microseconds patience = std::chrono::hours(1));
+
   /// The status of all nodes, ascending by id; takes about a second at most.
   std::vector<NodeStatus> Status();
   /// Visits the blocks first..last of one node's chain (0: any node that answers) in order, and
