@@ -91,6 +91,10 @@ class StateMachine {
   /// and sessions are those after some of its requests.
   [[nodiscard]] bool paused() const { return paused_ != nullptr; }
 
+  /// For an import, between two blocks: the caller has put the rows of a store with this revision into the
+  /// table. No replay repeats that, so the next block must become the base of all nodes.
+  void TakeRevision(Revision revision) { revision_ = applied_revision_ = revision; }
+
   /// These two require: not paused.
   [[nodiscard]] const Store& store() const {
     CAIRN_CHECK(!paused(), "no read sees half a block");

@@ -120,8 +120,9 @@ std::optional<Line> LineReader::Next() {
     error_ = Status::Usage("line " + std::to_string(number_ + 1) + " " + why);
     return std::nullopt;
   };
-  if (end - begin_ > kMaxLineBytes) {
-    return refuse("is longer than any operation: the limit is 8 MiB");
+  if (end - begin_ > limit_) {
+    return refuse("is longer than any operation: the limit is " + std::to_string(limit_ >> 20) +
+                  " MiB");
   }
   if (end == text_.size() && (!is_whole || begin_ == end)) {
     searched_ = end;

@@ -28,6 +28,9 @@ class LineReader {
   /// Of a text that is there as a whole.
   explicit LineReader(std::string_view bytes);
 
+  /// Replaces kMaxLineBytes. Requires: whole MiB.
+  void SetLimit(std::size_t line_bytes) { limit_ = line_bytes; }
+
   /// An empty piece is the end of the input.
   void Add(std::string_view piece);
   /// Valid until the next Add. Nothing if another piece is needed, or if ended().
@@ -45,6 +48,7 @@ class LineReader {
   void DecodeUtf16();
 
   Encoding encoding_ = Encoding::kUnknown;
+  std::size_t limit_ = kMaxLineBytes;
   std::string raw_;  // not yet decoded
   std::string text_;
   std::size_t begin_ = 0;     // of the next line in text_
