@@ -73,6 +73,14 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");
+  server
+      ->add_option(
+          "--checkpoint-bytes", command->checkpoint_bytes,
+          "Under `cairn retain compacted`, a leader takes a checkpoint after so many bytes "
+          "of blocks at the earliest (default: 64 MiB)")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 40).description(""))
+      ->type_name("N")
+      ->envname("CAIRN_CHECKPOINT_BYTES");
   server->add_flag("--trace{all}", command->trace,
                    "Log each message, decision and sync; --trace=KINDS: peers, blocks, disk, "
                    "heartbeats, with commas");

@@ -25,6 +25,8 @@ struct Surroundings {
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
   std::uint16_t dev_port = 0;  ///< Where `cairn dev` serves the page; 0: it does not run.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
+  std::uint64_t checkpoint_bytes =
+      0;  ///< The least bytes of blocks between checkpoints; 0: the default.
 };
 
 /// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.

@@ -354,9 +354,12 @@ int RunServer(const ServerCommand& command) {
     return Complain(memory.status());
   }
   node::DurableState remembered = std::move(memory).value();
-  auto node = node::Node::Open(
-      cluster.value(), command.id, &remembered,
-      {.log = RecentLog, .changed = NoteState, .dev_port = DevPort(), .forms = command.forms});
+  auto node = node::Node::Open(cluster.value(), command.id, &remembered,
+                               {.log = RecentLog,
+                                .changed = NoteState,
+                                .dev_port = DevPort(),
+                                .forms = command.forms,
+                                .checkpoint_bytes = command.checkpoint_bytes});
   if (!node.ok()) {
     return Complain(node.status());
   }

@@ -18,6 +18,8 @@ struct ServerCommand {
   LogStyle log = {};
   std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
+  std::uint64_t checkpoint_bytes =
+      0;  ///< The least bytes of blocks between checkpoints; 0: the default.
 };
 
 /// The variable by which `cairn dev` tells its nodes the port of its page.

@@ -2,12 +2,14 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <utility>
 
 #include "common/check.h"
+#include "common/limits.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 
 namespace cairn::storage {
@@ -16,6 +18,19 @@ namespace {
 /// The kernel is told to write so many bytes at a time. Otherwise they would pile up, and a sync of the
 /// ledger would wait behind all of them.
 constexpr std::uint64_t kCheckpointWritebackBytes = std::uint64_t{1} << 20;
+/// A node below the floor takes no blocks, and so none that prunes. The margin is for the blocks until then.
+constexpr std::uint64_t kFreeBesideACheckpoint = kDiskFloorBytes + (std::uint64_t{8} << 20);
+
+Status CheckRoomForCheckpoint(const FileDescriptor& file, const std::string& path) {
+  struct statvfs disk{};
+  if (::fstatvfs(file.get(), &disk) != 0 ||
+      static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize >= kFreeBesideACheckpoint) {
+    return Status::Ok();
+  }
+  return Status::Other("the disk has no room for " + path + ": it must keep " +
+                       std::to_string(kFreeBesideACheckpoint >> 20) +
+                       " MiB free beside that file. Free space on that disk.");
+}
 
 }  // namespace
 
@@ -98,6 +113,7 @@ Status NewCheckpoint::Store(std::string_view bytes, std::uint64_t offset) {
   if (unsent_ >= kCheckpointWritebackBytes) {
     (void)::sync_file_range(file_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);  // The sync reports errors.
     unsent_ = 0;
+    return written.ok() ? CheckRoomForCheckpoint(file_, path_) : written;
   }
   return written;
 }

@@ -18,7 +18,8 @@
 
 namespace cairn::storage {
 
-/// One thread at a time may use an object. Errors of the system are Other (files/files.h).
+/// One thread at a time may use an object. Errors of the system are Other (files/files.h), and so is the
+/// refusal to write a file that would take the disk down to its floor (common/limits.h).
 class NewCheckpoint {
  public:
   /// Writes `directory`/checkpoints/`slot`.new, syncs it, reads it back and renames it. It takes long, so it

@@ -172,6 +172,20 @@ std::uintmax_t BytesOfFiles(const std::string& directory) {
   return bytes;
 }
 
+std::uint64_t SpaceOf(const std::string& directory) {
+  constexpr std::uint64_t kStatBlockBytes = 512;
+  std::uint64_t bytes = 0;
+  const Result<std::vector<std::string>> names = ListNames(directory);
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    const std::string path = std::string(directory).append("/").append(name);
+    if (struct stat info{}; ::lstat(path.c_str(), &info) == 0) {
+      bytes += static_cast<std::uint64_t>(info.st_blocks) * kStatBlockBytes;
+      bytes += S_ISDIR(info.st_mode) ? SpaceOf(path) : 0;
+    }
+  }
+  return bytes;
+}
+
 Result<std::vector<std::string>> ListFiles(const std::string& path, std::string_view ending) {
   Result<std::vector<std::string>> names = ListNames(path);
   if (!names.ok()) {

@@ -60,6 +60,9 @@ Status MakeDirectories(const std::string& path);
 Result<std::uint64_t> FileBytes(const std::string& path);
 /// The sizes of the files in the directory, as far as they can be told, together.
 [[nodiscard]] std::uintmax_t BytesOfFiles(const std::string& directory);
+/// The space that the directory and all below it take on the disk, as du counts it. What can't be read
+/// counts as 0.
+[[nodiscard]] std::uint64_t SpaceOf(const std::string& directory);
 /// The names of the directory's entries, ascending. NotFound if there is no such directory.
 Result<std::vector<std::string>> ListNames(const std::string& path);
 /// The names of the files that end with `ending`. Empty if there is no such directory.

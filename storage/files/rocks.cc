@@ -51,6 +51,8 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   options.max_open_files = OpenFilesOfOne();
   // Only a few KiB are written to the manifest in a day. The default reserves 4 MiB.
   options.manifest_preallocation_size = std::size_t{64} << 10;
+  // Otherwise the manifest grows until the next start, or up to 1 GiB.
+  options.max_manifest_file_size = std::size_t{8} << 20;
   // The default starts 16 threads at every start, however few files there are.
   options.max_file_opening_threads = 2;
   options.compression = Lz4OrNone();

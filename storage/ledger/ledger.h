@@ -130,6 +130,8 @@ class Ledger {
   /// Waits until the space of the pruned blocks is given back, which every new base and every Open
   /// start in the background. Returns the error of the last attempt.
   Status AwaitReclaim();
+  /// Whether AwaitReclaim would wait.
+  [[nodiscard]] bool IsReclaiming() const;
 
   /// Gives this ledger a new incarnation (R7): the blocks stay where they are, and all promises and
   /// accepted ballots are cleared. The ledger and the guard are durable on return; on any error the

@@ -110,6 +110,10 @@ void Ledger::SetKeptBlocks(KeptBlocks kept) {
   }
 }
 
+bool Ledger::IsReclaiming() const {
+  return impl_->reclaimer != nullptr && impl_->reclaimer->IsBusy();
+}
+
 Status Ledger::AwaitReclaim() {
   return impl_->reclaimer == nullptr ? Status::Ok() : impl_->reclaimer->Await();
 }

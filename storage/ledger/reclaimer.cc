@@ -84,6 +84,11 @@ Status Reclaimer::Await() {
   return result_;
 }
 
+bool Reclaimer::IsBusy() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return waiting_ || working_;
+}
+
 void Reclaimer::Work() {
   std::unique_lock<std::mutex> lock(mutex_);
   for (;;) {

@@ -57,6 +57,7 @@ class Reclaimer {
   void Begin(Round round);
   /// Waits until no round is left, and returns the result of the last one.
   Status Await();
+  [[nodiscard]] bool IsBusy();
 
  private:
   void Work();

@@ -260,6 +260,11 @@ std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
 
 std::uint64_t State::generation() const { return impl_->generation; }
 
+std::uint64_t State::GenerationOfPresent() const {
+  impl_->active->Settle();
+  return impl_->generation + (impl_->active->empty() ? 0 : 1);
+}
+
 bool State::WriteUpTo(std::uint64_t generation) {
   if (const rocksdb::Status status = impl_->PickUp(false); !status.ok()) {
     impl_->Fail("write", status);

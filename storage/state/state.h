@@ -106,6 +106,8 @@ class State final : public kv::Table {
   /// The state as it is now, for another thread (frozen_state.h). It waits for nothing, and blocks may go
   /// on at once. It must be gone before this object is. Requires: as Snapshot.
   [[nodiscard]] std::unique_ptr<FrozenState> Capture();
+  /// The generation that it has once all its present changes are frozen.
+  [[nodiscard]] std::uint64_t GenerationOfPresent() const;
   /// Whether the overlays up to that generation are durable. If they are not, it starts to write them as
   /// soon as that needs no wait.
   [[nodiscard]] bool WriteUpTo(std::uint64_t generation);
@@ -135,6 +137,8 @@ class State final : public kv::Table {
                                        [](std::size_t) { return true; }) const;
 
  private:
+  friend class StateShrinker;
+  friend class StateWeight;
   struct Impl;
   class Kept;
   explicit State(std::unique_ptr<Impl> impl);

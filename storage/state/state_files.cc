@@ -103,14 +103,18 @@ double PartToCollect(const LargeValueBytes& bytes) {
   return static_cast<double>(steps) / kSteps;
 }
 
-rocksdb::Status SetCollecting(rocksdb::DB* db) {
+LargeValueBytes LargeValuesIn(rocksdb::DB* db) {
   LargeValueBytes bytes;
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &bytes.all);
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileGarbageSize, &bytes.garbage);
   if (!db->GetEnv()->GetFreeSpace(db->GetName(), &bytes.free).ok()) {
     bytes.free = 0;
   }
-  const double part = PartToCollect(bytes);
+  return bytes;
+}
+
+rocksdb::Status SetCollecting(rocksdb::DB* db) {
+  const double part = PartToCollect(LargeValuesIn(db));
   const rocksdb::Options now = db->GetOptions();
   const double before =
       now.enable_blob_garbage_collection ? now.blob_garbage_collection_age_cutoff : 0;

@@ -51,6 +51,7 @@ struct LargeValueBytes {
   std::uint64_t garbage = 0;
   std::uint64_t free = 0;
 };
+[[nodiscard]] LargeValueBytes LargeValuesIn(rocksdb::DB* db);
 
 /// The part of these files, the oldest ones, that merges should collect now: they move what is still
 /// needed to new files, and delete the old ones afterwards. 0 if there is little garbage or no room.

@@ -237,16 +237,23 @@ const Overlay::Entry* Overlay::AtMark(const Entry* entry, Mark mark) const {
   return entry;
 }
 
-std::vector<const Overlay::Entry*> Overlay::Sorted() const {
+std::vector<const Overlay::Entry*> Overlay::InShard(std::size_t shard) const {
   CAIRN_CHECK(noted_.empty(), "an overlay is read when its changes are made");
+  std::vector<const Entry*> entries;
+  for (const Place& place : shards_.at(shard).places) {
+    if (place.entry != nullptr) {
+      entries.push_back(place.entry);
+    }
+  }
+  return entries;
+}
+
+std::vector<const Overlay::Entry*> Overlay::Sorted() const {
   std::vector<const Entry*> sorted;
   sorted.reserve(count_);
-  for (const Shard& shard : shards_) {
-    for (const Place& place : shard.places) {
-      if (place.entry != nullptr) {
-        sorted.push_back(place.entry);
-      }
-    }
+  for (std::size_t shard = 0; shard < kShards; ++shard) {
+    const std::vector<const Entry*> entries = InShard(shard);
+    sorted.insert(sorted.end(), entries.begin(), entries.end());
   }
   std::sort(sorted.begin(), sorted.end(), ComesBefore);
   return sorted;

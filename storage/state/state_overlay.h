@@ -33,6 +33,8 @@ class Overlay {
  public:
   /// The number of marks that were set before a change.
   using Mark = std::uint32_t;
+  static constexpr int kShardBits = 6;
+  static constexpr std::size_t kShards = std::size_t{1} << kShardBits;
 
   /// A key, and its value or "erased".
   class Entry {
@@ -77,6 +79,8 @@ class Overlay {
   [[nodiscard]] const Entry* Find(std::string_view key) const;
   /// All entries, sorted by key.
   [[nodiscard]] std::vector<const Entry*> Sorted() const;
+  /// One of kShards parts of the entries, in no order. A key is in the same part of every overlay.
+  [[nodiscard]] std::vector<const Entry*> InShard(std::size_t shard) const;
   /// A copy of the entries as they were at the mark. Like Sorted, it may run on another thread than a
   /// cursor, as long as the overlay does not change.
   [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
@@ -135,7 +139,6 @@ class Overlay {
     std::vector<Place> places;  // Open addressing; the size is a power of two.
     std::size_t room = 0;       // for more entries, before it grows
   };
-  static constexpr int kShardBits = 6;
 
   struct Noted {
     std::size_t hash = 0;
@@ -162,7 +165,7 @@ class Overlay {
   void Grow(std::size_t index);
   char* Allocate(std::size_t bytes);
 
-  std::array<Shard, std::size_t{1} << kShardBits> shards_;
+  std::array<Shard, kShards> shards_;
   std::vector<Noted> noted_;
   std::string noted_bytes_;
   std::size_t count_ = 0;

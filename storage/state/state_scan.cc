@@ -109,12 +109,10 @@ std::unique_ptr<const kv::TableView> State::Snapshot() {
 
 std::unique_ptr<FrozenState> State::Capture() {
   CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
-  impl_->active->Settle();
-  FrozenState::Overlays overlays{.frozen = impl_->frozen, .generation = impl_->generation};
+  FrozenState::Overlays overlays{.frozen = impl_->frozen, .generation = GenerationOfPresent()};
   if (!impl_->active->empty()) {
     overlays.active = impl_->active;
     overlays.mark = impl_->active->SetMark();
-    ++overlays.generation;
   }
   return std::make_unique<FrozenState>(impl_->db.get(), std::move(overlays),
                                        PlacedValues(impl_->options.ledger, 0, impl_->options.base));

@@ -7,6 +7,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"
+#include "rocksdb/write_batch.h"
 #include "storage/files/rocks.h"
 #include "storage/state/state_files.h"
 
@@ -48,16 +49,16 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
 /// Writes the overlay by a flush, which puts large values into files of their own. A merge of files
 /// leaves such a value where it is, so each record is complete from the beginning.
 rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
-  rocksdb::WriteOptions unlogged;
-  unlogged.disableWAL = true;
+  // One batch, because a compaction on another thread may flush at any moment (state_shrinker.h).
+  rocksdb::WriteBatch batch(overlay.held_bytes());
   for (const Overlay::Entry* entry : overlay.Sorted()) {
     const rocksdb::Slice key = ToSlice(entry->key());
     const auto value = entry->value();
     rocksdb::Status status;
     if (!value) {
-      status = db->Delete(unlogged, key);
+      status = batch.Delete(key);
     } else if (!entry->merges()) {
-      status = db->Put(unlogged, key, ToSlice(*value));
+      status = batch.Put(key, ToSlice(*value));
     } else {
       rocksdb::PinnableSlice older;
       status = db->Get({}, db->DefaultColumnFamily(), key, &older);
@@ -67,13 +68,17 @@ rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
       }
       const kv::MergedRecord merged(exists ? std::optional(older.ToStringView()) : std::nullopt,
                                     *value);
-      status = db->Put(unlogged, key, merged.Text());
+      status = batch.Put(key, merged.Text());
     }
     if (!status.ok()) {
       return status;
     }
   }
-  return db->Flush({});
+  rocksdb::WriteOptions unlogged;
+  unlogged.disableWAL = true;
+  const rocksdb::Status status = db->Write(unlogged, &batch);
+  batch = rocksdb::WriteBatch();
+  return status.ok() ? db->Flush({}) : status;
 }
 
 rocksdb::Status IngestOut(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {

@@ -1,0 +1,41 @@
+#pragma once
+// Gives back the space of the rows that a state has erased or replaced. RocksDB does that only when further
+// writes make it merge its files, and a node that has just pruned may get none.
+//
+//   1 write the overlays, which hold the erasures
+//   2 on a thread: merge all tables
+//   3 move the large values out of their files, if a quarter of these is garbage
+//
+// The loop makes this object and polls it. A step that the disk has no room for is left out.
+
+#include <atomic>
+#include <cstdint>
+#include <thread>
+
+#include "storage/state/state.h"
+
+namespace cairn::storage {
+
+class StateShrinker {
+ public:
+  /// The state must outlive this object.
+  explicit StateShrinker(State* state) : state_(state), generation_(state->GenerationOfPresent()) {}
+  /// Cancels the merge, and waits for the thread.
+  ~StateShrinker();
+  StateShrinker(const StateShrinker&) = delete;
+  StateShrinker& operator=(const StateShrinker&) = delete;
+
+  /// True when it is done. The state reports a failed merge, as it does for those that RocksDB begins.
+  [[nodiscard]] bool Poll();
+
+ private:
+  void Run();
+
+  State* const state_;
+  const std::uint64_t generation_;
+  std::atomic<bool> stop_ = false;
+  std::atomic<bool> is_done_ = false;
+  std::thread thread_;
+};
+
+}  // namespace cairn::storage

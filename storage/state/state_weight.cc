@@ -1,0 +1,79 @@
+#include "storage/state/state_weight.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "kv/record.h"
+#include "kv/store.h"
+#include "storage/state/state_impl.h"
+
+namespace cairn::storage {
+namespace {
+
+/// The three lengths and the flag of a row in a checkpoint.
+constexpr std::uint64_t kRowFrameBytes = 13;
+/// A checkpoint leaves out the effects of blocks (kv/changes.h).
+constexpr char kEffectsRowPrefix = 'e';
+/// A step ends when it has noted so many keys.
+constexpr std::size_t kNotedInAStep = 2048;
+/// Each piece has an iterator of its own, because an iterator keeps all files that are there.
+constexpr std::size_t kWeighedAtATime = std::size_t{4} << 20;
+
+std::uint64_t WeightOfRow(std::string_view key, std::optional<std::string_view> row) {
+  if (!row || key.starts_with(kEffectsRowPrefix)) {
+    return 0;
+  }
+  return kRowFrameBytes + key.size() +
+         (key.starts_with(kv::kEntryPrefix) ? kv::WholeSize(*row) : row->size());
+}
+
+}  // namespace
+
+bool StateWeight::NoteSome() {
+  const StateLayers layers = state_->impl_->Present();
+  const std::size_t until = noted_.size() + kNotedInAStep;
+  for (; shard_ < Overlay::kShards && noted_.size() < until; ++shard_) {
+    for (const Overlay* const overlay : {layers.active, layers.frozen}) {
+      if (overlay == nullptr) {
+        continue;
+      }
+      for (const Overlay::Entry* const entry : overlay->InShard(shard_)) {
+        if (overlay == layers.active || layers.active->Find(entry->key()) == nullptr) {
+          noted_.push_back(std::hash<std::string_view>()(entry->key()));
+          bytes_ += WeightOfRow(entry->key(), entry->value());
+        }
+      }
+    }
+  }
+  return shard_ == Overlay::kShards;
+}
+
+std::optional<std::uint64_t> StateWeight::Finish(const std::atomic<bool>& stop) {
+  std::ranges::sort(noted_);
+  std::string next;
+  do {
+    std::size_t read = 0;
+    const auto weigh = [&](std::string_view key, std::string_view row) {
+      if (read >= kWeighedAtATime) {
+        next = key;
+        return false;
+      }
+      read += key.size() + row.size();
+      if (!std::ranges::binary_search(noted_, std::hash<std::string_view>()(key))) {
+        bytes_ += WeightOfRow(key, row);
+      }
+      return true;
+    };
+    const std::string from = std::exchange(next, {});
+    std::string rest;
+    if (stop || !ScanLayers(state_->impl_->db.get(), {}, from, "", weigh, {}, &rest).ok()) {
+      return std::nullopt;
+    }
+  } while (!next.empty());
+  return bytes_;
+}
+
+}  // namespace cairn::storage
