@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "common/retention.h"
 #include "common/types.h"
 #include "common/version.h"
 
@@ -14,12 +15,23 @@ struct ManageCall {
   enum class Kind : std::uint8_t {
     kLead = 1,     ///< `node` leads.
     kUpgrade = 2,  ///< The cluster runs `version`, or a greater one.
-    kLast = kUpgrade,
+    kRetain = 3,   ///< The cluster has `policy`.
+    /// A checkpoint above `slot` is agreed; the answer has its slot. Each node's status shows when its base
+    /// is there. The order outlasts a call that times out.
+    kPrune = 4,
+    kLast = kPrune,
   };
   Kind kind = Kind::kLead;
   NodeId node = 0;
   ClusterVersion version = 0;
   std::uint32_t without = 0;  ///< kUpgrade, bit i: node i need not be linked.
+  RetentionPolicy policy = {};
+  Slot slot = 0;  ///< kPrune: a decided slot.
+
+  /// The least cluster version that a program must speak to read this call.
+  [[nodiscard]] ClusterVersion needs() const {
+    return kind > Kind::kUpgrade ? kThirdVersion : kSecondVersion;
+  }
 
   friend bool operator==(const ManageCall&, const ManageCall&) = default;
 };

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/ballot.h"
+#include "common/retention.h"
 #include "common/signers.h"
 #include "common/types.h"
 #include "common/version.h"
@@ -42,9 +43,16 @@ struct ReplicaStatus {
       false;          ///< It is about to stop. Only its own doors learn this; others read `words`.
   Slot base = 0;      ///< The blocks below it are pruned; 0: none is.
   Slot installs = 0;  ///< The slot of the checkpoint that it fetches as its base; 0: none.
-  std::uint32_t parts = 0;       ///< The parts of that checkpoint; 0 until its index is here.
-  std::uint32_t parts_here = 0;  ///< Those that it has fetched.
-  std::uint32_t lost_parts = 0;  ///< Parts of its own base that are damaged and fetched again.
+  std::uint32_t parts = 0;          ///< The parts of that checkpoint; 0 until its index is here.
+  std::uint32_t parts_here = 0;     ///< Those that it has fetched.
+  std::uint32_t lost_parts = 0;     ///< Parts of its own base that are damaged and fetched again.
+  RetentionPolicy policy = {};      ///< By the blocks that it has applied, like the next two slots.
+  Slot pending = 0;                 ///< The checkpoint that waits for its kPrune; 0: none.
+  Slot agreed = 0;                  ///< The newest one that has it; the base moves there. 0: none.
+  std::uint64_t pending_bytes = 0;  ///< Of its file of the pending checkpoint; 0: it has none.
+  std::uint64_t base_bytes = 0;     ///< Of the file of its base.
+  /// What the next step of pruning waits for, such as "a compaction to revision 17"; empty: nothing.
+  std::string pruning_waits = {};
 };
 
 /// One waiting request, for printQueue.
@@ -61,6 +69,20 @@ struct LinkStatus {
   /// different chains), "other era" (one of them is from before a restore or recovery).
   std::string state;
 };
+
+/// Bytes in a node's data directory. All are 0 if the node's program does not report them.
+struct DiskUse {
+  std::uint64_t ledger = 0;
+  std::uint64_t state = 0;
+  std::uint64_t versions = 0;
+  std::uint64_t history = 0;
+  std::uint64_t checkpoints = 0;
+  std::uint64_t total = 0;  ///< The sum of these five.
+  std::uint64_t live = 0;   ///< About what a checkpoint of the present state would take.
+
+  friend bool operator==(const DiskUse&, const DiskUse&) = default;
+};
+
 struct StatusReport {
   ReplicaStatus replica;
   Incarnation incarnation = 0;
@@ -79,5 +101,8 @@ struct StatusReport {
   std::optional<std::uint64_t> backup_age;
   Slot backup_slot = 0;  ///< The last slot of that backup; 0: there was none.
   Hash era = {};         ///< The hash of the block of the last restore or recovery; zeros: none.
+  DiskUse disk = {};
+  /// The last checkpoint at which its digest was not the quorum's, so that it rebuilt its state; 0: none.
+  Slot differed = 0;
 };
 }  // namespace cairn::api

@@ -175,6 +175,24 @@ api::Welcome Take(wire::Welcome* from, FieldCheck& check) {
           .version = std::max(from->version(), kFirstVersion)};
 }
 
+void TakePruning(wire::StatusReport* from, FieldCheck& check, api::StatusReport* report) {
+  api::ReplicaStatus& replica = report->replica;
+  replica.policy = CheckedPolicy(from->policy(), check);
+  replica.pending = CheckedSlot(from->pending(), check);
+  replica.pending_bytes = from->pending_bytes();
+  replica.agreed = CheckedSlot(from->agreed(), check);
+  replica.base_bytes = from->base_bytes();
+  replica.pruning_waits = CheckedText(from->mutable_pruning_waits(), check);
+  report->disk = {.ledger = from->ledger_bytes(),
+                  .state = from->state_bytes(),
+                  .versions = from->versions_bytes(),
+                  .history = from->history_bytes(),
+                  .checkpoints = from->checkpoints_bytes(),
+                  .total = from->disk_bytes(),
+                  .live = from->live_bytes()};
+  report->differed = CheckedSlot(from->differed(), check);
+}
+
 api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   api::StatusReport report;
   api::ReplicaStatus& replica = report.replica;
@@ -215,6 +233,7 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.parts = from->parts();
   replica.parts_here = from->parts_here();
   replica.lost_parts = from->lost_parts();
+  TakePruning(from, check, &report);
   replica.version = std::max(from->version(), kFirstVersion);
   replica.speaks = std::max(from->speaks(), kFirstVersion);
   replica.all_speak = from->all_speak();

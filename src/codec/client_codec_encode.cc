@@ -130,6 +130,26 @@ void Put(const api::Answer& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   Fill(from, reply.mutable_answer());
 }
 
+void FillPruning(const api::StatusReport& from, wire::StatusReport* to) {
+  const api::ReplicaStatus& replica = from.replica;
+  if (replica.policy != RetentionPolicy{}) {
+    Fill(replica.policy, to->mutable_policy());
+  }
+  to->set_pending(replica.pending);
+  to->set_pending_bytes(replica.pending_bytes);
+  to->set_agreed(replica.agreed);
+  to->set_base_bytes(replica.base_bytes);
+  to->set_pruning_waits(replica.pruning_waits);
+  to->set_ledger_bytes(from.disk.ledger);
+  to->set_state_bytes(from.disk.state);
+  to->set_versions_bytes(from.disk.versions);
+  to->set_history_bytes(from.disk.history);
+  to->set_checkpoints_bytes(from.disk.checkpoints);
+  to->set_disk_bytes(from.disk.total);
+  to->set_live_bytes(from.disk.live);
+  to->set_differed(from.differed);
+}
+
 void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   wire::StatusReport* to = reply.mutable_status();
   const api::ReplicaStatus& replica = from.replica;
@@ -164,6 +184,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   to->set_parts(replica.parts);
   to->set_parts_here(replica.parts_here);
   to->set_lost_parts(replica.lost_parts);
+  FillPruning(from, to);
   to->set_version(replica.version);
   to->set_speaks(replica.speaks);
   to->set_all_speak(replica.all_speak);

@@ -335,11 +335,34 @@ Request CheckedRequest(wire::Request* from, FieldCheck& check) {
   return request;
 }
 
+void Fill(const RetentionPolicy& from, wire::RetentionPolicy* to) {
+  to->set_kind(static_cast<wire::RetentionPolicy::Kind>(from.kind));
+  to->set_seconds(from.seconds);
+  to->set_drop_hashes(from.drop_hashes);
+}
+
+RetentionPolicy CheckedPolicy(const wire::RetentionPolicy& from, FieldCheck& check) {
+  if (!wire::RetentionPolicy::Kind_IsValid(from.kind())) {
+    check.Fail("it has a policy that this version does not know");
+    return {};
+  }
+  const RetentionPolicy policy{static_cast<RetentionPolicy::Kind>(from.kind()), from.seconds(),
+                               from.drop_hashes()};
+  if (const Status status = CheckPolicy(policy); !status.ok()) {
+    check.Fail(status.message());
+  }
+  return policy;
+}
+
 void Fill(const api::ManageCall& from, wire::ManageCall* to) {
   to->set_kind(static_cast<wire::ManageCall::Kind>(from.kind));
   to->set_node(from.node);
   to->set_version(from.version);
   to->set_without(from.without);
+  if (from.policy != RetentionPolicy{}) {
+    Fill(from.policy, to->mutable_policy());
+  }
+  to->set_slot(from.slot);
 }
 
 api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
@@ -351,7 +374,9 @@ api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
   return {.kind = is_known ? static_cast<Kind>(from.kind()) : Kind::kLead,
           .node = CheckedNode(from.node(), check),
           .version = from.version(),
-          .without = from.without()};
+          .without = from.without(),
+          .policy = CheckedPolicy(from.policy(), check),
+          .slot = CheckedSlot(from.slot(), check)};
 }
 
 api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {

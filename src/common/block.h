@@ -17,17 +17,20 @@ enum class Op : std::uint8_t {
   kHidden = 0,  ///< In no chain: what a client may not see (chain::Mask).
   kPut = 1,
   kDel = 2,
-  kTxn = 3,        ///< No key; the value holds the transaction (api/transaction_format.h).
-  kLease = 4,      ///< Grants a lease (api/lease.h). No key.
-  kRevoke = 5,     ///< Ends a lease. Client 0: the leader found that nobody kept it alive.
-  kCompact = 6,    ///< Ends reads below a revision (api/compaction.h). No key.
-  kGenesis = 16,   ///< Slot 0 only; the value holds the cluster's parameters.
-  kForm = 17,      ///< Slot 1 only; the value names every node's incarnation (R7).
-  kReadmit = 18,   ///< The value names the new incarnation of a node that lost its memory (R7).
-  kRecover = 19,   ///< An operator's decision: the value names every node's new incarnation (R7).
-  kIdentify = 20,  ///< The value names the keys that sign heads (common/signers.h).
-  kVersion = 21,   ///< Raises the cluster version (common/version.h).
-  kSkip = 26,      ///< Moves the revision past all that a lost history gave out (common/version.h).
+  kTxn = 3,          ///< No key; the value holds the transaction (api/transaction_format.h).
+  kLease = 4,        ///< Grants a lease (api/lease.h). No key.
+  kRevoke = 5,       ///< Ends a lease. Client 0: the leader found that nobody kept it alive.
+  kCompact = 6,      ///< Ends reads below a revision (api/compaction.h). No key.
+  kGenesis = 16,     ///< Slot 0 only; the value holds the cluster's parameters.
+  kForm = 17,        ///< Slot 1 only; the value names every node's incarnation (R7).
+  kReadmit = 18,     ///< The value names the new incarnation of a node that lost its memory (R7).
+  kRecover = 19,     ///< An operator's decision: the value names every node's new incarnation (R7).
+  kIdentify = 20,    ///< The value names the keys that sign heads (common/signers.h).
+  kVersion = 21,     ///< Raises the cluster version (common/version.h).
+  kRetain = 23,      ///< Sets which blocks the cluster keeps (common/retention.h).
+  kCheckpoint = 24,  ///< Each node writes its state after this block to a file.
+  kPrune = 25,  ///< Names the digest of that file, which takes the place of the blocks below it.
+  kSkip = 26,   ///< Moves the revision past all that a lost history gave out (common/version.h).
 };
 
 /// One request of a client, as the chain keeps it.

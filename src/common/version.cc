@@ -5,6 +5,7 @@
 
 #include "common/coding.h"
 #include "common/limits.h"
+#include "common/retention.h"
 
 namespace cairn {
 namespace {
@@ -52,6 +53,9 @@ std::optional<Revision> SkipOf(const Request& request, Slot* doubted) {
 ClusterVersion VersionNeeded(const Request& request) {
   if (request.op == Op::kVersion) {
     return std::max(kSecondVersion, VersionOf(request).value_or(kSecondVersion));
+  }
+  if (IsOfRetention(request.op)) {
+    return kThirdVersion;
   }
   return request.op > Op::kVersion || request.value.size() > kMaxValueBytesAtFirst ? kSecondVersion
                                                                                    : kFirstVersion;

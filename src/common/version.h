@@ -20,8 +20,10 @@ using ClusterVersion = std::uint32_t;
 inline constexpr ClusterVersion kFirstVersion = 1;
 /// Larger values, deletes and leases of any size, lease times that outlast a leader, and kSkip.
 inline constexpr ClusterVersion kSecondVersion = 2;
+/// Checkpoints and pruning (common/retention.h). Only a cluster of this version has a base.
+inline constexpr ClusterVersion kThirdVersion = 3;
 /// The greatest version that this program runs.
-inline constexpr ClusterVersion kNewestVersion = kSecondVersion;
+inline constexpr ClusterVersion kNewestVersion = kThirdVersion;
 
 [[nodiscard]] Request VersionRequest(ClusterVersion version, const Author& author = {});
 /// Empty unless the request is a well-formed kVersion. The version may be above kNewestVersion.

@@ -83,6 +83,9 @@ Status CheckFormat(const Table& table) {
   if (!Skips::IsWhole(table)) {
     return Status::Integrity("the record of the key-value state of skipped revisions is damaged");
   }
+  if (!RetentionOf(table)) {
+    return Status::Integrity("the record of the key-value state of its checkpoints is damaged");
+  }
   return (!incarnations || DecodeIncarnations(*incarnations)) &&
                  (!replaced || DecodeReplaced(*replaced)) &&
                  (!signers || DecodeSigners(*signers).ok())
@@ -128,6 +131,7 @@ void StateMachine::Load() {
   if (const std::optional<std::string> bytes = table_->Get(kVersionKey)) {
     version_ = Reader(*bytes).U32();
   }
+  retention_ = RetentionOf(*table_).value();
 }
 
 std::vector<Outcome> StateMachine::Apply(const Block& block) {
@@ -167,7 +171,7 @@ bool StateMachine::ApplyRequests(const Block& block, KeyBudget* budget) {
   for (std::size_t place = outcomes_.size(); place < block.requests.size(); ++place) {
     const Request& request = block.requests[place];
     std::optional<Outcome> outcome =
-        transaction_ || ending_ ? std::nullopt : ApplyRequest(request, place, block.header);
+        transaction_ || ending_ ? std::nullopt : ApplyRequest(request, place, block);
     if (!outcome) {
       outcome = Continue(request, block.slot(), budget);
     }
@@ -194,8 +198,8 @@ std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
 }
 
 std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::size_t place,
-                                                  const BlockHeader& header) {
-  const Slot slot = header.slot;
+                                                  const Block& block) {
+  const Slot slot = block.slot();
   if (NamesIncarnations(request)) {
     return ApplyIncarnations(request, slot);
   }
@@ -208,6 +212,9 @@ std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::s
   if (request.op == Op::kSkip) {
     return ApplySkip(request, slot);
   }
+  if (IsOfRetention(request.op)) {
+    return ApplyRetention(request, block);
+  }
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr || !row->of_clients) {
     return Outcome{Code::kUsage, slot};
@@ -219,7 +226,7 @@ std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::s
     effects_.Nothing(place);
     return Outcome{Code::kUsage, slot, revision_};
   }
-  if (std::optional<Outcome> known = sessions_.Begin(request, slot, header.time)) {
+  if (std::optional<Outcome> known = sessions_.Begin(request, slot, block.header.time)) {
     effects_.Nothing(place);
     return known;
   }
@@ -378,6 +385,10 @@ Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
     return {Code::kUsage, slot};
   }
   if (*version > version_) {
+    if (version_ < kThirdVersion && *version >= kThirdVersion) {
+      retention_.gate = slot;
+      table_->Put(kRetentionRow, EncodeRetention(retention_));
+    }
     version_ = *version;
     table_->Put(kVersionKey, Writer().U32(version_).bytes());
   }
@@ -391,11 +402,42 @@ Outcome StateMachine::ApplySkip(const Request& request, Slot slot) {
   if (!to || doubted >= slot || version_ < kSecondVersion || !effects_.AreNone(revision_)) {
     return {Code::kUsage, slot};
   }
-  const Revision sure = doubted == 0 ? revision_ : Reader(EffectsOf(slot - doubted)).Varint();
+  // A replay from a base lacks the effects up to that base, so no base may lie among the doubted blocks.
+  // A quorum has applied the agreed checkpoint, which is therefore not in doubt.
+  const Slot first = std::max(slot - doubted, retention_.agreed.slot + 1);
+  if (retention_.pending.slot >= first) {
+    retention_.Withdraw();
+    table_->Put(kRetentionRow, EncodeRetention(retention_));
+  }
+  const Revision sure = first == slot ? revision_ : Reader(EffectsOf(first)).Varint();
   skips_.Add({slot, sure, revision_, std::max(*to, revision_ + 1)});
   revision_ = skips_.all().back().to;
   effects_.Begin(slot, revision_);
   return {Code::kOk, slot, revision_};
+}
+
+Outcome StateMachine::ApplyRetention(const Request& request, const Block& block) {
+  const Slot slot = block.slot();
+  if (version_ < kThirdVersion) {
+    return {Code::kUsage, slot};
+  }
+  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+    retention_.Retain(*policy);
+  } else if (const std::optional<CheckpointRecord> record = CheckpointOf(request);
+             record && block.requests.size() == 1) {
+    retention_.pending = {slot, block.hash, block.header.time, revision_, version_};
+    retention_.ordered = record->ordered;
+  } else if (const std::optional<PruneRecord> prune = PruneOf(request);
+             prune && retention_.Agree(*prune, slot)) {
+    if (retention_.agreed.revision > compacted_) {
+      compacted_ = retention_.agreed.revision;
+      table_->Put(kCompactedKey, api::EncodeCompaction(compacted_));
+    }
+  } else {
+    return {Code::kUsage, slot};
+  }
+  table_->Put(kRetentionRow, EncodeRetention(retention_));
+  return {Code::kOk, slot};
 }
 
 bool StateMachine::IsReplaced(NodeId node, Incarnation incarnation) const {

@@ -4,7 +4,7 @@
 //
 // Requests of clients (kPut, kDel, kTxn, kLease, kRevoke, kCompact) go through the sessions. Those of the cluster itself have
 // client 0: kRevoke ends a lease that nobody kept alive; kForm, kReadmit and kRecover record the nodes' incarnations,
-// kIdentify the keys that sign heads. Any other request changes
+// kIdentify the keys that sign heads; kRetain, kCheckpoint and kPrune are in retention.h. Any other request changes
 // nothing and has the outcome kUsage, because all nodes must apply a decided block, and in the same
 // way.
 //
@@ -27,6 +27,7 @@
 //   "i"                  the keys that sign heads, as EncodeSigners writes them (common/signers.h)
 //   "k" key              the entry of the key (see record.h)
 //   "l", "m"             leases and their keys (see leases.h)
+//   "p"                  the retention policy and the checkpoints (see retention.h)
 //   "s" client (8, BE)   a session (see sessions.h)
 //   "v"                  u32 the cluster version, unless it is 1
 
@@ -50,6 +51,7 @@
 #include "kv/outcome.h"
 #include "kv/recent_deletions.h"
 #include "kv/recent_results.h"
+#include "kv/retention.h"
 #include "kv/sessions.h"
 #include "kv/skips.h"
 #include "kv/store.h"
@@ -109,6 +111,7 @@ class StateMachine {
   [[nodiscard]] Revision compacted() const { return applied_compacted_; }
 
   [[nodiscard]] const Skips& skips() const { return skips_; }
+  [[nodiscard]] const Retention& retention() const { return retention_; }
 
   /// The rules for the next request.
   [[nodiscard]] ClusterVersion version() const { return version_; }
@@ -157,7 +160,7 @@ class StateMachine {
   /// `place`: in the block. These return nothing if they have begun a transaction or the end of a lease,
   /// which Continue carries out.
   std::optional<Outcome> ApplyRequest(const Request& request, std::size_t place,
-                                      const BlockHeader& header);
+                                      const Block& block);
   std::optional<Outcome> ApplyOperation(const Request& request, std::size_t place, Slot slot);
   std::optional<Outcome> ApplyTransaction(const Request& request, std::size_t place, Slot slot);
   std::optional<Outcome> ApplyLease(const Request& request, std::size_t place, Slot slot);
@@ -168,6 +171,7 @@ class StateMachine {
   Outcome ApplySigners(const Request& request, Slot slot);
   Outcome ApplyVersion(const Request& request, Slot slot);
   Outcome ApplySkip(const Request& request, Slot slot);
+  Outcome ApplyRetention(const Request& request, const Block& block);
 
   Table* table_;
   Store store_;
@@ -186,6 +190,7 @@ class StateMachine {
   Revision revision_ = 1;
   Revision compacted_ = 0;
   ClusterVersion version_ = kFirstVersion;
+  Retention retention_;
   // After the last whole block.
   Revision applied_revision_ = 1;
   Revision applied_compacted_ = 0;

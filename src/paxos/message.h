@@ -51,6 +51,9 @@ struct Heartbeat {
   ClusterVersion version = kFirstVersion;
   bool leaving = false;  ///< The sender is about to stop.
   Slot base = 0;         ///< The sender has pruned the blocks below this slot.
+  Slot checkpoint = 0;   ///< The pending checkpoint by the sender's state; 0: none.
+  Hash digest = {};      ///< Of the sender's durable file of that checkpoint; zeros: it has none.
+  bool taking = false;   ///< The sender still writes that file.
 };
 
 struct Prepare {

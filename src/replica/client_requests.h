@@ -120,6 +120,8 @@ class ClientRequests {
   void Reject(const Origin& origin, const Status& why);
   /// Whether the queue takes another request of this author.
   [[nodiscard]] Status CheckRoom(const QueueLoad& load, const Author& author) const;
+  /// Whether the request may take a block from the reserve: it is a compaction that will succeed.
+  [[nodiscard]] bool MayUseReserve(const Request& request) const;
   [[nodiscard]] Status FullDisks() const;
   [[nodiscard]] bool TakesAnswers(NodeId node) const;
 

@@ -23,6 +23,10 @@ class Disks {
   /// Whether this node may write a block that is not yet on its disk.
   [[nodiscard]] bool MayTake() const;
   [[nodiscard]] bool MayTake(Slot slot, const Hash& hash) const;
+  /// Whether this node's disk is no reason to leave the lead to another.
+  [[nodiscard]] bool MayLead() const;
+  /// Whether a leader may seal a block that can free space: a compaction, or a record of the cluster.
+  [[nodiscard]] bool MayUseReserve() const;
   [[nodiscard]] bool MajorityHasRoom() const;
   [[nodiscard]] bool RoomForWrites() const;
   /// The nodes whose disks are full, ascending.

@@ -6,7 +6,7 @@ namespace cairn::replica {
 
 ClusterVersion HeadVersionAfter(const LedgerWrite& write, ClusterVersion before) {
   ClusterVersion version =
-      write.base ? std::max({before, write.base->version, kSecondVersion}) : before;
+      write.base ? std::max({before, write.base->version, kThirdVersion}) : before;
   for (const std::vector<BlockPtr>* blocks : {&write.blocks, &write.repaired}) {
     for (const BlockPtr& block : *blocks) {
       version = std::max(version, VersionNeeded(*block));

@@ -49,7 +49,7 @@ struct Hole {
 struct NewBase {
   BlockPtr block = nullptr;  ///< The checkpoint holds the state after this decided block.
   Hash digest = {};
-  ClusterVersion version = kSecondVersion;  ///< The cluster version after that block.
+  ClusterVersion version = kThirdVersion;  ///< The cluster version after that block.
 };
 
 /// One atomic, synced batch. It removes the blocks above head.tip.
@@ -107,6 +107,15 @@ struct FileStep {
   std::string bytes = {};
 };
 
+/// A durable file in checkpoints/.
+struct HeldFile {
+  Slot slot = 0;
+  Hash digest = {};
+  std::uint64_t bytes = 0;
+
+  friend bool operator==(const HeldFile&, const HeldFile&) = default;
+};
+
 /// An answer for a client that is connected to this node.
 struct LocalAnswer {
   Token token = 0;
@@ -146,6 +155,11 @@ struct Effects {
   std::vector<AppliedBlock> applied;  ///< In order, without a gap.
   std::vector<SignHead> sign;
   std::vector<HeadToKeep> keep;
+  /// Delete the files of these checkpoints, or stop taking them. All are above the base.
+  std::vector<Slot> discard;
+  /// P1, from Apply only; 0: none. The state is right behind the block of this slot. Capture it before the
+  /// next Apply, write the file, and call OnCheckpointTaken. Give up an earlier one that is unfinished.
+  Slot take = 0;
 };
 
 }  // namespace cairn::replica

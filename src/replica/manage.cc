@@ -11,8 +11,15 @@ std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
     case api::ManageCall::Kind::kLead:
       return handover_.Pursue(call.manage->node, call.since);
     case api::ManageCall::Kind::kUpgrade:
+      return PursueUpgrade(call);
+    case api::ManageCall::Kind::kRetain:
+    case api::ManageCall::Kind::kPrune:
       break;
   }
+  return PursueRetention(call);
+}
+
+std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   const ClusterVersion version = call.manage->version;
   if (core_.machine->version() >= version) {
     return UpgradedAnswer(core_);

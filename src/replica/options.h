@@ -34,6 +34,11 @@ struct Options {
   ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
   /// Keys that a turn deletes before it pauses (kv/key_budget.h); not 0.
   std::size_t keys_a_turn = 2048;
+  /// Under the policy "compacted" a checkpoint is due after so many bytes of blocks, or after twice the
+  /// size of the last checkpoint if that is more.
+  std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;
+  Micros base_patience = 3600 * kSecond;  ///< How long P3 waits for members and backups at most.
+  Micros backup_hold = 60 * kSecond;      ///< How long one NoteBackup holds P3 back.
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,
@@ -55,8 +60,11 @@ struct Recovered {
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.
   std::uint64_t commits = 0;     ///< Of the ledger, over all lives of the directory.
   KnownHeads heads = {};
-  Hash era = {};   ///< See era.h.
-  Base base = {};  ///< No block and no hole is below it.
+  Hash era = {};                     ///< See era.h.
+  Base base = {};                    ///< No block and no hole is below it.
+  std::vector<HeldFile> files = {};  ///< The file of the base, and those above it.
+  /// About the bytes of the ledger's blocks. They count towards the next checkpoint.
+  std::uint64_t block_bytes = 0;
 };
 
 }  // namespace cairn::replica

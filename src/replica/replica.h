@@ -16,15 +16,16 @@
 //     send effects.after_apply, effects.answers, serve effects.serve        speak
 //     note effects.applied, sign effects.sign, keep effects.keep            prove
 //     serve effects.serve_parts, store effects.file                         checkpoint files
+//     effects.discard, effects.take, BaseToMove()                           prune
 //
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), memory.cc (which senders are
 // heeded), describe.cc (what people are told), manage.cc (calls of admins), bases.cc (checkpoints).
-// Five objects do the rest:
+// Six objects do the rest:
 // ClientRequests takes a client's request to its answer, Learner fetches decided blocks from peers,
-// Install fetches a checkpoint in place of pruned ones, Heads gathers signatures of the history, Handover
-// finds a successor. They share Core and Disks (which disks are full).
+// Install fetches a checkpoint in place of pruned ones, Pruning takes and agrees on checkpoints, Heads gathers
+// signatures of the history, Handover finds a successor. They share Core and Disks (which disks are full).
 
 #include <map>
 #include <memory>
@@ -53,6 +54,7 @@
 namespace cairn::replica {
 
 class Install;
+class Pruning;
 
 class Replica {
  public:
@@ -137,6 +139,20 @@ class Replica {
   /// that. If this is never called for a node, there is no limit.
   void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
 
+  /// Ends Effects::take with the durable file. An empty digest reports that there is none.
+  void OnCheckpointTaken(const HeldFile& file);
+  /// A file above the base has turned out to be damaged, and the driver has removed it.
+  void OnFileLost(Slot slot);
+  /// A backup reads from this node: the base stays for Options::backup_hold.
+  void NoteBackup();
+  /// P3: the checkpoint that may become the base now. Its kPrune is durably decided, its file is here, and
+  /// no member or backup holds it back. It stays the same until SetBase, but may be held back again. The
+  /// driver still waits for the state's writer and the archive. Ask between two turns.
+  [[nodiscard]] std::optional<Base> BaseToMove() const;
+  /// P2: the slot of a checkpoint at which this node's digest is not the quorum's; 0: there is none. From
+  /// then on the replica sends and does nothing. The driver moves the state, all else that is derived, and
+  /// then that file to quarantine/, and restarts. The next life replays, and fetches the agreed file.
+  [[nodiscard]] Slot differs() const { return differs_; }
   /// P3: the ledger has this base now. Requires: its slot is decided, and not below that of base().
   void SetBase(const Base& base);
   [[nodiscard]] const Base& base() const { return core_.base; }
@@ -223,7 +239,7 @@ class Replica {
   void HandOver(Effects* effects, std::vector<Outbound>* messages);
   void HandOnRequests();
   /// Whether this life is over: the replica sends and does nothing.
-  [[nodiscard]] bool Ended() const { return forgotten_ || installed_; }
+  [[nodiscard]] bool Ended() const { return forgotten_ || installed_ || differs_ != 0; }
 
   // Roles (replica.cc).
   void KeepLeading();
@@ -280,8 +296,13 @@ class Replica {
   /// Called in each turn of a leader for each open call, once a quorum has confirmed the leader and
   /// the state has all that was decided then. Returns the answer; nothing keeps the call open.
   [[nodiscard]] std::optional<api::Answer> Pursue(const Reads::Pending& call);
+  [[nodiscard]] std::optional<api::Answer> PursueUpgrade(const Reads::Pending& call);
+  [[nodiscard]] std::optional<api::Answer> PursueRetention(const Reads::Pending& call);
   void RunHandover();
   void OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer);
+
+  // Checkpoints (bases.cc).
+  void ProposePruning();
 
   // Who signs heads (signers.cc).
   void ProposeSigners();
@@ -298,8 +319,8 @@ class Replica {
   /// Tells watched followers what is decided, unless a block is under way or is sealed now.
   void TellWatched();
   void StartProbe();
-  /// Applies as many decided blocks as fit into a turn.
-  void ApplyDecided();
+  /// Applies as many decided blocks as fit into a turn. It stops behind a checkpoint that is to be taken.
+  void ApplyDecided(Effects* effects);
   [[nodiscard]] bool MustApply() const { return core_.machine->applied() < core_.log().decided(); }
 
   // For people (describe.cc).
@@ -312,6 +333,7 @@ class Replica {
   ClientRequests requests_;
   Learner learner_;
   std::unique_ptr<Install> install_;
+  std::unique_ptr<Pruning> pruning_;
   Heads heads_;
   Handover handover_{core_};
 
@@ -352,6 +374,7 @@ class Replica {
   Stamp began_;                             // the stamp with which this life began
   std::optional<std::string> forgotten_;
   bool installed_ = false;
+  Slot differs_ = 0;
 };
 
 }  // namespace cairn::replica

@@ -105,8 +105,8 @@ class Proposals {
   std::vector<Origin> Refuse(ClientId client, Sequence sequence, Slot slot);
   /// This node no longer leads. Returns the origins of requests in no block: surely not applied.
   std::vector<Origin> Clear();
-  /// Forgets the requests that are in no block yet, and returns their origins.
-  std::vector<Origin> ClearQueue();
+  /// Forgets the requests that are in no block yet, but those that `stays` accepts, and returns their origins.
+  std::vector<Origin> ClearQueue(const std::function<bool(const Request&)>& stays = {});
 
   /// Number of open requests, including those in blocks.
   [[nodiscard]] std::size_t size() const { return open_.size(); }

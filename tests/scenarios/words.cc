@@ -85,6 +85,12 @@ std::string RequestWords(const Request& request) {
       return "identify";
     case Op::kVersion:
       return "version";
+    case Op::kRetain:
+      return "retain";
+    case Op::kCheckpoint:
+      return "checkpoint";
+    case Op::kPrune:
+      return "prune";
     case Op::kSkip:
       return "skip";
     case Op::kReadmit:

@@ -48,7 +48,10 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .speaks = std::max(from.speaks(), kFirstVersion),
           .version = std::max(from.version(), kFirstVersion),
           .leaving = from.leaving(),
-          .base = CheckedSlot(from.base(), check)};
+          .base = CheckedSlot(from.base(), check),
+          .checkpoint = CheckedSlot(from.checkpoint(), check),
+          .digest = CheckedHashOrNone(from.digest(), check).value_or(Hash{}),
+          .taking = from.taking()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

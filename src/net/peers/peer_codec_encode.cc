@@ -50,6 +50,11 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_speaks(from.speaks);
   to->set_version(from.version);
   to->set_base(from.base);
+  to->set_checkpoint(from.checkpoint);
+  if (!from.digest.IsZero()) {
+    to->set_digest(ToBytes(from.digest));
+  }
+  to->set_taking(from.taking);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {
