@@ -94,16 +94,21 @@ struct ReceiptCall {
   std::string header = {};
 };
 
-/// One step of a backup. The reply is a BackupPart.
+/// One step of a backup. The reply is a BackupPart. After each step but kDone, the node keeps its base where
+/// it is for a minute.
 struct BackupCall {
   enum class Step : std::uint8_t {
     kBlocks = 0,  ///< The decided blocks first..last; at least the first one.
     kHeads = 1,  ///< The kept heads (replica/heads.h) of the sizes first..last, the smallest first.
     kDone = 2,   ///< A backup up to the slot `last` is complete. The node notes the time.
+    kIndex = 3,  ///< The piece number `first` of the index of the base's file (checkpoint/index.h).
+    kParts = 4,  ///< The parts first..last of that file; at least the first one.
   };
   Step step = Step::kBlocks;
   Slot first = 0;
   Slot last = 0;
+  Slot base = 0;             ///< For kIndex and kParts: the slot of the file.
+  std::uint64_t backup = 0;  ///< A random number that all calls of one backup have.
 };
 
 /// What happened at this node? A client that asks again within two seconds or so misses nothing.
@@ -147,10 +152,14 @@ struct ProofFile {
   std::string text;
 };
 
-/// Blocks in their encoded form, or notes of heads: each one as u32 length and bytes. The client verifies
-/// them. If they end early, it asks again for the rest.
+/// Blocks in their encoded form, notes of heads, or pieces of a base: each one as u32 length and bytes. The
+/// client verifies them. If they end early, it asks again for the rest.
 struct BackupPart {
   std::string items;
+  // The answer to kHeads also describes the node's base, if it has one.
+  Slot base = 0;
+  Hash digest = {};
+  std::uint64_t index_bytes = 0;
 };
 
 struct TracePart {

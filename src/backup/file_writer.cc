@@ -14,7 +14,7 @@ constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
 
 FileWriter::FileWriter(Sink sink, const Start& start) : sink_(std::move(sink)), buffer_(kMagic) {
   buffer_.push_back(static_cast<char>(kFileVersion));
-  Append(FrameKind::kStart, EncodeStart(start));
+  Append(start.is_archive ? FrameKind::kArchive : FrameKind::kStart, EncodeStart(start));
 }
 
 void FileWriter::Append(FrameKind kind, std::string_view content) {
@@ -34,8 +34,20 @@ Status FileWriter::Add(FrameKind kind, std::string_view content) {
   return buffer_.size() < kFlushBytes ? Status::Ok() : Flush();
 }
 
+Status FileWriter::AddIndex(const checkpoint::Index& index) {
+  const std::string_view bytes = index.bytes();
+  Status status = Add(FrameKind::kBase,
+                      Writer().U64(index.slot()).Digest(index.digest()).U64(bytes.size()).bytes());
+  for (std::size_t at = 0; status.ok() && at < bytes.size(); at += kIndexPieceBytes) {
+    status = Add(FrameKind::kBase, bytes.substr(at, kIndexPieceBytes));
+  }
+  return status;
+}
+
 Status FileWriter::Finish(std::string_view proof) {
-  Append(FrameKind::kProof, proof);
+  if (!proof.empty()) {
+    Append(FrameKind::kProof, proof);
+  }
   Append(FrameKind::kEnd, Writer().U64(frames_).bytes());
   return Flush();
 }

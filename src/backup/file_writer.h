@@ -1,5 +1,5 @@
 #pragma once
-// Writes one backup file (backup/format.h). It checks nothing: the caller gives the blocks in order,
+// Writes one backup file (backup/format.h). It checks nothing: the caller gives the base, then the blocks in order,
 // and each kept head behind its newest block.
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "backup/format.h"
+#include "checkpoint/index.h"
 
 namespace cairn::backup {
 
@@ -15,11 +16,14 @@ class FileWriter {
  public:
   FileWriter(Sink sink, const Start& start);
 
+  /// Begins the base. Each of its parts must follow.
+  Status AddIndex(const checkpoint::Index& index);
+  Status AddPart(std::string_view part) { return Add(FrameKind::kBase, part); }
   /// `encoded`: Block::encoded.
   Status AddBlock(std::string_view encoded) { return Add(FrameKind::kBlock, encoded); }
   Status AddHead(std::string_view note) { return Add(FrameKind::kHead, note); }
   /// Ends the file and gives the sink the rest. `proof`: FormatProof of chain::ProveHead for the last
-  /// block, under a head of the size last + 1.
+  /// block, under a head of the size last + 1; empty for an archive file.
   Status Finish(std::string_view proof);
   /// The size of the file so far.
   [[nodiscard]] std::uint64_t bytes() const { return flushed_ + buffer_.size(); }

@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include <charconv>
 #include <memory>
 #include <utility>
 
@@ -26,16 +27,31 @@ std::string EncodeStart(const Start& start) {
   return writer.Take();
 }
 
-Result<Start> DecodeStart(std::string_view bytes) {
+Result<Start> DecodeStart(std::string_view bytes, FrameKind kind) {
   Reader reader(bytes);
-  Start start{std::string(reader.String()), reader.Digest(), reader.U64(), reader.Digest(),
-              reader.U64()};
+  Start start{
+      std::string(reader.String()), reader.Digest(), reader.U64(), reader.Digest(), reader.U64(),
+      kind == FrameKind::kArchive};
   // A full backup has the block that formed the cluster, so no file begins at slot 1.
   const bool possible = start.first != 1 && (start.first == 0) == start.parent.IsZero() &&
                         start.last >= 1 && start.last + 1 != 0 && start.first <= start.last + 1;
   return reader.AtEnd() && possible
              ? Result<Start>(std::move(start))
              : Status::Integrity("the first frame does not describe a backup");
+}
+
+std::string ArchiveName(Slot first, Slot last) {
+  return std::to_string(first) + "-" + std::to_string(last) + ".cairn";
+}
+
+std::optional<std::pair<Slot, Slot>> SlotsOfArchive(std::string_view name) {
+  const auto number = [](std::string_view digits) {
+    Slot slot = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), slot);
+    return slot;
+  };
+  const std::pair slots(number(name), number(name.substr(name.find('-') + 1)));
+  return name == ArchiveName(slots.first, slots.second) ? std::optional(slots) : std::nullopt;
 }
 
 Status NeedsNewerProgram(const std::string& sign) {

@@ -4,8 +4,10 @@
 #include <cstring>
 
 #include "backup/contents.h"
+#include "chain/block_format.h"
 #include "chain/proof.h"
 #include "chain/sha256.h"
+#include "checkpoint/part.h"
 #include "common/coding.h"
 #include "common/limits.h"
 #include "text/text.h"
@@ -13,13 +15,12 @@
 namespace cairn::backup {
 namespace {
 
-constexpr std::size_t kMostFrameBytes = std::max(chain::kMaxProofBytes, kMaxEncodedBlockBytes);
+constexpr std::size_t kMostFrameBytes =
+    std::max({chain::kMaxProofBytes, kMaxEncodedBlockBytes, checkpoint::kMaxPartBytes});
 /// The buffer grows to this size, or to that of the largest frame.
 constexpr std::size_t kSourceBufferBytes = std::size_t{256} << 10;
 
-bool IsKnown(FrameKind kind) {
-  return kind == FrameKind::kStart || (kind >= FrameKind::kBlock && kind <= FrameKind::kEnd);
-}
+bool IsKnown(FrameKind kind) { return kind >= FrameKind::kStart && kind <= FrameKind::kArchive; }
 
 }  // namespace
 
@@ -110,6 +111,20 @@ Result<Frame> FrameReader::ReadFrame() {
   return Frame{kind, whole->substr(kFrameFrontBytes, length)};
 }
 
+bool FrameReader::MayFollow(const Frame& frame) const {
+  if (frame.IsStart() || last_ == FrameKind::kEnd) {
+    return frame.IsStart() && last_ == FrameKind::kEnd;
+  }
+  if (in_archive_) {
+    return frame.kind == FrameKind::kBlock ||
+           (frame.kind == FrameKind::kEnd && last_ == FrameKind::kBlock);
+  }
+  if (frame.kind == FrameKind::kBase) {
+    return last_ == FrameKind::kStart || last_ == FrameKind::kBase;
+  }
+  return (frame.kind == FrameKind::kEnd) == (last_ == FrameKind::kProof);
+}
+
 Status FrameReader::CheckPlace(const Frame& frame) const {
   if (version_ > kFileVersion) {
     return NeedsNewerProgram("it has format version " + std::to_string(version_) +
@@ -119,8 +134,7 @@ Status FrameReader::CheckPlace(const Frame& frame) const {
     return NeedsNewerProgram("it has a frame of kind " +
                              std::to_string(static_cast<int>(frame.kind)));
   }
-  if (version_ == 0 || (frame.kind == FrameKind::kStart) != (last_ == FrameKind::kEnd) ||
-      (frame.kind == FrameKind::kEnd) != (last_ == FrameKind::kProof)) {
+  if (version_ == 0 || !MayFollow(frame)) {
     return Status::Integrity("the frames are out of order");
   }
   if (frame.kind == FrameKind::kEnd && frame.content != Writer().U64(frames_).bytes()) {
@@ -145,7 +159,18 @@ Result<std::optional<Frame>> FrameReader::Next() {
   }
   ++frames_;
   last_ = frame->kind;
+  in_archive_ = frame->IsStart() ? last_ == FrameKind::kArchive : in_archive_;
   return std::optional(frame.value());
+}
+
+Result<Start> ReadFileStart(Source source) {
+  FrameReader frames(std::move(source));
+  const Result<std::optional<Frame>> first = frames.Next();
+  if (!first.ok()) {
+    return first.status();
+  }
+  const Result<Start> start = DecodeStart(first.value()->content, first.value()->kind);
+  return start.ok() ? start : frames.Located(start.status());
 }
 
 Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_t)>& progress) {
@@ -157,12 +182,14 @@ Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_
       return next.ok() ? Result<FileEnd>(std::move(end)) : next.status();
     }
     const Frame& frame = *next.value();
-    if (frame.kind == FrameKind::kStart) {
-      const Result<Start> start = DecodeStart(frame.content);
+    if (frame.IsStart()) {
+      const Result<Start> start = DecodeStart(frame.content, frame.kind);
       if (!start.ok()) {
         return frames.Located(start.status());
       }
-      end.start = start.value();
+      end = {.start = start.value()};
+    } else if (frame.kind == FrameKind::kBlock && end.start.is_archive) {
+      end.hash = chain::Sha256(frame.content.substr(0, chain::kHeaderBytes));
     } else if (frame.kind == FrameKind::kProof) {
       const Result<chain::Proof> proof = chain::ParseProof(frame.content);
       const Result<chain::Head> head = proof.ok() ? ReadHead(proof->head) : proof.status();

@@ -16,6 +16,10 @@ namespace cairn::backup {
 struct Frame {
   FrameKind kind = FrameKind::kStart;
   std::string_view content = {};  ///< Valid until the next frame is read.
+
+  [[nodiscard]] bool IsStart() const {
+    return kind == FrameKind::kStart || kind == FrameKind::kArchive;
+  }
 };
 
 class FrameReader {
@@ -39,6 +43,7 @@ class FrameReader {
   Result<bool> BeginFile();
   Result<Frame> ReadFrame();
   [[nodiscard]] Status CheckPlace(const Frame& frame) const;
+  [[nodiscard]] bool MayFollow(const Frame& frame) const;
   [[nodiscard]] Status Cut(std::size_t rest) const;
 
   Source source_;
@@ -50,15 +55,18 @@ class FrameReader {
   std::uint64_t frame_offset_ = 0;
   std::uint8_t version_ = kFileVersion;
   std::uint64_t frames_ = 0;  // of the present file
+  bool in_archive_ = false;
   FrameKind last_ = FrameKind::kEnd;
 };
 
 /// Where a file ends in the chain.
 struct FileEnd {
   Start start = {};
-  Hash hash = {};  ///< Of the block at start.last.
-  chain::Head head = {};
+  Hash hash = {};         ///< Of the block at start.last.
+  chain::Head head = {};  ///< An archive file has none.
 };
+/// Reads only the first frame.
+[[nodiscard]] Result<Start> ReadFileStart(Source source);
 /// Reads all frames, but decodes no block and checks no signature. `progress` gets the bytes so far.
 [[nodiscard]] Result<FileEnd> ReadFileEnd(Source source,
                                           const std::function<void(std::uint64_t)>& progress);

@@ -59,6 +59,9 @@ class SeriesReader::Impl {
         return TakeHead(frame.content);
       case FrameKind::kProof:
         return TakeProof(frame.content);
+      case FrameKind::kBase:
+      case FrameKind::kArchive:
+        return frames_->Located(NeedsNewerProgram("it has a base or is an archive file"));
       case FrameKind::kEnd:
         break;
     }

@@ -31,7 +31,7 @@ Status CheckClock(Micros wall, Slot slot, Micros time) {
 }
 
 Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed, Micros wall,
-                             Slot doubted) {
+                             Slot doubted, const std::optional<Request>& prune) {
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
   }
@@ -43,6 +43,9 @@ Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot liste
                                    MakeRecoverRequest(incarnations)};
   if (listed != 0) {
     requests.push_back(MakeIdentifyRequest(listed, nodes));
+  }
+  if (prune) {
+    requests.push_back(*prune);
   }
   requests.push_back(SkipRequest(wall, doubted));
   return Seal(last.slot() + 1, last.hash, wall, std::move(requests));

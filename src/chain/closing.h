@@ -6,6 +6,7 @@
 //   kRecover    a new incarnation of each node
 //   kIdentify   the new keys that sign heads. Nobody vouches for them (recovery.h), so a verifier must name
 //               this block. It is left out if the chain names no signers yet.
+//   kPrune      only if the kept chain has a base and ends before the record that names the base's digest
 //   kSkip       moves the revision to the time of day in microseconds. No cluster makes a revision in a
 //               microsecond, so that is above all revisions that any lost history has given out.
 
@@ -25,7 +26,8 @@ namespace cairn::chain {
 /// The block above `last`. `nodes` has the new incarnation and key of every node. `listed`: the slot of the
 /// chain's last kIdentify request; 0: the block names no keys. `doubted`: see SkipRequest. Errors: those of CheckClock.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed,
-                                           Micros wall, Slot doubted = 0);
+                                           Micros wall, Slot doubted = 0,
+                                           const std::optional<Request>& prune = std::nullopt);
 
 /// The revision to which a closing block skips; empty for any other block.
 [[nodiscard]] std::optional<Revision> SkipIn(const Block& block);

@@ -165,13 +165,13 @@ class Walk {
           ", says this proof, and no key that you know vouches for that. Later writes are lost. If "
           "your operator has run `cairn restore` or `cairn recover`, and it has printed the same "
           "value, add --accept-recovery " +
-          FormatRecovery({slot, Sha256(header)}));
+          FormatRecovery({slot, Sha256(header)}) + trusted_.advice);
     }
     return Status::Integrity(
         status.message() + "; the block " + AtSlot(slot) +
         " replaces the keys of the members, as after `cairn recover` or `cairn key recover`: ask "
         "your operator, and if that is so, add --accept-recovery " +
-        std::to_string(slot) + ":" + Sha256(header).Hex());
+        std::to_string(slot) + ":" + Sha256(header).Hex() + trusted_.advice);
   }
 
   const Trusted& trusted_;

@@ -25,6 +25,8 @@ struct Trusted {
   std::string cluster_key;
   /// Slots and hashes of blocks that name new signers by an operator's decision.
   std::set<std::pair<Slot, Hash>> recoveries = {};
+  /// Ends the error that asks the user to accept a recovery: where else he must name it.
+  std::string advice = {};
 };
 
 struct ProvenRequest {

@@ -224,8 +224,7 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
 }
 
-Result<Proof> ProveRequest(const Archive& archive, const Block& block, std::uint32_t index,
-                           bool shown, const std::string& head) {
+Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown) {
   if (index >= block.requests.size()) {
     return Status::Usage("the block at slot " + std::to_string(block.slot()) + " has " +
                          std::to_string(block.requests.size()) + " requests, counted from 0");
@@ -234,7 +233,13 @@ Result<Proof> ProveRequest(const Archive& archive, const Block& block, std::uint
   proof.header = HeaderOf(block);
   proof.slot = block.slot();
   proof.request = PlaceOf(block, index, shown);
-  return Refresh(archive, std::move(proof), head);
+  return proof;
+}
+
+Result<Proof> ProveRequest(const Archive& archive, const Block& block, std::uint32_t index,
+                           bool shown, const std::string& head) {
+  Result<Proof> proof = BeginReceipt(block, index, shown);
+  return proof.ok() ? Refresh(archive, std::move(proof).value(), head) : proof.status();
 }
 
 Result<Proof> ProveHead(const Archive& archive, const Block& block, std::uint64_t older,

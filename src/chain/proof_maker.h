@@ -26,6 +26,9 @@ struct Archive {
 /// not cover the block; Unavailable if something that the proof needs is missing.
 [[nodiscard]] Result<Proof> ProveRequest(const Archive& archive, const Block& block,
                                          std::uint32_t index, bool shown, const std::string& head);
+/// The part of that proof that the block alone gives. Refresh adds the rest. Usage if the block has no
+/// such request.
+[[nodiscard]] Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown);
 /// Proves a head by one of its blocks. `older`: also shows the root at this size, so that it can be
 /// compared with a head that somebody remembers; 0, or a size beyond the head: none.
 [[nodiscard]] Result<Proof> ProveHead(const Archive& archive, const Block& block,

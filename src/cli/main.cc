@@ -56,6 +56,11 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->type_name("DIR")
       ->envname("CAIRN_DATA");
   server
+      ->add_option("--archive", command->archive,
+                   "Write blocks into this directory before they are pruned (default: nowhere)")
+      ->type_name("DIR")
+      ->envname("CAIRN_ARCHIVE");
+  server
       ->add_option("--key", command->key,
                    "The node's key file, if the cluster has keys (default: $CAIRN_KEY, else "
                    "keys/nodeID.key beside the cluster file)")

@@ -90,7 +90,16 @@ api::BackupCall Take(const wire::BackupCall& from, FieldCheck& check) {
                 "it asks for what this version does not know");
   return {.step = static_cast<api::BackupCall::Step>(from.step()),
           .first = CheckedSlot(from.first(), check),
-          .last = CheckedSlot(from.last(), check)};
+          .last = CheckedSlot(from.last(), check),
+          .base = CheckedSlot(from.base(), check),
+          .backup = from.backup()};
+}
+
+api::BackupPart Take(wire::BackupPart* from, FieldCheck& check) {
+  return {.items = std::move(*from->mutable_items()),
+          .base = CheckedSlot(from->base(), check),
+          .digest = CheckedHashOrNone(from->digest(), check).value_or(Hash()),
+          .index_bytes = from->index_bytes()};
 }
 
 /// The bound of a range: a key, or the first possible key after one.
@@ -359,7 +368,7 @@ api::ReplyBody TakeBody(wire::Reply& reply, FieldCheck& check) {
     case wire::Reply::kTrace:
       return Take(reply.trace(), check);
     case wire::Reply::kBackup:
-      return api::BackupPart{std::move(*reply.mutable_backup()->mutable_items())};
+      return Take(reply.mutable_backup(), check);
     case wire::Reply::kProof:
       return api::ProofFile{std::move(*reply.mutable_proof()->mutable_text())};
     case wire::Reply::BODY_NOT_SET:

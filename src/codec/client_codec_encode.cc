@@ -113,6 +113,8 @@ void Put(const api::BackupCall& from, wire::Call& call) {
   to->set_step(static_cast<wire::BackupCall::Step>(from.step));
   to->set_first(from.first);
   to->set_last(from.last);
+  to->set_base(from.base);
+  to->set_backup(from.backup);
 }
 
 void Put(const api::Welcome& from, wire::Reply& reply, BlockLoan& /*loan*/) {
@@ -251,7 +253,13 @@ void Put(const api::ProofFile& from, wire::Reply& reply, BlockLoan& /*loan*/) {
 }
 
 void Put(const api::BackupPart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
-  reply.mutable_backup()->set_items(from.items);
+  wire::BackupPart* to = reply.mutable_backup();
+  to->set_items(from.items);
+  if (from.base > 0) {
+    to->set_base(from.base);
+    to->set_digest(ToBytes(from.digest));
+    to->set_index_bytes(from.index_bytes);
+  }
 }
 
 void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {

@@ -26,7 +26,8 @@ struct Surroundings {
   std::uint16_t dev_port = 0;  ///< Where `cairn dev` serves the page; 0: it does not run.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
-      0;  ///< The least bytes of blocks between checkpoints; 0: the default.
+      0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
+  std::string archive = {};  ///< The folder for pruned blocks (base/archive.h); empty: none.
 };
 
 /// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.

@@ -1,89 +1,18 @@
 #include "offline/new_cluster.h"
 
-#include <fcntl.h>
 #include <fmt/core.h>
-#include <sys/file.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <filesystem>
 #include <future>
-#include <system_error>
 
 #include "chain/closing.h"
 #include "chain/head.h"
 #include "chain/recovery.h"
 #include "offline/new_directories.h"
-#include "storage/files/files.h"
 #include "text/text.h"
 
 namespace cairn::offline {
 namespace {
-
-// A block is written to the ledger's log and to its tables, and its values to the state. The log is deleted.
-constexpr std::uintmax_t kRoomFactor = 2;
-constexpr std::uintmax_t kRoomForRest = std::uintmax_t{16} << 20;
-
-/// Makes the place and locks it. Usage if another process works there.
-Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
-  if (Status made = storage::MakeDirectories(partial); !made.ok()) {
-    return made;
-  }
-  storage::FileDescriptor folder(::open(partial.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder.valid()) {
-    return storage::SystemError("open", partial, errno, "Name another place with --out.");
-  }
-  if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return Status::Usage("another command makes directories in " + partial +
-                         ". Wait for it, or name another place with --out.");
-  }
-  return folder;
-}
-
-/// Removes what an earlier attempt left. Usage if anything there can't come from one.
-Status ClearPartial(const std::string& partial) {
-  const Result<std::vector<std::string>> names = storage::ListNames(partial);
-  if (!names.ok()) {
-    return names.status();
-  }
-  // The mark is written before any ledger.
-  const bool is_marked = std::ranges::find(names.value(), storage::kUnfinishedMark) != names->end();
-  for (const std::string& name : names.value()) {
-    bool ours = name == storage::kUnfinishedMark ||
-                name == storage::TemporaryName(storage::kUnfinishedMark);
-    for (NodeId node = 1; node <= kMaxNodes; ++node) {
-      ours = ours || name == DirectoryName(node);
-    }
-    const auto ledger = storage::ListNames(fmt::format("{}/{}/ledger", partial, name));
-    if (!ours || (!is_marked && ledger.ok() && !ledger->empty())) {
-      return Status::Usage(
-          fmt::format("{0}/{1} is in the way: the new directories are made in {0} first. Move it "
-                      "away, or name another place with --out.",
-                      partial, name));
-    }
-  }
-  Status status;
-  for (const std::string& name : names.value()) {  // The mark sorts last, so it goes last.
-    status = status.ok() ? storage::DeleteTree(fmt::format("{}/{}", partial, name)) : status;
-  }
-  return status;
-}
-
-/// `bytes`: of the blocks that are still to be written.
-Status CheckRoom(std::uintmax_t bytes, std::size_t nodes, const std::string& partial) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(partial, error);
-  if (error) {
-    return storage::SystemError("ask for the room of", partial, error.value());
-  }
-  const std::uintmax_t needed = nodes * (bytes * kRoomFactor + kRoomForRest);
-  return space.available >= needed
-             ? Status::Ok()
-             : Status::Other(fmt::format(
-                   "there is no room for the directories of {} nodes in {}: they may take {} MiB "
-                   "while they are written, and {} MiB are free. Name another place with --out.",
-                   nodes, partial, needed >> 20, space.available >> 20));
-}
 
 /// Copies the old chain into the directories, up to the point.
 class ChainCopy {
@@ -118,7 +47,8 @@ class ChainCopy {
     directories_->Close(made_.decision);
     NoteSigners(*made_.decision);
     made_.new_revision = machine().revision();
-    status = directories_->Finish(*old_);
+    status = directories_->Finish(
+        [this](const std::string& directory) { return old_->CopyHeads(directory, kept_->slot()); });
     return status.ok() ? Result<NewCluster>(made_) : status;
   }
 
@@ -242,35 +172,12 @@ Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std:
 
 }  // namespace
 
-Status CheckFree(const std::string& out) {
-  const std::string place = storage::AbsolutePath(out);
-  const Result<bool> taken = storage::Exists(place);
-  return taken.ok() && taken.value()
-             ? Status::Usage(place +
-                             " is there already. Move it away, or name another place with --out.")
-             : taken.status();
-}
-
 Result<NewCluster> Rebuild(OldChain* chain, const RebuildOptions& options) {
-  const std::string place = storage::AbsolutePath(options.out);
-  const std::string partial = place + storage::kUnfinishedEnding;
-  Status status = CheckFree(place);
-  const Result<storage::FileDescriptor> lock = status.ok() ? TakePartial(partial) : status;
-  status = lock.ok() ? ClearPartial(partial) : lock.status();
-  if (!status.ok()) {
-    return status;
-  }
-  Result<NewCluster> made = Fill(chain, options, place, partial);
-  status = made.ok() ? CheckFree(place) : made.status();
-  status = status.ok() ? storage::MoveDurably(partial, place) : status;
-  if (!status.ok()) {
-    const Status removed = storage::DeleteTree(partial);
-    return removed.ok() ? status
-                        : Status(status.code(), status.message() + " " + removed.message());
-  }
-  // Under the new name the mark means nothing, so it does no harm if it stays.
-  (void)storage::DeleteDurably(place + "/" + storage::kUnfinishedMark);
-  return made;
+  std::optional<Result<NewCluster>> made;
+  const Status status = MakePlace(options.out, [&](const auto& place, const auto& partial) {
+    return made.emplace(Fill(chain, options, place, partial)).status();
+  });
+  return status.ok() ? *std::move(made) : status;
 }
 
 }  // namespace cairn::offline

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/block.h"
+#include "offline/new_place.h"
 #include "offline/old_chain.h"
 
 namespace cairn::offline {
@@ -51,9 +52,6 @@ struct NewCluster {
   /// The blocks that verifiers must accept (chain/recovery.h). With a cluster key, the last one is `decision`.
   std::vector<std::pair<Slot, Hash>> recoveries = {};
 };
-
-/// Usage if something is at `out` already. Rebuild checks that too.
-[[nodiscard]] Status CheckFree(const std::string& out);
 
 /// Makes `out`/node1 … for all nodes of the cluster, or nothing: it writes them to `out`.partial,
 /// syncs them, and renames that. It reads the old chain to its end, wherever the kept one ends.

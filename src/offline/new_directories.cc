@@ -1,11 +1,15 @@
 #include "offline/new_directories.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <future>
 #include <span>
 #include <system_error>
 
+#include "chain/closing.h"
 #include "chain/ed25519.h"
+#include "offline/scratch_state.h"
+#include "storage/checkpoints/new_checkpoint.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
 
@@ -34,6 +38,18 @@ Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirecto
 
 std::string DirectoryName(NodeId node) { return "node" + std::to_string(node); }
 
+Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
+    const std::string& directory, const checkpoint::IndexPtr& index,
+    const std::function<Result<std::string>(std::size_t number)>& part) {
+  const auto file = storage::NewCheckpoint::Begin(directory, index);
+  Status status = file.status();
+  for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
+    const Result<std::string> bytes = part(number);
+    status = bytes.ok() ? file.value()->Put(number, bytes.value()) : bytes.status();
+  }
+  return status.ok() ? file.value()->Finish() : status;
+}
+
 Status NewDirectories::Make() {
   for (const NodeId node : parameters_.nodes) {
     auto directory = storage::DataDirectory::Open(place_ + "/" + DirectoryName(node),
@@ -54,15 +70,50 @@ Status NewDirectories::Make() {
     return status;
   }
   // As in a node: without peers, the state keeps a second copy of each value.
-  auto state =
-      storage::State::Open(directories_.front().path(),
-                           {.ledger = ledgers_.front().get(), .places_values = nodes_.size() > 1});
+  auto state = storage::State::Open(
+      first(),
+      {.ledger = ledgers_.front().get(), .places_values = nodes_.size() > 1, .base = base_});
   if (!state.ok()) {
     return state.status();
   }
   state_ = std::move(state).value();
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
   state_->SetRebuilding(true);
+  return Status::Ok();
+}
+
+Status NewDirectories::SetBase(
+    const std::shared_ptr<storage::CheckpointFile>& file,
+    const std::function<void(std::uint64_t done, std::uint64_t all)>& progress) {
+  const checkpoint::IndexPtr& index = file->index();
+  // The file is copied for each node but the first, and loaded once.
+  const std::uint64_t all = index->file_bytes() * directories_.size();
+  std::uint64_t done = 0;
+  const auto count = [&](std::size_t bytes) { progress(done = std::min(all, done + bytes), all); };
+  machine_.reset();
+  Status status = base_->Set(file);
+  if (status.ok() && base_->blocks().front()->hash != genesis_->hash) {
+    status = Status::Integrity("the checkpoint at slot " + std::to_string(index->slot()) +
+                               " is of another cluster");
+  }
+  const auto part = [&](std::size_t number) {
+    count(index->LengthOf(number));
+    return file->reader().ReadPart(number);
+  };
+  for (const storage::DataDirectory& directory : std::span(directories_).subspan(1)) {
+    status = status.ok() ? StoreCheckpoint(directory.path(), index, part).status() : status;
+  }
+  status = status.ok() ? state_->LoadBase(count) : status;
+  status = status.ok() ? CheckStateOfBase(*state_, *base_->blocks().back()) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
+  replica::LedgerWrite write = WriteOf({}, index->slot());
+  write.base = {base_->blocks().back(), index->digest(), index->version()};
+  for (const auto& ledger : ledgers_) {
+    ledger->Commit(write);
+  }
   return Status::Ok();
 }
 
@@ -77,20 +128,20 @@ Status NewDirectories::OpenLedgers() {
   return Status::Ok();
 }
 
-replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks) const {
+replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks, Slot tip) const {
   // The first ballot of a new incarnation. It need not be above what old nodes have promised: none of them
   // is among the new ones, and a wrong message may have driven their ballots to the highest round.
   const Ballot ballot{1, nodes_.begin()->first, nodes_.begin()->second.incarnation};
   replica::LedgerWrite write;
   write.needed = true;
-  write.head = {ballot, ballot, blocks.back()->slot(), machine_->applied()};
+  write.head = {ballot, ballot, tip, machine_->applied()};
   write.blocks = std::move(blocks);
   return write;
 }
 
 void NewDirectories::Append(const std::vector<BlockPtr>& blocks,
                             const std::function<void()>& apply) {
-  const replica::LedgerWrite write = WriteOf(blocks);
+  const replica::LedgerWrite write = WriteOf(blocks, blocks.back()->slot());
   std::future<void> others = std::async([&] {
     for (const auto& ledger : std::span(ledgers_).subspan(1)) {
       ledger->Commit(write);
@@ -102,12 +153,14 @@ void NewDirectories::Append(const std::vector<BlockPtr>& blocks,
 }
 
 void NewDirectories::Close(const BlockPtr& closing) {
-  replica::LedgerWrite write = WriteOf({closing});
+  replica::LedgerWrite write = WriteOf({closing}, closing->slot());
   write.promise = true;
   write.head.decided = closing->slot();
   for (const auto& ledger : ledgers_) {
     ledger->Commit(write);
-    ledger->SetEra(closing->hash);
+    if (chain::SkipIn(*closing)) {
+      ledger->SetEra(closing->hash);
+    }
   }
   machine_->Apply(*closing);
 }
@@ -123,8 +176,7 @@ Status NewDirectories::FinishLedgers() {
   return status;
 }
 
-Status NewDirectories::Finish(const OldChain& old) {
-  const Slot tip = machine_->applied() - 1;
+Status NewDirectories::Finish(const std::function<Status(const std::string& directory)>& add) {
   Status status = state_->Flush();
   machine_.reset();
   state_.reset();
@@ -139,7 +191,7 @@ Status NewDirectories::Finish(const OldChain& old) {
   const Status ledgers = checked.get();
   status = status.ok() ? ledgers : status;
   for (const storage::DataDirectory& directory : directories_) {
-    status = status.ok() ? old.CopyHeads(directory.path(), tip) : status;
+    status = status.ok() && add ? add(directory.path()) : status;
     status = status.ok() ? storage::SyncDirectory(directory.path()) : status;
   }
   return status.ok() ? storage::SyncDirectory(place_) : status;

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/state_machine.h"
 #include "storage/checkpoints/base_file.h"
 
 namespace cairn::offline {
@@ -47,6 +48,15 @@ void RemoveLeftovers(const std::string& parent) {
 }
 
 }  // namespace
+
+Status CheckStateOfBase(const kv::Table& table, const Block& last) {
+  const Status known = kv::CheckFormat(table);
+  const Result<kv::Position> position = known.ok() ? kv::PositionOf(table) : known;
+  return !position.ok() || (position->applied == last.slot() && position->hash == last.hash)
+             ? position.status()
+             : Status::Integrity("the checkpoint at slot " + std::to_string(last.slot()) +
+                                 " has the state of another block");
+}
 
 ScratchState::ScratchState(std::string path) : path_(std::move(path)), lock_(LockFolder(path_)) {}
 

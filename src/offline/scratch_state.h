@@ -12,6 +12,10 @@
 
 namespace cairn::offline {
 
+/// For a table that was loaded from a checkpoint for which nothing has vouched yet. Integrity unless a state
+/// machine can go on from it, with the block above `last`.
+[[nodiscard]] Status CheckStateOfBase(const kv::Table& table, const Block& last);
+
 class ScratchState {
  public:
   /// Large values stay in `ledger`, if there is one; it must outlive this object. Removes the folders that killed runs of

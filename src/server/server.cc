@@ -22,6 +22,7 @@
 #include "config/own_key.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/tcp.h"
+#include "node/base/archive.h"
 #include "node/connections.h"
 #include "node/node.h"
 #include "server/console_channel.h"
@@ -348,6 +349,11 @@ int RunServer(const ServerCommand& command) {
   const TerminalKeeper keeper;
   Signals signals;  // before any thread starts
   BeginLog(command.id, command.log);
+  if (!command.archive.empty()) {
+    if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
+      return Complain(writable);
+    }
+  }
   ServiceManager manager;
   auto memory = StartUpAloud(command, cluster.value(), keeper, signals, &manager);
   if (!memory.ok()) {
@@ -359,7 +365,8 @@ int RunServer(const ServerCommand& command) {
                                 .changed = NoteState,
                                 .dev_port = DevPort(),
                                 .forms = command.forms,
-                                .checkpoint_bytes = command.checkpoint_bytes});
+                                .checkpoint_bytes = command.checkpoint_bytes,
+                                .archive = command.archive});
   if (!node.ok()) {
     return Complain(node.status());
   }

@@ -19,7 +19,8 @@ struct ServerCommand {
   std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
-      0;  ///< The least bytes of blocks between checkpoints; 0: the default.
+      0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
+  std::string archive = {};  ///< The folder for pruned blocks; empty: none.
 };
 
 /// The variable by which `cairn dev` tells its nodes the port of its page.

@@ -152,14 +152,14 @@ std::optional<Status> Ledger::damage() const {
 const std::vector<std::string>& Ledger::torn() const { return impl_->torn; }
 
 Result<BlockPtr> Ledger::Read(Slot slot) const {
-  if (slot > head().tip) {
-    return AboveTheTip(slot, head().tip);
-  }
+  return slot > head().tip ? Result<BlockPtr>(AboveTheTip(slot, head().tip)) : ReadDecided(slot);
+}
+
+Result<BlockPtr> Ledger::ReadDecided(Slot slot) const {
   if (impl_->Pruned(slot)) {
     return impl_->ReadKept(slot);
   }
-  // No lock: only the committing thread changes the holes, and only that thread calls Read.
-  if (HoleAt(impl_->holes, slot) != nullptr) {
+  if (HoleAt(impl_->Holes(), slot) != nullptr) {
     return Status::Integrity("the block of slot " + std::to_string(slot) + " in " + impl_->path +
                              " is missing; it is being fetched from the other nodes.");
   }

@@ -148,6 +148,9 @@ class Ledger {
   /// disk can't be read. A pruned block comes from SetKeptBlocks, whose errors are not damage of the
   /// ledger; Compacted if it is not kept. All other reads answer Compacted for every pruned slot.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
+  /// Like Read, for a slot that is decided and durable. It may be called from any thread while another
+  /// one commits.
+  [[nodiscard]] Result<BlockPtr> ReadDecided(Slot slot) const;
   /// The blocks from..to (inclusive, `to` limited to the tip): at least one, up to the limits, each
   /// verified and linked to the one before it in the range. NotFound if `from` is above `to` or the
   /// tip. The range ends before the first damaged or missing block; if that is the very first

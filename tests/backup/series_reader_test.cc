@@ -165,8 +165,8 @@ TEST_F(SeriesReaderTest, NamesTheFileThatDoesNotFit) {
 TEST_F(SeriesReaderTest, AFileOfANewerProgramIsNoDamage) {
   StageFrames frames = FramesOf(stage_.File());
   ExpectFault({FileOf(frames, 2)}, "format version 2", Code::kUsage);
-  frames.insert(frames.begin() + 1, {static_cast<FrameKind>(2), "piece"});
-  ExpectFault({FileOf(frames)}, "frame of kind 2", Code::kUsage);
+  frames.insert(frames.begin() + 1, {static_cast<FrameKind>(8), "piece"});
+  ExpectFault({FileOf(frames)}, "frame of kind 8", Code::kUsage);
 
   const Request unknown{7, 99, 1, 0, Op::kPut, "k", "v"};
   const BackupStage newer("formed", "value", {VersionRequest(kNewestVersion + 1), unknown});

@@ -158,7 +158,7 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
-            api::BackupCall{api::BackupCall::Step::kHeads, AnySlot(), AnySlot()},
+            api::BackupCall{api::BackupCall::Step::kParts, AnySlot(), AnySlot(), AnySlot(), Wide()},
             api::ManageCall{api::ManageCall::Kind::kUpgrade, Node(), 2, 8},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
@@ -207,7 +207,7 @@ class RandomMessages {
         report,
         api::ChainPart{Chain(4), AnySlot(), AnySlot(), AnySlot()},
         api::FaultDone{Bytes(40)},
-        api::BackupPart{Bytes(300)},
+        api::BackupPart{Bytes(300), 7, AnyHash(), Wide()},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
                        std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent())},
         api::RangePart{{{Bytes(10), Bytes(50), AnySlot(), Wide(), Wide(), Wide(), Wide(), Wide()},
@@ -414,8 +414,12 @@ inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older, m.
 inline auto Fields(const api::ReceiptCall& m) {
   return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header);
 }
-inline auto Fields(const api::BackupCall& m) { return std::tie(m.step, m.first, m.last); }
-inline auto Fields(const api::BackupPart& m) { return std::tie(m.items); }
+inline auto Fields(const api::BackupCall& m) {
+  return std::tie(m.step, m.first, m.last, m.base, m.backup);
+}
+inline auto Fields(const api::BackupPart& m) {
+  return std::tie(m.items, m.base, m.digest, m.index_bytes);
+}
 inline auto Fields(const api::ProofFile& m) { return std::tie(m.text); }
 inline auto Fields(const api::FaultDone& m) { return std::tie(m.words); }
 inline auto Fields(const api::TraceEvent& m) {

@@ -64,13 +64,14 @@ Result<BackupPlace> LookAtBackupPlace(const std::string& file, const std::string
   }
   const fs::path target = fs::is_symlink(file, unknown) ? fs::canonical(file, unknown) : "";
   BackupPlace place{target.empty() ? file : target.string()};
-  backup::FrameReader frames(files->sources.front());
-  const Result<std::optional<backup::Frame>> first = frames.Next();
-  if (!first.ok() && first.status().code() != Code::kIntegrity) {
-    return first.status();
+  const Result<backup::Start> start = backup::ReadFileStart(files->sources.front());
+  if (!start.ok() && start.status().code() != Code::kIntegrity) {
+    return start.status();
   }
-  if (const auto start = backup::DecodeStart(first.ok() ? first.value()->content : "");
-      start.ok()) {
+  if (start.ok() && start->is_archive) {
+    return Status::Usage(file + " is an archive file; name another file, or move it away");
+  }
+  if (start.ok()) {
     place.holds = start.value();
   }
   return place;

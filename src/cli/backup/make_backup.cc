@@ -12,9 +12,9 @@
 #include "cli/backup/backup_nodes.h"
 #include "cli/backup/backup_place.h"
 #include "cli/backup/block_fetch.h"
-#include "cli/backup/draft_file.h"
 #include "client/proof_client.h"
 #include "offline/backup_files.h"
+#include "storage/files/draft_file.h"
 #include "system/clock.h"
 #include "system/progress.h"
 #include "text/text.h"
@@ -58,17 +58,6 @@ Status CheckContinues(client::Client* client, const std::string& path, const bac
   return Status::Ok();
 }
 
-/// The error of a proof ends with the option that accepts a recovery. A job in cron needs more than that.
-Status WithAdviceForCron(const Status& status) {
-  return status.message().find("--accept-recovery") == std::string::npos
-             ? status
-             : Status(
-                   status.code(),
-                   status.message() +
-                       " to `cairn backup` and `cairn backup verify`, also where cron runs them, "
-                       "and make the next backup without --after");
-}
-
 /// Gets the head, and finds the nodes.
 Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
                               system::Progress* progress) {
@@ -78,7 +67,11 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   if (!old.ok()) {
     return old.status();
   }
-  client::ProofClient proofs(client, order.trusted);
+  chain::Trusted trusted = order.trusted;
+  trusted.advice =
+      " to `cairn backup` and `cairn backup verify`, also where cron runs them, and make the next "
+      "backup without --after";
+  client::ProofClient proofs(client, std::move(trusted));
   // This one is compared with the head that the user remembers, and is remembered with its recoveries.
   Result<client::HeadMemory::Met> head = proofs.Head(0);
   const bool first_use = head.ok() && head->first_use;
@@ -89,7 +82,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   if (head.ok() && !order.after.empty()) {
     head = proofs.HeadSince(0, old->head.size);
   }
-  Status status = WithAdviceForCron(head.status());
+  Status status = head.status();
   if (status.ok() && !order.after.empty()) {
     status = CheckContinues(client, order.after, old.value(), head->proven);
   }
@@ -162,15 +155,16 @@ Status SyncOutput(const Streams& streams) {
 }
 
 Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
-  std::unique_ptr<DraftFile> draft;
+  std::unique_ptr<storage::DraftFile> draft;
   const Result<BackupPlace> place =
       order.file == "-" ? BackupPlace{} : FindBackupPlace(order.file, order.after);
   if (order.file != "-") {
-    auto begun = place.ok() ? DraftFile::Begin(place->path) : place.status();
+    auto begun = place.ok() ? storage::DraftFile::Begin(place->path) : place.status();
     if (!begun.ok()) {
       return begun.status();
     }
     draft = std::move(begun).value();
+    draft->RemoveAtSignals();
   } else if (verb.streams.to_terminal) {
     return Status::Usage("a backup is not for a terminal; name a file, or redirect the output");
   }

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "backup/format.h"
 #include "common/coding.h"
 #include "common/limits.h"
 #include "storage/files/files.h"
@@ -17,6 +18,9 @@ namespace {
 constexpr std::size_t kBackupNoteBytes = 24;
 /// Small blocks cost a step of RocksDB each, whatever their bytes are.
 constexpr std::size_t kMostBackupBlocks = 1024;
+constexpr Micros kBackupHoldTime = 60 * kSecond;
+/// Beyond this number, the backup that was silent for longest loses its hold.
+constexpr std::size_t kMostBackupHolds = 64;
 
 }  // namespace
 
@@ -32,16 +36,69 @@ Backups::Backups(replica::Replica* replica, const DurableState* durable)
   }
 }
 
-Result<api::BackupPart> Backups::Serve(const api::BackupCall& call) {
+Result<api::BackupPart> Backups::Serve(const api::BackupCall& call, Micros now) {
+  Hold(call.backup, now);
   switch (call.step) {
     case api::BackupCall::Step::kBlocks:
       return Blocks(call.first, call.last);
     case api::BackupCall::Step::kHeads:
       return Heads(call.first, call.last);
+    case api::BackupCall::Step::kIndex:
+    case api::BackupCall::Step::kParts:
+      return PiecesOfBase(call);
     case api::BackupCall::Step::kDone:
       break;
   }
+  holds_.erase(call.backup);
   return Note(call.last);
+}
+
+void Backups::Hold(std::uint64_t backup, Micros now) {
+  holds_[backup] = now;
+  if (holds_.size() > kMostBackupHolds) {
+    holds_.erase(
+        std::ranges::min_element(holds_, {}, [](const auto& hold) { return hold.second; }));
+  }
+}
+
+bool Backups::HoldsTheBase(Micros now) const {
+  return std::ranges::any_of(
+      holds_, [now](const auto& hold) { return now < hold.second + kBackupHoldTime; });
+}
+
+Result<api::BackupPart> Backups::PiecesOfBase(const api::BackupCall& call) const {
+  const std::shared_ptr<storage::CheckpointFile> file = durable_->base->get();
+  if (file == nullptr || file->index()->slot() != call.base) {
+    return Status::Unavailable("the base of this node is at slot " +
+                               std::to_string(durable_->base->slot()) + ", not at slot " +
+                               std::to_string(call.base));
+  }
+  const std::string_view index = file->index()->bytes();
+  const bool of_index = call.step == api::BackupCall::Step::kIndex;
+  if (call.first > call.last ||
+      call.last >= (of_index ? backup::PiecesOfIndex(index.size()) : file->index()->parts())) {
+    return Status::Usage("the base has no such pieces");
+  }
+  Writer pieces;
+  if (of_index) {
+    pieces.String(index.substr(call.first * backup::kIndexPieceBytes, backup::kIndexPieceBytes));
+    return api::BackupPart{pieces.Take()};
+  }
+  for (std::size_t part = call.first; part <= call.last; ++part) {
+    const std::size_t bytes = pieces.bytes().size() + file->index()->LengthOf(part);
+    if (part > call.first && bytes > kMaxCatchUpBytes) {
+      break;
+    }
+    // A part has 64 KiB and one row, so it is smaller than the largest block.
+    const Result<std::string> read = bytes <= kMaxEncodedBlockBytes
+                                         ? file->reader().ReadPart(part)
+                                         : Status::Other("a part of the base exceeds a reply");
+    if (!read.ok()) {
+      return Status::Unavailable(read.status().message());  // Damage starts the repair.
+    }
+    pieces.String(read.value());
+  }
+  return api::BackupPart{pieces.Take()};
 }
 
 Result<api::BackupPart> Backups::Blocks(Slot first, Slot last) const {
@@ -77,7 +134,12 @@ Result<api::BackupPart> Backups::Heads(Slot first, Slot last) const {
       notes.String(head.note);
     }
   }
-  return api::BackupPart{notes.Take()};
+  const std::shared_ptr<storage::CheckpointFile> file = durable_->base->get();
+  if (file == nullptr) {
+    return api::BackupPart{notes.Take()};
+  }
+  const checkpoint::Index& index = *file->index();
+  return api::BackupPart{notes.Take(), index.slot(), index.digest(), index.bytes().size()};
 }
 
 Result<api::BackupPart> Backups::Note(Slot last) {

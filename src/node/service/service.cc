@@ -239,7 +239,7 @@ std::size_t Service::ServeBackup(door::InboundCall& call) {
     return 0;
   }
   const Micros began = system::ThreadTime();
-  Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body));
+  Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body), now);
   door_->Reply(call.address,
                part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status()));
   ranges_.Took(system::ThreadTime() - began, machine().applied(), now);

@@ -1,4 +1,4 @@
-#include "cli/backup/draft_file.h"
+#include "storage/files/draft_file.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace cairn::cli {
+namespace cairn::storage {
 namespace {
 
 /// The disk gets the bytes in pieces of this size. One sync of all at the end would hold up the syncs of
@@ -30,8 +30,13 @@ void RemoveDraftAndEnd(int number) {
   std::raise(number);
 }
 
+void KeepAtSignals(const std::string& draft) {
+  const char* path = draft.c_str();
+  draft_to_remove.compare_exchange_strong(path, nullptr);
+}
+
 /// Only who holds the lock of the file that has the name may remove or rename it.
-bool LockDraft(const storage::FileDescriptor& file, const std::string& path) {
+bool LockDraft(const FileDescriptor& file, const std::string& path) {
   struct stat open{};
   struct stat named{};
   // Some file systems have no locks.
@@ -42,8 +47,8 @@ bool LockDraft(const storage::FileDescriptor& file, const std::string& path) {
 
 Status DraftFailure(std::string_view what, const std::string& path) {
   const int error = errno;
-  return Status::Other("could not " + std::string(what) + " " + path + ": " +
-                       storage::ErrnoText(error) + ". " +
+  return Status::Other("could not " + std::string(what) + " " + path + ": " + ErrnoText(error) +
+                       ". " +
                        (error == ENOSPC || error == EDQUOT ? "Make room, or name another place."
                         : error == ENOENT                  ? "Make its directory first."
                                                            : std::string(kOtherPlace)));
@@ -56,16 +61,14 @@ Result<std::unique_ptr<DraftFile>> DraftFile::Begin(const std::string& path) {
   const Status busy =
       Status::Other("another process is writing " + draft + "; wait for it, or name another file");
   // A leftover is not reused: others may be able to read it.
-  const storage::FileDescriptor left(
-      ::open(draft.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const FileDescriptor left(::open(draft.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (left.valid() && !LockDraft(left, draft)) {
     return busy;
   }
   if (left.valid() && ::unlink(draft.c_str()) != 0) {
     return DraftFailure("remove", draft);
   }
-  storage::FileDescriptor file(
-      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  FileDescriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file.valid()) {
     return DraftFailure("create", draft);
   }
@@ -75,8 +78,10 @@ Result<std::unique_ptr<DraftFile>> DraftFile::Begin(const std::string& path) {
   return std::unique_ptr<DraftFile>(new DraftFile(path, std::move(file)));
 }
 
-DraftFile::DraftFile(std::string path, storage::FileDescriptor file)
-    : path_(std::move(path)), draft_(path_ + ".new"), file_(std::move(file)) {
+DraftFile::DraftFile(std::string path, FileDescriptor file)
+    : path_(std::move(path)), draft_(path_ + ".new"), file_(std::move(file)) {}
+
+void DraftFile::RemoveAtSignals() {
   draft_to_remove = draft_.c_str();
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
     if (const auto before = std::signal(number, RemoveDraftAndEnd); before != SIG_DFL) {
@@ -86,7 +91,7 @@ DraftFile::DraftFile(std::string path, storage::FileDescriptor file)
 }
 
 DraftFile::~DraftFile() {
-  draft_to_remove = nullptr;
+  KeepAtSignals(draft_);
   if (!renamed_) {
     ::unlink(draft_.c_str());
   }
@@ -115,12 +120,12 @@ Status DraftFile::Publish() {
   if (::fsync(file_.get()) != 0) {
     return DraftFailure("sync", draft_);
   }
-  draft_to_remove = nullptr;
+  KeepAtSignals(draft_);
   if (std::rename(draft_.c_str(), path_.c_str()) != 0) {
     return DraftFailure("rename", draft_);
   }
   renamed_ = true;
-  return storage::SyncDirectory(std::filesystem::path(storage::AbsolutePath(path_)).parent_path());
+  return SyncDirectory(std::filesystem::path(AbsolutePath(path_)).parent_path());
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::storage

@@ -2,8 +2,7 @@
 // Writes a large file so that its name never stands for a part of it: the bytes go to PATH.new, which is
 // synced and renamed, and then the directory is synced. Only the owner may read the file.
 //
-// An error, SIGINT, SIGTERM and SIGHUP remove PATH.new. What a kill or a power loss leaves there is
-// replaced by the next run. A process has one draft at a time.
+// An error removes PATH.new. What a kill or a power loss leaves there is replaced by the next draft.
 
 #include <cstdint>
 #include <memory>
@@ -13,7 +12,7 @@
 #include "common/status.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::storage {
 
 class DraftFile {
  public:
@@ -23,19 +22,22 @@ class DraftFile {
   DraftFile(const DraftFile&) = delete;
   DraftFile& operator=(const DraftFile&) = delete;
 
+  /// For a command: SIGINT, SIGTERM and SIGHUP remove the draft and end the process. One draft at a time
+  /// may ask for that.
+  void RemoveAtSignals();
   Status Append(std::string_view bytes);
   /// On success the file is durable under its name.
   Status Publish();
 
  private:
-  DraftFile(std::string path, storage::FileDescriptor file);
+  DraftFile(std::string path, FileDescriptor file);
 
   std::string path_;
   std::string draft_;
-  storage::FileDescriptor file_;  // locked
+  FileDescriptor file_;  // locked
   std::uint64_t size_ = 0;
   std::uint64_t on_its_way_ = 0;  // bytes that the kernel was told to write
   bool renamed_ = false;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::storage

@@ -1,0 +1,153 @@
+#include "node/base/archive.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "backup/file_writer.h"
+#include "backup/frame_reader.h"
+#include "chain/block_format.h"
+#include "common/limits.h"
+#include "storage/files/draft_file.h"
+#include "storage/files/files.h"
+
+namespace cairn::node {
+namespace {
+
+using ArchiveProgress = std::function<bool(std::size_t bytes)>;
+
+constexpr std::string_view kArchiveDraftEnding = ".new";
+
+Status ArchiveStopped() { return Status::Unavailable("the writing of the archive was stopped."); }
+
+/// Removes the drafts that no process writes any more.
+void RemoveArchiveDrafts(const std::string& folder) {
+  const auto names = storage::ListFiles(folder, kArchiveDraftEnding);
+  for (std::string name : names.ok() ? names.value() : std::vector<std::string>()) {
+    name.resize(name.size() - kArchiveDraftEnding.size());
+    if (backup::SlotsOfArchive(name)) {
+      (void)storage::DraftFile::Begin(folder + "/" + name);
+    }
+  }
+}
+
+Result<backup::Start> StartOfArchive(const storage::Ledger& ledger, Slot last) {
+  const Result<BlockPtr> genesis = ledger.ReadDecided(0);
+  const Result<BlockPtr> formed = genesis.ok() ? ledger.ReadDecided(1) : genesis;
+  const Result<BlockPtr> below = formed.ok() ? ledger.ReadDecided(ledger.base()) : formed;
+  const auto cluster = below.ok() ? chain::ReadGenesis(*genesis.value()) : below.status();
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  const Slot base = below.value()->slot();
+  return backup::Start{.name = cluster->name,
+                       .formed = formed.value()->hash,
+                       .first = base == 0 ? 0 : base + 1,
+                       .parent = base == 0 ? Hash() : below.value()->hash,
+                       .last = last,
+                       .is_archive = true};
+}
+
+/// Integrity unless the file is whole and ends with the block of that hash.
+Status CheckArchiveFile(const std::string& path, const backup::Start& start, const Hash& newest,
+                        const ArchiveProgress& goes_on) {
+  const storage::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file.valid()) {
+    return storage::SystemError("open", path, errno);
+  }
+  const auto read = [&](std::span<char> buffer) -> Result<std::size_t> {
+    const ssize_t count = ::read(file.get(), buffer.data(), buffer.size());
+    if (count < 0) {
+      return storage::SystemError("read", path, errno);
+    }
+    const auto bytes = static_cast<std::size_t>(count);
+    return goes_on(bytes) ? Result<std::size_t>(bytes) : ArchiveStopped();
+  };
+  const Result<backup::FileEnd> end = backup::ReadFileEnd({path, read}, [](std::uint64_t) {});
+  if (end.ok() ? end->start == start && end->hash == newest
+               : end.status().code() != Code::kIntegrity) {
+    return end.status();
+  }
+  return Status::Integrity(path + " is in the way: it is damaged, of another cluster, or from " +
+                           "before a restore. Move it away.");
+}
+
+/// The archive may share a disk with the ledger, which must never meet a full one.
+Status CheckArchiveRoom(const std::string& folder) {
+  std::error_code unknown;
+  return std::filesystem::space(folder, unknown).available >= kDiskFloorBytes
+             ? Status::Ok()
+             : Status::Other("the disk of the archive " + folder + " has less than " +
+                             std::to_string(kDiskFloorBytes >> 20) +
+                             " MiB free. Make room there, or move archive files away.");
+}
+
+Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,
+                     const backup::Sink& sink) {
+  backup::FileWriter writer(sink, start);
+  Hash parent = start.parent;
+  Status status;
+  for (Slot slot = start.first; status.ok() && slot <= start.last; ++slot) {
+    const Result<BlockPtr> block = ledger.ReadDecided(slot);
+    if (!block.ok()) {
+      return block.status();
+    }
+    if (block.value()->header.parent != std::exchange(parent, block.value()->hash)) {
+      return Status::Integrity("the block of slot " + std::to_string(slot) +
+                               " does not stand on the one before it.");
+    }
+    status = writer.AddBlock(block.value()->encoded);
+  }
+  return status.ok() ? writer.Finish("") : status;
+}
+
+}  // namespace
+
+Status CheckArchive(const std::string& folder) {
+  const std::string place = storage::AbsolutePath(folder);
+  Status status = storage::MakeDirectories(place);
+  if (status.ok()) {
+    // No archive file ends at slot 0, and the process's number keeps nodes apart that start at once.
+    const std::string name = backup::ArchiveName(static_cast<Slot>(::getpid()), 0);
+    const auto draft = storage::DraftFile::Begin(place + "/" + name);
+    status = draft.ok() ? draft.value()->Append(backup::kMagic) : draft.status();
+  }
+  return status.ok() ? status
+                     : Status::Usage("the archive can't be written: " + status.message() +
+                                     " The directory comes from --archive or CAIRN_ARCHIVE.");
+}
+
+Status WriteArchive(const std::string& folder, const storage::Ledger& ledger, Slot last,
+                    const ArchiveProgress& goes_on) {
+  const Result<backup::Start> start = StartOfArchive(ledger, last);
+  const Result<BlockPtr> newest = start.ok() ? ledger.ReadDecided(last) : start.status();
+  if (!newest.ok()) {
+    return newest.status();
+  }
+  // A folder that is gone is not made again: it may be that of a disk that is not mounted.
+  const std::string place = storage::AbsolutePath(folder);
+  const std::string path = place + "/" + backup::ArchiveName(start->first, last);
+  RemoveArchiveDrafts(place);
+  // The draft comes first: its lock keeps another node from making the file after the look for it.
+  const auto draft = storage::DraftFile::Begin(path);
+  const Result<bool> exists = draft.ok() ? storage::Exists(path) : draft.status();
+  if (!exists.ok()) {
+    return exists.status();
+  }
+  if (exists.value()) {
+    const Status same = CheckArchiveFile(path, start.value(), newest.value()->hash, goes_on);
+    return same.ok() ? storage::SyncDirectory(place) : same;
+  }
+  const Status written = CopyToArchive(ledger, start.value(), [&](std::string_view bytes) {
+    const Status may = goes_on(bytes.size()) ? CheckArchiveRoom(place) : ArchiveStopped();
+    return may.ok() ? draft.value()->Append(bytes) : may;
+  });
+  return written.ok() ? draft.value()->Publish() : written;
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,59 @@
+#include "node/base/archive.h"
+
+#include <gtest/gtest.h>
+
+#include "backup/frame_reader.h"
+#include "tests/common/contains.h"
+#include "tests/storage/base_stage.h"
+
+namespace cairn::node {
+namespace {
+
+class ArchiveTest : public storage::BaseStage {
+ protected:
+  Status Archive(const DurableState& node, Slot last, bool goes_on = true) const {
+    return WriteArchive(folder_, *node.ledger, last, [goes_on](std::size_t) { return goes_on; });
+  }
+  [[nodiscard]] std::vector<std::string> Names() const {
+    return storage::ListNames(folder_).value();
+  }
+  [[nodiscard]] backup::FileEnd EndOf(const std::string& name) const {
+    return backup::ReadFileEnd(backup::SourceOf(name, storage::ReadFile(folder_ + "/" + name)),
+                               [](std::uint64_t) {})
+        .value();
+  }
+
+  std::string folder_ = dir_.Sub("archive");
+};
+
+TEST_F(ArchiveTest, EachFileHasTheBlocksFromOneBaseToTheNext) {
+  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(storage::ReplaceFile(folder_ + "/0-7.cairn.new", "left by a kill").ok());
+  {
+    DurableState node = StartAt(kBase);
+    EXPECT_EQ(Archive(node, kBase, false).code(), Code::kUnavailable);
+    EXPECT_TRUE(Names().empty());
+    EXPECT_EQ(Archive(node, kBase).message(), "");
+    EXPECT_EQ(Archive(node, kBase).message(), "");
+    Prune(&node);
+  }
+  EXPECT_EQ(Archive(StartAt(kTip), kTip).message(), "");
+  EXPECT_EQ(Names(), (std::vector<std::string>{"0-300.cairn", "301-330.cairn"}));
+  EXPECT_EQ(EndOf("0-300.cairn").hash, chain_[kBase]->hash);
+  EXPECT_EQ(EndOf("301-330.cairn").start.parent, chain_[kBase]->hash);
+  EXPECT_EQ(EndOf("301-330.cairn").hash, chain_[kTip]->hash);
+}
+
+TEST_F(ArchiveTest, RefusesAPlaceThatItCannotUse) {
+  const DurableState node = StartAt(kBase);
+  EXPECT_EQ(Archive(node, kBase).code(), Code::kOther);  // The folder is gone.
+  ASSERT_TRUE(CheckArchive(folder_).ok());
+  const std::string file = folder_ + "/0-300.cairn";
+  ASSERT_TRUE(storage::ReplaceFile(file, "other").ok());
+  EXPECT_TRUE(Contains(Archive(node, kBase), "is in the way"));
+  EXPECT_EQ(storage::ReadFile(file), "other");
+  EXPECT_EQ(CheckArchive(file).code(), Code::kUsage);
+}
+
+}  // namespace
+}  // namespace cairn::node
