@@ -164,7 +164,12 @@ Result<BlockPtr> Ledger::ReadDecided(Slot slot) const {
                              " is missing; it is being fetched from the other nodes.");
   }
   Result<BlockPtr> block = impl_->ReadBlock(slot);
-  return block.ok() ? std::move(block) : impl_->Met(slot, block.status());
+  if (block.ok()) {
+    return block;
+  }
+  const Status problem = impl_->Met(slot, block.status());
+  // Another thread may just have moved the base.
+  return problem.code() == Code::kCompacted ? impl_->ReadKept(slot) : problem;
 }
 
 Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t max_blocks,
