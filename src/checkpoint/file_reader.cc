@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "checkpoint/index_parser.h"
 #include "common/coding.h"
 
 namespace cairn::checkpoint {
@@ -62,7 +63,7 @@ Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read) {
   if (!bytes.ok()) {
     return bytes.status();
   }
-  Result<IndexPtr> index = Index::Parse(std::move(bytes).value());
+  Result<IndexPtr> index = ParseIndex(bytes.value());
   if (index.ok() && index.value()->offset() != offset) {
     return Status::Integrity("the lengths of the parts of a checkpoint do not add up");
   }

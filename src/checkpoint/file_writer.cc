@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "chain/sha256.h"
+#include "checkpoint/index_parser.h"
 
 namespace cairn::checkpoint {
 
@@ -57,7 +58,7 @@ Result<IndexPtr> FileWriter::Finish() {
   }
   Writer w;
   w.U32(version_).U64(slot_).U32(parts_).Raw(entries_.Take()).Raw(lengths_.Take());
-  Result<IndexPtr> index = Index::Parse(w.Take());
+  Result<IndexPtr> index = ParseIndex(w.Take());
   status_ = index.ok() ? sink_(index.value()->bytes()) : Status::Other(index.status().message());
   if (status_.ok()) {
     status_ = sink_(index.value()->FileEnd());

@@ -33,15 +33,9 @@ inline constexpr std::size_t kFileEndBytes = 8;
 /// message and must travel in pieces.
 inline constexpr std::size_t kMaxIndexBytes = std::size_t{1} << 30;
 
-/// It never changes, so all threads may use it.
+/// index_parser.h makes one. It never changes, so all threads may use it.
 class Index {
  public:
-  /// Takes any bytes. Integrity unless they are an index of one part at least, whose first keys ascend
-  /// and whose lengths keep the limits. The cluster version may be above kNewestVersion.
-  static Result<std::shared_ptr<const Index>> Parse(std::string bytes);
-  /// Like Parse, but also Integrity unless it is the index of that checkpoint.
-  static Result<std::shared_ptr<const Index>> Parse(std::string bytes, Slot slot,
-                                                    const Hash& digest);
   /// Integrity unless this is the index of that checkpoint.
   [[nodiscard]] Status Expect(Slot slot, const Hash& digest) const;
 
@@ -76,6 +70,7 @@ class Index {
   }
 
  private:
+  friend class IndexParser;
   struct Entry {
     std::uint64_t offset = 0;
     std::uint32_t length = 0;

@@ -100,7 +100,7 @@ void FileFetch::AskForIndex(std::span<const NodeId> peers, Micros patience, Micr
   if (chosen != 0) {
     index_from_ = chosen;
     index_asked_at_ = now;
-    questions->push_back({chosen, FetchPart{base_.slot, base_.digest, true, index_so_far_.size()}});
+    questions->push_back({chosen, FetchPart{base_.slot, base_.digest, true, NextPiece()}});
   }
 }
 
@@ -141,9 +141,11 @@ void FileFetch::Take(NodeId from, const Part& part, Micros now, std::vector<File
 
 void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
                           std::vector<FileStep>* steps) {
-  const bool fits = !piece.bytes.empty() && piece.index_bytes <= checkpoint::kMaxIndexBytes &&
-                    piece.at + piece.bytes.size() <= piece.index_bytes;
-  if (piece.at != index_so_far_.size() || (!fits && from != index_from_)) {
+  // Only the last piece is short, so the number of pieces has a bound, too.
+  const bool fits =
+      piece.at < piece.index_bytes && piece.index_bytes <= checkpoint::kMaxIndexBytes &&
+      piece.bytes.size() == std::min<std::uint64_t>(kIndexPieceBytes, piece.index_bytes - piece.at);
+  if (piece.at != NextPiece() || (!fits && from != index_from_)) {
     return;
   }
   index_asked_at_.reset();
@@ -153,14 +155,22 @@ void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
     return;
   }
   peers_[from].failed = false;
-  index_so_far_ += piece.bytes;
-  if (index_so_far_.size() < piece.index_bytes) {
+  if (!index_so_far_) {
+    index_so_far_.emplace(piece.index_bytes);
+    index_begun_by_ = from;
+  }
+  const bool goes_on =
+      index_so_far_->bytes() == piece.index_bytes && index_so_far_->Add(piece.bytes).ok();
+  if (goes_on && NextPiece() < piece.index_bytes) {
     progress_at_ = now;
     return;
   }
-  auto index = checkpoint::Index::Parse(std::exchange(index_so_far_, {}), base_.slot, base_.digest);
-  if (!index.ok()) {
-    Fail(from, now);
+  Result<checkpoint::IndexPtr> index =
+      goes_on ? index_so_far_->Finish() : Status::Integrity("a piece does not continue the index");
+  index_so_far_.reset();
+  if (!index.ok() || !index.value()->Expect(base_.slot, base_.digest).ok()) {
+    // If another peer has sent the end, that one now sends all of it.
+    Fail(index_begun_by_, now);
     return;
   }
   progress_at_ = now;

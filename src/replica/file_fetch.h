@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "checkpoint/index.h"
+#include "checkpoint/index_parser.h"
 #include "replica/effects.h"
 
 namespace cairn::replica {
@@ -70,6 +71,10 @@ class FileFetch {
                    std::vector<Outbound>* questions);
   /// The next part to ask of the peer, if it has room for one.
   [[nodiscard]] std::optional<std::size_t> NextFor(NodeId node);
+  /// The offset of the next piece of the index.
+  [[nodiscard]] std::uint64_t NextPiece() const {
+    return index_so_far_ ? index_so_far_->added() : 0;
+  }
   void TakeIndex(NodeId from, const Part& piece, Micros now, std::vector<FileStep>* steps);
   void TakePart(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps);
   /// Frees the peer's open parts for other peers.
@@ -79,7 +84,8 @@ class FileFetch {
   bool mends_ = false;
   Micros progress_at_;
   checkpoint::IndexPtr index_;
-  std::string index_so_far_;
+  std::optional<checkpoint::IndexParser> index_so_far_;
+  NodeId index_begun_by_ = 0;
   NodeId index_from_ = 0;
   std::optional<Micros> index_asked_at_;  // empty: the next piece is due
   std::size_t planned_ = 0;               // each part below it is here or in wanted_

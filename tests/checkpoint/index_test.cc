@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "chain/sha256.h"
+#include "checkpoint/index_parser.h"
 
 namespace cairn::checkpoint {
 namespace {
@@ -45,11 +46,18 @@ std::string IndexOfParts(const std::vector<Listed>& parts, ClusterVersion versio
 
 class IndexTest : public testing::Test {
  protected:
+  /// Integrity unless the bytes are an index with that slot and the digest of index_.
+  [[nodiscard]] Result<IndexPtr> ParseAs(const std::string& bytes, Slot slot) const {
+    Result<IndexPtr> index = ParseIndex(bytes);
+    const Status same = index.ok() ? index.value()->Expect(slot, index_->digest()) : index.status();
+    return same.ok() ? std::move(index) : same;
+  }
+
   const std::string full_ = std::string(kFullPartBytes, 'x');
   const Listed first_{{{"b"}, {"d", full_}}};
   const Listed last_{{{"f", "head", "abc"}}};
   const std::string bytes_ = IndexOfParts({first_, last_});
-  const IndexPtr index_ = Index::Parse(bytes_).value();
+  const IndexPtr index_ = ParseIndex(bytes_).value();
 };
 
 TEST_F(IndexTest, FindsThePartOfAKeyAndItsPlace) {
@@ -69,11 +77,11 @@ TEST_F(IndexTest, TheDigestCoversAllButTheLengths) {
   for (std::size_t at = 0; at < bytes_.size() - 8; ++at) {
     std::string changed = bytes_;
     changed[at] ^= 1;
-    EXPECT_EQ(Index::Parse(changed, 7, index_->digest()).status().code(), Code::kIntegrity) << at;
+    EXPECT_EQ(ParseAs(changed, 7).status().code(), Code::kIntegrity) << at;
   }
-  EXPECT_FALSE(Index::Parse(bytes_, 8, index_->digest()).ok());
+  EXPECT_FALSE(ParseAs(bytes_, 8).ok());
   const Result<IndexPtr> longer =
-      Index::Parse(IndexOfParts({first_, last_.With("f", last_.length + 1)}), 7, index_->digest());
+      ParseAs(IndexOfParts({first_, last_.With("f", last_.length + 1)}), 7);
   ASSERT_TRUE(longer.ok());
   EXPECT_EQ(longer.value()->Check(1, last_.part.bytes()).code(), Code::kIntegrity);
 }
@@ -95,8 +103,34 @@ TEST_F(IndexTest, RefusesWhatBreaksABound) {
     wrong.push_back(bytes_.substr(0, size));
   }
   for (std::size_t i = 0; i < wrong.size(); ++i) {
-    EXPECT_EQ(Index::Parse(wrong[i]).status().code(), Code::kIntegrity) << i;
+    EXPECT_EQ(ParseIndex(wrong[i]).status().code(), Code::kIntegrity) << i;
   }
+}
+
+TEST_F(IndexTest, PiecesOfAnySizeGiveTheSameIndex) {
+  for (std::size_t size = 1; size <= bytes_.size(); ++size) {
+    IndexParser parser(bytes_.size());
+    while (parser.added() < bytes_.size()) {
+      ASSERT_TRUE(parser.Add(bytes_.substr(parser.added(), size)).ok()) << size;
+    }
+    const IndexPtr index = parser.Finish().value();
+    EXPECT_EQ(index->digest(), index_->digest()) << size;
+    EXPECT_EQ(index->FirstKey(1), "f");
+    EXPECT_EQ(index->OffsetOf(1), index_->OffsetOf(1));
+    EXPECT_EQ(index->file_bytes(), index_->file_bytes());
+  }
+}
+
+TEST_F(IndexTest, TheFirstWrongPieceIsRefused) {
+  const std::string start = bytes_.substr(0, kIndexStartBytes);
+  EXPECT_TRUE(IndexParser(bytes_.size()).Add(start).ok());
+  EXPECT_FALSE(IndexParser(kMaxIndexBytes).Add(start).ok()) << "two parts need less";
+  EXPECT_FALSE(IndexParser(bytes_.size()).Add(bytes_ + "x").ok());
+  const std::string many = Writer().U32(2).U64(7).U32(200'000).Take();
+  EXPECT_FALSE(IndexParser(kMaxIndexBytes + 1).Add(many).ok());
+  IndexParser parser(10'000'000);
+  ASSERT_TRUE(parser.Add(many).ok());
+  EXPECT_EQ(parser.Add(std::string(4, '\0')).code(), Code::kIntegrity);
 }
 
 TEST_F(IndexTest, TakesAPartOnlyWholeAndInItsPlace) {
@@ -116,15 +150,14 @@ TEST_F(IndexTest, RefusesAPartWithTheRightHashThatDoesNotFitItsNeighbours) {
   const std::string almost(kFullPartBytes - 2, 'x');
   for (const Listed& part :
        {first_.With("a", first_.length), Listed({{"b"}, {"f", full_}}), Listed({{"b", almost}})}) {
-    EXPECT_FALSE(
-        Index::Parse(IndexOfParts({part, last_})).value()->Check(0, part.part.bytes()).ok());
+    EXPECT_FALSE(ParseIndex(IndexOfParts({part, last_})).value()->Check(0, part.part.bytes()).ok());
   }
 }
 
 TEST_F(IndexTest, ZerosDoNotPassForAValueThoughTheDigestIsTheSame) {
   const std::string zeros(3, '\0');
   const Listed erased({{"f", "head", zeros, chain::Sha256("abc")}});
-  const Result<IndexPtr> index = Index::Parse(IndexOfParts({first_, erased}), 7, index_->digest());
+  const Result<IndexPtr> index = ParseAs(IndexOfParts({first_, erased}), 7);
   ASSERT_TRUE(index.ok());
   EXPECT_EQ(index.value()->Check(1, erased.part.bytes()).message(),
             "part 1 of the checkpoint at slot 7 is damaged: a value is erased");

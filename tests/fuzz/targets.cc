@@ -271,7 +271,7 @@ void Checkpoints(std::string_view bytes) {
   if (const auto file = checkpoint::FileReader::Of(std::string(bytes)); file.ok()) {
     ReadCheckpoint(file.value());
   }
-  if (const auto index = checkpoint::Index::Parse(std::string(bytes)); index.ok()) {
+  if (const auto index = checkpoint::ParseIndex(bytes); index.ok()) {
     (void)index.value()->Check(index.value()->PartOf(bytes), bytes);
   }
   if (const auto rows = checkpoint::ParsePart(bytes); rows.ok()) {

@@ -153,6 +153,26 @@ TEST_F(FileFetchTest, AnIndexBeyondItsLimitIsNotGathered) {
   EXPECT_TRUE(steps_.empty());
 }
 
+TEST_F(FileFetchTest, APeerCannotHoldTheIndexUpWithShortPiecesOrAWrongLength) {
+  const ServedFile file(*block_, 70, 8000);
+  for (const bool is_short : {true, false}) {
+    steps_.clear();
+    FileFetch fetch(file.base, now_);
+    std::size_t spoiled = 0;
+    spoil_ = [&](NodeId from, Part& part) {
+      if (from == 2 && part.of_index) {
+        part.bytes.resize(is_short ? 1 : part.bytes.size());
+        part.index_bytes += is_short ? 0 : 1;
+        ++spoiled;
+      }
+      return true;
+    };
+    Run(fetch, file);
+    ExpectWhole(file);
+    EXPECT_EQ(spoiled, is_short ? 1U : 3U);
+  }
+}
+
 TEST_F(FileFetchTest, AnswersThatComeAfterThePatienceStillCount) {
   const ServedFile file(*block_, 20);
   FileFetch fetch(file.base, now_);
