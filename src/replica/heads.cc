@@ -125,8 +125,9 @@ void Heads::Serve() {
 
 void Heads::Begin() {
   began_ = core_.now;
-  collection_ = Collection{.size = core_.machine->applied() + 1,
-                           .pause = core_.AtLeast(2 * core_.options.timing.heartbeat)};
+  const Slot last = succession_.MustKeep() ? lists().back().last : core_.machine->applied();
+  collection_ =
+      Collection{.size = last + 1, .pause = core_.AtLeast(2 * core_.options.timing.heartbeat)};
   Ask();
 }
 
@@ -207,8 +208,8 @@ void Heads::Finish() {
   }
   newest_ = {done.size, chain::FormatNote(note)};
   newest_began_ = began_;
-  if (succession_.MustKeep()) {
-    Keep(newest_.note);
+  if (succession_.MustKeep() && Keep(newest_.note) && done.size < wanted_) {
+    began_ = 0;  // a client waits for a larger head
   }
 }
 

@@ -9,8 +9,9 @@
 // nodes know different blocks as decided, which people must know.
 //
 // A head is whole when a majority of the present signers has signed it, and also a majority of those
-// whom a verifier knows from the heads before. The first head after each change of the signers is
-// kept for ever: it leads a verifier from the old signers to the new ones. A node that lacks kept
+// whom a verifier knows from the heads before. After each change of the signers a head is kept for
+// ever: it leads a verifier from the old signers to the new ones. It ends with the block of that change,
+// whose hashes no checkpoint drops (chain/kept_tiles.h). A node that lacks kept
 // heads, because it has lost its disk, gets them from the others (succession.h). A node is readmitted
 // only after that head is kept (newcomers.h). If a majority of the keys is gone all the same, nobody can
 // lead there: the node says so, and an operator asks for a recovery (chain/recovery.h).

@@ -125,6 +125,26 @@ TEST_F(HeadsTest, AHeadOfTheOldSignersIsKeptWhenTheyChange) {
   EXPECT_EQ(node_.Said<KeptHead>(2).front().note, node_->heads().kept().back().note);
 }
 
+// A checkpoint may drop the hashes that a head of any other size needs.
+TEST_F(HeadsTest, AKeptHeadEndsWithTheBlockOfItsListAndAClientGetsTheNewest) {
+  node_.Peer(2).signer_key = chain::PublicHalf(SeedOf(20));
+  node_.Pass(20'000);
+  node_->Submit(1, PutOf(7, 1));
+  node_.Turns();
+  AcceptAll(node_, ballot_);
+  AcceptAll(node_, ballot_);
+  ASSERT_EQ(node_.machine().signers().last, 3U);
+  ASSERT_EQ(node_.machine().applied(), 4U);
+  node_->WantHead();
+  for (const Slot size : {4, 5}) {
+    node_.Pass(20'000);
+    SignOwn(Root(5));
+    node_.Hear(3, SignedBy(3, size, Root(5)));
+    EXPECT_EQ(node_->heads().newest().size, size);
+    EXPECT_EQ(node_->heads().kept().back().size, 4U);
+  }
+}
+
 // A question that is never answered must not become a flood.
 TEST_F(HeadsTest, AKeptHeadIsTakenAndNothingIsAskedWithoutAPause) {
   node_.Peer(2).signer_key = chain::PublicHalf(SeedOf(20));
