@@ -18,6 +18,12 @@ Status Unreadable() {
   return Status::Unavailable("the node can't read its history at the moment; ask another node");
 }
 
+Status HashesAreDropped(const Archive& archive, const std::string& so) {
+  return {Code::kCompacted, "the cluster has dropped the hashes of the blocks below slot " +
+                                std::to_string(archive.tiles.from()) +
+                                " (`cairn retain --drop-hashes`), so " + so};
+}
+
 struct KnownHead {
   Note note;
   Head head;
@@ -215,6 +221,11 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
     return Status::Usage("the block at slot " + std::to_string(proof.slot) +
                          " is not in the head of " + std::to_string(known->head.size) + " blocks");
   }
+  if (!archive.tiles.Covers(proof.slot)) {
+    return HashesAreDropped(archive,
+                            "a proof of slot " + std::to_string(proof.slot) +
+                                " gets no newer head; one that was made before still holds");
+  }
   std::optional<MerklePath> path = InclusionPath(proof.slot, known->head.size, archive.history);
   if (!path) {
     return Unreadable();
@@ -254,6 +265,10 @@ Result<Proof> ProveHead(const Archive& archive, const Block& block, std::uint64_
   const std::uint64_t size = Read(head)->head.size;
   if (older > size) {
     return made;
+  }
+  if (!archive.tiles.Covers(older - 1)) {
+    return HashesAreDropped(archive, "it can't show that its history continues a head of " +
+                                         std::to_string(older) + " blocks");
   }
   const std::optional<Hash> root = archive.history(0, older);
   std::optional<MerklePath> path = ConsistencyPath(older, size, archive.history);

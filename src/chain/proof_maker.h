@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "chain/kept_tiles.h"
 #include "chain/merkle_path.h"
 #include "chain/proof.h"
 #include "common/block.h"
@@ -19,6 +20,7 @@ struct Archive {
   /// Notes of heads, ascending: for each change after the first, one behind it that a majority of
   /// the signers before it signed.
   std::vector<std::string> heads;
+  KeptTiles tiles = {};  ///< What `history` can read.
 };
 
 /// Proves the request at `index` of a decided block. `shown`: with its value. `head`: a note that a
@@ -30,10 +32,12 @@ struct Archive {
 /// such request.
 [[nodiscard]] Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown);
 /// Proves a head by one of its blocks. `older`: also shows the root at this size, so that it can be
-/// compared with a head that somebody remembers; 0, or a size beyond the head: none.
+/// compared with a head that somebody remembers; 0, or a size beyond the head: none. Compacted if the
+/// hashes for that size are dropped.
 [[nodiscard]] Result<Proof> ProveHead(const Archive& archive, const Block& block,
                                       std::uint64_t older, const std::string& head);
-/// The same proof under a newer head. It needs the history only, not the block.
+/// The same proof under a newer head. It needs the history only, not the block. Compacted if the hash of
+/// the block is dropped.
 [[nodiscard]] Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head);
 
 }  // namespace cairn::chain

@@ -11,6 +11,7 @@
 #include "common/coding.h"
 #include "common/signers.h"
 #include "kv/record.h"
+#include "kv/retention.h"
 #include "kv/store.h"
 
 namespace cairn::checkpoint {
@@ -119,6 +120,18 @@ Result<std::map<Slot, BlockPtr>> BlocksToKeep(const Source& source) {
   return blocks;
 }
 
+/// The tiles of the checkpoint at this slot, which has that row "p" and keeps those blocks. They follow from
+/// the chain alone, and each older checkpoint that can be a base has all of them that existed then.
+std::optional<chain::KeptTiles> TilesToKeep(Slot slot, const std::optional<std::string>& row,
+                                            std::vector<Slot> blocks) {
+  const std::optional<kv::Retention> retention = row ? kv::DecodeRetention(*row) : kv::Retention{};
+  if (!retention || retention->hashes_from > slot) {
+    return std::nullopt;
+  }
+  return chain::KeptTiles(retention->gate, std::move(blocks),
+                          retention->policy.drop_hashes ? slot : retention->hashes_from);
+}
+
 /// One tile of the source. A whole one is compared with the entry above it, and the newest hash with
 /// the block: a checkpoint would keep damage of the history for ever.
 Result<std::vector<Hash>> TileOfSource(const Source& source, std::size_t level,
@@ -147,10 +160,22 @@ Result<std::vector<Hash>> TileOfSource(const Source& source, std::size_t level,
   return hashes;
 }
 
-Status AddTiles(const Source& source, const Hash& newest, FileWriter* writer) {
+Status AddTiles(const Source& source, const std::map<Slot, BlockPtr>& blocks, FileWriter* writer) {
+  std::vector<Slot> slots;
+  slots.reserve(blocks.size());
+  for (const auto& [slot, block] : blocks) {
+    slots.push_back(slot);
+  }
+  const std::optional<chain::KeptTiles> kept =
+      TilesToKeep(source.slot, RowOfTable(*source.table, kv::kRetentionRow), std::move(slots));
+  if (!kept) {
+    return NoCheckpoint(Code::kIntegrity, source, "the state's row of the policy is damaged");
+  }
+  const Hash& newest = blocks.at(source.slot)->hash;
   Writer head;
   for (std::size_t level = 0; HashesOfTile(level, 0, source.slot) > 0; ++level) {
-    for (std::uint64_t number = 0; HashesOfTile(level, number, source.slot) > 0; ++number) {
+    for (std::uint64_t number = 0; HashesOfTile(level, number, source.slot) > 0;
+         number = kept->Next(level, number + 1)) {
       const Result<std::vector<Hash>> hashes = TileOfSource(source, level, number, newest);
       if (!hashes.ok()) {
         return hashes.status();
@@ -268,7 +293,7 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
   for (const auto& [slot, block] : blocks.value()) {
     status = writer.Add({BlockRowKey(slot), block->encoded});
   }
-  status = status.ok() ? AddTiles(source, position->hash, &writer) : status;
+  status = status.ok() ? AddTiles(source, blocks.value(), &writer) : status;
   status = status.ok() ? AddTable(source, &writer) : status;
   return status.ok() ? writer.Finish() : status;
 }
@@ -352,7 +377,25 @@ Result<std::vector<BlockPtr>> ReadBlocks(const FileReader& file) {
   return blocks;
 }
 
+Result<chain::KeptTiles> ReadKeptTiles(const FileReader& file) {
+  const Result<std::vector<BlockPtr>> blocks = ReadBlocks(file);
+  const Result<std::string> row =
+      blocks.ok() ? ReadTableRow(file, kv::kRetentionRow) : blocks.status();
+  if (!row.ok() && row.status().code() != Code::kNotFound) {
+    return row.status();
+  }
+  std::vector<Slot> slots(blocks->size());
+  std::ranges::transform(blocks.value(), slots.begin(), &Block::slot);
+  std::optional<chain::KeptTiles> kept = TilesToKeep(
+      file.index()->slot(), row.ok() ? std::optional(row.value()) : std::nullopt, std::move(slots));
+  return kept ? Result<chain::KeptTiles>(std::move(*kept)) : WrongRow(file, "the policy");
+}
+
 Status ScanTiles(const FileReader& file, const std::function<bool(const Tile& tile)>& visit) {
+  const Result<chain::KeptTiles> kept = ReadKeptTiles(file);
+  if (!kept.ok()) {
+    return kept.status();
+  }
   const Slot slot = file.index()->slot();
   Tile next;
   bool stopped = false;
@@ -365,7 +408,8 @@ Status ScanTiles(const FileReader& file, const std::function<bool(const Tile& ti
         }
         next.hashes = HashesIn(row.head);
         stopped = !visit(next);
-        if (HashesOfTile(next.level, ++next.number, slot) == 0) {
+        next.number = kept->Next(next.level, next.number + 1);
+        if (HashesOfTile(next.level, next.number, slot) == 0) {
           next = {.level = next.level + 1};
         }
         return !stopped;
@@ -383,6 +427,40 @@ chain::ReadLevel LevelsOf(FileReader file) {
         std::min<std::size_t>(first % kTileHashes * kHashBytes, tile.size());
     return HashesIn(tile.substr(skipped, count * kHashBytes));
   };
+}
+
+Result<chain::HistoryTree> CheckHistory(const FileReader& file) {
+  const Result<std::vector<BlockPtr>> blocks = ReadBlocks(file);
+  if (!blocks.ok()) {
+    return blocks.status();
+  }
+  const chain::ReadLevel levels = LevelsOf(file);
+  auto block = blocks->begin();
+  Tile above;  // no tile of level 0 is above another one
+  bool fits = true;
+  const Status read = ScanTiles(file, [&](const Tile& tile) {
+    for (;
+         tile.level == 0 && block != blocks->end() && (*block)->slot() / kTileHashes == tile.number;
+         ++block) {
+      fits = fits && tile.hashes.at((*block)->slot() % kTileHashes) ==
+                         chain::LeafOf(ViewOf((*block)->hash.bytes));
+    }
+    if (fits && tile.hashes.size() == kTileHashes) {
+      if (above.level != tile.level + 1 || above.number != tile.number / kTileHashes) {
+        above = {tile.level + 1, tile.number / kTileHashes};
+        above.hashes = levels(above.level, above.number * kTileHashes, kTileHashes);
+      }
+      const std::size_t at = tile.number % kTileHashes;
+      fits = at < above.hashes.size() && above.hashes[at] == chain::MerkleRoot(tile.hashes);
+    }
+    return fits;
+  });
+  if (!read.ok()) {
+    return read;
+  }
+  std::optional<chain::HistoryTree> tree =
+      fits ? chain::HistoryTree::Resume(file.index()->slot() + 1, levels) : std::nullopt;
+  return tree ? Result<chain::HistoryTree>(std::move(*tree)) : WrongRow(file, "the history");
 }
 
 }  // namespace cairn::checkpoint

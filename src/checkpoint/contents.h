@@ -2,7 +2,8 @@
 // What the rows of a checkpoint at slot c hold: all that a node needs of the blocks up to c.
 //
 //   "B" slot (8, BE)             head: an encoded block. Blocks 0, 1 and c, and those that name signers
-//   "T" u8 level, tile (8, BE)   head: 1 to 256 hashes of that level of the history of c + 1 blocks
+//   "T" u8 level, tile (8, BE)   head: 1 to 256 hashes of that level of the history of c + 1 blocks.
+//                                If the cluster drops hashes, the row "p" says which tiles are left out
 //   "k" key                      head: the record's head (kv/record.h) without its flags; the whole value
 //   any other key of the table   head: what the table has (kv/state_machine.h). The rows "e" are left out
 //
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "chain/history_tree.h"
+#include "chain/kept_tiles.h"
 #include "checkpoint/file_reader.h"
 #include "checkpoint/file_writer.h"
 #include "common/block.h"
@@ -32,7 +34,7 @@ struct Source {
   const kv::TableView* table = nullptr;
   /// Gives a decided block. Those below an older base come from that base (ReadBlock).
   std::function<Result<BlockPtr>(Slot slot)> block = {};
-  /// The history, of slot + 1 blocks or more.
+  /// The history, of slot + 1 blocks or more. It may lack the tiles that an older base has dropped.
   chain::ReadLevel levels = {};
 };
 
@@ -62,11 +64,16 @@ struct Tile {
   std::uint64_t number = 0;
   std::vector<Hash> hashes = {};
 };
-/// Calls `visit` for each tile, by level and then by number, until it returns false.
+/// The tiles that the file has.
+[[nodiscard]] Result<chain::KeptTiles> ReadKeptTiles(const FileReader& file);
+/// Calls `visit` for each of them, by level and then by number, until it returns false.
 [[nodiscard]] Status ScanTiles(const FileReader& file,
                                const std::function<bool(const Tile& tile)>& visit);
 /// The history of the blocks up to the file's slot. Each call reads a part; nothing comes back from a
-/// damaged one.
+/// damaged one, or from a tile that is not kept.
 [[nodiscard]] chain::ReadLevel LevelsOf(FileReader file);
+/// Reads all tiles, and returns the history of the blocks up to the file's slot. Integrity unless each
+/// whole tile fits the entry above it, and each kept block its hash.
+[[nodiscard]] Result<chain::HistoryTree> CheckHistory(const FileReader& file);
 
 }  // namespace cairn::checkpoint

@@ -205,7 +205,7 @@ std::string HeadMemory::RestoreBetween(const chain::Proof& proof, const chain::P
 }
 
 Result<std::optional<HeadMemory::Known>> HeadMemory::Recall(const std::string& cluster_key) const {
-  const std::string path = FolderOf(cluster_key) + "/head";
+  const std::string path = PathOf(cluster_key);
   const Result<std::string> bytes = directory_.empty() ? std::string() : Read(path);
   if (!bytes.ok()) {
     return bytes.status();

@@ -46,6 +46,11 @@ class HeadMemory {
   /// Blocks in the remembered head; 0: there is none.
   [[nodiscard]] std::uint64_t SizeOf(const std::string& cluster_key) const;
 
+  /// The file of the remembered head.
+  [[nodiscard]] std::string PathOf(const std::string& cluster_key) const {
+    return FolderOf(cluster_key) + "/head";
+  }
+
   struct Comparison {
     std::uint64_t size = 0;  ///< Of the head that is remembered; 0: there is none.
     chain::Kinship kinship = chain::Kinship::kUnknown;

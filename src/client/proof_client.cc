@@ -31,12 +31,20 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   // The first answer says which cluster this is, and whether a restore has cut what is remembered.
   const std::uint64_t guess = memory_.SizeOf(key.value());
   Result<HeadMemory::Met> met = HeadSince(slot, guess);
+  std::string origin = key.value();
   if (met.ok()) {
-    const std::uint64_t size = memory_.SizeOf(met->proven.head.head.origin);
+    origin = met->proven.head.head.origin;
+    const std::uint64_t size = memory_.SizeOf(origin);
     if (size != 0 && (size != guess || size > met->proven.head.head.size)) {
       // A node that is behind what was remembered says so, and another one is asked.
       met = HeadSince(std::max(slot, size - 1), size);
     }
+  }
+  if (met.status().code() == Code::kCompacted) {
+    // A cluster that has rewritten its history could say the same, so the user decides.
+    return Status(Code::kCompacted, met.status().message() + ", which you remember in " +
+                                        memory_.PathOf(origin) +
+                                        "; if you expect that, move this file away");
   }
   if (!met.ok()) {
     return met;

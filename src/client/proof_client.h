@@ -18,7 +18,7 @@ class ProofClient {
   ProofClient(Client* client, chain::Trusted trusted);
 
   /// The newest head; it covers at least the slot, and all that was remembered. It is remembered from
-  /// now on.
+  /// now on. Compacted if the cluster has dropped the hashes that would compare the two heads.
   [[nodiscard]] Result<HeadMemory::Met> Head(Slot slot);
   /// A head that shows the root at the size `older`, for somebody else who has a head of that size.
   [[nodiscard]] Result<HeadMemory::Met> HeadSince(Slot slot, std::uint64_t older);

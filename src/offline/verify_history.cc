@@ -11,10 +11,8 @@
 #include "api/situation.h"
 #include "chain/closing.h"
 #include "chain/head.h"
-#include "chain/merkle_path.h"
 #include "chain/recovery.h"
 #include "checkpoint/contents.h"
-#include "common/coding.h"
 #include "text/text.h"
 
 namespace cairn::offline {
@@ -69,22 +67,24 @@ Status HistoryCheck::Begin(const storage::BaseFile& base) {
   if (file == nullptr) {
     return Status::Ok();
   }
-  const std::vector<BlockPtr> blocks = base.blocks();
-  auto kept = blocks.begin();
-  const Status read = checkpoint::ScanTiles(file->reader(), [&](const checkpoint::Tile& tile) {
-    for (std::size_t i = 0; i < tile.hashes.size() && tile.level == 0; ++i) {
-      if (kept != blocks.end() && (*kept)->slot() == tree_.size() &&
-          tile.hashes[i] == chain::LeafOf(ViewOf((*kept)->hash.bytes))) {
-        NoteSigners(**kept++);
-      }
-      AddLeaf(tile.hashes[i]);
+  Result<chain::HistoryTree> tree = checkpoint::CheckHistory(file->reader());
+  if (!tree.ok()) {
+    return tree.status();
+  }
+  tree_ = std::move(tree).value();
+  for (const BlockPtr& block : base.blocks()) {
+    NoteSigners(*block);
+  }
+  const chain::SubtreeRoot roots = chain::FromLevels(checkpoint::LevelsOf(file->reader()));
+  for (auto& [size, kept] : kept_) {
+    kept.root = size > 0 && size <= tree_.size() ? roots(0, size) : std::nullopt;
+  }
+  return checkpoint::ScanTiles(file->reader(), [this](const checkpoint::Tile& tile) {
+    for (std::size_t i = 0; i < tile.hashes.size() && problem_.ok(); ++i) {
+      CompareEntry(tile.level, tile.number * kTileEntries + i, tile.hashes[i]);
     }
-    return true;
+    return problem_.ok();
   });
-  return !read.ok() || kept == blocks.end()
-             ? read
-             : Status::Integrity("the block of slot " + std::to_string((*kept)->slot()) + " in " +
-                                 file->path() + " is not the one that the file's history names");
 }
 
 void HistoryCheck::Add(const Block& block) {
@@ -92,23 +92,24 @@ void HistoryCheck::Add(const Block& block) {
     return;
   }
   NoteSigners(block);
-  AddLeaf(chain::LeafOf(ViewOf(block.hash.bytes)));
-}
-
-void HistoryCheck::AddLeaf(const Hash& leaf) {
-  const std::vector<Hash> entries = tree_.AppendLeaf(leaf);
+  const std::vector<Hash> entries = tree_.Append(block.hash);
   if (const auto kept = kept_.find(tree_.size()); kept != kept_.end()) {
     kept->second.root = tree_.Root();
   }
   for (std::size_t level = 0; level < entries.size() && problem_.ok(); ++level) {
-    const Hash* const entry = EntryAt(level, chain::EntriesOf(level, tree_.size()) - 1);
-    if (entry != nullptr && *entry != entries[level]) {
-      problem_ =
-          Status::Integrity("the history for proofs in " + path_ + "/" + std::to_string(level) +
-                            " differs from the chain at block " + std::to_string(tree_.size() - 1) +
-                            ". Remove the directory's numbered files and start the node, "
-                            "which makes them again from the chain.");
-    }
+    CompareEntry(level, chain::EntriesOf(level, tree_.size()) - 1, entries[level]);
+  }
+}
+
+void HistoryCheck::CompareEntry(std::size_t level, std::uint64_t index, const Hash& right) {
+  const Hash* const entry = EntryAt(level, index);
+  if (entry != nullptr && *entry != right) {
+    const Slot last = ((index + 1) << (level * chain::kLevelBits)) - 1;
+    problem_ =
+        Status::Integrity("the history for proofs in " + path_ + "/" + std::to_string(level) +
+                          " differs from the chain at block " + std::to_string(last) +
+                          ". Remove the directory's numbered files and start the node, "
+                          "which makes them again from the chain.");
   }
 }
 

@@ -43,7 +43,8 @@ class HistoryCheck {
   };
   /// Nothing if the file has no such entry.
   const Hash* EntryAt(std::size_t level, std::uint64_t index);
-  void AddLeaf(const Hash& leaf);
+  /// Notes a problem if the file has another entry. Within a tile, call it for each index in order.
+  void CompareEntry(std::size_t level, std::uint64_t index, const Hash& right);
   void NoteSigners(const Block& block);
   [[nodiscard]] Status CheckHead(std::uint64_t size, const std::string& bytes) const;
 

@@ -64,6 +64,9 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
                              ". Check the disk, or remove the directory " + directory +
                              ": it is made again from the chain.");
       }
+      if (std::ranges::any_of(tile, &Hash::IsZero)) {
+        return Open(directory, 0);
+      }
       level.fresh.push_back(chain::MerkleRoot(std::move(tile)));
     }
     most = level.count() / kTile;
@@ -126,10 +129,10 @@ std::vector<Hash> HistoryFiles::ReadChecked(std::size_t level, std::uint64_t fir
   return {begin, begin + static_cast<std::ptrdiff_t>(count)};
 }
 
-bool HistoryFiles::EdgeFits() const {
+bool HistoryFiles::EdgeFits(const chain::KeptTiles& kept) const {
   for (std::size_t level = 0; level + 1 < levels_.size(); ++level) {
     for (std::uint64_t tile = levels_.at(level + 1).written; HasWritten(level, tile); ++tile) {
-      if (!FitsAbove(level, tile)) {
+      if (kept.Has(level, tile) && !FitsAbove(level, tile)) {
         return false;
       }
     }
@@ -174,6 +177,31 @@ void HistoryFiles::Forget(const Piece& piece) {
   const std::size_t whole = piece.hashes.size() - piece.hashes.size() % kTile;
   level.written += whole;
   level.fresh.erase(level.fresh.begin(), level.fresh.begin() + static_cast<std::ptrdiff_t>(whole));
+}
+
+Status HistoryFiles::Lengthen(Slot size) const {
+  for (std::size_t i = 0; i < levels_.size(); ++i) {
+    const Level& level = levels_.at(i);
+    const auto bytes = static_cast<off_t>(chain::EntriesOf(i, size) * kHashBytes);
+    if (::ftruncate(level.file.get(), bytes) != 0) {
+      return SystemError("lengthen", level.path, errno);
+    }
+  }
+  return Status::Ok();
+}
+
+Status HistoryFiles::KeepOnly(const chain::KeptTiles& kept) const {
+  for (std::size_t i = 0; i < levels_.size(); ++i) {
+    const Level& level = levels_.at(i);
+    for (const chain::KeptTiles::Gap& gap : kept.GapsOf(i)) {
+      if (::fallocate(level.file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                      static_cast<off_t>(gap.begin * kTile * kHashBytes),
+                      static_cast<off_t>((gap.end - gap.begin) * kTile * kHashBytes)) != 0) {
+        return SystemError("punch a hole into", level.path, errno);
+      }
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace cairn::storage

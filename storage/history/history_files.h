@@ -3,7 +3,8 @@
 //
 // A file is the plain row of its level's hashes, 32 bytes each: no header, no index. File 0 has whole
 // tiles of 256 hashes only. What follows them is in memory, and comes from the ledger after a start.
-// Nothing is synced, because all of it can be made again.
+// Nothing is synced, because all of it can be made again. Tiles that the cluster has dropped
+// (chain/kept_tiles.h) are holes in the files, which take no space.
 //
 // This class has no lock and no thread (history_store.h has both).
 
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "chain/history_tree.h"
+#include "chain/kept_tiles.h"
 #include "common/status.h"
 #include "common/types.h"
 #include "storage/files/files.h"
@@ -25,7 +27,8 @@ class HistoryFiles {
   static constexpr std::size_t kTile = std::size_t{1} << chain::kLevelBits;
 
   /// Opens the files in `directory`, which it makes if it is missing, and cuts off what is beyond
-  /// the first `most` blocks. Other if that is not possible.
+  /// the first `most` blocks; all of them, if an entry is missing above a hole. Other if that is not
+  /// possible.
   static Result<HistoryFiles> Open(const std::string& directory, Slot most);
 
   [[nodiscard]] const chain::HistoryTree& tree() const { return tree_; }
@@ -53,8 +56,8 @@ class HistoryFiles {
   /// HasWritten. May run while another thread adds blocks.
   [[nodiscard]] bool FitsAbove(std::size_t level, std::uint64_t tile) const;
 
-  /// Whether the entries in memory, which Open took from the files, fit the tiles below them.
-  [[nodiscard]] bool EdgeFits() const;
+  /// Whether the entries in memory, which Open took from the files, fit the kept tiles below them.
+  [[nodiscard]] bool EdgeFits(const chain::KeptTiles& kept) const;
 
   /// What the files lack.
   struct Piece {
@@ -67,6 +70,11 @@ class HistoryFiles {
   [[nodiscard]] Status Write(const Piece& piece) const;
   /// The piece was written: memory forgets its whole tiles.
   void Forget(const Piece& piece);
+  /// Gives the files the lengths of a history of `size` blocks. What was not written becomes a hole.
+  /// Only a later Open sees the result.
+  [[nodiscard]] Status Lengthen(Slot size) const;
+  /// Gives the space of all other tiles back. May run while another thread adds blocks.
+  [[nodiscard]] Status KeepOnly(const chain::KeptTiles& kept) const;
 
  private:
   struct Level {

@@ -118,7 +118,7 @@ std::optional<Hash> HistoryStore::RootAt(Slot size) const {
 chain::SubtreeRoot HistoryStore::Subtrees() const {
   const chain::SubtreeRoot roots =
       chain::FromLevels([this](std::size_t level, std::uint64_t first, std::size_t count) {
-        return files_.ReadChecked(level, first, count);
+        return ReadKept(level, first, count);
       });
   return [this, roots](std::uint64_t begin, std::uint64_t end) -> std::optional<Hash> {
     const std::lock_guard lock(mutex_);
@@ -130,9 +130,20 @@ chain::ReadLevel HistoryStore::Levels() const {
   return [this](std::size_t level, std::uint64_t first, std::size_t count) {
     const std::lock_guard lock(mutex_);
     return compared_ && first + count <= chain::EntriesOf(level, files_.tree().size())
-               ? files_.ReadChecked(level, first, count)
+               ? ReadKept(level, first, count)
                : std::vector<Hash>();
   };
+}
+
+chain::KeptTiles HistoryStore::tiles() const {
+  const std::lock_guard lock(mutex_);
+  return tiles_;
+}
+
+std::vector<Hash> HistoryStore::ReadKept(std::size_t level, std::uint64_t first,
+                                         std::size_t count) const {
+  return tiles_.Has(level, first / HistoryFiles::kTile) ? files_.ReadChecked(level, first, count)
+                                                        : std::vector<Hash>();
 }
 
 Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
@@ -167,6 +178,7 @@ void HistoryStore::Run() {
     const bool busy = CatchUp();
     WriteTiles();
     if (!busy) {
+      FreeDroppedTiles();
       CheckTiles();
     }
     // It takes half of a processor at most.
@@ -206,8 +218,69 @@ Result<std::vector<Hash>> HistoryStore::LeavesOf(Slot first, Slot last) const {
   return leaves;
 }
 
+Status HistoryStore::Follow(const CheckpointFile& base) {
+  const Slot slot = base.index()->slot();
+  if (followed_ != slot) {
+    Result<chain::KeptTiles> kept = checkpoint::ReadKeptTiles(base.reader());
+    if (!kept.ok()) {
+      return kept.status();
+    }
+    followed_ = slot;
+    const std::lock_guard lock(mutex_);
+    tiles_ = std::move(kept).value();
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    if (files_.tree().size() / HistoryFiles::kTile >= (slot + 1) / HistoryFiles::kTile) {
+      return Status::Ok();
+    }
+    compared_ = false;  // no other thread uses the files now
+  }
+  return CopyTiles(base);
+}
+
+Status HistoryStore::CopyTiles(const CheckpointFile& base) {
+  const Slot size = base.index()->slot() + 1;
+  const Result<HistoryFiles> emptied = HistoryFiles::Open(path_, 0);
+  if (!emptied.ok()) {
+    return emptied.status();
+  }
+  Status status;
+  const Status read = checkpoint::ScanTiles(base.reader(), [&](const checkpoint::Tile& tile) {
+    const std::uint64_t first = tile.number * HistoryFiles::kTile;
+    if (tile.level == 0) {
+      SayProgress({first, progress().all});
+    }
+    status = emptied->Write({tile.level, first, tile.hashes});
+    const std::lock_guard lock(mutex_);
+    status = leave_ ? Status::Unavailable("the node stops") : status;
+    return status.ok();
+  });
+  status = status.ok() ? read : status;
+  status = status.ok() ? emptied->Lengthen(size) : status;
+  Result<HistoryFiles> copied = status.ok() ? HistoryFiles::Open(path_, size) : status;
+  if (copied.ok()) {
+    const std::lock_guard lock(mutex_);
+    files_ = std::move(copied).value();
+    return Status::Ok();
+  }
+  return copied.status();
+}
+
 bool HistoryStore::CatchUp() {
-  if (!compared_ && !Compare()) {
+  const std::shared_ptr<CheckpointFile> base = base_ == nullptr ? nullptr : base_->get();
+  const Clock::time_point began = Clock::now();
+  if (base != nullptr && began >= copy_at_) {
+    if (const Status followed = Follow(*base); followed.ok()) {
+      copy_at_ = {};
+    } else if (Pause({})) {
+      Complain("the history for proofs waits for the base: " + followed.message());
+      copy_at_ = Clock::now() + (Clock::now() - began) + kEvery;
+    } else {
+      return false;
+    }
+  }
+  if (!compared_ && (copy_at_ > began || !Compare(base.get()))) {
     return false;
   }
   const Progress there = progress();
@@ -219,10 +292,7 @@ bool HistoryStore::CatchUp() {
   const Result<std::vector<Hash>> hashes =
       LeavesOf(there.size, std::min(there.all, end_of_tile) - 1);
   if (!hashes.ok()) {
-    if (trouble_ != hashes.status().message()) {
-      trouble_ = hashes.status().message();
-      say_("the history for proofs waits for a block: " + *trouble_);
-    }
+    Complain("the history for proofs waits for a block: " + hashes.status().message());
     return false;
   }
   const std::lock_guard lock(mutex_);
@@ -232,37 +302,59 @@ bool HistoryStore::CatchUp() {
   return true;
 }
 
-bool HistoryStore::Compare() {
+std::optional<bool> HistoryStore::EndsLike(const CheckpointFile& base) const {
+  const chain::ReadLevel levels = checkpoint::LevelsOf(base.reader());
+  const Slot size = base.index()->slot() + 1;
+  for (std::size_t level = 1; chain::EntriesOf(level, size) > 0; ++level) {
+    const std::size_t count = chain::EntriesOf(level, size) % HistoryFiles::kTile;
+    if (count == 0) {
+      continue;
+    }
+    const std::uint64_t first = chain::EntriesOf(level, size) - count;
+    const std::vector<Hash> theirs = levels(level, first, count);
+    if (theirs.size() < count) {
+      return std::nullopt;
+    }
+    if (files_.Read(level, first, count) != theirs) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool HistoryStore::Compare(const CheckpointFile* base) {
   // Only this thread changes the files before they are compared.
   const Slot size = files_.tree().size();
-  bool same = true;
-  if (size > 0) {
+  // Only the base vouches for an entry above a dropped tile.
+  const std::optional<bool> like_base = base == nullptr ? true : EndsLike(*base);
+  if (!like_base) {
+    return false;
+  }
+  bool same = *like_base && files_.EdgeFits(tiles_);
+  if (same && size > 0 && tiles_.Covers(size - 1)) {
     const Slot first = size - HistoryFiles::kTile;
     const Result<std::vector<Hash>> leaves = LeavesOf(first, size - 1);
     if (!leaves.ok()) {
       return false;
     }
-    same = files_.Read(0, first, HistoryFiles::kTile) == leaves.value() && files_.EdgeFits();
+    same = files_.Read(0, first, HistoryFiles::kTile) == leaves.value();
   }
-  for (std::uint64_t tile = 0; same && tile < kTilesAtStart && files_.HasWritten(0, tile); ++tile) {
+  for (std::uint64_t tile = 0, left = kTilesAtStart; same && left > 0 && files_.HasWritten(0, tile);
+       tile = tiles_.Next(0, tile + 1), --left) {
     same = files_.FitsAbove(0, tile);
   }
-  std::optional<HistoryFiles> anew;
-  if (!same) {
-    say_("the history for proofs in " + path_ +
-         " is damaged, or not that of this chain: it is made again");
-    Result<HistoryFiles> opened = HistoryFiles::Open(path_, 0);
-    if (!opened.ok()) {
-      return false;
-    }
-    anew.emplace(std::move(opened).value());
+  if (same) {
+    const std::lock_guard lock(mutex_);
+    compared_ = true;
+    return true;
   }
-  const std::lock_guard lock(mutex_);
-  if (anew) {
-    files_ = std::move(*anew);
+  say_("the history for proofs in " + path_ +
+       " is damaged, or not that of this chain: it is made again");
+  Reopen(0);
+  if (base != nullptr) {
+    copy_at_ = Clock::now() + kEvery;  // a disk that spoils each copy gets no rest otherwise
   }
-  compared_ = true;
-  return true;
+  return false;
 }
 
 void HistoryStore::WriteTiles() {
@@ -276,10 +368,7 @@ void HistoryStore::WriteTiles() {
   }
   for (const HistoryFiles::Piece& piece : pieces) {
     if (const Status written = files_.Write(piece); !written.ok()) {
-      if (trouble_ != written.message()) {
-        trouble_ = written.message();
-        say_("the history for proofs stays in memory: " + *trouble_);
-      }
+      Complain("the history for proofs stays in memory: " + written.message());
       return;
     }
     const std::lock_guard lock(mutex_);
@@ -287,15 +376,30 @@ void HistoryStore::WriteTiles() {
   }
 }
 
+void HistoryStore::FreeDroppedTiles() {
+  // A start takes the base that the ledger names, and expects its tiles.
+  if (!compared_ || freed_ == followed_ || ledger_->base() < followed_) {
+    return;
+  }
+  freed_ = followed_;
+  if (const Status freed = files_.KeepOnly(tiles_); !freed.ok()) {
+    Complain("the dropped hashes of the history keep their space: " + freed.message());
+  }
+}
+
 void HistoryStore::CheckTiles() {
   std::unique_lock lock(mutex_);
   const std::optional<Slot> sound = files_.sound();
   lock.unlock();
+  if (!compared_) {
+    return;
+  }
   if (sound) {
     return MakeAgain(*sound);
   }
   for (int i = 0; i < kTilesAStep; ++i) {
-    // Only this thread changes what is written, so it needs no lock to look at that.
+    // Only this thread changes what is written and kept, so it needs no lock to look at that.
+    tile_ = tiles_.Next(level_, tile_);
     if (!files_.HasWritten(level_, tile_)) {
       level_ = tile_ == 0 ? 0 : level_ + 1;
       tile_ = 0;
@@ -312,12 +416,22 @@ void HistoryStore::CheckTiles() {
 void HistoryStore::MakeAgain(Slot sound) {
   say_("the history for proofs in " + path_ + " is damaged behind block " + std::to_string(sound) +
        ": it is made again from there");
-  Result<HistoryFiles> reopened = HistoryFiles::Open(path_, sound);
+  Reopen(sound);
+}
+
+void HistoryStore::Reopen(Slot most) {
+  Result<HistoryFiles> reopened = HistoryFiles::Open(path_, most);
   if (reopened.ok()) {
     const std::lock_guard lock(mutex_);
     files_ = std::move(reopened).value();
     compared_ = false;  // Open takes what the files say
     behind_ = true;
+  }
+}
+
+void HistoryStore::Complain(const std::string& sentence) {
+  if (std::exchange(trouble_, sentence) != sentence) {
+    say_(sentence);
   }
 }
 

@@ -74,6 +74,12 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   client::ProofClient proofs(client, std::move(trusted));
   // This one is compared with the head that the user remembers, and is remembered with its recoveries.
   Result<client::HeadMemory::Met> head = proofs.Head(0);
+  if (head.status().code() == Code::kCompacted) {
+    // The signatures still vouch for the backup, and a job in cron must go on.
+    progress->Erase();
+    *verb.streams.err << "note: " << head.status().message() << "\n";
+    head = proofs.HeadSince(0, 0);
+  }
   const bool first_use = head.ok() && head->first_use;
   if (head.ok() && !head->news.empty()) {
     progress->Erase();

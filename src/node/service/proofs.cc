@@ -164,7 +164,7 @@ Result<chain::Archive> Proofs::ReadArchive() {
     }
     changes_.push_back(block.value());
   }
-  chain::Archive archive{durable_->history->Subtrees(), changes_, {}};
+  chain::Archive archive{durable_->history->Subtrees(), changes_, {}, durable_->history->tiles()};
   for (const replica::HeadToKeep& head : replica_->heads().kept()) {
     archive.heads.push_back(head.note);
   }

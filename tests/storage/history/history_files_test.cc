@@ -87,6 +87,21 @@ TEST_F(HistoryFilesTest, ALevelIsMadeAgainOutOfTheOneBelow) {
   ExpectEveryRoot(files);
 }
 
+TEST_F(HistoryFilesTest, NoEntryIsMadeOutOfADroppedTile) {
+  {
+    HistoryFiles files = Open();
+    AddUpTo(&files, 4 * kTile);
+    WriteAll(&files);
+    const chain::KeptTiles kept(0, {}, 3 * kTile);
+    ASSERT_TRUE(files.KeepOnly(kept).ok());
+    EXPECT_TRUE(files.EdgeFits(kept));
+    EXPECT_FALSE(files.EdgeFits({}));
+  }
+  EXPECT_EQ(Open().tree().size(), 4 * kTile);
+  std::filesystem::remove(directory_.Sub("history/1"));
+  EXPECT_EQ(Open().tree().size(), 0U);
+}
+
 TEST_F(HistoryFilesTest, NothingBeyondTheChainIsKept) {
   {
     HistoryFiles files = Open();
