@@ -84,13 +84,13 @@ target_compile_definitions(cairn_scenarios_test PRIVATE
                            CAIRN_SCENARIO_CASES="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/cases")
 
 # The fuzzers: scripts/fuzz.sh.
-cairn_test(fuzz cairn_backup cairn_storage cairn_config cairn_door cairn_peers)
+cairn_test(fuzz cairn_offline cairn_config cairn_door cairn_peers)
 target_compile_definitions(cairn_fuzz_test PRIVATE
                            CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
 if(CAIRN_SANITIZE MATCHES "fuzzer")
   add_executable(cairn-fuzz EXCLUDE_FROM_ALL fuzz/fuzz_main.cc fuzz/targets.cc)
   target_include_directories(cairn-fuzz PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(cairn-fuzz PRIVATE cairn_backup cairn_storage cairn_config cairn_door cairn_peers)
+  target_link_libraries(cairn-fuzz PRIVATE cairn_offline cairn_config cairn_door cairn_peers)
   target_link_options(cairn-fuzz PRIVATE -fsanitize=fuzzer)
   set_target_properties(cairn-fuzz PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()

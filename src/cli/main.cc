@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "chain/block_format.h"
+#include "cli/admin/import.h"
 #include "cli/admin/keys.h"
 #include "cli/admin/restore.h"
 #include "cli/commands.h"
@@ -227,6 +228,7 @@ int main(int argc, char** argv) {
   AddVerify(&app, &verify, &global, &exit_code);
   AddRecover(&app, &recover, &exit_code);
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
+  cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::ExpandHomeInPaths(&app);
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <utility>
 
 #include "storage/files/files.h"
 
@@ -46,6 +47,26 @@ backup::Source SourceAt(const std::string& path) {
 
 }  // namespace
 
+Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb) {
+  const std::string wanted = "a file that `cairn " + verb + "` wrote";
+  struct stat info{};
+  if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
+    return Status::Usage("standard input is a terminal; name a file, or pipe the " + verb + " in");
+  }
+  if (path == "-" ? ::fstat(STDIN_FILENO, &info) != 0
+                  : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
+    const int error = errno;
+    return Status::Usage(
+        storage::SystemError("read", path, error, "Name " + wanted + ".").message());
+  }
+  if (S_ISDIR(info.st_mode)) {
+    return Status::Usage(path + " is a directory; name " + wanted);
+  }
+  return InputFile{SourceAt(path), S_ISREG(info.st_mode)
+                                       ? std::optional(static_cast<std::uint64_t>(info.st_size))
+                                       : std::nullopt};
+}
+
 Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   if (std::ranges::count(paths, "-") > 1) {
     return Status::Usage("standard input can be read only once; join the files with `cat`");
@@ -53,22 +74,13 @@ Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   BackupFiles files;
   bool sized = true;
   for (const std::string& path : paths) {
-    struct stat info{};
-    if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
-      return Status::Usage("standard input is a terminal; name a file, or pipe the backup in");
+    Result<InputFile> file = OpenInputFile(path, "backup");
+    if (!file.ok()) {
+      return file.status();
     }
-    if (path == "-" ? ::fstat(STDIN_FILENO, &info) != 0
-                    : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
-      return Status::Usage(
-          storage::SystemError("read", path, errno, "Name a file that `cairn backup` wrote.")
-              .message());
-    }
-    if (S_ISDIR(info.st_mode)) {
-      return Status::Usage(path + " is a directory; name a file that `cairn backup` wrote");
-    }
-    sized = sized && S_ISREG(info.st_mode);
-    files.bytes = sized ? files.bytes + static_cast<std::uint64_t>(info.st_size) : 0;
-    files.sources.push_back(SourceAt(path));
+    sized = sized && file->bytes;
+    files.bytes = sized ? files.bytes + *file->bytes : 0;
+    files.sources.push_back(std::move(file).value().source);
   }
   return files;
 }

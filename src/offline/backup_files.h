@@ -2,6 +2,7 @@
 // Backup files on a disk or on standard input, as sources for backup::SeriesReader.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,13 @@
 #include "common/status.h"
 
 namespace cairn::offline {
+
+struct InputFile {
+  backup::Source source = {};
+  std::optional<std::uint64_t> bytes = {};  ///< A pipe has no size.
+};
+/// One file, as in OpenBackupFiles. `verb`: the one that writes such files, for messages.
+[[nodiscard]] Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb);
 
 struct BackupFiles {
   std::vector<backup::Source> sources = {};

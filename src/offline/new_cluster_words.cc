@@ -18,6 +18,26 @@ std::string ShellWord(const std::string& word) {
   return word.find_first_not_of(plain) == std::string::npos ? word : quoted + "'";
 }
 
+std::string StartLines(const std::vector<NewDirectory>& directories) {
+  std::string text;
+  for (const NewDirectory& directory : directories) {
+    text += fmt::format("  cairn server {} --data {}\n", directory.node, ShellWord(directory.path));
+  }
+  return text;
+}
+
+text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
+  text::Json json = text::Json::array();
+  for (const NewDirectory& directory : directories) {
+    text::Json node;
+    node["id"] = directory.node;
+    node["incarnation"] = FormatIncarnation(directory.incarnation);
+    node["directory"] = directory.path;
+    json.push_back(std::move(node));
+  }
+  return json;
+}
+
 std::string ConsequencesText(const NewCluster& made) {
   const Slot tip = made.decision->slot() - 1;
   std::string text = fmt::format(
@@ -64,14 +84,7 @@ text::Json NewClusterJson(const NewCluster& made) {
     json["accept_recovery"] = chain::FormatRecovery(recovery);
     json["recoveries"].push_back(chain::FormatRecovery(recovery));
   }
-  json["nodes"] = text::Json::array();
-  for (const NewDirectory& directory : made.directories) {
-    text::Json node;
-    node["id"] = directory.node;
-    node["incarnation"] = FormatIncarnation(directory.incarnation);
-    node["directory"] = directory.path;
-    json["nodes"].push_back(std::move(node));
-  }
+  json["nodes"] = DirectoriesJson(made.directories);
   return json;
 }
 

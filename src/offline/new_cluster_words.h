@@ -1,7 +1,8 @@
 #pragma once
-// What `cairn restore` and `cairn recover` both say of the cluster that they have made.
+// What `cairn restore`, `cairn recover` and `cairn import` say of the cluster that they have made.
 
 #include <string>
+#include <vector>
 
 #include "offline/new_cluster.h"
 #include "text/json.h"
@@ -10,6 +11,10 @@ namespace cairn::offline {
 
 /// A path as one word of a command that a person copies.
 [[nodiscard]] std::string ShellWord(const std::string& word);
+/// For each directory, the line with the command that starts its node.
+[[nodiscard]] std::string StartLines(const std::vector<NewDirectory>& directories);
+/// A list. Fields: id incarnation directory.
+[[nodiscard]] text::Json DirectoriesJson(const std::vector<NewDirectory>& directories);
 /// What operators and clients must know: whole lines.
 [[nodiscard]] std::string ConsequencesText(const NewCluster& made);
 /// Fields: tip revision time slot hash new_revision cluster_key accept_recovery recoveries nodes.

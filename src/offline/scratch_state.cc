@@ -65,6 +65,15 @@ ScratchState::~ScratchState() {
   (void)storage::DeleteTree(path_);
 }
 
+Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
+  std::error_code unknown;
+  const std::uintmax_t free = std::filesystem::space(path_, unknown).available;
+  return free >= bytes
+             ? Status::Ok()
+             : Status::Other(fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20,
+                                         path_.substr(0, path_.rfind('/')), free >> 20));
+}
+
 Result<std::unique_ptr<ScratchState>> ScratchState::Make(
     const storage::Ledger* ledger, std::uintmax_t bytes,
     std::shared_ptr<const storage::BaseFile> base) {
@@ -76,10 +85,8 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(
     return Status::Other("no folder can be made in " + parent + ": " + storage::ErrnoText(errno));
   }
   std::unique_ptr<ScratchState> scratch(new ScratchState(path));
-  std::error_code unknown;
-  if (const auto free = std::filesystem::space(path, unknown).available; free < bytes) {
-    return Status::Other(
-        fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20, parent, free >> 20));
+  if (Status room = scratch->CheckRoom(bytes); !room.ok()) {
+    return room;
   }
   const bool has_base = base != nullptr && base->slot() > 0;
   auto state = storage::State::Open(path, {.name = "replay",

@@ -1,6 +1,6 @@
 #pragma once
-// A table for the replay of `cairn verify`. It is a state like a node's, so it needs no more memory
-// than a node, in a folder of its own in $TMPDIR, or else in /var/tmp, which is on a disk.
+// A table for the replay of `cairn verify`, or the rows of `cairn import`. It is a state like a node's, so it
+// needs no more memory than a node, in a folder of its own in $TMPDIR, or else in /var/tmp, which is on a disk.
 
 #include <cstdint>
 #include <memory>
@@ -30,6 +30,8 @@ class ScratchState {
   ScratchState& operator=(const ScratchState&) = delete;
 
   [[nodiscard]] storage::State* state() const { return state_.get(); }
+  /// Other if fewer than `bytes` are free in its folder.
+  [[nodiscard]] Status CheckRoom(std::uintmax_t bytes) const;
 
  private:
   explicit ScratchState(std::string path);

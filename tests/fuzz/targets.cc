@@ -18,9 +18,12 @@
 #include "door/etcd/message_json.h"
 #include "door/native/zmtp/zmtp.h"
 #include "keys/key_file.h"
+#include "kv/store.h"
 #include "net/grpc/call.h"
 #include "net/http/http1.h"
 #include "net/http/http2.h"
+#include "offline/import_lines.h"
+#include "offline/import_rows.h"
 #include "proto/etcd/etcd.pb.h"
 #include "storage/directory/identity.h"
 #include "storage/ledger/schema.h"
@@ -29,6 +32,7 @@
 #include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/fuzz/curve_client.h"
 #include "tests/net/random_messages.h"
+#include "tests/offline/export_sample.h"
 
 namespace cairn::fuzz {
 namespace {
@@ -257,6 +261,32 @@ std::vector<std::string> BackupSamples(std::uint64_t seed) {
   return {stage.File(0, last) + (seed % 2 == 0 ? stage.File(last + 1) : "")};
 }
 
+void Exports(std::string_view bytes) {
+  offline::ImportLines source(backup::SourceOf("fuzz", std::string(bytes)), bytes.size());
+  kv::MemoryTable table;
+  const auto counts = offline::ImportRows(&table).Fill(
+      &source, [](const std::string&) {},
+      [](const offline::ImportCounts&) { return Status::Ok(); });
+  if (!counts.ok()) {
+    return;
+  }
+  const kv::Leases leases(&table);
+  std::uint64_t keys = 0;
+  kv::Store(&table).Scan("", "", [&](const api::Entry& entry) {
+    CAIRN_CHECK(entry.created <= entry.revision && entry.revision <= counts->revision &&
+                    !entry.deleted() && (entry.lease == 0 || leases.Has(entry.lease)),
+                "an imported key is one that a store can have");
+    ++keys;
+    return true;
+  });
+  CAIRN_CHECK(keys == counts->keys, "an import has all keys that it counts");
+}
+std::vector<std::string> ExportSamples(std::uint64_t seed) {
+  using offline::testing::KeyLine;
+  return {offline::testing::kSampleExport,
+          offline::testing::ExportOf({KeyLine("5"), KeyLine(std::to_string(seed))})};
+}
+
 void ReadCheckpoint(const checkpoint::FileReader& file) {
   kv::MemoryTable table;
   (void)checkpoint::LoadTable(file, &table);
@@ -413,7 +443,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 14> kTargets = {{
+constexpr std::array<Target, 15> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -423,6 +453,7 @@ constexpr std::array<Target, 14> kTargets = {{
     {"transactions", Transactions, TransactionSamples},
     {"proofs", Proofs, ProofSamples},
     {"backups", Backups, BackupSamples},
+    {"exports", Exports, ExportSamples},
     {"checkpoints", Checkpoints, CheckpointSamples},
     {"grpc", Grpc, GrpcSamples},
     {"http", Http, HttpSamples},

@@ -48,13 +48,14 @@ class UpkeepPages(ProcessTest):
         cluster = self.cluster.form()
         cluster.put("color", "green")
         cluster.put("color", "red")
-        for heading in ("Make a backup", "Verify a backup", "Export", "Restore a cluster"):
+        for heading in ("Make a backup", "Verify a backup", "Export", "Import", "Restore a cluster"):
             self.shell(commands_in("backup", heading))
         earlier = commands_in("backup", "Restore to an earlier point")
         self.shell(earlier.replace("10 minutes ago", "1 second"))
         old = (cluster.directory / "old-keys.jsonl").read_text("utf-8").splitlines()
         self.assertEqual([json.loads(line).get("value") for line in old], [None, "green", None])
-        for name, value in (("restored", b"red"), ("by-revision", b"green")):
+        for name, value in (("restored", b"red"), ("by-revision", b"green"),
+                            ("imported", b"red")):
             self.start_from(name)
             self.assertEqual(cluster.get("color"), value)
 

@@ -110,11 +110,7 @@ std::string RestoredText(const Restored& restored) {
   text +=
       "\nStop all old nodes. Copy each directory whole to its node's machine, and start the node "
       "on it:\n\n";
-  for (const offline::NewDirectory& directory : made.directories) {
-    text += fmt::format("  cairn server {} --data {}\n", directory.node,
-                        offline::ShellWord(directory.path));
-  }
-  return text + "\n" + offline::ConsequencesText(made);
+  return text + offline::StartLines(made.directories) + "\n" + offline::ConsequencesText(made);
 }
 
 int RunRestore(const RestoreWords& words, const Streams& streams) {
