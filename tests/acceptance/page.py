@@ -158,6 +158,25 @@ class Page(unittest.TestCase):
         self.sees("no majority")
         self.picture("no-majority")
 
+    def test_a_prune_is_told_and_the_base_verifies(self):
+        self.sees("all 5 nodes are up")
+        facts = "return new RegExp(arguments[0]).test(document.querySelector('#node dl').innerText)"
+        self.browser.wait("the policy is there", facts, r"keeps\s+all blocks[^]*on disk[^]*live data")
+        self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i % 9, b"v" * 9000) for i in range(900)))
+        base = self.cairn("prune", "--yes", "--json").json["base"]
+        self.happened(f"The blocks below {base:,} are pruned")
+        self.browser.wait("the base is there", facts, rf"base\s+{base:,} ")
+        self.browser.type("#wanted", f"{base}\ue007")
+        self.browser.wait("the block is open", "return document.querySelector('#block').open")
+        self.browser.click("#block > button")
+        checks = "[...document.querySelectorAll('#block .checks li')].map((li) => li.className)"
+        self.browser.wait("all checks are made", f"return {checks}.length === 5")
+        self.assertEqual(self.browser.run(f"return {checks}"), ["ok", "ok", "ok", "quiet", "ok"])
+        self.browser.click("#block [aria-label=Close]")
+        self.cairn("retain", "30d")
+        self.browser.wait("the new policy is there", facts, "the blocks of 30 days or more")
+        self.picture("pruned")
+
     def show_for_the_readme(self):
         leader = int(re.search(r"Node (\d)", self.sees("all 5 nodes are up"))[1])
         load = subprocess.Popen(

@@ -8,6 +8,7 @@ const SHOWN = 16;
 const SHOWN_REQUESTS = 100;
 const SHOWN_TEXT = 400;
 const SEARCHED = 1000;
+const PRUNED = 410;  // the status of HTTP
 
 export class Chain {
   newest = -1;
@@ -149,14 +150,19 @@ export class Chain {
     try {
       const read = async (slot, node = this.cluster.voice) => {
         const reply = await request(`${node.url}/block?slot=${slot}`);
-        return reply.ok ? new Uint8Array(await reply.arrayBuffer()) : null;
+        return reply.ok ? new Uint8Array(await reply.arrayBuffer()) : reply.status === PRUNED ? undefined : null;
       };
       const all = await read(block.slot);
-      const checks = await verify(all, block.hash, block.slot ? await read(block.slot - 1) : null);
+      if (!all) {
+        throw new Error(`The node ${all === null ? 'does not give' : 'has pruned'} this block.`);
+      }
+      const previous = block.slot ? await read(block.slot - 1) : null;
+      const checks = await verify(all, block.hash, previous);
       const copies = await Promise.all(this.cluster.up.map((node) => read(block.slot, node).catch(() => null)));
       const equal = copies.filter((copy) => copy?.length === all.length && copy.every((b, i) => b === all[i])).length;
       list.replaceChildren(...checks.map(({ question, computed, expected, ok }) => h('li', { class: ok ? 'ok' : 'wrong' },
         question, h('small', {}, h('code', {}, computed.slice(0, 24)), ok ? ' = ' : ' ≠ ', h('code', {}, expected.slice(0, 24))))),
+      ...(previous === undefined ? [h('li', { class: 'quiet' }, 'The block before it is pruned, so its hash is not compared')] : []),
       h('li', { class: equal >= this.cluster.quorum ? 'ok' : 'wrong' }, `${equal} of ${this.cluster.nodes.size} nodes have this block, byte by byte`));
     } catch (error) {
       list.replaceChildren(h('li', { class: 'wrong' }, error.message));

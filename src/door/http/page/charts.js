@@ -1,6 +1,6 @@
 // Charts of the last minutes, from the metrics of all nodes.
 
-import { $, count, duration, h, svg } from './dom.js';
+import { $, bytes, count, duration, h, svg } from './dom.js';
 
 const EVERY_MS = 2000;
 const POINTS = 90;
@@ -12,6 +12,7 @@ const CHARTS = [
   { title: 'Requests a second', format: rate, lines: [['writes', (d) => d.sum('cairn_requests_total{operation="write",result="ok"}') / d.seconds], ['reads', (d) => d.sum('cairn_requests_total{operation="read",result="ok"}') / d.seconds]] },
   { title: 'Time of a write', format: duration, lines: [['half are faster', (d) => d.quantile('cairn_request_seconds_bucket{operation="write",', 0.5)], ['99 of 100', (d) => d.quantile('cairn_request_seconds_bucket{operation="write",', 0.99)]] },
   { title: 'Time of a sync to disk', format: duration, lines: [['half are faster', (d) => d.quantile('cairn_sync_seconds_bucket{', 0.5)], ['99 of 100', (d) => d.quantile('cairn_sync_seconds_bucket{', 0.99)]] },
+  { title: 'Size of the largest node', format: (size) => bytes(Math.round(size)), lines: [['on disk', (d) => d.largest('cairn_disk_used_bytes')], ['live data', (d) => d.largest('cairn_live_bytes')]] },
 ];
 
 /** The text of /metrics as a map from each sample's name to its value. */
@@ -26,6 +27,7 @@ function read(text) {
 class Difference {
   constructor(before, now, seconds) {
     this.seconds = seconds;
+    this.now = now;
     this.more = new Map();
     for (const [id, samples] of now) {
       for (const [name, value] of before.has(id) ? samples : []) {
@@ -36,6 +38,12 @@ class Difference {
   }
 
   sum(name) { return this.more.get(name) ?? 0; }
+
+  /** The present value of a gauge, summed over its labels, at the node where it is largest. */
+  largest(name) {
+    const total = (samples) => [...samples].reduce((sum, [key, value]) => (key.split('{')[0] === name ? sum + value : sum), 0);
+    return Math.max(0, ...[...this.now.values()].map(total));
+  }
 
   /** From the counts of a histogram's buckets, between whose ends it takes a straight line. */
   quantile(name, part) {

@@ -37,6 +37,9 @@ export function bytes(size) {
   if (size < 1024) {
     return plural(size, 'byte');
   }
+  if (size >= 1024 ** 3) {
+    return `${(size / 1024 ** 3).toFixed(2)} GiB`;
+  }
   return size < 1024 * 1024 ? `${(size / 1024).toFixed(1)} KiB` : `${(size / 1048576).toFixed(2)} MiB`;
 }
 

@@ -1,6 +1,6 @@
 // One node: what it says of itself, how it came back, and what can be done to it.
 
-import { $, capital, clock, count, h, plural, put } from './dom.js';
+import { $, bytes, capital, clock, count, h, plural, put } from './dom.js';
 import { stateOf } from './cluster.js';
 
 const LINES = 14;
@@ -62,7 +62,13 @@ export class NodePanel {
         row('applied', count(now.applied), 'The block up to which its keys and values are'),
         row('ballot', now.ballot ?? 'none', 'Round and node of the election that its leader has won'),
         row('version', versionOf(now), 'The cluster version: which rules apply, and which programs can run the cluster'),
-        row('hash', h('code', {}, now.tip_hash.slice(0, 12)), 'Equal hashes mean equal chains')),
+        row('hash', h('code', {}, now.tip_hash.slice(0, 12)), 'Equal hashes mean equal chains'),
+        now.retain && row('keeps', policyOf(now), 'Which blocks the cluster keeps: cairn retain'),
+        now.base > 0 && row('base', `${count(now.base)} (${bytes(now.base_bytes ?? 0)})`, 'The checkpoint that stands for all blocks below it, which are pruned'),
+        now.pending_checkpoint && row('next base', count(now.pending_checkpoint.slot), 'The checkpoint that becomes the base when a majority has it and the policy allows it'),
+        now.disk && row('on disk', bytes(now.disk.total), partsOf(now.disk)),
+        now.disk && row('live data', bytes(now.live_bytes), 'What its present keys and values take')),
+      now.prune_waits && h('p', { class: 'quiet' }, `Pruning waits for ${now.prune_waits}.`),
       now.notes.map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
 
@@ -119,6 +125,15 @@ export class NodePanel {
 function versionOf({ cluster_version: version = 1, all_speak: all = 0 }) {
   return all > version ? `${version}; all nodes can run ${all}: cairn upgrade` : String(version);
 }
+
+function policyOf({ retain, retain_seconds: seconds, drop_hashes: dropsHashes }) {
+  const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]].find(([, each]) => seconds % each === 0);
+  const words = { all: 'all blocks', compacted: 'what no client has compacted' }[retain]
+    ?? `the blocks of ${plural(seconds / size, unit)} or more`;
+  return dropsHashes ? `${words}; no hashes of pruned blocks` : words;
+}
+
+const partsOf = ({ total, ...parts }) => Object.entries(parts).map(([name, size]) => `${name} ${bytes(size)}`).join(', ');
 
 /** "+0.03 s", "+2 min". */
 function since(micros) {

@@ -29,6 +29,7 @@ export class Story {
     const now = {
       leader: leader?.id ?? 0,
       majority: up.length >= quorum,
+      base: Math.max(this.before?.base ?? 0, ...up.map((node) => node.now.base ?? 0)),
       states: new Map(all.map((node) => [node.id, { up: node.up, ...stateOf(node) }])),
       links: new Map(all.flatMap((a) => all.filter((b) => b.id > a.id).map((b) => {
         const [link, state] = [`${a.id}–${b.id}`, linkOf(a, b)];
@@ -60,6 +61,9 @@ export class Story {
       this.tell(`Node ${now.leader} leads now.`,
         `${capital(plural(quorum, 'node'))} of ${all.length} voted for it. Each acknowledged write is on the disk of at least one of them, so the new leader has them all.`, 'good');
     }
+    if (now.base > old.base) {
+      this.tell(`The blocks below ${count(now.base)} are pruned.`, 'A majority has the same checkpoint of the keys at that block. It takes their place, and their space comes back.', 'good');
+    }
     if (old.majority && !now.majority) {
       this.tell('There is no majority.', `${up.length} of ${all.length} nodes answer, and ${quorum} are needed: writes are refused, and what was acknowledged stays on the disks.`, 'bad');
     } else if (!old.majority && now.majority) {
@@ -85,7 +89,7 @@ export class Story {
         learns: 'has lost its memory: it learns without a vote, until a decided block readmits it.',
         'catches up': `catches up: ${count(node.now?.applied ?? 0)} of ${count(node.now?.goal ?? 0)} blocks.`,
       };
-      const whole = { repairs: 'has all of its blocks again.', 'catches up': 'has caught up.', learns: 'is readmitted, and votes again.', 'disk full': 'has room on its disk again.', paused: 'goes on.' };
+      const whole = { installs: 'has installed the checkpoint.', repairs: 'has all of its blocks again.', 'catches up': 'has caught up.', learns: 'is readmitted, and votes again.', 'disk full': 'has room on its disk again.', paused: 'goes on.' };
       const text = words[now.word] ?? whole[old.word];
       if (text) {
         this.tell(`Node ${id} ${text}`, '', words[now.word] ? 'bad' : 'good');
