@@ -60,6 +60,7 @@ struct NodeFacts {
   /// The node is about to stop: the door sends its clients elsewhere, and lets open calls end.
   bool leaving = false;
   bool retains_all = false;  ///< The cluster's policy prunes nothing.
+  Revision pruned = 0;       ///< Of the store at the newest agreed checkpoint; 0: there is none.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

@@ -2,9 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include <filesystem>
 #include <string>
-#include <system_error>
 #include <utility>
 
 #include "config/listen.h"
@@ -21,26 +19,13 @@ std::string UrlOf(const std::string& host, std::uint16_t port, bool tls = false)
   return door::OriginsOf({{host, port, tls}}).front();
 }
 
-std::uint64_t SizeOf(const std::string& directory) {
-  std::uint64_t bytes = 0;
-  std::error_code error;  // files come and go meanwhile
-  for (std::filesystem::recursive_directory_iterator file(directory, error), end;
-       !error && file != end; file.increment(error)) {
-    std::error_code gone;
-    const std::uintmax_t size = file->is_regular_file(gone) ? file->file_size(gone) : 0;
-    bytes += gone ? 0 : size;
-  }
-  return bytes;
-}
-
 door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
                               const storage::DataDirectory& directory,
                               const std::shared_ptr<Metrics>& metrics) {
-  door::etcd::Facts facts{.self = self,
-                          .cluster = directory.identity().cluster,
-                          .members = {},
-                          .size_on_disk = [path = directory.path()] { return SizeOf(path); },
-                          .metrics = [metrics] { return metrics->Text(); }};
+  door::etcd::Facts facts{
+      .self = self, .cluster = directory.identity().cluster, .members = {}, .metrics = [metrics] {
+        return metrics->Text();
+      }};
   for (const config::NodeAddress& node : cluster.nodes) {
     facts.members.push_back(
         {node.id, UrlOf(node.host, node.peer_port),

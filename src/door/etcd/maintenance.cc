@@ -32,10 +32,23 @@ Refusal HashKeys(Job* job, Revision revision, Response* response) {
   });
 }
 
+/// A client that compacts or defragments expects space back, which the default policy never gives.
+void AdviseOnRetention(Port* port) {
+  constexpr Micros kDay = 86'400 * kSecond;
+  const Micros now = net::http::Loop::now();
+  if (port->bridge().facts().retains_all && (!port->advised || now - *port->advised >= kDay)) {
+    port->advised = now;
+    port->warn(
+        "a client of etcd compacts or defragments, but this cluster keeps all blocks, so no disk "
+        "space comes back. `cairn retain compacted` deletes what clients have compacted");
+  }
+}
+
 }  // namespace
 
 Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response) {
+  AdviseOnRetention(&job->port());
   return job->Write(Op::kCompact, {}, api::EncodeCompaction(NotNegative(request.revision())),
                     response->mutable_header());
 }
@@ -47,8 +60,9 @@ Refusal Serve(Job* /*job*/, const etcdserverpb::AlarmRequest& request,
              : Refusal();
 }
 
-Refusal Serve(Job* /*job*/, const etcdserverpb::DefragmentRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::DefragmentRequest& /*request*/,
               etcdserverpb::DefragmentResponse* /*response*/) {
+  AdviseOnRetention(&job->port());
   return {};
 }
 

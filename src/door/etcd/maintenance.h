@@ -12,7 +12,7 @@ Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
 /// There are no alarms: a node with a full disk refuses writes, and takes them again by itself.
 Refusal Serve(Job* job, const etcdserverpb::AlarmRequest& request,
               etcdserverpb::AlarmResponse* response);
-/// Does nothing: the disk is put in order all the time.
+/// Frees nothing: the space of pruned blocks comes back by itself.
 Refusal Serve(Job* job, const etcdserverpb::DefragmentRequest& request,
               etcdserverpb::DefragmentResponse* response);
 /// A number for all keys as this node has them. Two nodes with equal keys have the same at the same

@@ -4,6 +4,20 @@
 #include <string>
 
 namespace cairn::door::etcd {
+namespace {
+
+/// etcd counts the present keys and the revisions that are not compacted as in use. This estimate takes
+/// all revisions in the ledger to be of one size.
+std::uint64_t SizeInUse(const api::DiskUse& disk, const NodeFacts& facts) {
+  const Revision kept = facts.revision - std::min(facts.revision, facts.pruned);
+  const Revision readable =
+      facts.revision - std::min(facts.revision, std::max(facts.pruned, facts.compacted));
+  const double share = kept == 0 ? 0 : static_cast<double>(readable) / static_cast<double>(kept);
+  const auto past = static_cast<std::uint64_t>(share * static_cast<double>(disk.ledger));
+  return std::min(disk.total, disk.live + past);
+}
+
+}  // namespace
 
 Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& /*request*/,
               etcdserverpb::MemberListResponse* response) {
@@ -29,8 +43,9 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
     response->set_raftindex(report.replica.decided);
     response->set_raftterm(response->header().raft_term());
     response->set_raftappliedindex(report.replica.applied);
-    response->set_dbsize(static_cast<std::int64_t>(port.facts.size_on_disk()));
-    response->set_dbsizeinuse(response->dbsize());
+    response->set_dbsize(static_cast<std::int64_t>(report.disk.total));
+    response->set_dbsizeinuse(
+        static_cast<std::int64_t>(SizeInUse(report.disk, port.bridge().facts())));
     if (!report.replica.quorum) {
       response->add_errors("etcdserver: no leader");
     }

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,8 +29,6 @@ struct Facts {
   NodeId self = 0;
   Hash cluster = {};  ///< Hash of the genesis block.
   std::vector<Member> members = {};
-  /// Of the node's files, in bytes.
-  std::function<std::uint64_t()> size_on_disk = [] { return std::uint64_t{0}; };
   /// The node's metrics in Prometheus' text format.
   std::function<std::string()> metrics = [] { return std::string(); };
 };
@@ -37,6 +36,8 @@ struct Facts {
 struct Port {
   Runner* runner = nullptr;
   Facts facts = {};
+  std::function<void(const std::string&)> warn = [](const std::string&) {};  ///< Writes to the log.
+  std::optional<Micros> advised = std::nullopt;  ///< When the log last named `cairn retain`.
   Watches watches = Watches(runner);
   std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
   /// For writes that may return entries. A few bytes of request can cause a megabyte of result, which

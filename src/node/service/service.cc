@@ -124,11 +124,14 @@ replica::Token Service::Begin(const door::InboundCall& call, Asked what) {
 }
 
 void Service::TellFacts() {
-  const door::NodeFacts facts{.term = replica_->acceptor().promised().round,
-                              .leader = replica_->LeaderHint(),
-                              .revision = machine().revision(),
-                              .compacted = machine().compacted(),
-                              .leaving = leaves_};
+  const door::NodeFacts facts{
+      .term = replica_->acceptor().promised().round,
+      .leader = replica_->LeaderHint(),
+      .revision = machine().revision(),
+      .compacted = machine().compacted(),
+      .leaving = leaves_,
+      .retains_all = machine().retention().policy.kind == RetentionPolicy::Kind::kAll,
+      .pruned = machine().retention().agreed.revision};
   if (facts != facts_) {
     facts_ = facts;
     door_->SetFacts(facts);
