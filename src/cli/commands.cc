@@ -6,6 +6,7 @@
 
 #include "cli/admin/bench.h"
 #include "cli/admin/member.h"
+#include "cli/admin/retention.h"
 #include "cli/admin/trace.h"
 #include "cli/admin/upgrade.h"
 #include "cli/admin/verify_cluster.h"
@@ -212,6 +213,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddViews(app, context);
   AddMemberCommands(app, context);
   AddUpgrade(app, context);
+  AddRetentionCommands(app, context);
   AddFaults(app, context);
   AddShell(app, context);
   AddBench(app, global, exit_code, context->streams);

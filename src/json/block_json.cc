@@ -8,6 +8,7 @@
 #include "api/transaction_format.h"
 #include "common/coding.h"
 #include "common/version.h"
+#include "json/status_json.h"
 #include "json/transaction_json.h"
 #include "text/text.h"
 
@@ -51,6 +52,18 @@ text::Json ValueJson(const Request& request) {
   }
   if (const std::optional<Revision> to = SkipOf(request)) {
     return {{"revision", *to}};
+  }
+  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+    return PolicyJson(&*policy);
+  }
+  if (const std::optional<CheckpointRecord> record = CheckpointOf(request)) {
+    return {{"ordered", record->ordered}};
+  }
+  if (const std::optional<PruneRecord> record = PruneOf(request)) {
+    return {{"slot", record->slot},
+            {"digest", record->digest.Hex()},
+            {"revision", record->revision},
+            {"imported", record->imported}};
   }
   return text::BytesJson(request.value);
 }

@@ -11,7 +11,42 @@ text::Json BallotJson(const Ballot& ballot) {
   return ballot.IsNone() ? text::Json(nullptr) : text::Json(ballot.ToString());
 }
 
+void AddRetention(const api::StatusReport& report, text::Json* node) {
+  const api::ReplicaStatus& status = report.replica;
+  const api::DiskUse& disk = report.disk;
+  text::Json& json = *node;
+  json.update(PolicyJson(&status.policy));
+  json["base"] = status.base;
+  json["base_bytes"] = status.base_bytes;
+  json["lost_parts"] = status.lost_parts;
+  if (status.pending != 0) {
+    json["pending_checkpoint"] = {{"slot", status.pending}, {"bytes", status.pending_bytes}};
+  }
+  if (status.agreed != 0) {
+    json["agreed_checkpoint"] = status.agreed;
+  }
+  json["disk"] = {{"total", disk.total},     {"ledger", disk.ledger},
+                  {"state", disk.state},     {"versions", disk.versions},
+                  {"history", disk.history}, {"checkpoints", disk.checkpoints}};
+  json["live_bytes"] = disk.live;
+  if (!status.pruning_waits.empty()) {
+    json["prune_waits"] = status.pruning_waits;
+  }
+  json["wrong_digest"] = report.differed != 0;
+}
+
 }  // namespace
+
+text::Json PolicyJson(const RetentionPolicy* policy) {
+  text::Json json = {{"retain", nullptr}, {"retain_seconds", nullptr}, {"drop_hashes", nullptr}};
+  if (policy != nullptr) {
+    const bool is_period = policy->kind == RetentionPolicy::Kind::kPeriod;
+    json["retain"] = is_period ? "period" : NameOfPolicy(*policy);
+    json["retain_seconds"] = is_period ? text::Json(policy->seconds) : text::Json(nullptr);
+    json["drop_hashes"] = policy->drop_hashes;
+  }
+  return json;
+}
 
 text::Json NodeJson(NodeId node, const api::StatusReport* report) {
   text::Json json;
@@ -22,6 +57,12 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
         "tip",      "tip_hash",        "links",           "goal",       "lost",       "full",
         "verified", "sessions",        "longest_turn_us", "notes",      "formed",     "cluster_key",
         "era",      "cluster_version", "speaks",          "backup_age", "backup_slot"}) {
+    json[field] = nullptr;
+  }
+  json.update(PolicyJson(nullptr));
+  for (const char* field :
+       {"base", "base_bytes", "lost_parts", "pending_checkpoint", "agreed_checkpoint", "disk",
+        "live_bytes", "prune_waits", "wrong_digest"}) {
     json[field] = nullptr;
   }
   if (report != nullptr) {
@@ -50,9 +91,8 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
       json["backup_age"] = *report->backup_age;
       json["backup_slot"] = report->backup_slot;
     }
-    if (status.base != 0) {
-      json["base"] = status.base;
-      json["lost_parts"] = status.lost_parts;
+    if (status.speaks >= kThirdVersion) {
+      AddRetention(*report, &json);
     }
     if (status.installs != 0) {
       json["installs"] = {

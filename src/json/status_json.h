@@ -6,6 +6,9 @@
 
 namespace cairn::json {
 
+/// Fields: retain retain_seconds drop_hashes. Without a policy they are null.
+[[nodiscard]] text::Json PolicyJson(const RetentionPolicy* policy);
+
 /// Fields: id reachable role ballot promised accepted decided applied tip tip_hash links goal lost
 /// full verified sessions longest_turn_us notes formed; all after `reachable` are null if `report`
 /// is null. links: the state of each link by the peer's id; goal: the greatest slot that the node

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <tuple>
 
 #include "api/compaction.h"
@@ -16,6 +15,7 @@
 #include "common/signers.h"
 #include "json/block_json.h"
 #include "json/status_json.h"
+#include "render/retention_text.h"
 #include "render/transaction_text.h"
 #include "text/text.h"
 
@@ -148,22 +148,6 @@ std::string LastBackupLine(const std::vector<client::NodeReport>& reports) {
   return "last backup: " + ago + " ago, up to slot " + std::to_string(newest->backup_slot) + "\n";
 }
 
-/// One line for each base that nodes have.
-std::string BaseLines(const std::vector<client::NodeReport>& reports) {
-  std::map<Slot, std::vector<NodeId>> nodes_at;
-  for (const client::NodeReport& node : reports) {
-    if (node.report && node.report->replica.base != 0) {
-      nodes_at[node.report->replica.base].push_back(node.node);
-    }
-  }
-  std::string text;
-  for (const auto& [base, nodes] : nodes_at) {
-    text += "base: slot " + std::to_string(base) + " at " + text::NodesText(nodes) +
-            " (the blocks below it are pruned)\n";
-  }
-  return text;
-}
-
 }  // namespace
 
 std::string RequestText(const Request& request, const std::string& author) {
@@ -186,6 +170,9 @@ std::string RequestText(const Request& request, const std::string& author) {
   }
   if (const std::optional<Revision> to = SkipOf(request)) {
     return "skip to revision " + std::to_string(*to);
+  }
+  if (IsOfRetention(request.op)) {
+    return RetentionRecordText(request) + (author.empty() ? "" : "  (by " + author + ")");
   }
   if (row != nullptr && !row->of_clients) {
     return FormText(request);
@@ -255,6 +242,13 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
         (status.lost_parts == 1 ? " part of its checkpoint is" : " parts of its checkpoint are") +
         " damaged and being fetched again");
   }
+  if (!status.pruning_waits.empty()) {
+    notes.push_back("pruning waits for " + status.pruning_waits);
+  }
+  if (report.differed != 0) {
+    notes.push_back("its state differed from the majority's at the checkpoint of slot " +
+                    text::CountText(report.differed) + ", and is in quarantine/");
+  }
   if (status.full) {
     notes.emplace_back("its disk is full: it takes no new blocks until there is room again");
   }
@@ -278,7 +272,7 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
   if (!summary.cluster_key.empty()) {
     text += "cluster key: " + summary.cluster_key + " (it checks proofs)\n";
   }
-  text += BaseLines(reports) + LastBackupLine(reports);
+  text += RetentionLines(reports) + LastBackupLine(reports);
   for (const client::NodeReport& report : reports) {
     for (const std::string& note :
          report.report ? NotesOf(*report.report) : std::vector<std::string>()) {
@@ -297,6 +291,8 @@ text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summ
   json["quorum"] = summary.quorum;
   json["cluster_version"] =
       summary.version == 0 ? text::Json(nullptr) : text::Json(summary.version);
+  const std::optional<RetentionPolicy> policy = client::PolicyIn(reports);
+  json.update(json::PolicyJson(policy ? &*policy : nullptr));
   json["nodes"] = text::Json::array();
   for (const client::NodeReport& report : reports) {
     json["nodes"].push_back(json::NodeJson(report.node, report.report ? &*report.report : nullptr));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "cli/admin/retention_orders.h"
 #include "client/admin.h"
 #include "json/entry_json.h"
 #include "render/entry_text.h"
@@ -86,6 +87,10 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"status", "status", "how the nodes are, and who leads", &Shell::RunStatus},
       {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
        &Shell::RunChain},
+      {"retain", "retain [all | compacted | PERIOD] [--drop-hashes]",
+       "shows or sets which blocks the cluster keeps", &Shell::RunRetain},
+      {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay",
+       &Shell::RunPrune},
       {"fault", "fault failLink A B, fault fixLink A B, fault failProcess N or fault STOP N",
        "makes a fault, if the cluster file allows it; `cairn fault --help` lists the faults",
        &Shell::RunFault},
@@ -290,6 +295,26 @@ Shell::Reply Shell::RunChain(const Arguments& arguments) {
   reply.result = client::ResultOf(status);
   reply.more["blocks"] = std::move(blocks);
   return reply;
+}
+
+Shell::Reply Shell::RunRetain(const Arguments& arguments) {
+  Arguments words = arguments;
+  const bool drop_hashes = std::erase(words, "--drop-hashes") > 0;
+  if (words.size() > 1) {
+    return WrongForm("retain");
+  }
+  const OrderOutcome done = OrderRetain(
+      client_, words.empty() ? std::nullopt : std::optional(words.front()), drop_hashes);
+  return {.asked = {"retain", {}, {}}, .result = done.result, .text = done.text, .more = done.more};
+}
+
+Shell::Reply Shell::RunPrune(const Arguments& arguments) {
+  if (arguments.size() != 1) {
+    return WrongForm("prune");
+  }
+  const OrderOutcome done = OrderPrune(client_, arguments.front(), true,
+                                       [this](const std::string& step) { note_(step + "\n"); });
+  return {.asked = {"prune", {}, {}}, .result = done.result, .text = done.text, .more = done.more};
 }
 
 Shell::Reply Shell::RunReconnect(const Arguments& arguments) {

@@ -319,7 +319,7 @@ class Client {
   Reply ReadPolicy(Policy* policy);
   /// Deletes all blocks that are decided so far, under any policy, and with them all old revisions. The
   /// present keys stay. For admins. It returns when the cluster has agreed on a checkpoint, whose slot is
-  /// in the reply; the nodes free the space afterwards. kUnavailable: that took longer than `patience`,
+  /// in the reply; the nodes free the space afterwards. kUnknown: that took longer than `patience`,
   /// and may still happen. Other operations of this client wait meanwhile.
   Reply Prune(std::chrono::microseconds patience = std::chrono::hours(1));
 

@@ -14,6 +14,7 @@
 #include "client/library/types.h"
 #include "client/link/acquaintance.h"
 #include "client/proof_client.h"
+#include "client/retention.h"
 #include "common/limits.h"
 #include "config/own_key.h"
 #include "keys/key.h"
@@ -173,6 +174,41 @@ std::future<Client::Reply> Client::RunAsync(Operation operation) {
 
 void Client::RunAsync(Operation operation, std::function<void(Reply)> done) {
   impl_->Add(OperationOf(std::move(operation)), std::move(done));
+}
+
+Client::Reply Client::Retain(const Policy& policy) {
+  // A negative period becomes one that is too long, and is refused.
+  const RetentionPolicy inner{static_cast<RetentionPolicy::Kind>(policy.kind),
+                              static_cast<std::uint64_t>(policy.period.count()),
+                              policy.drop_hashes};
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) { reply = ReplyOf(client::SetPolicy(client, inner)); });
+  reply.value.clear();
+  return reply;
+}
+
+Client::Reply Client::ReadPolicy(Policy* policy) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    const Result<RetentionPolicy> read = client::AskPolicy(client);
+    if (read.ok()) {
+      *policy = {static_cast<Policy::Kind>(read->kind), std::chrono::seconds(read->seconds),
+                 read->drop_hashes};
+    }
+    reply = ReplyOf(read.status());
+  });
+  return reply;
+}
+
+Client::Reply Client::Prune(std::chrono::microseconds patience) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client::Prune(client,
+                                  static_cast<Micros>(std::max<std::int64_t>(patience.count(), 0)),
+                                  [](const std::string&) {}));
+  });
+  reply.value.clear();
+  return reply;
 }
 
 std::vector<Client::NodeStatus> Client::Status() {

@@ -21,7 +21,8 @@ Exchange::Exchange(std::string verb, bool write, Options options, const Environm
 OperationResult Exchange::Run(const api::CallBody& call, const std::function<void()>& prepare) {
   began_ = Now();
   deadline_ = began_ + options_.timeout;
-  is_command_ = std::holds_alternative<api::ManageCall>(call);
+  const auto* const command = std::get_if<api::ManageCall>(&call);
+  command_needs_ = command == nullptr ? 0 : command->needs();
   Micros pause = 0;
   NodeId node = route_.First();
   while (!settled_ && Now() < deadline_ && !TooLateToSend() && Hopeless() == nullptr) {
@@ -49,7 +50,7 @@ OperationResult Exchange::Run(const api::CallBody& call, const std::function<voi
 
 void Exchange::Try(Link& link, const api::CallBody& call, const std::function<void()>& prepare) {
   route_.Asked(link.node());
-  if (is_command_) {
+  if (command_needs_ != 0) {
     link.GreetAgain();  // The Welcome says which program the node runs now.
   }
   if (!link.greeted()) {
@@ -117,8 +118,8 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
     settled_->value = proof->text;
   }
   if (const auto* welcome = std::get_if<api::Welcome>(&reply.body);
-      welcome != nullptr && is_command_ && link.greeted()) {
-    if (welcome->speaks < kSecondVersion) {
+      welcome != nullptr && command_needs_ != 0 && link.greeted()) {
+    if (welcome->speaks < command_needs_) {
       too_old_.insert(link.node());
     } else {
       too_old_.erase(link.node());

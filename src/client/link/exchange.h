@@ -61,11 +61,11 @@ class Exchange {
   std::set<Transmission> open_;  // without an answer
   std::optional<OperationResult> settled_;
   Route route_;
-  NodeId hint_ = 0;          // the leader that the last answer named
-  std::set<NodeId> silent_;  // nodes that did not answer when last asked
-  std::string said_;         // the last reason that a node gave
-  bool is_command_ = false;
-  std::set<NodeId> too_old_;  // nodes that do not know the command
+  NodeId hint_ = 0;                   // the leader that the last answer named
+  std::set<NodeId> silent_;           // nodes that did not answer when last asked
+  std::string said_;                  // the last reason that a node gave
+  ClusterVersion command_needs_ = 0;  // what a node must speak; 0: the call is no command
+  std::set<NodeId> too_old_;          // nodes that do not know the command
 };
 
 }  // namespace cairn::client

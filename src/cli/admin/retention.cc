@@ -1,0 +1,92 @@
+#include "cli/admin/retention.h"
+
+#include <ostream>
+
+#include "cli/admin/retention_orders.h"
+#include "text/lines.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// More than any name of a cluster has.
+constexpr std::size_t kMostTypedNameBytes = 1024;
+
+struct RetentionWords {
+  std::optional<std::string> policy = std::nullopt;
+  bool drop_hashes = false;
+  bool yes = false;
+  bool no_wait = false;
+};
+
+int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome) {
+  if (verb.json) {
+    text::Json json = OperationJson({name, {}, {}}, outcome.result, false);
+    json.update(outcome.more);
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else if (outcome.result.ok()) {
+    *verb.streams.out << outcome.text;
+  } else {
+    *verb.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
+  }
+  return Written(verb.streams, outcome.result.code);
+}
+
+/// The first line of the input; empty if it can't be read.
+std::string AskForClusterName(const Invocation& verb) {
+  *verb.streams.err << "This deletes all blocks of cluster "
+                    << text::Quote(verb.client->cluster().name)
+                    << " up to now: old revisions, and the record of who wrote what. The present "
+                       "keys stay.\nType the name of the cluster to go on; anything else changes "
+                       "nothing: "
+                    << std::flush;
+  const Result<std::string> typed = verb.streams.read_some(kMostTypedNameBytes);
+  if (!verb.streams.to_terminal || !typed.ok() || !typed->ends_with('\n')) {
+    *verb.streams.err << "\n";
+  }
+  text::LineReader reader(typed.ok() ? std::string_view(typed.value()) : std::string_view());
+  return std::string(reader.Next().value_or(text::Line{}).text);
+}
+
+int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
+  const std::string name = words.yes ? verb.client->cluster().name : AskForClusterName(verb);
+  const auto progress = [&verb](const std::string& step) {
+    *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
+  };
+  return FinishOrder(verb, "prune", OrderPrune(verb.client, name, !words.no_wait, progress));
+}
+
+}  // namespace
+
+void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
+  auto words = std::make_shared<RetentionWords>();
+  CLI::App* retain = AddVerb(
+      app, context, "retain", "Show which blocks the cluster keeps, or set it; admins set it",
+      std::make_shared<Words>(), [words](const Invocation& verb, const Words&) {
+        return FinishOrder(verb, "retain",
+                           OrderRetain(verb.client, words->policy, words->drop_hashes));
+      });
+  // An empty word must be refused, and not read as no word.
+  const auto take = [words](const CLI::results_t& typed) {
+    words->policy = typed.at(0);
+    return true;
+  };
+  retain
+      ->add_option("POLICY", take,
+                   "all; compacted: delete what clients have compacted; or a period such as 90s, "
+                   "15m, 12h, 30d: delete what is older")
+      ->type_name("");
+  retain->add_flag(
+      "--drop-hashes", words->drop_hashes,
+      "delete the hashes of pruned blocks too; their receipts can't be refreshed then");
+
+  CLI::App* prune = AddVerb(
+      app, context, "prune", "Delete all blocks up to now, and keep the present keys; for admins",
+      std::make_shared<Words>(),
+      [words](const Invocation& verb, const Words&) { return AskAndPrune(verb, *words); });
+  prune->add_flag("--yes", words->yes, "do not ask for the name of the cluster");
+  prune->add_flag("--no-wait", words->no_wait,
+                  "end when the cluster has agreed, before the nodes have deleted their blocks");
+}
+
+}  // namespace cairn::cli

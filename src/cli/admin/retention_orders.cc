@@ -1,0 +1,67 @@
+#include "cli/admin/retention_orders.h"
+
+#include <utility>
+#include <vector>
+
+#include "json/status_json.h"
+#include "render/retention_text.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr Micros kPruneOrderPatience = 3600 * kSecond;
+
+}  // namespace
+
+OrderOutcome OrderRetain(client::Client* client, const std::optional<std::string>& word,
+                         bool drop_hashes) {
+  const Result<RetentionPolicy> policy =
+      word          ? client::ParsePolicy(*word, drop_hashes)
+      : drop_hashes ? Status::Usage(
+                          "--drop-hashes needs a policy, as in `retain compacted "
+                          "--drop-hashes`; nothing was changed")
+                    : client::AskPolicy(*client);
+  OrderOutcome outcome;
+  outcome.result = word && policy.ok() ? client::SetPolicy(*client, policy.value())
+                                       : client::ResultOf(policy.status());
+  outcome.more = json::PolicyJson(outcome.result.ok() ? &policy.value() : nullptr);
+  outcome.text = outcome.result.ok() ? PolicyText(policy.value()) + "\n" : "";
+  return outcome;
+}
+
+OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool waits,
+                        const client::PruneProgress& progress) {
+  std::string last;
+  const auto tell = [&](const std::string& words) {
+    if (std::exchange(last, words) != words) {
+      progress(words);
+    }
+  };
+  OrderOutcome outcome;
+  outcome.more = {{"base", nullptr}, {"pending_nodes", nullptr}};
+  outcome.result =
+      name == client->cluster().name
+          ? client::Prune(*client, kPruneOrderPatience, tell)
+          : client::ResultOf(Status::Usage(
+                text::Quote(name) + " is not the name of the cluster; nothing was "
+                                    "deleted. To go on, type it, or use `cairn prune --yes`"));
+  if (!outcome.result.ok()) {
+    return outcome;
+  }
+  const Slot base = outcome.result.slot;
+  outcome.more["base"] = base;
+  if (!waits) {
+    outcome.text = "the nodes will prune the blocks below slot " + text::CountText(base) + "\n";
+    return outcome;
+  }
+  const std::vector<client::Unpruned> unpruned = client::AwaitBases(*client, base, tell);
+  outcome.text = PrunedText(base, unpruned);
+  outcome.more["pending_nodes"] = text::Json::array();
+  for (const client::Unpruned& each : unpruned) {
+    outcome.more["pending_nodes"].push_back(each.node);
+  }
+  return outcome;
+}
+
+}  // namespace cairn::cli

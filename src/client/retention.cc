@@ -1,0 +1,238 @@
+#include "client/retention.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <utility>
+
+#include "text/text.h"
+
+namespace cairn::client {
+namespace {
+
+constexpr Micros kPruningPoll = 100'000;
+/// A node that misses so many questions in a row counts as down.
+constexpr int kMissedStatusCalls = 3;
+/// How long a node may keep its blocks without progress: if it gives a reason, and if it gives none.
+constexpr Micros kHeldBaseFor = 10 * kSecond;
+constexpr Micros kStalledBaseFor = 60 * kSecond;
+
+/// 0 if the letter is no unit.
+std::uint64_t SecondsOfUnit(char letter) {
+  return letter == 's' ? 1 : letter == 'm' ? 60 : letter == 'h' ? 3600 : letter == 'd' ? 86'400 : 0;
+}
+
+bool AnyHasQuorum(const std::vector<NodeReport>& reports) {
+  return std::ranges::any_of(
+      reports, [](const NodeReport& node) { return node.report && node.report->replica.quorum; });
+}
+
+/// A linearizable read. Its slot covers all acknowledged writes, and its failure proves that no order was
+/// sent.
+OperationResult ReadDecidedSlot(Client& client) {
+  OperationResult read = client.ReadRevision("retain");
+  if (read.code == Code::kDenied) {
+    read.message = "only an admin may do this; " + read.message;
+  } else if (!read.ok()) {
+    read.message = "nothing was changed: " + read.message;
+  }
+  return read;
+}
+
+/// An order that was sent may be in the chain, so it is not "surely not applied".
+OperationResult Unconfirmed(OperationResult result, const std::string& next_step) {
+  if (result.code == Code::kUnavailable) {
+    result.code = Code::kUnknownOutcome;
+    result.message = "the order is not confirmed, and may still be carried out: " + result.message +
+                     "; " + next_step;
+  }
+  return result;
+}
+
+std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
+  const api::ReplicaStatus* leader = nullptr;
+  for (const NodeReport& node : reports) {
+    if (node.report && node.report->replica.role == "leader" && node.report->replica.quorum) {
+      leader = &node.report->replica;
+    }
+  }
+  if (leader == nullptr) {
+    return "waits for the leader";
+  }
+  std::string words = "waits for a checkpoint";
+  if (leader->pending != 0) {
+    const auto written = std::ranges::count_if(reports, [leader](const NodeReport& node) {
+      return node.report && node.report->replica.pending == leader->pending &&
+             node.report->replica.pending_bytes != 0;
+    });
+    words = std::to_string(written) + " of " + std::to_string(reports.size()) +
+            " nodes have written the checkpoint of slot " + text::CountText(leader->pending);
+  }
+  return words + (leader->pruning_waits.empty() ? "" : "; it waits for " + leader->pruning_waits);
+}
+
+/// What AwaitBases knows of one node.
+struct BaseMove {
+  bool done = false;
+  int missed = 0;
+  bool has_reason = false;
+  std::string why = {};
+  Micros since = 0;  // when `why` last changed
+
+  void Take(const NodeReport& node, Slot slot, Micros now) {
+    missed = node.report ? 0 : missed + 1;
+    if (!node.report) {
+      return;
+    }
+    const api::ReplicaStatus& status = node.report->replica;
+    done = status.base >= slot;
+    has_reason = !status.pruning_waits.empty();
+    std::string words = status.installs != 0
+                            ? "it fetches the checkpoint: " + text::CountText(status.parts_here) +
+                                  " of " + text::CountText(status.parts) + " parts"
+                        : has_reason ? "it waits for " + status.pruning_waits
+                                     : "it has not moved its base yet";
+    if (words != why) {
+      why = std::move(words);
+      since = now;
+    }
+  }
+  [[nodiscard]] bool is_down() const { return missed >= kMissedStatusCalls; }
+  [[nodiscard]] bool IsAwaited(Micros now) const {
+    return !done && !is_down() &&
+           (why.empty() || now - since < (has_reason ? kHeldBaseFor : kStalledBaseFor));
+  }
+};
+
+}  // namespace
+
+Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
+  using Kind = RetentionPolicy::Kind;
+  if (word == "all" || word == "compacted") {
+    return RetentionPolicy{word == "all" ? Kind::kAll : Kind::kCompacted, 0, drop_hashes};
+  }
+  std::uint64_t count = 0;
+  const char* const end = word.data() + word.size();
+  const auto [unit, error] = std::from_chars(word.data(), end, count);
+  if (error == std::errc::invalid_argument || end - unit != 1 || SecondsOfUnit(*unit) == 0) {
+    return Status::Usage(text::Quote(word) +
+                         " is no policy; write all, compacted, or a whole number with s, m "
+                         "(minutes), h or d, such as 30d; nothing was changed");
+  }
+  // A count that overflows stays 0, which is refused like any other one out of range.
+  const RetentionPolicy policy{
+      Kind::kPeriod, std::min(count, kMaxRetainSeconds + 1) * SecondsOfUnit(*unit), drop_hashes};
+  if (Status status = CheckPolicy(policy); !status.ok()) {
+    return status;
+  }
+  return policy;
+}
+
+std::optional<RetentionPolicy> PolicyIn(const std::vector<NodeReport>& reports) {
+  // A node of an older era may have applied more, but has no majority.
+  const auto rank = [](const api::ReplicaStatus& status) {
+    return std::pair(status.quorum, status.applied);
+  };
+  const api::ReplicaStatus* newest = nullptr;
+  for (const NodeReport& node : reports) {
+    if (node.report && node.report->replica.speaks >= kThirdVersion &&
+        (newest == nullptr || rank(*newest) < rank(node.report->replica))) {
+      newest = &node.report->replica;
+    }
+  }
+  return newest == nullptr ? std::nullopt : std::optional(newest->policy);
+}
+
+Result<RetentionPolicy> AskPolicy(Client& client) {
+  const Environment& environment = client.environment();
+  const Micros deadline = environment.now() + client.timeout();
+  while (true) {
+    const std::vector<NodeReport> reports = client.StatusOfAll();
+    for (const NodeReport& node : reports) {
+      if (node.refused != Code::kOk) {
+        return Status(node.refused, node.reason);
+      }
+    }
+    // A follower may not have applied the newest policy yet.
+    if (std::ranges::any_of(reports, [](const NodeReport& node) {
+          return node.report && node.report->replica.quorum &&
+                 (node.report->replica.role == "leader" ||
+                  node.report->replica.applied >= node.report->replica.goal);
+        })) {
+      return PolicyIn(reports).value_or(RetentionPolicy{});
+    }
+    if (environment.now() >= deadline) {
+      return Status::Unavailable("no node with a majority answers; `cairn status` shows the nodes");
+    }
+    environment.sleep(kPruningPoll);
+  }
+}
+
+OperationResult SetPolicy(Client& client, const RetentionPolicy& policy) {
+  if (std::optional<OperationResult> wrong = Unsent(CheckPolicy(policy))) {
+    return *std::move(wrong);
+  }
+  if (OperationResult read = ReadDecidedSlot(client); !read.ok()) {
+    return read;
+  }
+  return Unconfirmed(client.Manage({.kind = api::ManageCall::Kind::kRetain, .policy = policy}),
+                     "`cairn retain` shows the policy");
+}
+
+OperationResult Prune(Client& client, Micros patience, const PruneProgress& progress) {
+  const Environment& environment = client.environment();
+  const Micros began = environment.now();
+  OperationResult read = ReadDecidedSlot(client);
+  if (!read.ok()) {
+    return read;
+  }
+  const api::ManageCall call{.kind = api::ManageCall::Kind::kPrune, .slot = read.slot};
+  progress("asks for a checkpoint above slot " + text::CountText(call.slot));
+  int without_majority = 0;
+  while (true) {
+    OperationResult result = client.Manage(call);
+    if (result.code != Code::kUnavailable) {
+      return result;
+    }
+    const std::vector<NodeReport> reports = client.StatusOfAll();
+    without_majority = AnyHasQuorum(reports) ? 0 : without_majority + 1;
+    // The first look may fall into an election.
+    if (without_majority > 1 || environment.now() - began >= patience) {
+      return Unconfirmed(std::move(result), "it is safe to ask again");
+    }
+    progress(CheckpointProgress(reports));
+    environment.sleep(kPruningPoll);
+  }
+}
+
+std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress& progress) {
+  const Environment& environment = client.environment();
+  std::map<NodeId, BaseMove> moves;
+  while (true) {
+    std::vector<NodeId> awaited;
+    for (const NodeReport& node : client.StatusOfAll()) {
+      BaseMove& move = moves[node.node];
+      if (!move.done) {
+        move.Take(node, slot, environment.now());
+      }
+      if (move.IsAwaited(environment.now())) {
+        awaited.push_back(node.node);
+      }
+    }
+    if (awaited.empty()) {
+      break;
+    }
+    progress("the checkpoint of slot " + text::CountText(slot) + " is agreed; waits for " +
+             text::NodesText(awaited));
+    environment.sleep(kPruningPoll);
+  }
+  std::vector<Unpruned> unpruned;
+  for (const auto& [node, move] : moves) {
+    if (!move.done) {
+      unpruned.push_back({node, move.is_down() ? "it does not answer" : move.why});
+    }
+  }
+  return unpruned;
+}
+
+}  // namespace cairn::client
