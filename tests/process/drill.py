@@ -7,6 +7,7 @@ import time
 
 import drill_disks
 import drill_proofs
+import drill_pruning
 import drill_stops
 import drill_stories
 import drill_upkeep
@@ -28,6 +29,7 @@ DRILLS = {
     "forgery": drill_proofs.forgery,
     "upgrade": drill_upkeep.upgrade,
     "restore": drill_upkeep.restore,
+    "prune": drill_pruning.prune,
 }
 
 

@@ -51,11 +51,15 @@ class Drill(unittest.TestCase):
         self.assert_plays("forgotten", "no majority that knows the chain", r"Red\. Node \d leads")
 
     def test_upgrade(self):
-        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 2 from slot",
+        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 3 from slot",
                           "None of the clients' .* writes has failed")
 
     def test_restore(self):
         self.assert_plays("restore", r"\| anna", r"--accept-recovery \d+:", r"\(exit code 3\)")
+
+    def test_prune(self):
+        self.assert_plays("prune", r"\| pruned the blocks below slot", r"\(exit code 3\)",
+                          r"\| receipt holds", r"\| base: slot \d+ at nodes 1, 2, 3, 4 and 5")
 
     def test_full_disk(self):
         done = play("full-disk")
