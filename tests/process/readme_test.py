@@ -18,6 +18,7 @@ VARIES = (
     (re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} UTC"), "TIME"),
     (re.compile(r"(nodes? [\d, and]+ did not answer within|tried nodes? [\d, and]+ for) [\d.]+ s"),
      "tried NODES"),
+    (re.compile(r"; [\d.]+ \w+ on disk, .*"), "; SIZES"),
     (re.compile(r"nonce +\d+"), "nonce N"),
     (re.compile(r"\b(leader|follower)\b( +\d+\.\d\b)?"), "ROLE"),
     (re.compile(r"signed by nodes .* of"), "signed by NODES of"),
