@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs the long tests of real processes (soak.* in ctest, about a minute). Then runs random seeds of the
-# simulator on all cores until the time is over, with a progress line, and prints a summary at the end.
+# Runs the long tests of real processes (soak.* in ctest, some minutes): lossy networks, and a pruning
+# node with a crash at every step and damage in every file. Then runs random seeds of the simulator on all
+# cores until the time is over, with a progress line, and prints a summary at the end.
 # The first failing seed is shrunk and printed with the command that replays it.
 #
 #   scripts/soak.sh MINUTES
@@ -12,7 +13,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 minutes=$1
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}"
-build_quietly cairn cairn-sim
+build_quietly cairn cairn-sim cairn-power-loss
 ctest --test-dir build --output-on-failure --no-tests=error --tests-regex '^soak\.'
 SECONDS=0
 

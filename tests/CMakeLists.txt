@@ -141,13 +141,15 @@ foreach(file ${process_tests})
   foreach(line ${classes})
     string(REGEX REPLACE "^class ([A-Za-z]+).*" "\\1" class "${line}")
     set(test process.${class})
+    set(seconds 600)
     if(class MATCHES "Soak$")
       set(test soak.${class})
+      set(seconds 3600)
     endif()
     add_test(NAME ${test}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest -v ${module}.${class}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
-    set_tests_properties(${test} PROPERTIES TIMEOUT 600
+    set_tests_properties(${test} PROPERTIES TIMEOUT ${seconds}
                          ENVIRONMENT "CAIRN_PROGRAM=$<TARGET_FILE:cairn>")
   endforeach()
 endforeach()

@@ -2,12 +2,15 @@
 
 kill -9 alone loses nothing, because the kernel keeps what was written. A node that was started with
 `wrap` notes at every sync how much of each file is safe (tests/crash/power_loss); `lose` then takes
-each file back to that. Directory entries stay as they are; the tests of storage/ take those, too.
+each file back to that. `forget_names` does the same for the entries of one folder. The tests of
+storage/ take those of the databases.
 """
 
 import ctypes
 import os
 import pathlib
+import re
+import shutil
 import struct
 
 from cluster import PROGRAM
@@ -45,24 +48,51 @@ def _note_of(path, notes):
     return notes / f"{major:x}-{minor:x}-{inode:x}-{seconds:x}.{nanoseconds:x}"
 
 
-def lose(data, notes, keeps=lambda unsynced: 0):
+def lose(data, notes, keeps=lambda unsynced: 0, copy=None):
     """Takes from every file below `data` what was not synced, but for the `keeps(how many bytes)`
-    that happened to reach the disk. Requires: the node is dead. Returns path -> bytes lost."""
+    that happened to reach the disk. Requires: the node is dead. Returns path -> bytes lost.
+    `copy`: this copy of `data` is changed instead, and the node may be stopped."""
     lost = {}
     for path in sorted(data.rglob("*")):
         if path.is_symlink() or not path.is_file():
             continue
         note = _note_of(path, notes)
-        content = note.read_bytes() if note.exists() else bytes(_SIZES.size)
+        name = path.relative_to(data)
+        path = (copy or data) / name
+        content = note.exists() and note.read_bytes() or bytes(_SIZES.size)
         size, end = _SIZES.unpack_from(content)
         unsynced = _written_end(path, size) - end
         if unsynced > 0:
             kept = keeps(unsynced)
             os.truncate(path, end + kept)
             os.truncate(path, max(end + kept, size))
-            lost[path.relative_to(data).as_posix()] = unsynced - kept
+            lost[name.as_posix()] = unsynced - kept
         _restore(path, content[_SIZES.size :])
     return lost
+
+
+def forget_names(data, notes, folder, copy=None):
+    """Takes back the new and changed names that `folder` of `data` has not synced, or the whole
+    folder if its own name is not synced. Call it after `lose`, whose arguments these are."""
+    original, changed = data / folder, (copy or data) / folder
+    if not original.exists():
+        return
+    if _synced_names(data, notes).get(original.stat().st_ino) != folder:
+        shutil.rmtree(changed)
+        return
+    synced = _synced_names(original, notes)
+    for path in list(original.iterdir()):
+        if name := synced.get(path.stat().st_ino):
+            (changed / path.name).rename(changed / name)
+        else:
+            (changed / path.name).unlink()
+
+
+def _synced_names(directory, notes):
+    """Inode -> name. A kill may leave the end of an older note behind the last line."""
+    note = _note_of(directory, notes)
+    entries = re.findall(r"(?m)^(\d+) (.+)$", note.read_text() if note.exists() else "")
+    return {int(inode): name for inode, name in reversed(entries)}
 
 
 def _written_end(path, synced_size):

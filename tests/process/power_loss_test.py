@@ -25,6 +25,22 @@ write("preallocated", (0, b"x" * 70000 + bytes(5000)), (0, None), (70000, b"gone
 write("moved", (0, b"safe"), (0, None))
 os.rename("moved", "at-last")
 """
+_NAMER = """
+import os
+def make(*names):
+    for name in names:
+        open(name, "w").close()
+def sync(folder):
+    os.fsync(os.open(folder, os.O_RDONLY))
+os.mkdir("known")
+sync(".")
+os.mkdir("unknown")
+make("known/stays", "known/before", "unknown/file")
+sync("known")
+sync("unknown")
+os.rename("known/before", "known/after")
+make("known/late")
+"""
 
 
 def _files(root):
@@ -58,6 +74,16 @@ class PowerLossTool(unittest.TestCase):
         (data / "heir").write_bytes(b"never synced")
         self.assertEqual(power_loss.lose(data, notes), {"heir": 12})
 
+    def test_names_that_a_folder_has_not_synced_are_taken_back(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        data, notes = directory / "data", directory / "notes"
+        data.mkdir()
+        words = [*power_loss.preload(notes), sys.executable, "-c", _NAMER]
+        subprocess.run(words, cwd=data, check=True)
+        for folder in ("known", "unknown"):
+            power_loss.forget_names(data, notes, folder)
+        self.assertEqual(sorted(map(str, _files(data))), ["known/before", "known/stays"])
+
 
 class PowerLoss(ProcessTest):
     def assert_tools_read_it(self, cluster, acknowledged, recover):
@@ -83,6 +109,9 @@ class PowerLoss(ProcessTest):
         values = {"small": b"green", "large": bytes(range(1, 256)) * 1000}
         for key, value in values.items():
             self.assertEqual(cluster.cairn("put", key, "-", stdin=value).code, 0)
+        self.assertEqual(cluster.cairn("prune", "--yes", "--timeout", "60").code, 0)
+        values["above"] = b"the base"
+        cluster.put("above", "the base")
         file, out, notes = (cluster.directory / name for name in ("backup", "restored", "notes"))
         done = cluster.cairn("backup", file, "--timeout", "30")
         self.assertEqual(done.code, 0, done)
@@ -93,6 +122,8 @@ class PowerLoss(ProcessTest):
         self.assertEqual(done.code, 0, done)
         lost = power_loss.lose(out, notes)
         self.assertEqual([path for path in lost if not path.endswith(("/LOG", "/LOCK"))], [])
+        for directory in out.iterdir():
+            power_loss.forget_names(directory, notes, "checkpoints")
         cluster.take_directories(out)
         cluster.verify_all()
         cluster.start()
@@ -101,6 +132,7 @@ class PowerLoss(ProcessTest):
         self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
 
     def test_all_nodes_lose_power_at_once_and_nothing_acknowledged_is_gone(self):
+        """From the second time on, they have a base."""
         cluster = self.make_cluster(3)
         cluster.wrap_of = power_loss.wrap
         cluster.form()
@@ -110,6 +142,9 @@ class PowerLoss(ProcessTest):
                 Writer(cluster, node_id, unique_puts(f"{number}-{node_id}"), 1)
                 for node_id in cluster.nodes
             ]
+            if number > 0:
+                done = cluster.cairn("prune", "--yes", "--timeout", "60")
+                self.assertEqual(done.code, 0, done)
             for writer in writers:
                 writer.wait_for(30)
             cluster.kill()
@@ -117,6 +152,7 @@ class PowerLoss(ProcessTest):
                 writer.tell_to_stop()
             for node in cluster.nodes.values():
                 lost.update(power_loss.lose(node.data, power_loss.notes_of(node)))
+                power_loss.forget_names(node.data, power_loss.notes_of(node), "checkpoints")
             for writer in writers:
                 acknowledged += writer.finish()
             self.assert_tools_read_it(cluster, acknowledged, recover=number == 0)

@@ -1,5 +1,6 @@
 // Damages every file of a stopped node in each way: flip, cut, zero, delete. Afterwards the node is
-// unharmed, or knows which blocks it lost, or has forgotten and gets a new incarnation.
+// unharmed, or knows which blocks it lost, or has forgotten and gets a new incarnation. The
+// test runs without a base and with one. process.PrunedRot damages the files outside the ledger.
 // With CAIRN_EXHAUSTIVE set, the test tries many more places of each file.
 
 #include <gtest/gtest.h>
@@ -31,9 +32,11 @@ std::string Noise(std::size_t bytes, std::uint32_t seed) {
 /// The directory of a stopped node, and what the node knew.
 class StoppedNode {
  public:
-  explicit StoppedNode(std::string path) : path_(std::move(path)) {
+  StoppedNode(std::string path, Slot its_base) : base(its_base), path_(std::move(path)) {
     Life([this](Ledger* ledger) {
-      for (Slot slot = 1; slot <= 150; ++slot) {
+      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kThirdVersion)}));
+      ledger->Commit(Accept(1, {chain.back()}));
+      for (Slot slot = 2; slot <= 150; ++slot) {
         Extend(ledger, 1, slot);
       }
     });
@@ -42,6 +45,10 @@ class StoppedNode {
       for (Slot slot = 151; slot <= 180; ++slot) {
         Extend(ledger, 7, slot);
       }
+      if (base > 0) {
+        ledger->MoveBase(base, digest());
+        ASSERT_TRUE(ledger->AwaitReclaim().ok());
+      }
       ledger->Commit(Promise(ledger->head(), 9));
       head = ledger->head();
       commits = ledger->commits();
@@ -49,7 +56,9 @@ class StoppedNode {
   }
 
   const std::string& path() const { return path_; }
+  Hash digest() const { return base > 0 ? chain[1]->hash : Hash{}; }
 
+  Slot base;
   std::vector<BlockPtr> chain = {Genesis()};
   replica::LedgerHead head;
   std::uint64_t commits = 0;
@@ -126,7 +135,7 @@ std::vector<Damage> AllDamages(const std::string& root) {
   return all;
 }
 
-class RotTest : public ::testing::Test {
+class RotTest : public ::testing::TestWithParam<Slot> {
  protected:
   enum class Outcome { kUnharmed, kHoles, kForgot };
 
@@ -159,6 +168,10 @@ class RotTest : public ::testing::Test {
   void ExpectOnlyHoles(const Ledger& ledger) const {
     for (Slot slot = 0; slot <= node_.head.tip; ++slot) {
       const auto block = ledger.Read(slot);
+      if (slot > 0 && slot < node_.base) {
+        ASSERT_EQ(block.status().code(), Code::kCompacted) << slot;
+        continue;
+      }
       const bool in_hole = std::ranges::any_of(ledger.holes(), [slot](const replica::Hole& hole) {
         return hole.first <= slot && slot <= hole.last;
       });
@@ -186,7 +199,7 @@ class RotTest : public ::testing::Test {
     }
     const auto checked = ledger->Check(0, node_.head.tip, ledger->tip_hash());
     EXPECT_FALSE(checked.highest_bad) << checked.problem.message();
-    EXPECT_EQ(checked.blocks, node_.chain.size());
+    EXPECT_EQ(checked.blocks, node_.chain.size() + 1 - std::max<Slot>(node_.base, 1));
   }
 
   /// The start verifies undecided blocks. The scrub finds damage in the others and asks for a
@@ -230,6 +243,8 @@ class RotTest : public ::testing::Test {
     EXPECT_FALSE(recovery.forgot);
     EXPECT_EQ(recovery.ledger->head(), node_.head);
     EXPECT_EQ(recovery.ledger->commits(), node_.commits);
+    EXPECT_EQ(recovery.ledger->base(), node_.base);
+    EXPECT_EQ(recovery.ledger->base_digest(), node_.digest());
     ExpectOnlyHoles(*recovery.ledger);
     if (recovery.ledger->holes().empty()) {
       return Outcome::kUnharmed;
@@ -257,10 +272,10 @@ class RotTest : public ::testing::Test {
 
   int lives_ = 0;
   TempDirectory dir_{MemoryDirectory()};
-  StoppedNode node_{dir_.Sub("stopped")};
+  StoppedNode node_{dir_.Sub("stopped"), GetParam()};
 };
 
-TEST_F(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
+TEST_P(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
   std::map<Outcome, int> outcomes;
   std::map<std::string, std::map<Outcome, int>> of_files;
   for (const Damage& damage : AllDamages(node_.path())) {
@@ -287,6 +302,8 @@ TEST_F(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
   EXPECT_GT(outcomes[Outcome::kHoles], 0);
   EXPECT_GT(outcomes[Outcome::kForgot], 0);
 }
+
+INSTANTIATE_TEST_SUITE_P(Base, RotTest, ::testing::Values(0, 90));
 
 }  // namespace
 }  // namespace cairn::storage
