@@ -3,7 +3,8 @@
 //   cairn-crash load --config FILE --history FILE --watched FILE [--clients N] [--seed S]
 //     Runs clients, watchers and holders of leases that record what they see. Reads commands from standard input, one per line, and
 //     answers each with one JSON object on one line of standard output:
-//       count       counts since the start, and the longest gap since the last `round`
+//       count       counts since the start, the longest gap since the last `round`, and the revision
+//                   that all watchers have reached
 //       round       the same, and starts a new gap
 //       values N    values of about N bytes from now on (0: small ones)
 //       finish      the clients finish their requests, each key is read once more, the leases end, and
@@ -43,7 +44,7 @@ int Complain(const std::string& words) {
   return 1;
 }
 
-void Print(const cairn::crash::Counts& counts, bool ok) {
+void Print(const cairn::crash::Counts& counts, cairn::Revision watched, bool ok) {
   Json json;
   json["ok"] = ok;
   json["acknowledged"] = counts.acknowledged;
@@ -51,6 +52,7 @@ void Print(const cairn::crash::Counts& counts, bool ok) {
   json["unknown"] = counts.unknown;
   json["keys"] = counts.keys;
   json["longest_gap_us"] = counts.longest_gap;
+  json["watched"] = watched;
   std::cout << json.dump() << std::endl;
 }
 
@@ -79,7 +81,7 @@ int RunLoad(const Arguments& arguments) {
                "\"; the commands are count, round, values N and " + "finish");
       ok = false;
     }
-    Print(workload.Count(), ok && history.good() && watched.good());
+    Print(workload.Count(), watchers.Watched(), ok && history.good() && watched.good());
     if (line == "round") {
       workload.ForgetGap();
     }

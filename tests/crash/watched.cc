@@ -22,7 +22,8 @@ Seen SeenOf(const Json& json) {
           .slot = json.at("slot"),
           .key = json.at("key"),
           .value = json.at("value"),
-          .told = json.contains("told")};
+          .told = json.contains("told"),
+          .gap = json.contains("gap")};
 }
 
 /// The changes that the chain makes, and when each lease ended.
@@ -41,6 +42,8 @@ class Story {
   [[nodiscard]] const std::map<api::LeaseId, Micros>& leases() const { return leases_; }
   /// The slots of restores that do not take the revision forward.
   [[nodiscard]] const std::vector<Slot>& setbacks() const { return setbacks_; }
+  /// The number of changes before the last restore.
+  [[nodiscard]] std::size_t restored() const { return restored_; }
 
  private:
   void Apply(const ChainBlock& block, const ChainBlock::Entry& entry) {
@@ -54,6 +57,7 @@ class Story {
     if (entry.op == Op::kLease) {
       leases_.emplace(entry.lease, 0);
     } else if (entry.op == Op::kSkip) {
+      restored_ = changes_.size();
       if (entry.skips_to <= std::exchange(revision_, entry.skips_to)) {
         setbacks_.push_back(block.slot);
       }
@@ -109,6 +113,7 @@ class Story {
   std::map<api::LeaseId, Micros> leases_;
   std::vector<Seen> changes_;
   std::vector<Slot> setbacks_;
+  std::size_t restored_ = 0;
   Revision revision_ = 1;
   Revision turn_ = 0;  // the revision of kTurnKey
 };
@@ -135,6 +140,16 @@ void JudgeTurns(const std::vector<Seen>& seen, const Story& story, Verdict* verd
   }
 }
 
+/// Moves a watcher's place among the changes behind the gap.
+void PassGap(const Seen& gap, const Story& story, std::size_t* place, Verdict* verdict) {
+  const auto next = std::ranges::lower_bound(story.changes(), gap.revision, {}, &Seen::revision);
+  const auto behind = static_cast<std::size_t>(next - story.changes().begin());
+  if (behind > std::max(*place, story.restored())) {
+    Breach("W1 watches: a watcher lost changes that nobody has compacted: " + LineOf(gap), verdict);
+  }
+  *place = std::max(*place, behind);
+}
+
 }  // namespace
 
 std::string LineOf(const Seen& seen) {
@@ -148,6 +163,9 @@ std::string LineOf(const Seen& seen) {
             {"value", seen.value}};
   if (seen.told) {
     json["told"] = true;
+  }
+  if (seen.gap) {
+    json["gap"] = true;
   }
   return json.dump();
 }
@@ -174,6 +192,10 @@ void JudgeSeen(const std::vector<Seen>& seen, std::uint64_t watchers,
           (ended->second != 0 && ended->second + kClockError < one.until)) {
         Breach("W2 leases: it ended before its time: " + LineOf(one), verdict);
       }
+      continue;
+    }
+    if (one.gap) {
+      PassGap(one, story, &next.at(one.watcher), verdict);
       continue;
     }
     ++verdict->watched;

@@ -1,7 +1,8 @@
 #pragma once
 // What watchers and holders of leases saw (watchers.h), and its checker:
 //
-//   W1  each watcher saw every change that the chain makes, once and in order, and no other
+//   W1  each watcher saw every change that the chain makes, once and in order, and no other. Only
+//       changes from before the last restore may be missing, and only if it was told `compacted`
 //   W2  no lease ended before the time until which its holder was promised that it lives
 //   W3  every lease ended
 //   W4  each compare-and-set ran the branch that its client was told, and read what the chain had
@@ -17,7 +18,7 @@
 
 namespace cairn::crash {
 
-/// A change, an answer of a compare-and-set, or, if `lease` is not 0, a promise.
+/// A change, a gap, an answer of a compare-and-set, or, if `lease` is not 0, a promise.
 struct Seen {
   std::uint64_t watcher = 0;
   Revision revision = 0;
@@ -29,6 +30,9 @@ struct Seen {
 
   api::LeaseId lease = 0;
   Micros until = 0;  ///< The lease lives until then: the time of day.
+
+  /// The watcher was told that the changes below `revision` are compacted.
+  bool gap = false;
 
   friend bool operator==(const Seen&, const Seen&) = default;
 };

@@ -86,7 +86,22 @@ TEST_F(WatchedTest, FollowsARestoreAndFindsOneThatGivesRevisionsOutAgain) {
   EXPECT_EQ(Breaches(), "W5");
 }
 
+TEST_F(WatchedTest, AllowsOnlyAnAnnouncedGapBeforeARestore) {
+  seen.erase(seen.begin(), seen.begin() + 2);
+  seen.insert(seen.begin(), {.revision = 4, .gap = true});
+  EXPECT_EQ(Breaches(), "W1");
+  chain.push_back({7, {{.op = Op::kSkip, .skips_to = 1000}}});
+  EXPECT_EQ(Breaches(), "");
+  seen.front().revision = 3;
+  EXPECT_EQ(Breaches(), "W1");
+  seen.front().revision = 4;
+  chain.push_back({8, {{Op::kPut, "k", "new", kAnn, 8}}});
+  seen.push_back({.revision = 1002, .gap = true});
+  EXPECT_EQ(Breaches(), "W1");
+}
+
 TEST_F(WatchedTest, ReadsBackWhatItWrote) {
+  seen.push_back({.revision = 7, .gap = true});
   seen.push_back({.revision = 7, .value = "won", .told = true});
   std::stringstream lines;
   for (const Seen& one : seen) {

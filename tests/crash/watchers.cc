@@ -44,6 +44,14 @@ void Watchers::Join(std::vector<std::thread>* threads) {
   threads->clear();
 }
 
+Revision Watchers::Watched() const {
+  Revision least = kNever;
+  for (const std::atomic<Revision>& revision : watched_) {
+    least = std::min(least, revision.load());
+  }
+  return least;
+}
+
 bool Watchers::Finish() {
   holding_ = false;
   Join(&holders_);
@@ -70,7 +78,7 @@ void Watchers::Watch(std::size_t index) {
   for (api::RangeCall all; all.revision < last_ && !stopping_;) {
     const client::OperationResult next = client.NextChanges(&all);
     if (next.code == Code::kCompacted) {
-      // Nobody compacts, so these are the revisions that a restore has skipped.
+      Write({.watcher = index, .revision = next.revision, .gap = true});
       all = {.revision = next.revision - 1};
     }
     for (const api::Entry& change : next.range.entries) {
@@ -80,6 +88,7 @@ void Watchers::Watch(std::size_t index) {
              .key = change.key,
              .value = change.deleted() ? "" : NameOf(change.value)});
     }
+    watched_.at(index) = all.revision;
   }
 }
 

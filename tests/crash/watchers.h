@@ -3,6 +3,7 @@
 // another node first, while nodes are killed. Holders make leases, put keys with them by compare-and-set, keep
 // them alive for a while, and forget them. What they see is judged by watched.h.
 
+#include <array>
 #include <atomic>
 #include <mutex>
 #include <ostream>
@@ -26,6 +27,9 @@ class Watchers {
   Watchers(const Watchers&) = delete;
   Watchers& operator=(const Watchers&) = delete;
 
+  /// All watchers have seen the changes up to this revision.
+  [[nodiscard]] Revision Watched() const;
+
   /// Waits until all leases have ended and the watchers have seen everything. False if that takes too
   /// long. Requires: nobody else changes the store any more.
   bool Finish();
@@ -43,6 +47,7 @@ class Watchers {
   std::atomic<bool> holding_ = true;
   std::atomic<Revision> last_ = kNever;  ///< Watchers end when they have seen this revision.
   std::atomic<bool> stopping_ = false;
+  std::array<std::atomic<Revision>, kWatchers> watched_ = {};
   std::mutex mutex_;
   std::ostream* out_;  // guarded by the mutex
   std::vector<std::thread> holders_;

@@ -8,6 +8,8 @@ import subprocess
 import power_loss
 from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests
 
+COMPACTED = 3  # the exit code
+
 
 @dataclasses.dataclass
 class Backup:
@@ -52,6 +54,9 @@ class Backups:
         meanwhile(process)
         said = process.communicate(timeout=10 * PATIENCE)[1].decode()
         power_loss.lose(self._folder, self._notes)
+        if before and process.returncode == COMPACTED:  # The base has passed the series.
+            assert not file.exists(), "a refused backup left a file"
+            return self.make(incremental=False)
         assert process.returncode <= 0, f"the backup ended with {process.returncode}: {said}"
         assert process.returncode != 0 or file.exists(), "the backup left no file"
         if file.exists():
@@ -81,6 +86,7 @@ class Backups:
             return False
         power_loss.lose(out, self._notes)
         for node in self._cluster.nodes.values():
+            power_loss.forget_names(out / node.data.name, self._notes, "checkpoints")
             shutil.copytree(self._notes, power_loss.notes_of(node), dirs_exist_ok=True)
         # The next incremental backup must continue what the restored chain has.
         self.series = [each for each in self.series if each.slot <= slot]

@@ -7,11 +7,12 @@ again, is drawn from the scene's random numbers. `power-loss` also takes what wa
 """
 
 import contextlib
-import os
+import glob
 import shutil
 import signal
 import time
 
+import crash_pruning
 import crash_upkeep
 import power_loss
 from cluster import wait_until
@@ -27,6 +28,7 @@ class Scene:
         self.cluster = loop.cluster
         self.load = loop.load
         self.backups = loop.backups
+        self.compactor = loop.compactor
         self.end_era = loop.end_era
         self.random = random
         self.rotten = []  # nodes whose files were changed or taken away
@@ -61,6 +63,18 @@ class Scene:
         seconds = self.sleep(least, most)
         self.kill(*ids)
         return round(seconds * 1000)
+
+    def lose_power(self, ids):
+        """These dead nodes lose all that they had not synced, or all but a part of it. Returns how
+        many bytes."""
+        keeps = self.random.choice((lambda _: 0, lambda unsynced: self.random.randint(0, unsynced)))
+        lost = 0
+        for node_id in ids:
+            places = (self.cluster[node_id].data, power_loss.notes_of(self.cluster[node_id]))
+            taken = power_loss.lose(*places, keeps)
+            power_loss.forget_names(*places, "checkpoints")
+            lost += sum(n for path, n in taken.items() if "/LOG" not in path)
+        return lost
 
     def majority(self):
         return self.cluster.size // 2 + 1
@@ -214,29 +228,23 @@ def stop(scene):
 
 
 def power_cut(scene):
-    """Nodes lose all that they had not synced, or all but a part of it."""
     size = scene.cluster.size
     ids = scene.pick(scene.random.choice((1, size - scene.majority(), scene.majority(), size, size)))
     scene.kill(*ids)
-    keeps = scene.random.choice((lambda _: 0, lambda unsynced: scene.random.randint(0, unsynced)))
-    lost = 0
-    for node_id in ids:
-        node = scene.cluster[node_id]
-        taken = power_loss.lose(node.data, power_loss.notes_of(node), keeps)
-        lost += sum(n for path, n in taken.items() if "/LOG" not in path)
+    lost = scene.lose_power(ids)
     scene.sleep(0.1, 0.6)
     scene.start(*ids)
     return f"{name(ids)}, {lost:,} unsynced bytes gone"
 
 
 def rot(scene):
-    """A byte of a dead node's tables changes, and it dies again while it mends itself."""
+    """A byte of a dead node's tables or base changes, and it dies again while it mends itself."""
     ids = scene.pick(1)
     node = scene.cluster[ids[0]]
     scene.down(ids, 0.1, 0.4)  # a start moves what is in the log into a table
     node.says("blocks verified")
     scene.kill(*ids)
-    table = scene.random.choice(sorted(_tables(node.data)))
+    table = scene.random.choice(sorted(_tables(node.data) | _base_of(node)))
     scene.rotten += ids
     flip(node.data / table, scene.random.uniform(0.0, 0.99))
     scene.start(*ids)
@@ -256,18 +264,24 @@ def _await_scrub(node):
         report = next(each for each in node.cluster.status()["nodes"] if each["id"] == node.id)
         notes = report["notes"] or []
         under_way = any(note.startswith("verifies the blocks") for note in notes)
-        return report["reachable"] and report["lost"] == 0 and not under_way
+        return report["reachable"] and report["lost"] == report["lost_parts"] == 0 and not under_way
 
     wait_until("it has read its whole chain again", scrubbed)
 
 
 def _tables(data):
     return {
-        f"{part}/{file}"
+        file
         for part in ("ledger", "state")
-        for file in os.listdir(data / part)
+        for file in glob.glob(f"{part}/*", root_dir=data)
         if file.endswith((".sst", ".blocks", ".blob"))
     }
+
+
+def _base_of(node):
+    """Its oldest checkpoint, if it has one."""
+    names = glob.glob("*", root_dir=node.data / "checkpoints")
+    return {f"checkpoints/{slot}" for slot in sorted(map(int, filter(str.isdigit, names)))[:1]}
 
 
 def _wait_for_new_file(data, seconds):
@@ -302,4 +316,5 @@ FAULTS = {
     "sigterm": crash_upkeep.sigterm,
     "backup": crash_upkeep.backup,
     "restore": crash_upkeep.restore,
+    **crash_pruning.FAULTS,
 }

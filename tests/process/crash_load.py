@@ -3,6 +3,7 @@
 import json
 import pathlib
 import subprocess
+import threading
 
 from cluster import PROGRAM, wait_until
 
@@ -24,6 +25,7 @@ class CrashLoad:
         self._clients = clients
         self._seed = seed
         self._earlier = dict.fromkeys(ANSWERS, 0)  # the answers to the clients that have finished
+        self._asking = threading.Lock()  # the client that compacts asks from its own thread
         self._start()
 
     def begin_anew(self):
@@ -45,9 +47,10 @@ class CrashLoad:
         )
 
     def _ask(self, command):
-        self._process.stdin.write(command + "\n")
-        self._process.stdin.flush()
-        answer = self._process.stdout.readline()
+        with self._asking:
+            self._process.stdin.write(command + "\n")
+            self._process.stdin.flush()
+            answer = self._process.stdout.readline()
         assert answer, f"the clients ended by themselves (exit code {self._process.wait()})"
         counts = json.loads(answer)
         return {**counts, **{name: counts[name] + self._earlier[name] for name in ANSWERS}}

@@ -7,6 +7,7 @@ import secrets
 import sys
 import time
 
+import crash_pruning
 import crash_report
 import interrupts
 import power_loss
@@ -35,8 +36,12 @@ def parse(words):
     parser.add_argument("--clients", type=positive, default=16, help="default 16")
     parser.add_argument("--seed", type=positive, help="default: another one every time")
     parser.add_argument("--faults", type=fault_names, help="only these, in this order: a,b,c")
+    parser.add_argument("--retain", choices=("compacted", "all"), default="compacted",
+                        help="the policy (default compacted: the nodes prune every few seconds)")
     parser.add_argument("--keep", action="store_true", help="keep the directory in any case")
     options = parser.parse_args(words)
+    if options.retain == "all" and set(options.faults or ()) & set(crash_pruning.FAULTS):
+        parser.error(f"the faults {', '.join(crash_pruning.FAULTS)} need --retain compacted")
     options.seed = options.seed or secrets.randbelow(10**6) + 1
     return options
 
@@ -67,8 +72,9 @@ def deck(options):
     """The names of the faults, for ever: those that were asked for in turn, or all in random
     order, none twice before every one was played."""
     shuffle = random.Random(options.seed).shuffle
+    left_out = crash_pruning.FAULTS if options.retain == "all" else ()
     while True:
-        names = list(options.faults or FAULTS)
+        names = [name for name in options.faults or FAULTS if name not in left_out]
         if not options.faults:
             shuffle(names)
         yield from names
@@ -81,7 +87,9 @@ class Loop:
         self.cluster = Cluster(options.nodes, name="crash-loop", prefix="cairn-crash-")
         self.cluster.keep = options.keep
         self.cluster.wrap_of = power_loss.wrap
+        self.cluster.server_words = ("--checkpoint-bytes", str(crash_pruning.CHECKPOINT_BYTES))
         self.load = None
+        self.compactor = None
         self.backups = Backups(self.cluster)
         self.rounds = []
         self.rotten = []
@@ -89,7 +97,12 @@ class Loop:
     def form(self):
         self.terminal.progress(f"{self.options.nodes} nodes form a cluster")
         self.cluster.form()
+        prunes = self.options.retain == "compacted"
+        if prunes:
+            done = self.cluster.cairn("retain", "compacted", "--timeout", "30")
+            assert done.code == 0, done
         self.load = CrashLoad(self.cluster, self.options.clients, self.options.seed)
+        self.compactor = crash_pruning.Compactor(self.cluster, self.load, compacts=prunes)
 
     def play(self, number, fault):
         """One round; returns its report."""
@@ -105,6 +118,7 @@ class Loop:
         self.wait_well()
         recovered = time.monotonic() - began
         assert self.load.wait_for(WARM_UP), "the clients get no answers although all nodes are up"
+        self.compactor.assert_well()
         after = self.load.begin_round()
         counts = {n: after[n] - before[n] for n in ANSWERS}
         gap = after["longest_gap_us"] / 1e6
@@ -115,7 +129,7 @@ class Loop:
     def end_era(self):
         """Before a restore: makes all checks, which stops the clients and the nodes. Returns the last
         revision that was given out."""
-        checks = crash_report.Checks(self.terminal, self.cluster, self.rotten)
+        checks = crash_report.Checks(self.terminal, self.cluster, self.compactor, self.rotten)
         checks.run(self.load)
         self.terminal.say()
         assert checks.ok, "a check before the restore found something wrong; see above"
@@ -158,8 +172,10 @@ class Loop:
         self.form()
         for number in range(1, self.options.rounds + 1):
             report.say_round(self.terminal, self.options.rounds, self.play(number, next(faults)))
-        checks = report.Checks(self.terminal, self.cluster, self.rotten)
-        checks.run(self.load)
+        checks = report.Checks(self.terminal, self.cluster, self.compactor, self.rotten)
+        with self.compactor.paused():
+            self.compactor.close()
+            checks.run(self.load)
         report.say_summary(self.terminal, self.rounds, checks)
         return checks.ok
 
@@ -188,6 +204,8 @@ def main(words):
         terminal.say(f"Stopped after {len(loop.rounds)} rounds; nothing was wrong in them so far.")
         return 130
     finally:
+        if loop.compactor:
+            loop.compactor.close()
         loop.cluster.close()
         interrupts.end_children()
 

@@ -49,7 +49,7 @@ class CrashLoop(unittest.TestCase):
 
     def test_a_short_run_is_green_and_what_it_left_is_refused_when_it_is_doctored(self):
         faults = "all,leader,replay,catch-up,rot,bare-majority"
-        process = self.start("6", "--seed", "7", "--keep", "--faults", faults)
+        process = self.start("6", "--seed", "7", "--keep", "--faults", faults, "--retain", "all")
         text = process.stdout.read()
         directory = self.directory_in(text)
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
@@ -76,6 +76,14 @@ class CrashLoop(unittest.TestCase):
         self.assertEqual(process.wait(), 0, text)
         self.assertEqual(len(re.findall(r"ok  the history against the chain", text)), 2, text)
         self.assertIn("no revision repeats", text)
+
+    def test_a_run_with_crashes_during_checkpoints_pruning_and_installs_is_green(self):
+        faults = "checkpoint,base,install,rot,replay"
+        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
+        text = process.stdout.read()
+        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
+        self.assertEqual(process.wait(), 0, text)
+        self.assertIn("their bases are at slots", text)
 
     def lose_a_write(self, chain):
         """Takes the first put that a client made out of the chain."""

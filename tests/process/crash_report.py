@@ -3,11 +3,11 @@
 import dataclasses
 import shlex
 import statistics
-import subprocess
 import time
 
-from cluster import PROGRAM, clean_environment
+from cluster import wait_until
 from crash_load import judge
+from crash_pruning import bases
 from terminal import table
 
 WORDS_WIDTH = 47
@@ -28,7 +28,7 @@ class Round:
 def say_head(terminal, options, directory):
     terminal.say(
         f"{options.rounds} rounds of kill -9 on {options.nodes} nodes with {options.clients}"
-        f" clients; seed {options.seed}"
+        f" clients, retain {options.retain}; seed {options.seed}"
     )
     terminal.say(f"directory {directory}")
     terminal.say()
@@ -64,7 +64,7 @@ class Checks:
     """What must hold when all rounds are over. Each check is a line; a failed one does not keep
     the others from being made."""
 
-    def __init__(self, terminal, cluster, rotten):
+    def __init__(self, terminal, cluster, compactor, rotten):
         """`rotten`: the nodes whose files were changed, each as often as that was done."""
         self.ok = True
         self.verdict = {}
@@ -72,14 +72,16 @@ class Checks:
         self._terminal = terminal
         self._cluster = cluster
         self._rotten = rotten
-        self._chain = cluster.directory / "chain.jsonl"
+        self._compactor = compactor
 
     def run(self, load):
+        """Requires: the compactor is paused."""
         self._terminal.say()
         self._check("every key is read once more", lambda: self._final_reads(load))
         self._check("all nodes end in the same block", self._same_tip)
         self._check("nobody took his files for damaged", self._no_quarantine)
         self._check("a chain is written out", self._write_chain)
+        self._check("the nodes follow the policy", self._policy)
         stopped = self._cluster.stop()
         self._check("the nodes stop cleanly", lambda: self._stopped(stopped))
         self._check("cairn verify on every directory", self._verify)
@@ -121,18 +123,17 @@ class Checks:
         return f"kill -9 damages no file, and none was set aside{others}"
 
     def _write_chain(self):
-        node_id = str(self._cluster.leader())
-        with open(self._chain, "wb") as file:
-            done = subprocess.run(
-                [PROGRAM, "chain", "--node", node_id, "--json"],
-                env=clean_environment(CAIRN_CONFIG=self._cluster.config),
-                stdout=file,
-                stderr=subprocess.PIPE,
-                check=False,
-            )
-        assert done.returncode == 0, f"node {node_id} does not give its chain: {done.stderr}"
-        with open(self._chain, "rb") as file:
-            return f"{sum(1 for _ in file):,} blocks of node {node_id}"
+        tip = self._cluster.settle()[0]
+        wait_until("a node gives its blocks", lambda: self._compactor.copy_up_to(tip["tip"]))
+        assert self._compactor.hash_at(tip["tip"]) == tip["tip_hash"], "it ends in another block"
+        return f"{tip['tip'] + 1:,} blocks"
+
+    def _policy(self):
+        slots = sorted(set(bases(self._cluster).values()))
+        if not self._compactor.compacts:
+            files = list(self._cluster.directory.glob("node?/checkpoints/*"))
+            assert slots == [0] and not files, f"under `retain all`: bases {slots}, files {files}"
+        return f"their bases are at slots {slots}" if any(slots) else "nothing is pruned"
 
     def _stopped(self, codes):
         assert set(codes) == {0}, f"exit codes {codes}"
@@ -148,7 +149,7 @@ class Checks:
         return f"{self._cluster.size} chains and states are sound and end in the same block"
 
     def _judge(self, history):
-        self.verdict, words = judge(history, self._chain)
+        self.verdict, words = judge(history, self._compactor.chain)
         assert self.verdict["ok"], f"{self.verdict['breaches']} breaches\n{words}"
         assert self.verdict["readmissions"] <= len(self._rotten), (
             f"{self.verdict['readmissions']} readmissions and {len(self._rotten)} rounds of rot:"
@@ -204,6 +205,7 @@ def say_evidence(terminal, options, directory):
     """Where everything is, and what plays it again."""
     words = ["scripts/crash_loop.sh", str(options.rounds), "--seed", str(options.seed)]
     words += ["--nodes", str(options.nodes), "--clients", str(options.clients)]
+    words += ["--retain", options.retain] if options.retain == "all" else []
     if options.faults:
         words += ["--faults", ",".join(options.faults)]
     terminal.say(f"Logs, data directories and what the clients saw (history.jsonl): {directory}")

@@ -61,6 +61,11 @@ def backup(scene):
 def restore(scene):
     """All disks are lost, and with them the writes since the last backup. What the clients saw
     until then is checked against the old chain, and new clients work with the restored one."""
+    with scene.compactor.paused():
+        return _restore(scene)
+
+
+def _restore(scene):
     cluster = scene.cluster
     first = _read(cluster)["slot"]
     scene.backups.make(incremental=True)
@@ -69,6 +74,7 @@ def restore(scene):
     assert scene.load.wait_for(200), "the clients get no answers after a backup"
     block = _block(cluster, slot)
     highest = scene.end_era()
+    scene.compactor.forget_above(slot)
     for node in cluster.nodes.values():
         shutil.rmtree(node.data)
 
