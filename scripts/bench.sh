@@ -7,6 +7,7 @@
 #                                 failover, recovery and a long chain too
 #   scripts/bench.sh --etcd PATH  the same beside this etcd program, without ZooKeeper
 #   scripts/bench.sh --peers --only failover --results FILE     one part again, into an old file
+#   scripts/bench.sh --etcd PATH --only disk --duration 3600    disk, memory and p99 over an hour
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
 #   scripts/bench.sh --help       all options
@@ -46,11 +47,13 @@ export TMPDIR=${TMPDIR:-/var/tmp}
 prepare=yes
 peers=
 etcd=
+plots=
 for word in "$@"; do
   case $word in
     -h | --help | --report | --report=*) prepare= ;;
     --peers) peers=yes ;;
     --etcd | --etcd=*) etcd=yes ;;
+    *disk*) plots=yes ;;
   esac
 done
 if [[ -n $prepare ]]; then
@@ -58,6 +61,7 @@ if [[ -n $prepare ]]; then
     ensure_packages "${build_packages[@]}"
     build_quietly cairn cairn-model-bench
   fi
+  [[ -z $peers$etcd$plots ]] || ensure_packages python3-matplotlib
   if [[ -n $peers$etcd ]]; then
     peer_packages=(etcd-client golang-go golang-etcd-server-dev)
     [[ -n $etcd ]] || peer_packages+=(etcd-server)
@@ -67,4 +71,5 @@ if [[ -n $prepare ]]; then
     build_generators
   fi
 fi
-exec python3 "$generators/bench.py" "$@"
+# Not the first python3 of PATH, which may not see Debian's matplotlib.
+exec /usr/bin/python3 "$generators/bench.py" "$@"

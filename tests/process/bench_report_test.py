@@ -14,6 +14,7 @@ PEERS = pathlib.Path(__file__).resolve().parents[1] / "bench" / "peers"
 sys.path.insert(0, str(PEERS))
 
 import bench  # noqa: E402
+import disk_report  # noqa: E402
 import goals  # noqa: E402
 import plot  # noqa: E402
 from results import Results  # noqa: E402
@@ -86,6 +87,14 @@ class BenchReport(unittest.TestCase):
             self.assertEqual(xml.etree.ElementTree.fromstring(picture).tag.split("}")[1], "svg")
         self.assertIsNone(plot.draw(self.results()))
 
+    def test_the_table_of_overwrites_shows_whether_a_disk_grows(self):
+        results = self.results(
+            *(load("cairn", run, 100 * run, kind="overwrite", op="retain all", clients=None, max_us=9000,
+                   disk_bytes=run * 1e6, memory_mb=50, errors={"unavailable": 1}) for run in (1, 2, 3, 4))
+        )  # fmt: skip
+        self.assertEqual(list(disk_report.rows(results)),
+                         [["cairn, retain all", "250", "1.0", "9", "2 MB", "4 MB", "50 MB", "50 MB", "4"]])
+
     def test_results_are_not_named_as_the_table_or_the_plot_beside_them(self):
         for option, name in (("--results", "r.md"), ("--report", "r.svg")):
             with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
@@ -94,8 +103,8 @@ class BenchReport(unittest.TestCase):
 
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
-        words = ["--only", "put,get,recovery,flat,bulk", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
-        words += ["--runs", "1", "--keys", "500", "--results", path]
+        words = ["--only", "put,get,recovery,flat,bulk,disk,wiped", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
+        words += ["--runs", "1", "--keys", "500", "--duration", "1", "--results", path]
         scratch = self.directory / "scratch"
         scratch.mkdir()
         done = subprocess.run(
@@ -109,7 +118,7 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(list(scratch.iterdir()), [])
         results = Results(path)
         for kind in ("load", "filled", "restart", "restart_all", "catch_up", "disk", "flat",
-                     "backup", "beside_backup", "restore", "delete"):
+                     "backup", "beside_backup", "restore", "delete", "overwrite", "checkpoint", "wiped"):
             self.assertEqual(results.systems(kind), ["cairn"], kind)
         for op in ("put", "get"):
             self.assertGreater(results.median("throughput", "load", "cairn", 3, op, 2), 0)

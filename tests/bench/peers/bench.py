@@ -14,6 +14,7 @@ import time
 
 import bulk
 import cost
+import disk
 import door
 import machine
 import model
@@ -22,16 +23,17 @@ import report
 import values
 from cairn_system import Cairn
 from etcd_system import Etcd
-from system import BenchError
+from system import VALUE_BYTES, BenchError
 from zookeeper_system import ZooKeeper
 
 RESULTS = machine.ROOT / "build" / "bench"
 OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "model": (model.model, model.model_seconds), "door": (door.door, door.door_seconds),
-          "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds)}  # fmt: skip
+          "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds),
+          "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds)}  # fmt: skip
 # Unless the options say otherwise.
-USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000}
-QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000}
+USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300}
+QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10}
 
 
 class Bench:
@@ -46,6 +48,7 @@ class Bench:
         self.nodes, self.clients = options.nodes, options.clients
         self.seconds, self.runs, self.trials = options.seconds, options.runs, options.trials
         self.keys, self.missed = options.keys, min(parts.MISSED_WRITES, options.keys)
+        self.duration, self.rate, self.value_size = options.duration, options.rate, options.value_size
         self.generators = RESULTS
         self.failures = 0
         self._began = time.monotonic()
@@ -108,6 +111,11 @@ def _numbers(text):
     return numbers
 
 
+def _positive(text):
+    (number,) = _numbers(text)
+    return number
+
+
 def _names(text):
     names = text.split(",")
     for name in names:
@@ -151,7 +159,10 @@ def parse(words):
     add("--nodes", type=_numbers, default=[3, 5], metavar="N[,N...]", help="sizes (3,5)")
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
-    add("--keys", type=int, help="of recovery and bulk; flat puts ten times as many (1000000)")
+    add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000)")
+    add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk (300)")
+    add("--rate", type=_positive, default=0, metavar="N", help="puts a second in disk (closed loop)")
+    add("--value-size", type=_positive, default=VALUE_BYTES, metavar="BYTES", help="in disk (100)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip
     add("--results", type=_results_file, metavar="FILE",

@@ -51,7 +51,7 @@ def _measure(bench, keys, turn, steps):
             turns.each(f"{step.__name__.replace('_', ' ')}, {keys:,} keys, run {turn}", take)
 
 
-def _watched(words, system):
+def watched(words, system):
     """Runs a command. Returns its time, its peak memory, and how much a node grew meanwhile."""
     pids = system.pids()
     before = meter.memory(pids)
@@ -79,7 +79,7 @@ def _watched(words, system):
 def backup(_, system, file, __):
     file.unlink(missing_ok=True)
     system.put("mark", "backed up")
-    return {**_watched(system.backup_words(file), system), "file_bytes": file.stat().st_size}
+    return {**watched(system.backup_words(file), system), "file_bytes": file.stat().st_size}
 
 
 def beside_backup(bench, system, file, keys):
@@ -104,7 +104,7 @@ def beside_backup(bench, system, file, keys):
 def restore(_, system, file, __):
     """All disks are lost. `seconds` is the slowest command: each could have its own machine."""
     system.lose_disks()
-    commands = [_watched(words, system) for words in system.restore_commands(file)]
+    commands = [watched(words, system) for words in system.restore_commands(file)]
     system.take_restored()
     began = time.monotonic()
     system.restart(*system.ids)
@@ -117,7 +117,7 @@ def restore(_, system, file, __):
 
 def delete(_, system, __, keys):
     """It follows a restore: the nodes have just started, so their longest turn is of the delete."""
-    found = _watched(system.delete_words(PREFIX), system)
+    found = watched(system.delete_words(PREFIX), system)
     if left := system.count(PREFIX):
         raise BenchError(f"the delete left {left:,} of {keys:,} keys")
     return {**found, "longest_turn_us": system.longest_turn()}

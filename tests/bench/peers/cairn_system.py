@@ -121,6 +121,20 @@ class Cairn(System):
     def take_restored(self):
         self._cluster.take_directories(self._cluster.directory / "restored")
 
+    def give_space_back(self):
+        run(self._verb("retain", "compacted"), "setting the policy of cairn")
+
+    def compact(self):
+        revision = self._cluster.put("compacted", "now", "--timeout", str(PATIENCE))["revision"]
+        run(self._verb("compact", revision, "--timeout", PATIENCE), "compacting cairn")
+
+    def prune_words(self):
+        """The command ends when all nodes have moved their base."""
+        return self._verb("prune", "--yes", "--timeout", PATIENCE)
+
+    def expect_empty(self, node_id):
+        """The others readmit the node by themselves."""
+
     def delete_words(self, prefix):
         return self._verb("del", prefix, "--prefix", "--timeout", PATIENCE)
 

@@ -5,7 +5,7 @@ import pathlib
 import urllib.error
 import urllib.request
 
-from system import PATIENCE, Peer, Running, run
+from system import PATIENCE, BenchError, Peer, Running, run, wait_until
 
 
 class Etcd(Peer):
@@ -13,6 +13,8 @@ class Etcd(Peer):
     title = "etcd"
     generator = "etcd-load"
     program = "/usr/bin/etcd"
+    _defragments = False
+    _state = "new"
 
     @classmethod
     def version(cls):
@@ -24,7 +26,7 @@ class Etcd(Peer):
             self.program,
             *self._member_words(node_id),
             *("--listen-client-urls", client, "--advertise-client-urls", client),
-            *("--listen-peer-urls", self._peer(node_id), "--initial-cluster-state", "new"),
+            *("--listen-peer-urls", self._peer(node_id), "--initial-cluster-state", self._state),
         ]
 
     def _member_words(self, node_id):
@@ -79,6 +81,30 @@ class Etcd(Peer):
     def take_restored(self):
         """The directories are in their places already."""
 
+    def give_space_back(self):
+        self._defragments = True
+
+    def compact(self):
+        """Defragments one member after the other, as etcd's manual advises."""
+        answer = run(self._etcdctl(1, "put", "compacted", "now", "-w", "json"), "a put to etcd")
+        revision = json.loads(answer)["header"]["revision"]
+        run(self._etcdctl(1, "compact", "--physical", revision), "compacting etcd")
+        for node_id in self.ids if self._defragments else ():
+            run(self._etcdctl(node_id, "defrag"), "defragmenting etcd")
+
+    def expect_empty(self, node_id):
+        """The member is removed and added again. etcd refuses both until its other members have
+        been linked for five seconds."""
+        other = next(each for each in self.running() if each != node_id)
+        listed = run(self._etcdctl(other, "member", "list", "-w", "json"), "listing etcd's members")
+        (member,) = (each["ID"] for each in json.loads(listed)["members"]
+                     if each["peerURLs"] == [self._peer(node_id)])
+        for words in (("remove", f"{member:x}"),
+                      ("add", f"node{node_id}", "--peer-urls", self._peer(node_id))):
+            wait_until(f"etcd takes 'member {words[0]}'",
+                       lambda words=words: _succeeds(self._etcdctl(other, "member", *words)))
+        self._state = "existing"
+
     def delete_words(self, prefix):
         return self._etcdctl(self.leader(), "del", prefix, "--prefix")
 
@@ -93,6 +119,14 @@ class Etcd(Peer):
     def hasty_words(self):
         # Long enough for a put on a busy machine, short enough not to hide when puts work again.
         return ["--try-timeout", 0.4]
+
+
+def _succeeds(words):
+    try:
+        run(words, "etcdctl")
+    except BenchError:
+        return False
+    return True
 
 
 def _ask(url, data=None):

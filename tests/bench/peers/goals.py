@@ -125,6 +125,7 @@ def bulk_goals(results):
         ("restore", "seconds", "s", 1, "restore"),
         ("restore", "until_served", "s", None, "restore and start, to the first read"),
         ("delete", "seconds", "s", 1, "delete of all keys"),
+        ("wiped", "seconds", "s", 0.5, "a wiped node has all data again"),
     ):
         for case in results.cases(kind)[-1:]:
             yield Goal(f"{words}, {case[2]:,} keys", kind, case, field, unit, ETCD, bound, False)

@@ -2,6 +2,7 @@
 
 import pathlib
 
+import disk_report
 import goals
 import plot
 from results import TITLES, Results
@@ -21,6 +22,12 @@ def make(path, svg=None):
         svg.write_text(picture, encoding="utf-8")
         made.append(svg)
     print(text)
+    try:
+        if picture := disk_report.draw(results):
+            made.append(pathlib.Path(svg or path).with_suffix(".disk.svg"))
+            made[-1].write_text(picture, encoding="utf-8")
+    except ImportError:
+        print("\nThe plot of the part disk needs matplotlib: install python3-matplotlib, and use --report.")
     print("\nIn files: " + " ".join(map(str, made)))
     return 0
 
@@ -38,6 +45,8 @@ def _lines(results):
         yield from ("", "", *_table(head, table, "<>>>>><"))
     if results.cases("load"):
         yield from ("", "", *_load_table(results))
+    if over_time := list(disk_report.rows(results)):
+        yield from ("", "", *_table(disk_report.HEAD, over_time, "<" + ">" * 8))
     others = list(_other_rows(results))
     if others:
         head = ["other figures", "nodes", "system", "median", "least", "most", "memory of a node"]
@@ -101,6 +110,10 @@ def _other_rows(results):
         ("restore", "peak_mb", "MB", "restore, {clients:,} keys: peak memory of the command"),
         ("delete", "seconds", "s", "delete of {clients:,} keys"),
         ("delete", "grown_mb", "MB", "delete of {clients:,} keys: growth of a node"),
+        ("checkpoint", "seconds", "s", "cairn prune, {clients:,} keys"),
+        ("checkpoint", "grown_mb", "MB", "cairn prune, {clients:,} keys: growth of a node"),
+        ("wiped", "seconds", "s", "a wiped node has all data again, {clients:,} keys"),
+        ("wiped", "peak_mb", "MB", "a wiped node, {clients:,} keys: its peak memory"),
         ("filled", "seconds", "s", "filling {keys:,} keys"),
         ("restart", "seconds", "s", "restart to the first linearizable read, {keys:,} keys"),
         ("restart_all", "seconds", "s", "the same, all nodes killed at once, {keys:,} keys"),

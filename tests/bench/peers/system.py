@@ -141,6 +141,18 @@ class System:
         client that asks this node (whoever answers it in that system)."""
         raise NotImplementedError
 
+    def give_space_back(self):
+        """From now on `compact` frees the disk, too."""
+        raise NotImplementedError
+
+    def compact(self):
+        """Up to the present revision."""
+        raise NotImplementedError
+
+    def expect_empty(self, node_id):
+        """Does what the cluster needs before this dead node starts with an empty directory."""
+        raise NotImplementedError
+
     # --- what follows from it
 
     def load(self, op, clients, keys, seconds=None, operations=None):
