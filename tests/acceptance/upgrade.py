@@ -1,6 +1,7 @@
 """A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
 keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
-No put fails, and none is lost. At the end a backup from before that command is restored.
+It prunes the blocks that the release wrote. No put fails, and none is lost. At the end a backup
+from before the upgrade is restored.
 
 The release is built from the git history, once, into build/releases. It compiles on Debian 12 and
 not on Debian 13: there, name a program of it with --old. These packages are what it is built with.
@@ -33,6 +34,7 @@ from old_client import OldClient  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
 RELEASE = "3b89c5c"
+NEWEST = 3  # cluster version
 # For each client: the bytes of its values, and the seconds that it rests after a put. The state
 # has only the place of a value as large as the last.
 LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
@@ -229,7 +231,7 @@ class Story:
     def verify(self, receipts, cluster_key, readers):
         """`readers`: the kinds of program that can read the directories."""
         cluster = self.cluster
-        cluster.ok("verify", "--cluster", "--timeout", "30")
+        cluster.ok("verify", "--cluster", "--timeout", "30", kind=readers[0])
         tips = {report["tip_hash"] for report in cluster.settle()}
         codes = cluster.stop()
         assert not any(codes), f"the nodes ended with {codes}"
@@ -249,9 +251,13 @@ class Story:
                         for node, load in zip(self.cluster.nodes, LOADS)]
         self.await_puts()
 
-    def versions(self):
+    def new_status(self, field):
+        """The values that the nodes report."""
         nodes = self.cluster.ok("status", "--json", "--timeout", "30", kind="new").json["nodes"]
-        return {node["cluster_version"] for node in nodes}
+        return {node[field] for node in nodes}
+
+    def versions(self):
+        return self.new_status("cluster_version")
 
     def try_too_early(self):
         """While a node is old, whether it leads or follows."""
@@ -259,6 +265,9 @@ class Story:
         done = self.cluster.cairn("upgrade", "--timeout", "30", kind="new")
         assert done.code == 2 and self.versions() == {1}, done
         self.say(f"refused: {done.err.strip()}")
+        for words in (("retain", "compacted"), ("prune", "--yes")):
+            done = self.cluster.cairn(*words, "--timeout", "30", kind="new")
+            assert done.code == 2, done
 
     def try_to_go_back(self, node_id, end):
         """The old program refuses the directory, and the new one goes on with it."""
@@ -289,13 +298,28 @@ class Story:
         cluster.ok("backup", backup, "--timeout", "30", kind="new")
         self.say("all nodes run the new program and serve the old client; a backup is made")
         self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
-        wait_until("all nodes are at cluster version 2", lambda: self.versions() == {2})
+        wait_until(f"all nodes are at version {NEWEST}", lambda: self.versions() == {NEWEST})
         self.await_puts()
         self.try_to_go_back(1, Node.kill)
         self.try_to_go_back(2, Node.stop)
-        OldClient(cluster, version=2).try_all()
-        self.say("the old client is served at cluster version 2")
+        OldClient(cluster, version=NEWEST).try_all()
+        self.say(f"the old client is served at cluster version {NEWEST}")
         return saved
+
+    def prune(self, receipts):
+        """Under load. Node 3 misses it, and installs the base."""
+        cluster = self.cluster
+        assert cluster[3].stop() == 0
+        self.await_puts()
+        base = cluster.ok("prune", "--yes", "--json", "--timeout", "60", kind="new").json["base"]
+        cluster.start(3)
+        wait_until(f"all nodes have the base {base}", lambda: self.new_status("base") == {base})
+        self.await_caught_up(3)
+        self.say(f"the blocks below slot {base} are pruned, and node 3 has installed the base")
+        self.try_to_go_back(3, Node.stop)
+        OldClient(cluster, version=NEWEST, base=base).try_all()
+        cluster.ok("receipt", "refresh", receipts[0], "--timeout", "30", kind="new")
+        self.say("the old client is served above the base, and its first receipt is refreshed")
 
     def old_head(self, *words, timeout="30"):
         """By an old client that remembers heads."""
@@ -321,7 +345,7 @@ class Story:
         assert refused.code in (4, 6), f"the old client has forgotten the lost head: {refused}"
         shutil.rmtree(cluster.directory / "home/cairn/heads")
         assert (done := self.old_head(*accepted)).code == 0, done
-        OldClient(cluster, version=2, accepted=accepted).try_all()
+        OldClient(cluster, version=NEWEST, accepted=accepted).try_all()
         self.say("the backup from before the upgrade is restored, and the old client is served")
 
     def play(self):
@@ -342,6 +366,8 @@ class Story:
         backup = cluster.directory / "before.cairn"
         saved = self.pass_the_gate(backup)
         assert (done := self.old_head()).code == 0, done
+        self.prune(receipts)
+        assert (done := self.old_head()).code == 0, done
         self.read_back()
         self.verify(receipts, cluster_key, readers=("new",))
         self.restore(backup, saved)
@@ -357,7 +383,7 @@ def files_of(directory):
 def a_new_cluster(cluster):
     cluster.kinds = dict.fromkeys(cluster.nodes, "new")
     steady_leader(cluster.form())
-    OldClient(cluster, version=2).try_all()
+    OldClient(cluster, version=NEWEST).try_all()
     print("the old client is served", flush=True)
 
 

@@ -17,7 +17,7 @@ class OldClient(ProcessTest):
         return dict(raw.fields_of(frame))[1], verb, list(raw.fields_of(body))
 
     def test_a_client_of_version_2_is_served_in_its_version(self):
-        for cluster_version in (1, 2):
+        for cluster_version in (1, 2, 3):
             with self.subTest(cluster_version=cluster_version):
                 self.assert_served(cluster_version)
 

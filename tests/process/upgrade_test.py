@@ -7,7 +7,7 @@ import shutil
 import tarfile
 
 from case import ProcessTest, steady_leader
-from cluster import run_cairn
+from cluster import run_cairn, wait_until
 
 ARCHIVES = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("*.tar.xz"))
 CLUSTERS = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("clusters/*.xz"))
@@ -80,6 +80,7 @@ class Upgrade(ProcessTest):
                 self.check_leases(cluster, recorded)
                 self.check_keys(cluster)
                 self.check_members(cluster, recorded)
+                self.check_pruning(cluster, recorded)
                 self.assertEqual(cluster.stop(), [0, 0, 0])
                 cluster.verify_all()
                 self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
@@ -144,6 +145,24 @@ class Upgrade(ProcessTest):
         cluster.put("billing/1", "refunded", *billing)
         versions = self.ok(cluster, "history", "billing/1", "--json").lines
         self.assertEqual([version["author"] for version in versions], ["billing", "billing"])
+
+    def check_pruning(self, cluster, recorded):
+        """The nodes agree on the digest of what an older version has stored, and start from it."""
+        entries = self.ok(cluster, "get", "", "--prefix", "--json").lines
+        steady_leader(cluster)
+        self.ok(cluster, "upgrade")
+        base = self.ok(cluster, "prune", "--yes", "--json").json["base"]
+        wait_until("all nodes have the base",
+                   lambda: {node["base"] for node in cluster.status()["nodes"]} == {base})
+        self.assertEqual(cluster.stop(), [0, 0, 0])
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data / "state")
+        cluster.start()
+        steady_leader(cluster)
+        self.assertEqual(self.ok(cluster, "get", "", "--prefix", "--json").lines, entries)
+        receipt = cluster.directory / "contract.proof"
+        self.ok(cluster, "receipt", "refresh", receipt, *recorded.get("accepted", ()))
+        self.assert_proves(receipt, recorded)
 
     def check_members(self, cluster, recorded):
         """Node 3 votes and signs as who it was readmitted, and no node has forgotten since."""

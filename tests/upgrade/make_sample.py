@@ -33,15 +33,18 @@ LARGE = b"".join(b"line %d of a large value\n" % (line % 100) for line in range(
 HUGE = b"a value above 1 MiB\n" * 60_000
 # The effects of their delete are stored in pieces.
 MANY = [f"many/{number}" for number in range(4200)]
+# Blocks. The checkpoint has a whole tile of the history.
+TILE = 256
 # A lease's time runs only while a node leads, so this only has to outlast one run of the test.
 LEASE_SECONDS = "300"
 QUESTIONS = (
     ("get", "", "--prefix"),
-    ("get", "", "--prefix", "--at", "4"),
+    ("retain",),
     ("history", "color"),
     ("history", "billing/1"),
     ("history", "account/a"),
     ("history", "revoked"),
+    ("history", "pruned/large"),
     ("history", MANY[0]),
     ("history", "many/999"),  # the last one in the order of keys
 )
@@ -80,10 +83,16 @@ def fill(cluster):
     cluster.put("color", "green")
     cluster.put("color", "red")
     cluster.put("deleted", "soon")
-    cluster.put("billing/1", "paid", "--key", cluster.directory / "keys/billing.key")
+    ok(cluster, "put", "pruned/large", "-", stdin=LARGE)
     ok(cluster, "upgrade")
     cluster.put("account/a", "100")
     accepted = restore(cluster)
+    lease_with("other")
+    for number in range(TILE):
+        cluster.put("pruned/counter", str(number))
+    ok(cluster, "prune", "--yes")
+    ok(cluster, "retain", "compacted")
+    cluster.put("billing/1", "paid", "--key", cluster.directory / "keys/billing.key")
     transfer = json.dumps({
         "compare": [{"key": "account/a", "value": "100"}],
         "then": [{"put": "account/a", "value": "60"}, {"put": "account/b", "value": "40"},
@@ -93,7 +102,6 @@ def fill(cluster):
     assert [cluster.cairn("txn", stdin=transfer).code for _ in range(2)] == [0, 3]
     lease_with("worker/1", "worker/2", "worker/freed")
     cluster.put("worker/freed", "stays")
-    lease_with("other")
     ok(cluster, "lease", "revoke", lease_with("revoked"))
     ok(cluster, "put", "large", "-", stdin=LARGE)
     ok(cluster, "put", "huge", "-", stdin=HUGE)
@@ -116,13 +124,16 @@ def fill(cluster):
 def record(cluster):
     """What the release says about the data."""
     cluster.settle()
-    chain = ("chain", "--to", str(cluster.chain(1)[-1]["slot"]))
+    blocks = cluster.chain(1)
+    chain = ("chain", "--from", str(blocks[0]["slot"]), "--to", str(blocks[-1]["slot"]))
+    paid = ok(cluster, "history", "billing/1", "--json").json["revision"]
+    past = ("get", "", "--prefix", "--at", str(paid))
     leases = ok(cluster, "lease", "list", "--json").lines
     return {
         "cluster_key": ok(cluster, "key").text.strip(),
         "leases": {lease["id"]: lease["seconds"] for lease in leases},
         "answers": [{"words": words, "lines": ok(cluster, *words, "--json").lines}
-                    for words in (*QUESTIONS, chain)],
+                    for words in (*QUESTIONS, past, chain)],
     }
 
 

@@ -14,9 +14,11 @@ _VISITS = itertools.count(1)
 
 
 class OldClient:
-    """One visit, with keys of its own. `accepted`: the words that accept the cluster's restore."""
+    """One visit, with keys of its own. `accepted`: the words that accept the cluster's restore.
+    `base`: the blocks below this slot are pruned."""
 
-    def __init__(self, cluster, version, accepted=()):
+    def __init__(self, cluster, version, accepted=(), base=0):
+        self.base = base
         self.cluster = cluster
         self.version = version
         self.accepted = accepted
@@ -48,7 +50,7 @@ class OldClient:
         wait_until("the old trace shows something", lambda: self.put_and_get() and traced())
         self.delete_and_watch(self.old)  # It divides a large range by itself.
         revisions = self.delete_and_watch(self.new)
-        assert (len(revisions) == 1) == (self.version == 2), f"deleted at {revisions}"
+        assert (len(revisions) == 1) == (self.version >= 2), f"deleted at {revisions}"
         self.lock()
         self.large_values()
         self.receipts()
@@ -114,18 +116,23 @@ class OldClient:
                             *self.accepted, kind=kind)
 
     def chain_and_status(self):
-        """It sees every block; requests that it can't read are hidden in theirs."""
+        """It sees every block that is kept; requests that it can't read are hidden in theirs."""
         status = self.old("status", "--json").json
         assert status["quorum"] and all(node["reachable"] for node in status["nodes"]), status
         words = ("chain", "--node", str(status["leader"]))
-        blocks = self.old(*words, "--json").lines
-        assert [block["slot"] for block in blocks] == list(range(len(blocks)))
+        blocks = self.old(*words, "--from", str(self.base), "--json").lines
+        assert [block["slot"] - self.base for block in blocks] == list(range(len(blocks)))
         assert any(each.get("key") == self.name for block in blocks for each in block["requests"])
         last = str(blocks[-1]["slot"])
         newest = self.new(*words, "--from", last, "--to", last, "--json").json
         assert newest["hash"] == blocks[-1]["hash"]
-        assert blocks[1]["hash"] in self.old(*words, "--to", "2").text
-        self.old("verify", "--cluster")
+        first = ("--from", str(self.base), "--to", str(self.base + 2))
+        assert blocks[1]["hash"] in self.old(*words, *first).text
+        if self.base:
+            refused = self.cluster.cairn(*words, "--timeout", "30")
+            assert refused.code == 3 and "pruned" in refused.err, refused
+        else:
+            self.old("verify", "--cluster")
 
 
 def _interrupt(process):
