@@ -54,6 +54,7 @@ struct Heartbeat {
   Slot checkpoint = 0;   ///< The pending checkpoint by the sender's state; 0: none.
   Hash digest = {};      ///< Of the sender's durable file of that checkpoint; zeros: it has none.
   bool taking = false;   ///< The sender still writes that file.
+  bool reserve = false;  ///< Its disk is full, but the reserve has room (replica/room.h).
 };
 
 struct Prepare {

@@ -1,10 +1,10 @@
-// What the driver tells a replica about checkpoint files (install.h).
+// What a replica and its driver tell each other about checkpoint files (install.h, pruning.h).
 
-#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
 #include "replica/install.h"
+#include "replica/pruning.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -15,10 +15,14 @@ void Replica::SetBase(const Base& base) {
   core_.base = base;
   learner_.OnBaseMoved();
   install_->OnBaseMoved();
+  RunPruning();
 }
 
 void Replica::OnFileStored(Slot slot, BlockPtr block) {
-  install_->OnFileStored(slot, std::move(block));
+  if (const std::optional<HeldFile> file = install_->OnFileStored(slot, std::move(block))) {
+    pruning_->OnFetched(*file);
+    RunPruning();
+  }
 }
 
 void Replica::SetFileBacklog(std::size_t bytes) { install_->SetFileBacklog(bytes); }
@@ -27,10 +31,37 @@ void Replica::NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::s
   install_->NoteDamagedBase(std::move(index), parts);
 }
 
-bool Replica::HearsOneBelow(Slot slot) const {
-  return std::ranges::any_of(core_.election.peers(), [&](NodeId node) {
-    return core_.election.Linked(node, core_.now) && core_.election.Last(node)->decided < slot;
-  });
+void Replica::OnCheckpointTaken(const HeldFile& file) {
+  pruning_->OnTaken(file);
+  RunPruning();
+  beat_at_ = 0;  // heartbeats go out at once: the leader waits for the digest
+}
+
+void Replica::OnFileLost(Slot slot) {
+  pruning_->OnLost(slot);
+  RunPruning();
+}
+
+void Replica::NoteBackup() { pruning_->NoteBackup(); }
+
+std::optional<Base> Replica::BaseToMove() const {
+  return Ended() ? std::nullopt : pruning_->BaseToMove();
+}
+
+void Replica::RunPruning() {
+  if (!Ended()) {
+    pruning_->Run();
+    differs_ = pruning_->differs();
+  }
+}
+
+void Replica::ProposePruning() {
+  if (!core_.leader->Ready(core_.log()) || !disks_.MayUseReserve()) {
+    return;
+  }
+  if (std::optional<Request> record = pruning_->NextRecord()) {
+    ExtendForCluster(std::move(*record));
+  }
 }
 
 }  // namespace cairn::replica

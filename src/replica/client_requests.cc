@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/compaction.h"
 #include "api/operation.h"
 #include "common/check.h"
 #include "common/limits.h"
@@ -98,7 +99,7 @@ void ClientRequests::Forward(Token token) {
       Settle(token, AnswerOf(spoken));
     } else if (waiting.is_write) {
       core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
-    } else if (waiting.manage && speaks < kSecondVersion) {
+    } else if (waiting.manage && speaks < waiting.manage->needs()) {
       AnswerLocal(token, LeaderTooOld());
     } else {
       core_.SendEarly(known_leader_, ForwardRead{token, waiting.request.key, waiting.lease,
@@ -232,7 +233,7 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
     Reply(origin, OutcomeAnswer(request, *outcome));  // R10: a retry gets the first answer
   } else if (!NextBlockHas(core_, VersionNeeded(request))) {
     Reject(origin, CheckVersion(request, core_.machine->version()));
-  } else if (!disks_.RoomForWrites()) {
+  } else if (!disks_.RoomForWrites() && !MayUseReserve(request)) {
     Reject(origin, FullDisks());
   } else if (!core_.machine->HasRoomFor(request, core_.BlockTime())) {
     // The block would refuse the request, too: this saves the block.
@@ -307,6 +308,15 @@ Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) co
                                    "waiting: try again in a moment");
 }
 
+bool ClientRequests::MayUseReserve(const Request& request) const {
+  if (request.op != Op::kCompact || core_.machine->version() < kThirdVersion) {
+    return false;
+  }
+  const Revision first = api::DecodeCompaction(request.value).value_or(0);
+  return first > core_.machine->compacted() && first <= core_.machine->revision() &&
+         disks_.MayUseReserve();
+}
+
 Status ClientRequests::FullDisks() const { return Status::Full(api::Describe(situation_().full)); }
 
 void ClientRequests::BeginRound() {
@@ -358,7 +368,8 @@ void ClientRequests::OnStopLeading() {
 }
 
 void ClientRequests::RefuseWritesForWantOfRoom() {
-  for (const Origin& origin : proposals_.ClearQueue()) {
+  const auto stays = [this](const Request& request) { return MayUseReserve(request); };
+  for (const Origin& origin : proposals_.ClearQueue(stays)) {
     Reject(origin, FullDisks());
   }
   lease_times_.Withdraw([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });

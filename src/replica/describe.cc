@@ -4,6 +4,7 @@
 
 #include "common/limits.h"
 #include "replica/install.h"
+#include "replica/pruning.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
 
@@ -111,6 +112,7 @@ api::ReplicaStatus Replica::Report() const {
   status.goal = std::max(status.decided, core_.GoalSlot());
   status.lost = learner_.lost();
   install_->Report(&status);
+  pruning_->Report(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
   status.full = !disks_.HasRoom();

@@ -5,19 +5,31 @@
 
 namespace cairn::replica {
 
-bool Disks::MayTake() const { return HasRoom() || (room_ == Room::kReserve && !MajorityHasRoom()); }
+bool Disks::MayLead() const { return HasRoom() || (room_ == Room::kReserve && !MajorityHasRoom()); }
+
+bool Disks::MayTake() const {
+  // A full node frees its disk only by following the others to their base.
+  return MayLead() ||
+         (room_ == Room::kReserve &&
+          core_.GreatestBase() > std::max(core_.base.slot, core_.machine->retention().agreed.slot));
+}
+
+bool Disks::MayUseReserve() const { return MayLead() && (RoomForWrites() || MajorityHasReserve()); }
 
 bool Disks::MayTake(Slot slot, const Hash& hash) const {
   return HasRoom() || core_.log().Has(slot, hash) || MayTake();
 }
 
-bool Disks::MajorityHasRoom() const {
+bool Disks::IsMajority(bool with_reserves) const {
   const std::vector<NodeId> forgetful = core_.Forgetful();
   const auto others = std::ranges::count_if(core_.election.peers(), [&](NodeId node) {
-    return core_.election.Linked(node, core_.now) && !core_.election.Last(node)->full &&
+    const paxos::Heartbeat* const last = core_.election.Last(node);
+    return core_.election.Linked(node, core_.now) &&
+           (!last->full || (with_reserves && last->reserve)) &&
            std::ranges::find(forgetful, node) == forgetful.end();
   });
-  return (HasRoom() ? 1U : 0U) + static_cast<std::size_t>(others) >=
+  return (HasRoom() || (with_reserves && !HasNone()) ? 1U : 0U) +
+             static_cast<std::size_t>(others) >=
          QuorumOf(core_.options.nodes.size());
 }
 

@@ -23,16 +23,20 @@ class Disks {
   /// Whether this node may write a block that is not yet on its disk.
   [[nodiscard]] bool MayTake() const;
   [[nodiscard]] bool MayTake(Slot slot, const Hash& hash) const;
-  /// Whether this node's disk is no reason to leave the lead to another.
+  /// Whether this node has room, or may use its reserve because too few others have room.
   [[nodiscard]] bool MayLead() const;
   /// Whether a leader may seal a block that can free space: a compaction, or a record of the cluster.
   [[nodiscard]] bool MayUseReserve() const;
-  [[nodiscard]] bool MajorityHasRoom() const;
+  [[nodiscard]] bool MajorityHasRoom() const { return IsMajority(false); }
+  /// Whether a majority has room, be it only in its reserves.
+  [[nodiscard]] bool MajorityHasReserve() const { return IsMajority(true); }
   [[nodiscard]] bool RoomForWrites() const;
   /// The nodes whose disks are full, ascending.
   [[nodiscard]] std::vector<NodeId> Full() const;
 
  private:
+  [[nodiscard]] bool IsMajority(bool with_reserves) const;
+
   const Core& core_;
   Room room_ = Room::kFree;
 };

@@ -45,6 +45,8 @@ class FileFetch {
   void Add(std::span<const std::size_t> parts);
 
   [[nodiscard]] const Base& base() const { return base_; }
+  /// Requires: complete().
+  [[nodiscard]] HeldFile file() const { return {base_.slot, base_.digest, index_->file_bytes()}; }
   /// Whether all steps were given out.
   [[nodiscard]] bool complete() const { return index_ != nullptr && missing() == 0; }
   /// When it began, or last got a part or a piece of the index.

@@ -22,7 +22,7 @@ constexpr unsigned kMostSetbacks = 6;
 }  // namespace
 
 void Install::Run() {
-  if (!busy() && core_.GreatestBase() <= core_.base.slot) {
+  if (!busy() && wanted_.slot == 0 && core_.GreatestBase() <= core_.base.slot) {
     hindered_at_ = core_.now;
     return;
   }
@@ -37,6 +37,7 @@ void Install::Run() {
   }
   AskForBases();
   Choose();
+  CopyWanted();
   AskForParts();
 }
 
@@ -61,7 +62,7 @@ void Install::OnPart(NodeId from, const Part& part) {
   if (disks_.HasNone()) {
     return;  // it was asked for while there was room
   }
-  for (std::optional<FileFetch>* work : {&fetch_, &mend_}) {
+  for (std::optional<FileFetch>* work : {&fetch_, &copy_, &mend_}) {
     if (*work) {
       (*work)->Take(from, part, core_.now, &core_.effects.file);
     }
@@ -72,17 +73,26 @@ void Install::OnPart(NodeId from, const Part& part) {
   AskForParts();
 }
 
-void Install::OnFileStored(Slot slot, BlockPtr block) {
-  if (!fetch_ || fetch_->base().slot != slot) {
-    return;
+std::optional<HeldFile> Install::OnFileStored(Slot slot, BlockPtr block) {
+  if (!Fetches(slot)) {
+    return std::nullopt;
   }
-  if (block == nullptr || block->slot() != slot || block->hash != fetch_->base().hash) {
+  const FileFetch& work = fetch_ ? *fetch_ : *copy_;
+  if (block == nullptr || block->slot() != slot || block->hash != work.base().hash) {
     Forget();
     begin_at_ = core_.now + (core_.ElectionTime() << setbacks_);
     setbacks_ = std::min(setbacks_ + 1, kMostSetbacks);
-  } else if (fetch_->complete()) {
+    return std::nullopt;
+  }
+  if (!work.complete()) {
+    return std::nullopt;
+  }
+  const HeldFile file = work.file();
+  if (fetch_) {
     block_ = std::move(block);
   }
+  copy_.reset();
+  return file;
 }
 
 void Install::NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts) {
@@ -102,10 +112,11 @@ void Install::Forget() {
 }
 
 void Install::Drop() {
-  if (fetch_) {
+  if (fetch_ || copy_) {
     core_.effects.file.push_back({FileStep::Kind::kDrop});
   }
   fetch_.reset();
+  copy_.reset();
   block_ = nullptr;
 }
 
@@ -167,7 +178,9 @@ bool Install::IsStalled(Micros progress_at) const {
 std::vector<NodeId> Install::Holders() const {
   std::vector<NodeId> holders;
   std::ranges::copy_if(core_.election.peers(), std::back_inserter(holders), [&](NodeId node) {
-    return core_.election.Linked(node, core_.now) && core_.election.Last(node)->base != 0;
+    const paxos::Heartbeat* const last = core_.election.Last(node);
+    return core_.election.Linked(node, core_.now) &&
+           (last->base != 0 || (copy_ && last->version >= kThirdVersion));
   });
   return holders;
 }
@@ -197,7 +210,8 @@ void Install::Choose() {
   std::ranges::copy_if(Holders(), std::back_inserter(able), [&](NodeId node) {
     const auto offer = offers_.find(node);
     return offer != offers_.end() && offer->second.slot == core_.election.Last(node)->base &&
-           Needs(offer->second.slot) && (!fetch_ || offer->second != fetch_->base());
+           offer->second.slot != avoided_ && Needs(offer->second.slot) &&
+           (!fetch_ || offer->second != fetch_->base());
   });
   if (able.empty()) {
     return;
@@ -214,6 +228,15 @@ void Install::Choose() {
   fetch_.emplace(offers_.at(chosen_), core_.now);
 }
 
+void Install::CopyWanted() {
+  if (copy_ && !copy_->complete() && copy_->base() != wanted_) {
+    Drop();
+  }
+  if (wanted_.slot != 0 && !fetch_ && !copy_ && core_.now >= begin_at_) {
+    copy_.emplace(wanted_, core_.now);
+  }
+}
+
 void Install::AskForParts() {
   const auto ask = [&](FileFetch& work) {
     for (Outbound& question : work.Ask(Holders(), core_.ElectionTime(), core_.now)) {
@@ -223,8 +246,10 @@ void Install::AskForParts() {
   if (fetch_ && MayFetch()) {
     ask(*fetch_);
   }
-  if (mend_ && !disks_.HasNone() && backlog_ <= kMostFileBacklog) {
-    ask(*mend_);
+  for (std::optional<FileFetch>* work : {&copy_, &mend_}) {
+    if (*work && !disks_.HasNone() && backlog_ <= kMostFileBacklog) {
+      ask(**work);
+    }
   }
 }
 

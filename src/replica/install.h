@@ -11,6 +11,8 @@
 //
 // Such a write equals learning all blocks up to the base as decided: it changes no ballot, and drops only
 // blocks that lie below a decided one or contradict it.
+//
+// A node that has the blocks, but lacks the agreed checkpoint (pruning.h), takes steps 2 and 3 only.
 
 #include <cstddef>
 #include <map>
@@ -38,8 +40,16 @@ class Install {
   void OnFetchPart(NodeId from, const FetchPart& ask);
   void OnPart(NodeId from, const Part& part);
 
-  // These do what the functions of Replica with the same names say.
-  void OnFileStored(Slot slot, BlockPtr block);
+  /// Fetches this file while no base is needed; slot 0: none.
+  void Want(const Base& agreed) { wanted_ = agreed; }
+  /// The driver writes the file of this slot from the node's own state, so that one is not fetched; 0: none.
+  void Avoid(Slot slot) { avoided_ = slot; }
+  [[nodiscard]] bool Fetches(Slot slot) const {
+    return (fetch_ && fetch_->base().slot == slot) || (copy_ && copy_->base().slot == slot);
+  }
+
+  // These do what the functions of Replica with the same names say. The first returns a file that is whole.
+  [[nodiscard]] std::optional<HeldFile> OnFileStored(Slot slot, BlockPtr block);
   void SetFileBacklog(std::size_t bytes) { backlog_ = bytes; }
   void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
 
@@ -56,7 +66,7 @@ class Install {
   /// `write` holds the changes of this turn, and the head of the log in memory.
   void AddBase(LedgerWrite* write) const;
 
-  [[nodiscard]] bool busy() const { return fetch_ || mend_; }
+  [[nodiscard]] bool busy() const { return fetch_ || copy_ || mend_; }
   /// Whether it fetches a base above the decided slot.
   [[nodiscard]] bool replaces_log() const {
     return fetch_ && fetch_->base().slot > core_.log().decided();
@@ -72,11 +82,12 @@ class Install {
   /// Whether a connected peer says that it can send this decided block.
   [[nodiscard]] bool SomePeerHas(Slot slot) const;
   [[nodiscard]] bool IsStalled(Micros progress_at) const;
-  /// Connected peers that have a base. Only they get a FetchPart: older programs do not know it.
+  /// Connected peers that may have a file. Only they get a FetchPart: older programs do not know it.
   [[nodiscard]] std::vector<NodeId> Holders() const;
   [[nodiscard]] bool MayFetch() const;
   void AskForBases();
   void Choose();
+  void CopyWanted();
   void Drop();
   void AskForParts();
 
@@ -90,7 +101,10 @@ class Install {
   NodeId chosen_ = 0;              // whose offer is fetched
   unsigned setbacks_ = 0;          // files that were given up or could not be stored
   std::optional<FileFetch> fetch_;
-  BlockPtr block_;  // of the fetched file, once that is durable
+  BlockPtr block_;                 // of the fetched file, once that is durable
+  std::optional<FileFetch> copy_;  // of the wanted file; never beside fetch_
+  Base wanted_;
+  Slot avoided_ = 0;
   std::optional<FileFetch> mend_;
   std::size_t backlog_ = 0;
 };

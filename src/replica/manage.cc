@@ -1,6 +1,7 @@
 // What a leader does for the calls of admins (api/manage.h), and the replica's part in handing over
 // (handover.h).
 
+#include "replica/pruning.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
 
@@ -27,13 +28,54 @@ std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   if (NextBlockHas(core_, version) || handover_.active()) {
     return std::nullopt;
   }
-  const Status allowed = disks_.HasRoom() && disks_.RoomForWrites()
-                             ? CheckUpgrade(core_, *call.manage)
-                             : Status::Full(api::Describe(Assess().full));
+  const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)
+                                                : Status::Full(api::Describe(Assess().full));
   if (!allowed.ok()) {
     return api::Answer{allowed.code(), allowed.message(), 0, {}, 0};
   }
   ExtendForCluster(VersionRequest(version, call.author));
+  return std::nullopt;
+}
+
+std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) {
+  const api::ManageCall& wanted = *call.manage;
+  const bool prunes = wanted.kind == api::ManageCall::Kind::kPrune;
+  const kv::Retention& retention = core_.machine->retention();
+  const auto refusal = [](const Status& why) {
+    return api::Answer{why.code(), why.message(), 0, {}, 0};
+  };
+  if (!NextBlockHas(core_, kThirdVersion)) {
+    return refusal(NeedsVersion(prunes ? "pruning" : "a retention policy", kThirdVersion));
+  }
+  if (const Status valid = CheckPolicy(wanted.policy); !valid.ok()) {
+    return refusal(valid);
+  }
+  if (prunes && wanted.slot > core_.log().decided()) {
+    return refusal(Status::Usage("slot " + std::to_string(wanted.slot) +
+                                 " is not decided yet; nothing was pruned"));
+  }
+  if (prunes && retention.agreed.slot > wanted.slot) {
+    return api::Answer{
+        .slot = retention.agreed.slot,
+        .value = "the blocks below slot " + std::to_string(retention.agreed.slot) + " are pruned"};
+  }
+  if (!prunes && retention.policy == wanted.policy) {
+    return api::Answer{.slot = core_.machine->applied(),
+                       .value = "retain " + NameOfPolicy(wanted.policy) +
+                                (wanted.policy.drop_hashes ? " --drop-hashes" : "")};
+  }
+  if (handover_.active() || AwaitsRetentionRecord(core_) ||
+      (prunes && pruning_->HasOrderFor(wanted.slot))) {
+    return std::nullopt;
+  }
+  if (!disks_.MayUseReserve()) {
+    // A leader whose disk alone is full steps down, and the call goes to the next one.
+    return disks_.MajorityHasReserve()
+               ? std::nullopt
+               : std::optional(refusal(Status::Full(api::Describe(Assess().full))));
+  }
+  ExtendForCluster(prunes ? CheckpointRequest({.ordered = true}, call.author)
+                          : RetainRequest(wanted.policy, call.author));
   return std::nullopt;
 }
 

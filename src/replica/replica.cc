@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "replica/install.h"
+#include "replica/pruning.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -35,6 +36,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                  candidate_.reset();
                }),
       install_(std::make_unique<Install>(core_, disks_, learner_)),
+      pruning_(std::make_unique<Pruning>(core_, disks_, *install_, recovered)),
       heads_(core_, recovered.heads),
       greatest_round_(core_.acceptor.promised().round),
       era_(recovered.era, now),
@@ -79,6 +81,7 @@ void Replica::Tick(Micros now, Micros wall) {
   AskToReturn();
   learner_.Run(false);
   learner_.AskForRepair();
+  RunPruning();
   install_->Run();
   heads_.Run();
 }
@@ -116,7 +119,7 @@ Effects Replica::TakeEffects() {
   TellWatched();
   installed_ = install_->ready() && install_->LookAgain();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
-  if (changes.any || learner_.has_repaired() || installed_) {
+  if (changes.any || learner_.has_repaired() || installed_ || pruning_->NeedsWrite()) {
     core_.effects.write.needed = true;
     core_.effects.write.promise = changes.promise;
     core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
@@ -137,6 +140,9 @@ void Replica::OnDurable(Effects* effects) {
     return;
   }
   CAIRN_CHECK(!core_.acceptor.changed(), "a turn ends before the next one thinks");
+  if (effects->write.needed) {
+    pruning_->OnDurable(effects->write.head.decided);
+  }
   if (ack_to_ != 0 && !Doubted()) {
     accepted_.Said({core_.acceptor.accepted(), core_.acceptor.matched()}, RepeatAfter(), core_.now);
     core_.Send(std::exchange(ack_to_, 0),
@@ -161,7 +167,10 @@ void Replica::Apply(Effects* effects) {
   if (Ended()) {
     return;
   }
-  ApplyDecided();
+  ApplyDecided(effects);
+  if (Ended()) {
+    return;
+  }
   learner_.OnApplied();
   requests_.ServeReads();
   requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
@@ -180,6 +189,7 @@ void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
   MoveInto(core_.effects.serve, effects->serve);
   MoveInto(core_.effects.serve_parts, effects->serve_parts);
   MoveInto(core_.effects.file, effects->file);
+  MoveInto(core_.effects.discard, effects->discard);
   MoveInto(core_.effects.answers, effects->answers);
   MoveInto(core_.effects.applied, effects->applied);
   MoveInto(core_.effects.sign, effects->sign);
@@ -199,7 +209,8 @@ bool Replica::HasWork() const {
          !core_.effects.after_sync.empty() || !core_.effects.answers.empty() ||
          !core_.effects.serve.empty() || !core_.effects.sign.empty() ||
          !core_.effects.keep.empty() || !core_.effects.serve_parts.empty() ||
-         !core_.effects.file.empty() || install_->ready();
+         !core_.effects.file.empty() || !core_.effects.discard.empty() || install_->ready() ||
+         pruning_->NeedsWrite();
 }
 
 bool Replica::IsIdle() const {
@@ -270,7 +281,7 @@ void Replica::KeepLeading() {
     return;
   }
   unsupported_since_ = 0;
-  if (!disks_.HasRoom() && disks_.MajorityHasRoom()) {
+  if (!disks_.MayLead() && disks_.MajorityHasReserve()) {
     StopLeading();  // the others can go on without this disk
     return;
   }
@@ -287,12 +298,13 @@ void Replica::KeepLeading() {
     ProposeReadmission();
     ProposeSigners();
   }
+  ProposePruning();
 }
 
 void Replica::ConsiderElection() {
   // A node whose disk is full leads only if too few nodes have room for writes, and then for reads.
   const paxos::Log& log = core_.log();
-  const bool able = disks_.MayTake() || (disks_.HasNone() && !disks_.MajorityHasRoom() &&
+  const bool able = disks_.MayLead() || (disks_.HasNone() && !disks_.MajorityHasReserve() &&
                                          !core_.election.LongerNeighbour(core_.acceptor.accepted(),
                                                                          log.tip(), core_.now));
   const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
@@ -373,21 +385,24 @@ paxos::Heartbeat Replica::Beat() const {
   // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
   // that know no `leaving`, stand at once and do not defer to it.
   const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
-  return {.promised = core_.acceptor.promised(),
-          .leading = core_.leader.has_value(),
-          .satisfied = was_satisfied_,
-          .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
-          .accepted = core_.acceptor.accepted(),
-          .tip = log.tip(),
-          .decided = log.decided(),
-          .full = !disks_.HasRoom(),
-          .sent = core_.now,
-          .signer_key = core_.options.key,
-          .watched = core_.now < watched_until_,
-          .speaks = core_.options.speaks,
-          .version = VersionToTell(core_),
-          .leaving = handover_.leaving(),
-          .base = core_.base.slot};
+  paxos::Heartbeat beat{.promised = core_.acceptor.promised(),
+                        .leading = core_.leader.has_value(),
+                        .satisfied = was_satisfied_,
+                        .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
+                        .accepted = core_.acceptor.accepted(),
+                        .tip = log.tip(),
+                        .decided = log.decided(),
+                        .full = !disks_.HasRoom(),
+                        .sent = core_.now,
+                        .signer_key = core_.options.key,
+                        .watched = core_.now < watched_until_,
+                        .speaks = core_.options.speaks,
+                        .version = VersionToTell(core_),
+                        .leaving = handover_.leaving(),
+                        .base = core_.base.slot,
+                        .reserve = !disks_.HasRoom() && !disks_.HasNone()};
+  pruning_->Tell(&beat);
+  return beat;
 }
 
 void Replica::SendHeartbeats() {

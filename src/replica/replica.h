@@ -165,9 +165,6 @@ class Replica {
   /// later checkpoint if no peer has them. The call may be repeated.
   void NoteDamagedBase(std::shared_ptr<const checkpoint::Index> index,
                        std::span<const std::size_t> parts);
-  /// Whether a connected peer knows less than this slot as decided. P3 waits for such a peer, so that
-  /// it need not install one checkpoint after the other.
-  [[nodiscard]] bool HearsOneBelow(Slot slot) const;
   /// Whether a write with a new base was given out. From then on the replica sends and does nothing.
   [[nodiscard]] bool installed() const { return installed_; }
 
@@ -303,6 +300,7 @@ class Replica {
 
   // Checkpoints (bases.cc).
   void ProposePruning();
+  void RunPruning();
 
   // Who signs heads (signers.cc).
   void ProposeSigners();

@@ -170,17 +170,17 @@ std::vector<Origin> Proposals::Clear() {
   return unsealed;
 }
 
-std::vector<Origin> Proposals::ClearQueue() {
+std::vector<Origin> Proposals::ClearQueue(const std::function<bool(const Request&)>& stays) {
   std::vector<Origin> unsealed;
-  std::erase_if(open_, [&](const auto& entry) {
-    const Open& open = entry.second;
-    if (open.slot == 0) {
-      unsealed.insert(unsealed.end(), open.origins.begin(), open.origins.end());
+  std::erase_if(queue_, [&](const Request& request) {
+    if (stays && stays(request)) {
+      return false;
     }
-    return open.slot == 0;
+    const auto open = open_.extract({request.client, request.sequence});
+    unsealed.insert(unsealed.end(), open.mapped().origins.begin(), open.mapped().origins.end());
+    load_.Remove(request.author, chain::EncodedSize(request));
+    return true;
   });
-  queue_.clear();
-  load_.Clear();
   return unsealed;
 }
 

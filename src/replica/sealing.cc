@@ -6,6 +6,7 @@
 #include "chain/block_format.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/pruning.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -20,8 +21,8 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
-  return core_.leader && !handover_.active() && core_.Formed() && disks_.HasRoom() &&
-         requests_.queued() && log.tip() - log.decided() < core_.options.max_slots_in_flight &&
+  return core_.leader && !handover_.active() && core_.Formed() && requests_.queued() &&
+         disks_.MayLead() && log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          !core_.machine->paused() &&
          log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
 }
@@ -33,7 +34,7 @@ void Replica::SealBlocks() {
   if (requests_.queued() && !disks_.RoomForWrites()) {
     requests_.RefuseWritesForWantOfRoom();
   }
-  if (!disks_.HasRoom()) {
+  if (!disks_.MayLead()) {
     return;  // another node will lead in a moment
   }
   const paxos::Log& log = core_.log();
@@ -71,7 +72,7 @@ void Replica::TellWatched() {
   }
 }
 
-void Replica::ApplyDecided() {
+void Replica::ApplyDecided(Effects* effects) {
   if (MustApply()) {
     requests_.OnDecided();
   }
@@ -93,6 +94,11 @@ void Replica::ApplyDecided() {
     requests_.OnApplied(*block, *outcomes);
     heads_.OnApplied(*block);
     core_.effects.applied.push_back({block->slot(), block->hash});
+    effects->take = pruning_->OnApplied(*block) ? block->slot() : 0;
+    differs_ = pruning_->differs();
+    if (effects->take != 0 || differs_ != 0) {
+      return;
+    }
   }
 }
 

@@ -51,7 +51,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .base = CheckedSlot(from.base(), check),
           .checkpoint = CheckedSlot(from.checkpoint(), check),
           .digest = CheckedHashOrNone(from.digest(), check).value_or(Hash{}),
-          .taking = from.taking()};
+          .taking = from.taking(),
+          .reserve = from.reserve()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

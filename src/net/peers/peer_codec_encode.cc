@@ -55,6 +55,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
     to->set_digest(ToBytes(from.digest));
   }
   to->set_taking(from.taking);
+  to->set_reserve(from.reserve);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {

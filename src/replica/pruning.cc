@@ -1,0 +1,185 @@
+#include "replica/pruning.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cairn::replica {
+
+Pruning::Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered)
+    : core_(core),
+      disks_(disks),
+      install_(install),
+      planner_(core, disks, recovered.block_bytes),
+      durable_(recovered.head.decided) {
+  for (const HeldFile& file : recovered.files) {
+    files_[file.slot] = file;
+  }
+}
+
+bool Pruning::OnApplied(const Block& block) {
+  const Slot slot = block.slot();
+  planner_.OnApplied(block);
+  if (retention().agreed_at != slot && retention().pending.slot != slot) {
+    return false;
+  }
+  Run();
+  // Only the target can still be unfinished, and it goes first. A checkpoint below a peer's base is
+  // outdated.
+  if (retention().pending.slot != slot || differs_ != 0 || taking_ != 0 || files_.contains(slot) ||
+      install_.Fetches(slot) || core_.GreatestBase() > slot || disks_.HasNone()) {
+    return false;
+  }
+  taking_ = slot;
+  install_.Avoid(taking_);
+  return true;
+}
+
+void Pruning::OnTaken(const HeldFile& file) {
+  if (taking_ == file.slot) {
+    taking_ = 0;
+  }
+  if (!file.digest.IsZero()) {
+    files_[file.slot] = file;
+  }
+}
+
+void Pruning::Run() {
+  const Slot base = core_.base.slot;
+  files_.erase(files_.begin(), files_.lower_bound(base));
+  if (target_ && (target_->base.slot <= base || !HasOrTakes(target_->base.slot))) {
+    target_.reset();
+  }
+  const Base agreed = Agreed();
+  if (!target_ && agreed.slot > base && HasOrTakes(agreed.slot)) {
+    target_ = Target{agreed, retention().agreed_at, core_.now};
+  }
+  Compare(agreed.slot, agreed.digest);
+  if (target_) {
+    Compare(target_->base.slot, target_->base.digest);
+  }
+  // Under a period kPrune comes late, and a wrong state must not wait for it.
+  if (const Slot pending = retention().pending.slot; pending != 0 && files_.contains(pending)) {
+    if (const CheckpointVotes votes = Votes(); votes.Agree()) {
+      Compare(pending, votes.digest);
+    }
+  }
+  if (differs_ != 0) {
+    return;
+  }
+  DiscardUnneeded();
+  const bool lacks =
+      agreed.slot > base && !HasOrTakes(agreed.slot) && core_.GreatestBase() <= agreed.slot;
+  install_.Want(lacks ? agreed : Base{});
+  install_.Avoid(taking_);
+}
+
+void Pruning::Compare(Slot slot, const Hash& agreed) {
+  const auto file = files_.find(slot);
+  if (slot > core_.base.slot && file != files_.end() && file->second.digest != agreed) {
+    differs_ = slot;
+  }
+}
+
+void Pruning::DiscardUnneeded() {
+  // A file above the applied slot is from an earlier life or from a peer, and may be needed yet.
+  const auto is_needed = [this](Slot slot) {
+    return slot <= core_.base.slot || slot > core_.machine->applied() ||
+           slot == retention().pending.slot || slot == retention().agreed.slot ||
+           (target_ && slot == target_->base.slot) || install_.Fetches(slot);
+  };
+  std::erase_if(files_, [&](const auto& file) {
+    const bool goes = !is_needed(file.first);
+    if (goes) {
+      core_.effects.discard.push_back(file.first);
+    }
+    return goes;
+  });
+  // The driver writes one file at a time, and the pending checkpoint precedes all but the target.
+  const bool is_target = target_ && taking_ == target_->base.slot;
+  if (taking_ != 0 && taking_ != retention().pending.slot && !is_target) {
+    core_.effects.discard.push_back(std::exchange(taking_, 0));
+  }
+}
+
+std::optional<Base> Pruning::BaseToMove() const {
+  if (!target_ || !files_.contains(target_->base.slot) || NeedsWrite() || !Holdback().empty()) {
+    return std::nullopt;
+  }
+  return target_->base;
+}
+
+std::string Pruning::Holdback() const {
+  if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
+    return {};
+  }
+  // Such a node would have to install the checkpoint, and perhaps one after the other.
+  for (const NodeId node : core_.election.peers()) {
+    if (core_.election.Linked(node, core_.now) &&
+        core_.election.Last(node)->decided < target_->base.slot) {
+      return "node " + std::to_string(node) + " to reach slot " +
+             std::to_string(target_->base.slot);
+    }
+  }
+  return core_.now < backup_until_ ? "a backup to end" : "";
+}
+
+std::optional<Request> Pruning::NextRecord() {
+  if (retention().pending.slot != 0) {
+    return AwaitsRetentionRecord(core_) ? std::nullopt : planner_.Conclude(Votes());
+  }
+  const std::uint64_t last_bytes =
+      FileAt(files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot)
+          .bytes;
+  return planner_.IsDue(last_bytes) && !AwaitsRetentionRecord(core_)
+             ? std::optional(CheckpointRequest())
+             : std::nullopt;
+}
+
+bool Pruning::HasOrderFor(Slot slot) const {
+  // An earlier order that makes progress ends first, so that orders do not replace each other for ever.
+  return retention().ordered && (retention().pending.slot > slot || Votes().MayAgree());
+}
+
+Base Pruning::Agreed() const {
+  const kv::Checkpoint& agreed = retention().agreed;
+  return {agreed.slot, agreed.hash, retention().digest, agreed.version};
+}
+
+HeldFile Pruning::FileAt(Slot slot) const {
+  const auto file = files_.find(slot);
+  return file != files_.end() ? file->second : HeldFile{};
+}
+
+CheckpointVotes Pruning::Votes() const {
+  const Slot pending = retention().pending.slot;
+  return CountCheckpointVotes(core_, FileAt(pending).digest, taking_ == pending);
+}
+
+void Pruning::Tell(paxos::Heartbeat* heartbeat) const {
+  heartbeat->checkpoint = retention().pending.slot;
+  heartbeat->digest = FileAt(heartbeat->checkpoint).digest;
+  heartbeat->taking = taking_ != 0 && taking_ == heartbeat->checkpoint;
+}
+
+std::string Pruning::Waits() const {
+  const Slot next = target_ ? target_->base.slot : retention().agreed.slot;
+  if (next <= core_.base.slot) {
+    return retention().pending.slot != 0 ? planner_.Waits(Votes()) : "";
+  }
+  if (target_ && files_.contains(next)) {
+    return Holdback();
+  }
+  return std::string(taking_ == next ? "this node to write" : "this node to fetch") +
+         " the checkpoint of slot " + std::to_string(next);
+}
+
+void Pruning::Report(api::ReplicaStatus* status) const {
+  status->policy = retention().policy;
+  status->pending = retention().pending.slot;
+  status->agreed = retention().agreed.slot;
+  status->pending_bytes = FileAt(status->pending).bytes;
+  status->base_bytes = FileAt(core_.base.slot).bytes;
+  status->pruning_waits = Waits();
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,92 @@
+#pragma once
+// A node's checkpoint files, from kCheckpoint to the move of its base (P1 to P3 in
+// docs/internals/consensus.md). The driver writes and deletes the files; this class says which, and when.
+//
+//   P1  take     The node applies kCheckpoint. It writes the file, and its heartbeats name the digest.
+//   P2  agree    It applies kPrune. Without the file it fetches that (install.h). With another digest its
+//                state is wrong, and its life ends.
+//   P3  move     The agreed file becomes the target, and stays that until the base is there. So a slow
+//                node reaches a base, however fast newer checkpoints are agreed.
+//
+// Above its base a node keeps three files at most: the target, the agreed one and the pending one.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "api/status_report.h"
+#include "replica/core.h"
+#include "replica/disks.h"
+#include "replica/install.h"
+#include "replica/prune_planner.h"
+
+namespace cairn::replica {
+
+class Pruning {
+ public:
+  /// Nothing is owned.
+  Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered);
+
+  /// Returns whether the driver must take a checkpoint of the state as it is now.
+  [[nodiscard]] bool OnApplied(const Block& block);
+  /// The driver has written a file; without a digest it has failed.
+  void OnTaken(const HeldFile& file);
+  void OnFetched(const HeldFile& file) { files_[file.slot] = file; }
+  void OnLost(Slot slot) { files_.erase(slot); }
+  void NoteBackup() { backup_until_ = core_.now + core_.options.backup_hold; }
+  /// Compares digests, chooses the target, and gives up the files that nobody needs. Call it once a tick,
+  /// and after a change of the files or the base.
+  void Run();
+  /// See Replica::differs.
+  [[nodiscard]] Slot differs() const { return differs_; }
+
+  /// Whether the ledger must record the decided slot, even if there is no other reason to write.
+  [[nodiscard]] bool NeedsWrite() const { return target_ && target_->agreed_at > durable_; }
+  void OnDurable(Slot decided) { durable_ = decided; }
+  /// See Replica::BaseToMove.
+  [[nodiscard]] std::optional<Base> BaseToMove() const;
+
+  /// The record that a leader should seal now, if any.
+  [[nodiscard]] std::optional<Request> NextRecord();
+  /// Whether an admin's order for the blocks up to `slot` must wait for the pending checkpoint.
+  [[nodiscard]] bool HasOrderFor(Slot slot) const;
+
+  void Tell(paxos::Heartbeat* heartbeat) const;
+  void Report(api::ReplicaStatus* status) const;
+
+ private:
+  struct Target {
+    Base base = {};
+    Slot agreed_at = 0;
+    Micros since = 0;
+  };
+
+  [[nodiscard]] const kv::Retention& retention() const { return core_.machine->retention(); }
+  [[nodiscard]] Base Agreed() const;
+  /// Without a digest if the file is not here.
+  [[nodiscard]] HeldFile FileAt(Slot slot) const;
+  [[nodiscard]] bool HasOrTakes(Slot slot) const {
+    return files_.contains(slot) || taking_ == slot;
+  }
+  /// Requires: a checkpoint is pending.
+  [[nodiscard]] CheckpointVotes Votes() const;
+  void Compare(Slot slot, const Hash& agreed);
+  void DiscardUnneeded();
+  /// What holds the target back; empty if nothing does.
+  [[nodiscard]] std::string Holdback() const;
+  [[nodiscard]] std::string Waits() const;
+
+  Core& core_;
+  const Disks& disks_;
+  Install& install_;
+  PrunePlanner planner_;
+  std::map<Slot, HeldFile> files_;  // from the base on
+  Slot taking_ = 0;                 // 0: the driver writes no file
+  std::optional<Target> target_;
+  Slot durable_;  // the decided slot in the ledger's head
+  Micros backup_until_ = 0;
+  Slot differs_ = 0;
+};
+
+}  // namespace cairn::replica
