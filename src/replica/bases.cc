@@ -42,7 +42,7 @@ void Replica::OnFileLost(Slot slot) {
   RunPruning();
 }
 
-void Replica::NoteBackup() { pruning_->NoteBackup(); }
+void Replica::HoldBase(bool held) { pruning_->HoldBase(held); }
 
 std::optional<Base> Replica::BaseToMove() const {
   return Ended() ? std::nullopt : pruning_->BaseToMove();
@@ -56,7 +56,8 @@ void Replica::RunPruning() {
 }
 
 void Replica::ProposePruning() {
-  if (!core_.leader->Ready(core_.log()) || !disks_.MayUseReserve()) {
+  if (core_.acceptor.accepted() != core_.leader->ballot() || !core_.leader->Ready(core_.log()) ||
+      !disks_.MayUseReserve()) {
     return;
   }
   if (std::optional<Request> record = pruning_->NextRecord()) {

@@ -38,7 +38,6 @@ struct Options {
   /// size of the last checkpoint if that is more.
   std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;
   Micros base_patience = 3600 * kSecond;  ///< How long P3 waits for members and backups at most.
-  Micros backup_hold = 60 * kSecond;      ///< How long one NoteBackup holds P3 back.
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,

@@ -1,7 +1,7 @@
 #include "replica/pruning.h"
 
-#include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace cairn::replica {
 
@@ -67,10 +67,19 @@ void Pruning::Run() {
     return;
   }
   DiscardUnneeded();
-  const bool lacks =
-      agreed.slot > base && !HasOrTakes(agreed.slot) && core_.GreatestBase() <= agreed.slot;
-  install_.Want(lacks ? agreed : Base{});
+  install_.Want(MustFetch() ? agreed : Base{});
   install_.Avoid(taking_);
+}
+
+bool Pruning::MustFetch() const {
+  const Slot slot = retention().agreed.slot;
+  if (slot <= core_.base.slot || HasOrTakes(slot)) {
+    return false;
+  }
+  // A restore or recovery keeps no file but that of the base.
+  const std::vector<kv::Skip>& skips = core_.machine->skips().all();
+  const bool is_of_old_era = !skips.empty() && skips.back().slot >= retention().agreed_at;
+  return is_of_old_era ? core_.GreatestBase() == slot : core_.GreatestBase() <= slot;
 }
 
 void Pruning::Compare(Slot slot, const Hash& agreed) {
@@ -120,19 +129,19 @@ std::string Pruning::Holdback() const {
              std::to_string(target_->base.slot);
     }
   }
-  return core_.now < backup_until_ ? "a backup to end" : "";
+  return held_ ? "a backup to end" : "";
 }
 
 std::optional<Request> Pruning::NextRecord() {
+  std::optional<Request> record;
+  const Slot last =
+      files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot;
   if (retention().pending.slot != 0) {
-    return AwaitsRetentionRecord(core_) ? std::nullopt : planner_.Conclude(Votes());
+    record = planner_.Conclude(Votes());
+  } else if (planner_.IsDue(FileAt(last).bytes)) {
+    record = CheckpointRequest();
   }
-  const std::uint64_t last_bytes =
-      FileAt(files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot)
-          .bytes;
-  return planner_.IsDue(last_bytes) && !AwaitsRetentionRecord(core_)
-             ? std::optional(CheckpointRequest())
-             : std::nullopt;
+  return record && !AwaitsRetentionRecord(core_) ? record : std::nullopt;
 }
 
 bool Pruning::HasOrderFor(Slot slot) const {
@@ -162,15 +171,15 @@ void Pruning::Tell(paxos::Heartbeat* heartbeat) const {
 }
 
 std::string Pruning::Waits() const {
-  const Slot next = target_ ? target_->base.slot : retention().agreed.slot;
-  if (next <= core_.base.slot) {
-    return retention().pending.slot != 0 ? planner_.Waits(Votes()) : "";
+  if (target_) {
+    return files_.contains(target_->base.slot)
+               ? Holdback()
+               : "this node to write the checkpoint of slot " + std::to_string(target_->base.slot);
   }
-  if (target_ && files_.contains(next)) {
-    return Holdback();
+  if (MustFetch()) {
+    return "this node to fetch the checkpoint of slot " + std::to_string(retention().agreed.slot);
   }
-  return std::string(taking_ == next ? "this node to write" : "this node to fetch") +
-         " the checkpoint of slot " + std::to_string(next);
+  return retention().pending.slot != 0 ? planner_.Waits(Votes()) : "";
 }
 
 void Pruning::Report(api::ReplicaStatus* status) const {

@@ -34,7 +34,7 @@ class Pruning {
   void OnTaken(const HeldFile& file);
   void OnFetched(const HeldFile& file) { files_[file.slot] = file; }
   void OnLost(Slot slot) { files_.erase(slot); }
-  void NoteBackup() { backup_until_ = core_.now + core_.options.backup_hold; }
+  void HoldBase(bool held) { held_ = held; }
   /// Compares digests, chooses the target, and gives up the files that nobody needs. Call it once a tick,
   /// and after a change of the files or the base.
   void Run();
@@ -64,6 +64,8 @@ class Pruning {
 
   [[nodiscard]] const kv::Retention& retention() const { return core_.machine->retention(); }
   [[nodiscard]] Base Agreed() const;
+  /// Whether the node needs the agreed file, and a peer may have it.
+  [[nodiscard]] bool MustFetch() const;
   /// Without a digest if the file is not here.
   [[nodiscard]] HeldFile FileAt(Slot slot) const;
   [[nodiscard]] bool HasOrTakes(Slot slot) const {
@@ -85,7 +87,7 @@ class Pruning {
   Slot taking_ = 0;                 // 0: the driver writes no file
   std::optional<Target> target_;
   Slot durable_;  // the decided slot in the ledger's head
-  Micros backup_until_ = 0;
+  bool held_ = false;
   Slot differs_ = 0;
 };
 

@@ -143,8 +143,8 @@ class Replica {
   void OnCheckpointTaken(const HeldFile& file);
   /// A file above the base has turned out to be damaged, and the driver has removed it.
   void OnFileLost(Slot slot);
-  /// A backup reads from this node: the base stays for Options::backup_hold.
-  void NoteBackup();
+  /// Sets whether a backup reads from this node, and so holds the base back.
+  void HoldBase(bool held);
   /// P3: the checkpoint that may become the base now. Its kPrune is durably decided, its file is here, and
   /// no member or backup holds it back. It stays the same until SetBase, but may be held back again. The
   /// driver still waits for the state's writer and the archive. Ask between two turns.

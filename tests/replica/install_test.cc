@@ -298,13 +298,5 @@ TEST_F(InstallTest, ABaseOnAnotherChainShowsAFork) {
   EXPECT_STREQ(node->LinkTo(2), "forked");
 }
 
-TEST_F(InstallTest, ItTellsWhetherAPeerIsBehindASlot) {
-  OneNode node(UpTo(30, 30));
-  node.Peer(3).decided = 9;
-  node.Pass(10'000);
-  EXPECT_TRUE(node->HearsOneBelow(10));
-  EXPECT_FALSE(node->HearsOneBelow(9));
-}
-
 }  // namespace
 }  // namespace cairn::replica

@@ -111,7 +111,10 @@ bool World::MoveBase(NodeId id, bool holds) {
   const Slot slot = file ? file->base.slot : 0;
   if (slot <= node.disk.base_slot() || !node.disk.HasFile(file->base.digest) ||
       std::min(node.disk.head().decided, node.machine->applied()) < slot ||
-      node.disk.IsRotten(slot) || (holds && node.replica->HearsOneBelow(slot))) {
+      node.disk.IsRotten(slot) || (holds && std::ranges::any_of(ids_, [&](NodeId peer) {
+                                     return node.replica->Hears(peer) &&
+                                            node.replica->LastOf(peer)->decided < slot;
+                                   }))) {
     return false;
   }
   Trace("base of " + std::to_string(id) + " moves to slot " + std::to_string(slot));
