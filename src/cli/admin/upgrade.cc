@@ -9,8 +9,18 @@
 namespace cairn::cli {
 namespace {
 
-client::OperationResult AskForUpgrade(client::Client* client, const std::vector<NodeId>& without) {
-  api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = kNewestVersion};
+/// The newest version that this program and any node run, which `status` names too.
+ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
+  ClusterVersion newest = 0;
+  for (const client::NodeReport& node : reports) {
+    newest = std::max(newest, node.report ? node.report->replica.speaks : 0);
+  }
+  return newest == 0 ? kNewestVersion : std::clamp(newest, kSecondVersion, kNewestVersion);
+}
+
+client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion version,
+                                      const std::vector<NodeId>& without) {
+  api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = version};
   const std::vector<config::NodeAddress>& nodes = client->cluster().nodes;
   for (const NodeId node : without) {
     if (std::ranges::find(nodes, node, &config::NodeAddress::id) == nodes.end()) {
@@ -23,9 +33,11 @@ client::OperationResult AskForUpgrade(client::Client* client, const std::vector<
 }
 
 int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
-  const ClusterVersion before = Summarize(verb.client->StatusOfAll()).version;
-  const client::OperationResult result = AskForUpgrade(verb.client, without);
-  const ClusterVersion after = std::max(before, kNewestVersion);
+  const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
+  const ClusterVersion before = Summarize(reports).version;
+  const ClusterVersion target = TargetOfUpgrade(reports);
+  const client::OperationResult result = AskForUpgrade(verb.client, target, without);
+  const ClusterVersion after = std::max(before, target);
   const bool changed = result.ok() && after > before;
   if (verb.json) {
     text::Json json = OperationJson({"upgrade", {}, {}}, result, false);

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn upgrade`: raises the cluster version to the one of this program.
+// `cairn upgrade`: raises the cluster version to the newest one that the nodes and this program run.
 
 #include <memory>
 
