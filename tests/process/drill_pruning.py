@@ -64,9 +64,9 @@ def prune(stage):
     stage.start(watched)
     wait_until("it votes again", lambda: _is_back(stage, watched))
     stage.says(watched, "checkpoint|readmit")
-    stage.note("It fetched the checkpoint from the others, checked its digest, and went on from there.")
+    stage.note("It fetched the checkpoint from the others, checked its digest, and went on.")
 
-    stage.step("With a policy the cluster does the same by itself, and the disk stays the same size.")
+    stage.step("With a policy the cluster does the same by itself, so the disk keeps its size.")
     stage.cairn("retain", "compacted", "--timeout", 30)
     stage.settle()
     stage.cairn("status", most=20)

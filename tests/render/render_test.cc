@@ -127,10 +127,14 @@ TEST(RenderTest, AnOperationInJsonHasTheDocumentedFields) {
 TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
   const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), Silent(2)};
   const text::Json json = StatusJson(reports, Summarize(reports));
-  EXPECT_EQ(Fields(json),
-            (std::vector<std::string>{"leader", "quorum", "cluster_version", "nodes"}));
+  EXPECT_EQ(Fields(json), (std::vector<std::string>{"leader", "quorum", "cluster_version", "retain",
+                                                    "retain_seconds", "drop_hashes", "nodes"}));
   EXPECT_EQ(json["leader"], 1);
   EXPECT_EQ(json["quorum"], true);
+  const std::string unknown_pruning =
+      R"("retain":null,"retain_seconds":null,"drop_hashes":null,"base":null,"base_bytes":null,)"
+      R"("lost_parts":null,"pending_checkpoint":null,"agreed_checkpoint":null,"disk":null,)"
+      R"("live_bytes":null,"prune_waits":null,"wrong_digest":null})";
   EXPECT_EQ(
       text::Dump(json["nodes"][0]),
       R"({"id":1,"reachable":true,"role":"leader","ballot":"3.1","promised":"3.1","accepted":null,)"
@@ -139,14 +143,16 @@ TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
           R"(","links":{"2":"up","3":"cut"},"goal":0,"lost":0,)"
           R"("full":false,"verified":0,"sessions":0,"longest_turn_us":0,"notes":[],"formed":null,)"
           R"("cluster_key":null,"era":null,"cluster_version":1,"speaks":1,"backup_age":null,)"
-          R"("backup_slot":null})");
+          R"("backup_slot":null,)" +
+          unknown_pruning);
   EXPECT_EQ(
       text::Dump(json["nodes"][1]),
       R"({"id":2,"reachable":false,"role":null,"ballot":null,"promised":null,"accepted":null,)"
       R"("decided":null,"applied":null,"tip":null,"tip_hash":null,"links":null,)"
       R"("goal":null,"lost":null,"full":null,"verified":null,"sessions":null,)"
       R"("longest_turn_us":null,"notes":null,"formed":null,"cluster_key":null,"era":null,)"
-      R"("cluster_version":null,"speaks":null,"backup_age":null,"backup_slot":null})");
+      R"("cluster_version":null,"speaks":null,"backup_age":null,"backup_slot":null,)" +
+          unknown_pruning);
 }
 
 TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
@@ -199,6 +205,7 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
 TEST(RenderTest, StatusShowsBasesAndInstalls) {
   std::vector<client::NodeReport> reports = {Report(1, "leader", 900, 1, true),
                                              Report(2, "follower", 5, 1, true)};
+  reports[0].report->replica.speaks = kThirdVersion;
   reports[0].report->replica.base = 800;
   reports[0].report->replica.lost_parts = 1;
   api::ReplicaStatus& behind = reports[1].report->replica;

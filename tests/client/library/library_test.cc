@@ -60,6 +60,32 @@ TEST_F(LibraryTest, ManyThreadsUseOneClientAndNoSequenceIsUsedTwice) {
   EXPECT_EQ(seen.size(), 400U);
 }
 
+TEST_F(LibraryTest, APolicyIsSetAndReadAndAPruningNamesItsBase) {
+  using Kind = Client::Policy::Kind;
+  api::StatusReport report;
+  report.replica.quorum = true;
+  report.replica.speaks = kNewestVersion;
+  fake_.SetAnswers([&report](const api::CallBody& body) -> api::ReplyBody {
+    if (const auto* order = std::get_if<api::ManageCall>(&body)) {
+      report.replica.policy = order->policy;
+      return client::FakeCluster::Ok(12);
+    }
+    return std::holds_alternative<api::StatusCall>(body) ? api::ReplyBody(report)
+                                                         : api::RangePart();
+  });
+  for (const int seconds : {0, -1}) {
+    EXPECT_EQ(client_.Retain({Kind::kPeriod, std::chrono::seconds(seconds)}).outcome,
+              Outcome::kUsage);
+  }
+  ASSERT_TRUE(client_.Retain({Kind::kPeriod, std::chrono::hours(1), true}).ok());
+  Client::Policy policy;
+  ASSERT_TRUE(client_.ReadPolicy(&policy).ok());
+  EXPECT_EQ(policy.kind, Kind::kPeriod);
+  EXPECT_EQ(policy.period.count(), 3600);
+  EXPECT_TRUE(policy.drop_hashes);
+  EXPECT_EQ(client_.Prune().slot, 12U);
+}
+
 TEST_F(LibraryTest, ALeaseThatHasEndedIsNotKeptAlive) {
   std::uint64_t lease = 0;
   EXPECT_EQ(client_.GrantLease(std::chrono::seconds(0), &lease).outcome, Outcome::kUsage);

@@ -360,6 +360,15 @@ TEST_P(GatewayTest, AHashIsOfTheKeysAtTheRevision) {
   EXPECT_EQ(Ask("maintenance/hashkv", {{"revision", 7}}), before);
 }
 
+TEST_P(GatewayTest, TheSizeInUseFallsAtACompaction) {
+  PutSome();
+  EXPECT_EQ(Ask("maintenance/status", Json::object())["dbSizeInUse"], "800");
+  Ask("kv/compaction", {{"revision", 7}});
+  const Json status = Ask("maintenance/status", Json::object());
+  EXPECT_EQ(status["dbSize"], "1000");
+  EXPECT_EQ(status["dbSizeInUse"], "100");
+}
+
 TEST_P(GatewayTest, OperatorsHearOfNoAlarmAndMayDefragment) {
   for (const char* path : {"maintenance/alarm", "maintenance/defragment"}) {
     EXPECT_EQ(Post(std::string("/v3/") + path, "{}").body, "{}") << path;

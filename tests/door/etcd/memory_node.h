@@ -52,6 +52,7 @@ class MemoryNode {
     report.replica.leader = 1;
     report.replica.quorum = true;
     report.replica.ballot.round = 5;
+    report.disk = {.ledger = 700, .state = 300, .total = 1000, .live = 100};
     return report;
   }
   api::ReplyBody Serve(const api::Write& write) {

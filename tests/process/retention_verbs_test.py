@@ -1,0 +1,106 @@
+"""`cairn retain` and `cairn prune` at a real cluster, and what clients of etcd see of them."""
+
+import base64
+import json
+import os
+import re
+import urllib.request
+
+from case import ProcessTest, report_of, steady_leader
+from cluster import PATIENCE, wait_until
+from load import Shell
+from manual_test import page, section
+
+MIB = 1 << 20
+ADVICE = "`cairn retain compacted` deletes what clients have compacted"
+
+
+class RetentionVerbs(ProcessTest):
+    def cairn(self, *words, code=0, **options):
+        done = self.cluster.cairn(*words, "--timeout", "30", **options)
+        self.assertEqual(done.code, code, done)
+        return done
+
+    def etcd(self, path, **message):
+        url = f"http://127.0.0.1:{self.cluster.etcd_port(1)}/v3/{path}"
+        with urllib.request.urlopen(url, json.dumps(message).encode(), PATIENCE) as reply:
+            return json.load(reply)
+
+    def test_only_an_admin_who_names_the_cluster_prunes(self):
+        cluster = self.cluster = self.make_cluster(3)
+        cluster.cairn("keys", "init")
+        key = str(cluster.directory / "app.key")
+        table = cluster.cairn("keys", "new", "app", "--out", key).text
+        with cluster.config.open("a") as config:
+            config.write(f"\n{table}")
+        steady_leader(cluster.form())
+        old = cluster.put("color", "green")["revision"]
+        newest = cluster.put("color", "red")["slot"]
+        self.assertEqual(self.cairn("retain", "--key", key).text, "retain all\n")
+        self.cairn("retain", "1s", "--key", key, code=7)
+        self.cairn("prune", "--yes", "--key", key, code=7)
+        self.cairn("prune", stdin=b"another\n", code=2)
+        self.assertEqual(cluster.get("color", "--at", str(old)), b"green")
+
+        done = self.cairn("prune", "--json", stdin=cluster.name.encode() + b"\n").json
+        self.assertGreater(done["base"], newest)
+        for node in cluster.nodes:
+            wait_until(f"node {node} has the base",
+                       lambda node=node: report_of(cluster, node)["base"] == done["base"])
+        self.cairn("get", "color", "--at", str(old), code=3)
+        self.assertEqual(cluster.get("color"), b"red")
+        self.assertRegex(self.cairn("chain").text,
+                         rf"(?s)^block {done['base']}\n.*checkpoint, ordered.*\(by admin\)"
+                         rf".*prune below slot {done['base']}: ")
+
+        down = cluster.follower()
+        cluster.kill(down)
+        console = Shell(cluster, cluster.leader())
+        again = console.ask(f"prune {cluster.name}")
+        self.assertGreater(again["base"], done["base"])
+        self.assertIn(down, again["pending_nodes"])
+        self.assertEqual(console.ask("retain 12h")["retain_seconds"], 12 * 3600)
+        wait_until("it shows the policy", lambda: console.ask("retain")["retain"] == "period")
+
+    def test_the_page_about_disks_holds_and_needs_version_3(self):
+        cluster = self.cluster = self.make_cluster(1)
+        cluster.server_words = ("--cluster-version", "2")
+        cluster.form()
+        for words in (("retain", "compacted"), ("prune", "--yes")):
+            self.assertIn("needs cluster version 3", self.cairn(*words, code=2).err)
+        self.assertRegex(self.cairn("upgrade").text, "^cluster version 3 from")
+        text = page("operate/disk.md")
+        examples = section(text, "Choose a policy") + section(text, "Prune once")
+        commands = re.findall(r"(?m)^    cairn ([^#\n]*)(?:# (.*))?", examples)
+        self.assertGreater(len(commands), 4)
+        for words, said in commands:
+            self.assertIn(said, self.cairn(*words.split(), cwd=cluster.directory).text)
+        rows = re.findall(r"(?m)^\| (`.*?) \|", section(text, "Watch the size"))
+        fields = set(re.findall(r"\w+", " ".join(rows)))
+        self.assertEqual(fields - set(report_of(cluster, 1)), {"installs"})
+
+    def test_the_sizes_of_etcds_status_fall_at_a_compaction_and_at_a_pruning(self):
+        cluster = self.cluster = self.make_cluster(1, etcd=True).form()
+
+        def sizes_are(what, holds):
+            def look():
+                status = self.etcd("maintenance/status")
+                return holds(int(status.get("dbSize", 0)), int(status.get("dbSizeInUse", 0)))
+
+            wait_until(what, look)
+
+        for _ in range(16):
+            put = self.etcd("kv/put", key="aw==", value=base64.b64encode(os.urandom(MIB)).decode())
+        revision = put["header"]["revision"]
+        sizes_are("all is in use", lambda size, used: size >= used >= 16 * MIB)
+        self.etcd("kv/compaction", revision=revision)
+        self.etcd("maintenance/defragment")
+        sizes_are("one value is in use", lambda size, used: size >= 16 * MIB and used < 4 * MIB)
+        cluster[1].says(ADVICE)
+        self.cairn("prune", "--yes")
+        sizes_are("the space is back", lambda size, used: MIB <= used <= size < 8 * MIB)
+        self.assertEqual(cluster[1].log().count(ADVICE), 1)
+
+        revision = self.etcd("kv/put", key="aw==", value="aw==")["header"]["revision"]
+        self.cairn("prune", "--yes")
+        self.assertEqual(self.etcd("maintenance/hashkv")["compact_revision"], revision)
