@@ -242,7 +242,8 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
         (status.lost_parts == 1 ? " part of its checkpoint is" : " parts of its checkpoint are") +
         " damaged and being fetched again");
   }
-  if (!status.pruning_waits.empty()) {
+  // What a pending checkpoint waits for is normal, and stands in RetentionLines.
+  if (!status.pruning_waits.empty() && status.agreed > status.base) {
     notes.push_back("pruning waits for " + status.pruning_waits);
   }
   if (report.differed != 0) {

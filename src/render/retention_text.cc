@@ -39,8 +39,8 @@ struct CheckpointHolders {
     nodes.push_back(node);
     bytes = std::max(bytes, size);
   }
-  [[nodiscard]] std::string EndOfLine() const {
-    return bytes == 0 ? "\n" : ", " + text::SizeText(bytes) + "\n";
+  [[nodiscard]] std::string AndSize() const {
+    return bytes == 0 ? "" : ", " + text::SizeText(bytes);
   }
 };
 
@@ -54,23 +54,28 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
   std::map<Slot, CheckpointHolders> bases;
   std::map<Slot, CheckpointHolders> pending;
   Slot agreed = 0;
+  std::string waits;
   for (const client::NodeReport& node : reports) {
     if (node.report) {
       const api::ReplicaStatus& status = node.report->replica;
       bases[status.base].Add(node.node, status.base_bytes);
       pending[status.pending].Add(node.node, status.pending_bytes);
       agreed = std::max(agreed, status.agreed);
+      if (status.role == "leader" && status.quorum && status.agreed <= status.base) {
+        waits = status.pruning_waits;
+      }
     }
   }
   bases.erase(0);
   std::string lines = PolicyLine(reports);
   for (const auto& [slot, holders] : bases) {
     lines += "base: slot " + std::to_string(slot) + " at " + text::NodesText(holders.nodes) +
-             " (the blocks below it are pruned)" + holders.EndOfLine();
+             " (the blocks below it are pruned)" + holders.AndSize() + "\n";
   }
   if (!pending.empty() && pending.rbegin()->first > agreed) {
     const auto& [slot, holders] = *pending.rbegin();
-    lines += "pending checkpoint: slot " + std::to_string(slot) + holders.EndOfLine();
+    lines += "pending checkpoint: slot " + std::to_string(slot) + holders.AndSize() +
+             (waits.empty() ? "" : "; it waits for " + waits) + "\n";
   }
   return lines;
 }

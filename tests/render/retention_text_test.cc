@@ -28,6 +28,11 @@ TEST(RetentionTextTest, StatusShowsPolicySizeAndCheckpoints) {
   leader.replica.pending_bytes = 3072;
   EXPECT_EQ(RetentionLines(reports), lines + "pending checkpoint: slot 800, 3.0 KiB\n");
 
+  leader.replica.pruning_waits = "a compaction";
+  EXPECT_TRUE(RetentionLines(reports).ends_with("3.0 KiB; it waits for a compaction\n"));
+  EXPECT_TRUE(NotesOf(leader).empty());
+
+  leader.replica.agreed = 800;
   leader.replica.pruning_waits = "a backup";
   leader.differed = 600;
   EXPECT_EQ(NotesOf(leader).size(), 2U);
