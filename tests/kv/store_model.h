@@ -81,6 +81,7 @@ class StoreModel {
 
   [[nodiscard]] const std::map<std::string, api::Entry>& entries() const { return entries_; }
   [[nodiscard]] Revision revision() const { return revision_; }
+  [[nodiscard]] Revision compacted() const { return compacted_; }
   /// All that ever changed, in order, as a watch tells it.
   [[nodiscard]] const std::vector<api::Entry>& changes() const { return changes_; }
 

@@ -15,6 +15,7 @@
 #include "sim/lost_ledgers.h"
 #include "sim/op_client.h"
 #include "sim/proofs.h"
+#include "sim/prunes.h"
 #include "sim/questions.h"
 #include "sim/real_client.h"
 #include "sim/restores.h"
@@ -65,7 +66,8 @@ bool Settles(World& world, const Clients& clients) {
 
 /// Heals everything, then waits for progress and for one chain everywhere (R8).
 std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clients& clients,
-                                         Plan::Ending ending) {
+                                         const Plan& plan) {
+  const Plan::Ending ending = plan.ending;
   world.EndAllFaults();
   doors.OpenAll();
   if (!Serves(world, clients)) {
@@ -77,7 +79,12 @@ std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clien
   if (!Settles(world, clients)) {
     return Late(world, "R8: the nodes do not come to one chain within 20 s");
   }
-  return ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt;
+  if (auto breach =
+          ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt) {
+    return breach;
+  }
+  const bool prunes = plan.prunes && world.machine(world.ids().front()).version() >= kThirdVersion;
+  return prunes ? FinishPruning(&world, world.random().Chance(0.3)) : std::nullopt;
 }
 
 /// The majorities that are tried alone: one, or if `each` is set, each one of a small cluster.
@@ -238,7 +245,7 @@ Report Run(const Plan& plan, std::ostream* trace) {
     report.failure = ReadsGoOnWithFullDisks(&world);
   }
   if (!report.failure) {
-    report.failure = HealAndSettle(world, doors, clients, plan.ending);
+    report.failure = HealAndSettle(world, doors, clients, plan);
   }
   Prover prover(&world);
   if (!report.failure) {

@@ -3,16 +3,22 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "checkpoint/file_reader.h"
 #include "kv/table.h"
-#include "replica/base_messages.h"
+#include "replica/effects.h"
 
 namespace cairn::sim {
 
+/// A row that no block writes and no client reads. It makes a state wrong.
+inline constexpr std::string_view kStrayRow = "y";
+
 struct Checkpoint {
   replica::Base base;
+  /// Its size leaves out the padding, which would put off the next checkpoint.
+  replica::HeldFile held;
   std::string bytes;
   checkpoint::FileReader reader;
   /// What was read back from the file.

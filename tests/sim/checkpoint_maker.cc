@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "checkpoint/contents.h"
+#include "sim/replay.h"
 
 namespace cairn::sim {
 namespace {
@@ -35,7 +36,7 @@ class Padded final : public kv::TableView {
   std::size_t rows_;
 };
 
-Result<CheckpointPtr> ReadBack(const std::string& bytes, const Disk& disk) {
+Result<CheckpointPtr> ReadBack(const std::string& bytes, std::size_t padding, const Disk& disk) {
   const Result<checkpoint::FileReader> reader = checkpoint::FileReader::Of(bytes);
   if (!reader.ok()) {
     return reader.status();
@@ -46,13 +47,14 @@ Result<CheckpointPtr> ReadBack(const std::string& bytes, const Disk& disk) {
     return revision.ok() ? kept.status() : revision.status();
   }
   const checkpoint::Index& index = *reader->index();
-  auto file = std::make_shared<Checkpoint>(
-      Checkpoint{.base = {index.slot(), kept->back()->hash, index.digest(), index.version()},
-                 .bytes = bytes,
-                 .reader = reader.value(),
-                 .revision = revision.value(),
-                 .kept = kept.value(),
-                 .chain = disk.blocks()});
+  auto file = std::make_shared<Checkpoint>(Checkpoint{
+      .base = {index.slot(), kept->back()->hash, index.digest(), index.version()},
+      .held = {index.slot(), index.digest(), bytes.size() - padding * checkpoint::kFullPartBytes},
+      .bytes = bytes,
+      .reader = reader.value(),
+      .revision = revision.value(),
+      .kept = kept.value(),
+      .chain = disk.blocks()});
   file->chain.resize(index.slot() + 1);
   const Status loaded = checkpoint::ScanTable(
       file->reader, "", kPaddingRows, [&file](std::string_view key, std::string_view value) {
@@ -66,6 +68,10 @@ Result<CheckpointPtr> ReadBack(const std::string& bytes, const Disk& disk) {
 
 Result<CheckpointPtr> CheckpointMaker::Make(const Disk& disk, const kv::TableView& table,
                                             Slot slot) {
+  CheckpointPtr& made = by_state_[{disk.Read(slot)->hash, DigestOf(table, slot)}];
+  if (made != nullptr) {
+    return made;
+  }
   Follow(disk, slot);
   const auto block = [&disk](Slot wanted) -> Result<BlockPtr> {
     const BlockPtr kept = disk.ReadKept(wanted);
@@ -85,12 +91,9 @@ Result<CheckpointPtr> CheckpointMaker::Make(const Disk& disk, const kv::TableVie
   if (!index.ok()) {
     return index.status();
   }
-  if (CheckpointPtr known = Find(index.value()->digest())) {
-    return known;
-  }
-  Result<CheckpointPtr> file = ReadBack(bytes, disk);
+  Result<CheckpointPtr> file = ReadBack(bytes, padding_, disk);
   if (file.ok()) {
-    made_[index.value()->digest()] = file.value();
+    made = made_[index.value()->digest()] = file.value();
   }
   return file;
 }

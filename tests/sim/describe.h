@@ -9,4 +9,6 @@ namespace cairn::sim {
 
 [[nodiscard]] std::string Describe(const replica::Message& message);
 
+inline std::string NodeInWords(NodeId node) { return "node " + std::to_string(node); }
+
 }  // namespace cairn::sim

@@ -28,8 +28,8 @@ class Disk {
   /// Writes one synced batch. If a crash comes first, nothing of it is written.
   void Commit(const replica::LedgerWrite& write) {
     blocks_.resize(write.head.tip + 1);
-    if (write.base && HasFile(write.base->digest)) {
-      MoveBase(files_.at(write.base->digest));
+    if (write.base && HasFile(write.base->block->slot(), write.base->digest)) {
+      MoveBase(FileAt(write.base->block->slot()));
     }
     for (const BlockPtr& block : write.blocks) {
       blocks_.at(block->slot()) = block;
@@ -76,13 +76,24 @@ class Disk {
   [[nodiscard]] std::optional<std::size_t> rotten_part() const { return rotten_part_; }
   [[nodiscard]] bool damaged() const { return rotten() || rotten_part_; }
 
-  void StoreFile(const CheckpointPtr& file) { files_[file->base.digest] = file; }
-  [[nodiscard]] bool HasFile(const Hash& digest) const { return files_.contains(digest); }
+  /// It replaces a file of the same slot.
+  void StoreFile(const CheckpointPtr& file) { files_[file->base.slot] = file; }
+  void RemoveFile(Slot slot) { files_.erase(slot); }
+  /// Null if there is none.
+  [[nodiscard]] CheckpointPtr FileAt(Slot slot) const {
+    const auto found = files_.find(slot);
+    return found == files_.end() ? nullptr : found->second;
+  }
+  [[nodiscard]] bool HasFile(Slot slot, const Hash& digest) const {
+    return files_.contains(slot) && files_.at(slot)->base.digest == digest;
+  }
+  [[nodiscard]] std::size_t files() const { return files_.size(); }
   /// It also deletes the older files.
   void MoveBase(const CheckpointPtr& file) {
     base_ = file;
     std::ranges::copy(base_->chain, blocks_.begin());
-    std::erase_if(files_, [this](const auto& one) { return one.second->base.slot < base_slot(); });
+    files_.erase(files_.begin(), files_.lower_bound(base_slot()));
+    StoreFile(base_);
     rotten_ = rotten_ <= base_slot() ? 0 : rotten_;
     rotten_part_.reset();
   }
@@ -99,10 +110,10 @@ class Disk {
   }
   [[nodiscard]] replica::Part Serve(const replica::FetchPart& ask) const {
     replica::Part part{ask.slot, ask.of_index, ask.at};
-    const CheckpointPtr file = HasFile(ask.digest) ? files_.at(ask.digest) : nullptr;
-    if (file == nullptr || file->base.slot != ask.slot) {
+    if (!HasFile(ask.slot, ask.digest)) {
       return part;
     }
+    const CheckpointPtr file = FileAt(ask.slot);
     const checkpoint::Index& index = *file->reader.index();
     if (ask.of_index) {
       return replica::PieceOfIndex(ask, index.bytes());
@@ -143,16 +154,24 @@ class Disk {
     return replica::ReadSigners(
         signers, [this](Slot slot) { return IsRotten(slot) ? nullptr : ReadKept(slot); });
   }
-  [[nodiscard]] replica::Recovered Recover(Slot signers) const {
+  /// `applied`: the slot of the node's state, which shows that its block is decided.
+  [[nodiscard]] replica::Recovered Recover(Slot signers, Slot applied = 0) const {
     replica::Recovered recovered{head_, {}, {}, commits_};
+    recovered.head.decided = std::max(head_.decided, applied);
     recovered.heads = ReadSigners(signers);
     recovered.heads.kept = heads_;
     recovered.era = era_;
     recovered.base = base_ ? base_->base : replica::Base();
+    for (const auto& [slot, file] : files_) {
+      recovered.files.push_back(file->held);
+    }
+    for (Slot slot = base_slot(); slot <= head_.tip; ++slot) {
+      recovered.block_bytes += blocks_.at(slot)->encoded.size();
+    }
     if (rotten()) {
       recovered.holes.push_back({rotten_, rotten_, blocks_.at(rotten_)->hash});
     }
-    for (Slot slot = head_.decided; slot <= head_.tip; ++slot) {
+    for (Slot slot = recovered.head.decided; slot <= head_.tip; ++slot) {
       recovered.blocks.push_back(blocks_.at(slot));
     }
     return recovered;
@@ -169,7 +188,7 @@ class Disk {
   std::uint64_t keys_lost_ = 0;
   Slot rotten_ = 0;  // 0: none
   bool member_ = false;
-  std::map<Hash, CheckpointPtr> files_;  // by digest
+  std::map<Slot, CheckpointPtr> files_;
   CheckpointPtr base_;
   std::optional<std::size_t> rotten_part_;
 };

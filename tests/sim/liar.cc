@@ -40,7 +40,12 @@ class Liar {
     Flip(&m.leading);
     Flip(&m.satisfied);
     Flip(&m.full);
+    Flip(&m.reserve);
+    Flip(&m.taking);
     Any(&m.forked);
+    Number(&m.base);
+    Number(&m.checkpoint);
+    ways_.emplace_back([&m] { m.digest.bytes[0] ^= 1U; });
     Number(&m.tip);
     Number(&m.decided);
     ways_.emplace_back([&m] { m.tip = m.decided = kRefused - 1; });

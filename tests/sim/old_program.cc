@@ -9,43 +9,75 @@ namespace {
 constexpr std::size_t kOldKindsOfMessages = 20;
 constexpr std::size_t kOldValueBytes = std::size_t{1} << 20;
 
-}  // namespace
-
-bool IsNewBlock(const Block& block) {
-  return std::ranges::any_of(block.requests, [](const Request& request) {
-    return request.op > Op::kIdentify || request.value.size() > kOldValueBytes;
-  });
-}
-
-bool IsNewMessage(const replica::Message& message) {
-  return message.index() >= kOldKindsOfMessages;
-}
-
-bool PassOldCodec(replica::Message* message) {
+bool PassFirstCodec(replica::Message* message) {
   if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
     beat->speaks = beat->version = kFirstVersion;
     beat->leaving = false;
-    beat->base = 0;
   } else if (auto* read = std::get_if<replica::ForwardRead>(message)) {
     read->manage.reset();
   } else if (auto* probe = std::get_if<paxos::Probe>(message)) {
     probe->renewed.clear();
   } else if (const auto* write = std::get_if<replica::ForwardWrite>(message)) {
     return write->request.value.size() <= kOldValueBytes;
-  } else if (const auto* accept = std::get_if<paxos::Accept>(message)) {
-    return !IsNewBlock(*accept->block);
   }
-  if (auto* promise = std::get_if<paxos::Promise>(message)) {
+  return true;
+}
+
+}  // namespace
+
+ClusterVersion FirstToRead(const Block& block) {
+  ClusterVersion first = kFirstVersion;
+  for (const Request& request : block.requests) {
+    if (request.op == Op::kRetain || request.op == Op::kCheckpoint || request.op == Op::kPrune) {
+      first = std::max(first, kThirdVersion);
+    } else if (request.op > Op::kIdentify || request.value.size() > kOldValueBytes) {
+      first = std::max({first, kSecondVersion, VersionOf(request).value_or(0)});
+    }
+  }
+  return first;
+}
+
+ClusterVersion FirstToKnow(const api::ManageCall& call) {
+  return call.kind > api::ManageCall::Kind::kUpgrade ? kThirdVersion : kSecondVersion;
+}
+
+ClusterVersion FirstToKnow(const replica::Message& message) {
+  if (const auto* read = std::get_if<replica::ForwardRead>(&message); read && read->manage) {
+    return FirstToKnow(*read->manage);
+  }
+  if (std::holds_alternative<replica::Base>(message) ||
+      std::holds_alternative<replica::FetchPart>(message) ||
+      std::holds_alternative<replica::Part>(message)) {
+    return kThirdVersion;
+  }
+  return message.index() >= kOldKindsOfMessages ? kSecondVersion : kFirstVersion;
+}
+
+bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
+  if (speaks == kNewestVersion) {
+    return true;
+  }
+  if (speaks == kFirstVersion && !PassFirstCodec(message)) {
+    return false;
+  }
+  if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
+    beat->base = beat->checkpoint = 0;
+    beat->digest = {};
+    beat->taking = beat->reserve = false;
+  } else if (auto* promise = std::get_if<paxos::Promise>(message)) {
     promise->base = 0;
   }
-  const auto has_new_block = [](const auto& body) {
+  const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
+  const auto has_known_blocks = [&is_read](const auto& body) {
     if constexpr (requires { body.blocks.begin(); }) {
-      return std::ranges::any_of(body.blocks, [](const BlockPtr& one) { return IsNewBlock(*one); });
+      return std::ranges::all_of(body.blocks, is_read);
+    } else if constexpr (requires { body.block; }) {
+      return is_read(body.block);
     } else {
-      return false;
+      return true;
     }
   };
-  return !IsNewMessage(*message) && !std::visit(has_new_block, *message);
+  return FirstToKnow(*message) <= speaks && std::visit(has_known_blocks, *message);
 }
 
 }  // namespace cairn::sim

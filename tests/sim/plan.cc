@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/check.h"
+#include "sim/prunes.h"
 #include "sim/upgrades.h"
 
 namespace cairn::sim {
@@ -9,6 +11,10 @@ namespace {
 
 using FaultKind = Fault::Kind;
 constexpr std::uint64_t kPlansAHardship = 16;
+
+ClusterVersion AnyOldVersion(Random& random) {
+  return random.Chance(0.6) ? kFirstVersion : kSecondVersion;
+}
 
 /// Applies one fault to one world, with its own random numbers.
 class Striker {
@@ -68,18 +74,11 @@ class Striker {
         return HandOver();
       case FaultKind::kTerminate:
         return Terminate();
-      case FaultKind::kNewProgram:
-        return ReplaceProgram(world_, kNewestVersion, dice_.Next());
-      case FaultKind::kOldProgram:
-        return ReplaceProgram(world_, kFirstVersion, dice_.Next());
-      case FaultKind::kUpgrade:
-        return TryUpgrade(world_, dice_.Next());
-      case FaultKind::kBackUp:
-        return restores_->BackUp(dice_.Next());
-      case FaultKind::kRestore:
-        return restores_->Restore(dice_.Next());
-      case FaultKind::kCount:
-        break;
+      case FaultKind::kSpoilState:
+        world_->SpoilState(Any());
+        return;
+      default:
+        return Operate(kind);
     }
   }
 
@@ -93,6 +92,30 @@ class Striker {
   }
 
  private:
+  /// The steps of an operator.
+  void Operate(FaultKind kind) {
+    switch (kind) {
+      case FaultKind::kNewProgram:
+        return ReplaceProgram(world_, kNewestVersion, dice_.Next());
+      case FaultKind::kOldProgram:
+        return TakeProgramBack();
+      case FaultKind::kUpgrade:
+        return TryUpgrade(world_, dice_.Next());
+      case FaultKind::kBackUp:
+        return restores_->BackUp(dice_.Next());
+      case FaultKind::kRestore:
+        return restores_->Restore(dice_.Next());
+      case FaultKind::kRetain:
+        return TryRetain(world_, dice_.Next());
+      case FaultKind::kPrune:
+        return TryPrune(world_, dice_.Next());
+      case FaultKind::kCompact:
+        return TryCompact(world_, dice_.Next());
+      default:
+        CAIRN_CHECK(false, "each kind of fault has a case");
+    }
+  }
+
   NodeId Any() { return world_->ids()[dice_.Below(world_->ids().size())]; }
   NodeId LeaderOrAny() {
     const NodeId any = Any();
@@ -162,6 +185,11 @@ class Striker {
                [world = world_, id = Any()] { world->MakeStand(id); });
     world_->At(world_->now() + dice_.Between(300'000, 600'000),
                [world = world_, id = Any()] { world->KillFor(id, 100'000); });
+  }
+
+  void TakeProgramBack() {
+    const ClusterVersion speaks = AnyOldVersion(dice_);
+    ReplaceProgram(world_, speaks, dice_.Next());
   }
 
   void HandOver() {
@@ -251,7 +279,7 @@ void DrawPauses(Plan* plan) {
   }
 }
 
-/// Some plans begin at cluster version 1, and replace programs during the faults.
+/// Some plans begin at cluster version 1 or 2, and replace programs during the faults.
 void DrawVersions(Plan* plan) {
   Random random(plan->seed * 49'979'687 + 13);
   if (random.Chance(0.02) && !plan->hardship) {
@@ -261,7 +289,8 @@ void DrawVersions(Plan* plan) {
     plan->world.keys_a_turn *= 64;  // It deletes 4,097 keys, and a turn may take 7 ms.
   } else if (random.Chance(0.4)) {
     plan->world.old_programs = random.Chance(0.5) ? ~0U : static_cast<std::uint32_t>(random.Next());
-    plan->world.forms = random.Chance(0.2) ? kFirstVersion : kNewestVersion;
+    plan->world.old_version = AnyOldVersion(random);
+    plan->world.forms = random.Chance(0.2) ? AnyOldVersion(random) : kNewestVersion;
     plan->ending = random.Chance(0.5) ? Plan::Ending::kUpgraded : Plan::Ending::kAsItIs;
     for (std::uint64_t i = random.Below(2 * plan->world.nodes + 1); i > 0; --i) {
       AddStep(plan, random.Chance(0.7) ? FaultKind::kNewProgram : FaultKind::kOldProgram, 0, 99,
@@ -288,17 +317,35 @@ void DrawRestores(Plan* plan) {
   }
 }
 
-/// In some plans the nodes prune, and more blocks and parts rot. Uses its own random numbers.
+/// In some plans admins prune, more blocks and parts rot, and a state may go wrong. Uses its own random
+/// numbers.
 void DrawPruning(Plan* plan) {
   Random random(plan->seed * 122'949'823 + 23);
-  if (!random.Chance(0.25)) {
+  // A replay of a long chain would take most of the run.
+  plan->world.state_survives = plan->hardship ? 1 : random.Chance(0.5) ? 0.7 : 0;
+  plan->prunes = random.Chance(0.4);
+  if (!plan->prunes) {
     return;
   }
-  plan->world.prune_every = random.Between(50'000, kSecond);
-  plan->world.padding = random.Chance(0.5) ? 0 : random.Between(1, random.Chance(0.1) ? 20 : 3);
-  for (std::uint64_t i = random.Below(4); i > 0; --i) {
-    AddStep(plan, random.Chance(0.7) ? FaultKind::kRotBlock : FaultKind::kLoseDisk, 10, 99, random);
+  plan->world.padding = random.Chance(0.6) ? 0 : random.Between(1, random.Chance(0.1) ? 20 : 3);
+  plan->world.checkpoint_bytes = random.Between(200, 8'000);
+  plan->world.base_patience = random.Chance(0.5) ? 30 * kSecond : random.Below(500'000);
+  const auto add = [&](FaultKind kind, std::uint64_t times, std::uint64_t from, std::uint64_t to) {
+    for (; times > 0; --times) {
+      AddStep(plan, kind, from, to, random);
+    }
+  };
+  if (plan->world.old_programs != 0) {
+    add(FaultKind::kUpgrade, 1, 0, 20);
   }
+  add(FaultKind::kRetain, random.Chance(0.8) ? 1 : 0, 0, 20);
+  add(FaultKind::kRetain, random.Below(3), 10, 99);
+  add(FaultKind::kPrune, random.Below(8), 0, 99);
+  add(FaultKind::kCompact, random.Below(12), 0, 99);
+  add(FaultKind::kSpoilState, random.Chance(0.3) ? 2 : 0, 5, 99);
+  add(FaultKind::kRotBlock, random.Below(3), 10, 99);
+  add(FaultKind::kLoseDisk, random.Below(2), 10, 99);
+  add(FaultKind::kLongDown, random.Below(2), 10, 70);
 }
 
 /// Draws one hardship of each kind. Uses its own random numbers.

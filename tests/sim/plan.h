@@ -45,6 +45,10 @@ struct Fault {
     kUpgrade,
     kBackUp,
     kRestore,
+    kRetain,
+    kPrune,
+    kCompact,
+    kSpoilState,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;
@@ -68,9 +72,12 @@ struct Plan {
   std::optional<Hardship> hardship;
 
   bool bulk = false;  ///< One more client puts and deletes many keys at a time.
-  /// What happens to a cluster of version 1 once all is healed.
+  /// What happens to a cluster of an old version once all is healed.
   enum class Ending : std::uint8_t { kAsItIs, kUpgraded, kOutgrown };
   Ending ending = Ending::kAsItIs;
+
+  bool prunes =
+      false;  ///< Once all is healed, an admin prunes the chain if its version allows that.
 
   /// At the end all ledgers are lost, or all but a few.
   bool lose_ledgers = false;

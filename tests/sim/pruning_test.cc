@@ -2,69 +2,185 @@
 
 #include <algorithm>
 
+#include "api/compaction.h"
+#include "sim/insist.h"
 #include "sim/load.h"
+#include "sim/prunes.h"
 #include "sim/scenario.h"
 
 namespace cairn::sim {
 namespace {
 
-WorldOptions PruningOptions(std::uint64_t seed, std::size_t padding) {
-  WorldOptions options = SeededOptions(3, seed);
-  options.prune_every = 300'000;
-  options.padding = padding;
-  options.recent_blocks = 3;
-  return options;
+constexpr RetentionPolicy kUntilCompacted{.kind = RetentionPolicy::Kind::kCompacted};
+constexpr RetentionPolicy kForASecond{.kind = RetentionPolicy::Kind::kPeriod, .seconds = 1};
+
+/// A formed cluster of three nodes, in which nothing fails by chance.
+class PrunedCluster : public Scenario {
+ public:
+  explicit PrunedCluster(std::uint64_t seed, std::size_t padding = 0)
+      : Scenario(Options(seed, padding)) {
+    EXPECT_TRUE(Form());
+    world.EndAllFaults();
+  }
+  ~PrunedCluster() { EXPECT_EQ(world.failure(), std::nullopt); }
+  PrunedCluster(const PrunedCluster&) = delete;
+  PrunedCluster& operator=(const PrunedCluster&) = delete;
+
+  bool Succeeds(const AskAtNode& ask) {
+    return Insist(&world, ask, [](Code code) { return code == Code::kOk; }).has_value();
+  }
+  bool Retains(const RetentionPolicy& policy) {
+    return Succeeds(
+        [&](NodeId node, const World::OnAnswer& take) { return world.Retain(node, policy, take); });
+  }
+  bool Prunes() {
+    return Succeeds([&, slot = world.decided()](NodeId node, const World::OnAnswer& take) {
+      return world.Prune(node, slot, take);
+    });
+  }
+  bool Compacts(Revision revision) {
+    const Request request{.client = revision,
+                          .sequence = 1,
+                          .first_open = 1,
+                          .session_base = world.decided(),
+                          .op = Op::kCompact,
+                          .value = api::EncodeCompaction(revision)};
+    return Succeeds(
+        [&](NodeId node, const World::OnAnswer& take) { return world.Write(node, request, take); });
+  }
+  /// Writes for a while, and lets the cluster come to rest.
+  void Work(Micros duration) {
+    {
+      const Load load(&world, 2, 100, 10'000);
+      world.RunFor(duration);
+    }
+    world.RunFor(kSecond);
+  }
+  /// Runs until all nodes but `spared` have a base above the slot.
+  bool PassAll(Slot slot, NodeId spared = 0) {
+    const auto has_pruned = [&](NodeId id) {
+      return id == spared || world.disk(id).base_slot() > slot;
+    };
+    return world.RunUntil([&] { return std::ranges::all_of(world.ids(), has_pruned); },
+                          10 * kSecond);
+  }
+  [[nodiscard]] std::uint64_t Count(Situation situation) const {
+    return world.situations().count(static_cast<std::size_t>(situation));
+  }
+
+ private:
+  static WorldOptions Options(std::uint64_t seed, std::size_t padding) {
+    WorldOptions options = SeededOptions(3, seed);
+    options.padding = padding;
+    options.recent_blocks = 3;
+    return options;
+  }
+};
+
+TEST(PruningTest, ByDefaultNoCheckpointIsTakenWhateverClientsCompact) {
+  PrunedCluster cluster(1);
+  cluster.Work(kSecond);
+  ASSERT_TRUE(cluster.Compacts(cluster.world.machine(1).revision()));
+  cluster.Work(kSecond);
+  EXPECT_EQ(cluster.Count(Situation::kCheckpointTaken), 0U);
 }
 
-/// Runs until the two other nodes have pruned blocks that this one lacks.
-bool LeavesBehind(World& world, NodeId node) {
-  const auto has_pruned = [&](NodeId other) {
-    return other == node || world.disk(other).base_slot() > world.disk(node).head().tip + 5;
-  };
-  return world.RunUntil([&] { return std::ranges::all_of(world.ids(), has_pruned); }, 5 * kSecond);
+TEST(PruningTest, BlocksStayUntilAClientHasCompactedPastThem) {
+  PrunedCluster cluster(1);
+  ASSERT_TRUE(cluster.Retains(kUntilCompacted));
+  cluster.Work(kSecond);
+  const kv::Checkpoint pending = cluster.world.machine(1).retention().pending;
+  ASSERT_GT(pending.revision, 2U);
+  ASSERT_TRUE(cluster.Compacts(pending.revision - 1));
+  cluster.world.RunFor(3 * kSecond);
+  EXPECT_EQ(cluster.Count(Situation::kBaseMoved), 0U);
+  ASSERT_TRUE(cluster.Compacts(pending.revision));
+  EXPECT_TRUE(cluster.PassAll(pending.slot - 1));
 }
 
-std::uint64_t Installs(const World& world) {
-  return world.situations().count(static_cast<std::size_t>(Situation::kBaseInstalled));
+TEST(PruningTest, APeriodPrunesAnIdleClusterWhichThenComesToRest) {
+  PrunedCluster cluster(1);
+  cluster.Work(200'000);
+  const Slot written = cluster.world.decided();
+  ASSERT_TRUE(cluster.Retains(kForASecond));
+  ASSERT_TRUE(cluster.PassAll(written));
+  cluster.world.RunFor(5 * kSecond);
+  const Slot then = cluster.world.decided();
+  cluster.world.RunFor(5 * kSecond);
+  EXPECT_EQ(cluster.world.decided(), then);
 }
 
-// The file takes three times as long to fetch as the others take from one checkpoint to the next.
+TEST(PruningTest, FullDisksTakeACompactionAndPrune) {
+  PrunedCluster cluster(1);
+  World& world = cluster.world;
+  ASSERT_TRUE(cluster.Retains(kUntilCompacted));
+  cluster.Work(kSecond);
+  std::ranges::for_each(world.ids(), [&](NodeId id) { world.FillDisk(id, 3600 * kSecond); });
+  world.RunFor(kSecond);
+  ASSERT_FALSE(cluster.Writes(1, kSecond));
+  ASSERT_TRUE(cluster.Compacts(world.machine(1).revision()));
+  EXPECT_TRUE(cluster.PassAll(0));
+}
+
+TEST(PruningTest, AWrongStateIsFoundAndRebuiltAtAnyNode) {
+  for (const NodeId node : {1, 2, 3}) {
+    PrunedCluster cluster(1);
+    cluster.Work(200'000);
+    ASSERT_TRUE(cluster.world.SpoilState(node));
+    EXPECT_EQ(FinishPruning(&cluster.world, false), std::nullopt);
+    EXPECT_EQ(cluster.Count(Situation::kWrongStateFound), 1U);
+  }
+}
+
+TEST(PruningTest, TwoNodesThatDifferPruneNothingUntilTheThirdReturns) {
+  PrunedCluster cluster(1);
+  World& world = cluster.world;
+  cluster.Work(200'000);
+  ASSERT_TRUE(world.SpoilState(1));
+  world.Kill(3);
+  EXPECT_FALSE(cluster.Prunes());
+  EXPECT_EQ(cluster.Count(Situation::kWrongStateFound), 0U);
+  world.Start(3);
+  ASSERT_TRUE(cluster.Prunes());
+  EXPECT_TRUE(cluster.PassAll(0));
+  EXPECT_EQ(cluster.Count(Situation::kWrongStateFound), 1U);
+}
+
+// The file takes twice as long to fetch as the others take from one checkpoint to the next.
 TEST(PruningTest, AWipedNodeReturnsWhileTheLogMovesOn) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    Scenario scenario(PruningOptions(seed, 36));
-    World& world = scenario.world;
-    ASSERT_TRUE(scenario.Form());
-    world.EndAllFaults();
+    PrunedCluster cluster(seed, 72);
+    World& world = cluster.world;
     world.Endure({.delay_min = 500, .delay_max = 1'000, .bandwidth = 1'200'000});
+    ASSERT_TRUE(cluster.Retains(kForASecond));
     const Load load(&world, 2, 100, 10'000);
-    world.RunFor(200'000);
     world.Kill(1);
-    ASSERT_TRUE(LeavesBehind(world, 1)) << world.failure().value_or("");
+    ASSERT_TRUE(cluster.PassAll(0, 1));
     world.WipeDisk(1);
     const Slot then = world.decided();
     const auto votes = [&] {
       return world.Up(1) && world.disk(1).head().decided > then && world.replica(1).IsVoter();
     };
-    ASSERT_TRUE(world.RunUntil(votes, 10 * kSecond)) << world.failure().value_or("");
-    EXPECT_GE(Installs(world), 1U);
-    EXPECT_LE(Installs(world), 2U);
+    ASSERT_TRUE(world.RunUntil(votes, 10 * kSecond));
+    EXPECT_GE(cluster.Count(Situation::kBaseInstalled), 1U);
+    EXPECT_LE(cluster.Count(Situation::kBaseInstalled), 2U);
   }
 }
 
 TEST(PruningTest, AMajorityGoesOnThoughOneOfItMustInstallFirst) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    Scenario scenario(PruningOptions(seed, 2));
-    World& world = scenario.world;
-    ASSERT_TRUE(scenario.Form());
-    const Load load(&world, 4, 100, 10'000);
+    PrunedCluster cluster(seed, 2);
+    World& world = cluster.world;
     world.Kill(1);
-    ASSERT_TRUE(LeavesBehind(world, 1)) << world.failure().value_or("");
+    cluster.Work(kSecond);
+    ASSERT_TRUE(cluster.Prunes());
+    ASSERT_TRUE(cluster.PassAll(world.disk(1).head().tip + 5, 1));
+    const Load load(&world, 4, 100, 10'000);
     world.Kill(world.Leader() == 2 ? 2 : 3);
     world.Start(1);
     const Slot then = world.decided();
-    ASSERT_TRUE(world.RunUntil([&] { return world.decided() > then + 10; }, 20 * kSecond))
-        << world.failure().value_or("");
-    EXPECT_GE(Installs(world), 1U);
+    ASSERT_TRUE(world.RunUntil([&] { return world.decided() > then + 10; }, 20 * kSecond));
+    EXPECT_GE(cluster.Count(Situation::kBaseInstalled), 1U);
   }
 }
 

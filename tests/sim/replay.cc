@@ -43,22 +43,37 @@ std::optional<std::string> Replay::Take(const Block& block) {
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Request& request = block.requests[i];
     if (request.client == 0) {
-      TakeOwn(request, block.slot());
+      if (const char* wrong = TakeOwn(request, block)) {
+        return "block " + std::to_string(block.slot()) + " " + wrong;
+      }
     } else if (const char* wrong = TakeRequest(request, outcomes[i], {block.slot(), i})) {
       return "request (" + std::to_string(request.client) + ", " +
              std::to_string(request.sequence) + ") of slot " + std::to_string(block.slot()) + " " +
              wrong;
     }
   }
-  if (machine_.revision() != model_.revision() || machine_.version() != version_) {
-    return "revision or cluster version after slot " + std::to_string(block.slot()) +
-           " are not those of the model of the store";
+  if (machine_.revision() != model_.revision() || machine_.version() != version_ ||
+      machine_.compacted() != model_.compacted() ||
+      machine_.retention().agreed.slot != retention_.agreed().slot) {
+    return "revisions, cluster version or agreed checkpoint after slot " +
+           std::to_string(block.slot()) + " are not those of the model of the store";
   }
   revisions_.push_back(model_.revision());
   return std::nullopt;
 }
 
-void Replay::TakeOwn(const Request& request, Slot slot) {
+const char* Replay::TakeOwn(const Request& request, const Block& block) {
+  const Slot slot = block.slot();
+  if (IsOfRetention(request.op) && version_ < kThirdVersion) {
+    return "has a record that its cluster version does not allow";
+  }
+  if (const char* wrong = retention_.Take(request, block, model_.revision(), model_.compacted())) {
+    return wrong;
+  }
+  if (request.op == Op::kPrune) {
+    model_.Apply({.op = Op::kCompact, .value = api::EncodeCompaction(retention_.agreed().revision)},
+                 slot);
+  }
   if (request.op == Op::kRevoke && model_.Apply(request, slot).code == Code::kOk) {
     expiries_.emplace_back(slot, *api::DecodeRevoke(request.value));
   }
@@ -67,11 +82,14 @@ void Replay::TakeOwn(const Request& request, Slot slot) {
   if (const std::optional<Revision> to = SkipOf(request, &doubted)) {
     const Revision from = model_.revision();
     model_.Skip(*to);
+    // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
+    doubted = std::min(doubted, slot - 1 - retention_.agreed().slot);
     skips_.push_back({slot, revisions_.at(slot - 1 - doubted), from, model_.revision()});
     for (; doubted > 0; --doubted) {
       doubted_.insert(slot - doubted);
     }
   }
+  return nullptr;
 }
 
 const char* Replay::TakeRequest(const Request& request, const kv::Outcome& outcome, Place place) {

@@ -12,6 +12,7 @@
 
 #include "kv/state_machine.h"
 #include "kv/store_model.h"
+#include "sim/retention_model.h"
 
 namespace cairn::sim {
 
@@ -43,7 +44,7 @@ class Replay {
   Replay& operator=(const Replay&) = delete;
 
   /// Applies the next block. Returns a sentence if an outcome is not that of the model, or breaks the
-  /// rules of the cluster version.
+  /// rules of the cluster version or of pruning.
   [[nodiscard]] std::optional<std::string> Take(const Block& block);
 
   [[nodiscard]] const kv::MemoryTable& table() const { return table_; }
@@ -70,16 +71,17 @@ class Replay {
   [[nodiscard]] std::vector<Revision> Ambiguities(const Replay& other) const;
 
  private:
-  /// Returns what is wrong with the outcome.
+  /// These two return what is wrong with the request or its outcome.
   [[nodiscard]] const char* TakeRequest(const Request& request, const kv::Outcome& outcome,
                                         Place place);
-  void TakeOwn(const Request& request, Slot slot);
+  [[nodiscard]] const char* TakeOwn(const Request& request, const Block& block);
   /// Whether the last request has deleted or attached more keys than version 1 allows.
   [[nodiscard]] bool ExceedsFirstVersion(std::size_t changes_before) const;
 
   kv::MemoryTable table_;
   kv::StateMachine machine_;
   kv::StoreModel model_;
+  RetentionModel retention_;
   ClusterVersion version_ = kFirstVersion;
   std::vector<Revision> revisions_{1};  // by slot
   std::map<Name, Applied> applied_;

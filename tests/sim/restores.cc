@@ -46,6 +46,7 @@ std::string BackupFile(const World& world, NodeId node, Slot first, const chain:
 
 void Restores::BackUp(Random dice, int tries) {
   const NodeId node = world_->ids()[dice.Below(world_->ids().size())];
+  world_->HoldBase(node, 6 * kOperatorsPause);
   world_->WantHead(node);
   world_->At(world_->now() + kOperatorsPause, [=, this]() mutable {
     if (!stopped_ && !BackUpFrom(node, dice) && tries > 1) {
@@ -71,6 +72,7 @@ bool Restores::BackUpFrom(NodeId node, Random& dice) {
   };
   const bool continues = !series_.empty() && is_continued(series_.back()) && dice.Chance(0.6);
   Series& series = continues ? series_.back() : series_.emplace_back();
+  series.base = continues ? series.base : disk.base();
   series.files.push_back(BackupFile(*world_, node, series.chain.size(), proof.value()));
   series.trusted = prover.trusted;
   series.chain = disk.blocks();
@@ -155,6 +157,9 @@ std::optional<Restores::Kept> Restores::FromABackup(Random& dice) {
   const Series& series = series_[dice.Below(series_.size())];
   const Slot last = series.chain.size() - 1;
   Slot slot = dice.Chance(0.4) ? last : dice.Between(1, last);
+  if (series.base && series.base->base.slot <= last && dice.Chance(0.3)) {
+    slot = std::min(last, series.base->base.slot + dice.Below(3));  // mostly below its kPrune
+  }
   for (const BlockPtr& block : std::span(series.chain).subspan(slot)) {
     // Only the closing block of a recovery says that the blocks below it are in doubt.
     if (Slot doubted = 0; chain::SkipIn(*block) && SkipOf(block->requests.back(), &doubted) &&
@@ -170,7 +175,12 @@ std::optional<Restores::Kept> Restores::FromABackup(Random& dice) {
     return std::nullopt;
   }
   world_->Note(Situation::kRestored);
-  return std::move(kept).value();
+  Kept restored = std::move(kept).value();
+  // Without the base it is a restore from archives, after which no node has the agreed checkpoint.
+  if (series.base && series.base->base.slot <= slot && dice.Chance(0.7)) {
+    restored.base = series.base;
+  }
+  return restored;
 }
 
 std::optional<Restores::Kept> Restores::FromASurvivor(Random& dice) {
@@ -183,7 +193,7 @@ std::optional<Restores::Kept> Restores::FromASurvivor(Random& dice) {
     series_.clear();  // they may have other blocks at the slots in doubt, and would not say so
   }
   world_->Note(Situation::kRecovered);
-  return Kept{disk.blocks(), disk.heads(), doubted};
+  return Kept{disk.blocks(), disk.heads(), doubted, disk.base()};
 }
 
 void Restores::Rebuild(const Kept& kept, Random& dice) {
@@ -203,8 +213,13 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
       go_on.push_back(id);
     }
   }
-  const Result<BlockPtr> closing = chain::SealClosing(
-      *kept.chain.back(), signers, fold.signers().last, world_->LatestClock() + 1, kept.doubted);
+  std::optional<Request> prune;
+  if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
+    prune = PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
+  }
+  const Result<BlockPtr> closing =
+      chain::SealClosing(*kept.chain.back(), signers, fold.signers().last,
+                         world_->LatestClock() + 1, kept.doubted, prune);
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }
@@ -215,6 +230,10 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   for (Disk& disk : disks) {
     disk.SetEra(closing.value()->hash);
     disk.Commit(write);
+    if (kept.base) {
+      disk.MoveBase(kept.base);
+      world_->Note(Situation::kRestoredWithABase);
+    }
     std::ranges::for_each(kept.heads, [&disk](const std::string& note) { disk.KeepHead(note); });
   }
   if (world_->era() > 0) {

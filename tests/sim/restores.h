@@ -35,12 +35,14 @@ class Restores {
     std::vector<std::string> files = {};
     chain::Trusted trusted = {};
     std::vector<BlockPtr> chain = {};  // as the cluster had it, from genesis on
+    CheckpointPtr base = nullptr;      // of the node that gave the full backup
   };
   /// What a new era begins with.
   struct Kept {
     std::vector<BlockPtr> chain = {};
     std::vector<std::string> heads = {};
     Slot doubted = 0;
+    CheckpointPtr base = nullptr;
   };
 
   void BackUp(Random dice, int tries);

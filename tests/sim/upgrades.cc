@@ -7,6 +7,7 @@
 
 #include "api/lease.h"
 #include "api/transaction_format.h"
+#include "sim/insist.h"
 
 namespace cairn::sim {
 namespace {
@@ -14,13 +15,10 @@ namespace {
 constexpr ClientId kOutgrowingClient = 40'000;
 constexpr api::LeaseId kOutgrowingLease = 40;
 
-NodeId AnyNodeOf(const World& world, Random& random) {
-  return world.ids()[random.Below(world.ids().size())];
-}
-
-void AskForUpgrade(World* world, std::uint32_t without, Random dice, int tries) {
+void AskForUpgrade(World* world, ClusterVersion version, std::uint32_t without, Random dice,
+                   int tries) {
   const auto done = std::make_shared<bool>(false);
-  world->Upgrade(AnyNodeOf(*world, dice), without, [=](const api::Answer& answer) {
+  world->Upgrade(AnyNodeOf(*world, dice), version, without, [=](const api::Answer& answer) {
     *done = answer.code == Code::kOk;
     if (!*done) {
       world->Note(Situation::kUpgradeRefused);
@@ -30,32 +28,14 @@ void AskForUpgrade(World* world, std::uint32_t without, Random dice, int tries) 
   });
   if (dice.Chance(0.1)) {
     // A node goes back while the leader still believes its last heartbeat.
-    ReplaceProgram(world, kFirstVersion, dice.Next());
+    ReplaceProgram(world, version - 1, dice.Next());
   }
   const Micros pause = dice.Below(300'000);
   world->At(world->now() + pause, [=] {
     if (!*done && tries > 1) {
-      AskForUpgrade(world, without, dice, tries - 1);
+      AskForUpgrade(world, version, without, dice, tries - 1);
     }
   });
-}
-
-using AskAtNode = std::function<bool(NodeId, World::OnAnswer)>;
-
-/// Asks any node until an answer settles the call, for 30 s at most.
-std::optional<api::Answer> Insist(World* world, const AskAtNode& ask,
-                                  const std::function<bool(Code)>& settles) {
-  const auto settled = std::make_shared<std::optional<api::Answer>>();
-  const auto take = [settled, settles](const api::Answer& answer) {
-    if (settles(answer.code)) {
-      *settled = answer;
-    }
-  };
-  for (int tries = 0; tries < 60 && !*settled && !world->failure(); ++tries) {
-    ask(AnyNodeOf(*world, world->random()), take);
-    world->RunUntil([&] { return settled->has_value(); }, kSecond / 2);
-  }
-  return *settled;
 }
 
 /// One session, one write after the other.
@@ -121,15 +101,16 @@ void TryUpgrade(World* world, std::uint64_t dice) {
   if (dead != 0) {
     world->KillFor(dead, random.Between(kSecond, 2 * kSecond));
   }
+  const ClusterVersion version = random.Chance(0.3) ? kSecondVersion : kNewestVersion;
   if (random.Chance(0.6)) {
     for (const NodeId id : world->ids()) {
       if (id != dead) {
         world->At(world->now() + random.Below(300'000),
-                  [world, id] { world->Install(id, kNewestVersion, 20'000); });
+                  [=] { world->Install(id, std::max(version, world->speaks(id)), 20'000); });
       }
     }
   }
-  AskForUpgrade(world, dead != 0 && random.Chance(0.7) ? 1U << dead : 0, random, 10);
+  AskForUpgrade(world, version, dead != 0 && random.Chance(0.7) ? 1U << dead : 0, random, 10);
 }
 
 std::optional<std::string> FinishUpgrade(World* world) {
@@ -140,13 +121,13 @@ std::optional<std::string> FinishUpgrade(World* world) {
     }
   }
   const auto ask = [world](NodeId node, World::OnAnswer take) {
-    return world->Upgrade(node, 0, std::move(take));
+    return world->Upgrade(node, kNewestVersion, 0, std::move(take));
   };
   if (Insist(world, ask, [](Code code) { return code == Code::kOk; })) {
     return std::nullopt;
   }
   return world->failure().value_or(
-      "V4: all nodes speak version 2, and no upgrade succeeds in 30 s");
+      "V4: all nodes speak the newest version, and no upgrade succeeds in 30 s");
 }
 
 std::optional<std::string> OutgrowFirstVersion(World* world) {
@@ -178,7 +159,7 @@ std::optional<std::string> OutgrowFirstVersion(World* world) {
   const auto converged = [world] { return world->Converged(); };
   if (!world->RunUntil(converged, 20 * kSecond) || exceed().code != Code::kOk ||
       clear().code != Code::kOk || !world->RunUntil(converged, 60 * kSecond)) {
-    return world->failure().value_or("V1: a request within the limits of cluster version 2 fails");
+    return world->failure().value_or("V1: a request within the limits of the new version fails");
   }
   world->Note(Situation::kFirstVersionOutgrown);
   return std::nullopt;

@@ -9,7 +9,7 @@
 
 namespace cairn::sim {
 
-/// Restarts one node that has the other program with the one that speaks this version.
+/// Restarts one node that has another program with the one that speaks this version.
 void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice);
 /// Asks any node for the upgrade, several times. Before that it may replace all programs, or kill a node,
 /// which it mostly leaves out.

@@ -33,13 +33,11 @@ World::World(const WorldOptions& options)
   for (const NodeId id : ids_) {
     nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1)));
     JumpClock(id, random_.Below(5'000'000));
-    nodes_.at(id).speaks = (options_.old_programs >> id & 1U) != 0 ? kFirstVersion : kNewestVersion;
+    nodes_.at(id).speaks =
+        (options_.old_programs >> id & 1U) != 0 ? options_.old_version : kNewestVersion;
   }
   for (const NodeId id : ids_) {
     Start(id);
-  }
-  if (options_.prune_every > 0) {
-    SchedulePruning();
   }
 }
 
@@ -79,22 +77,34 @@ bool World::RunUntil(const std::function<bool()>& done, Micros limit) {
 
 // --- processes
 
+void World::LoadState(Node& node) {
+  LeftState left = std::exchange(node.left, {});
+  const BlockPtr& block = node.disk.Read(left.block ? left.block->slot() : 0);
+  if (left.block && block && block->hash == left.block->hash &&
+      block->slot() >= node.disk.base_slot() && pruning_.random.Chance(options_.state_survives)) {
+    node.table = std::move(left.table);
+  } else {
+    node.table = std::make_unique<kv::MemoryTable>(node.disk.base() ? node.disk.base()->table
+                                                                    : kv::MemoryTable());
+  }
+  node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
+                                                    options_.session_rest, options_.piece_keys);
+  // The state is a separate file: rot in the ledger does not affect it.
+  while (node.machine->applied() < node.disk.head().decided) {
+    node.machine->Apply(*node.disk.Read(node.machine->applied() + 1));
+  }
+  node.decided_at_start = node.machine->applied();
+}
+
 void World::Start(NodeId id) {
   Node& node = nodes_.at(id);
   if (node.replica || !MayStart(id)) {
     return;
   }
   ++node.life;
-  node.heard_new = 0;
+  node.heard_speak = {};
   Trace("start " + std::to_string(id));
-  node.table = std::make_unique<kv::MemoryTable>(node.disk.base() ? node.disk.base()->table
-                                                                  : kv::MemoryTable());
-  node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
-                                                    options_.session_rest, options_.piece_keys);
-  // The state is a separate file: rot in the ledger does not affect it.
-  for (Slot slot = node.disk.base_slot() + 1; slot <= node.disk.head().decided; ++slot) {
-    node.machine->Apply(*node.disk.Read(slot));
-  }
+  LoadState(node);
   node.holes_known = node.disk.rotten();
   node.clock = node.looked_at = now_;
   node.stood = 0;
@@ -110,11 +120,14 @@ void World::Start(NodeId id) {
   options.max_slots_in_flight = options_.slots_in_flight;
   options.speaks = node.speaks;
   options.forms = options_.forms;
+  options.checkpoint_bytes = options_.checkpoint_bytes;
+  options.base_patience = options_.base_patience;
   if (options_.keys_a_turn > 0) {
     options.keys_a_turn = random_.Between(1, options_.keys_a_turn);
   }
   node.replica = std::make_unique<replica::Replica>(
-      options, node.disk.Recover(node.machine->signers().last), node.machine.get(), now_);
+      options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
+      node.machine.get(), now_);
   node.room = replica::Room::kFree;
   TellRoom(id);
   ScheduleTick(id);
@@ -208,6 +221,9 @@ void World::FinishTurn(NodeId id) {
     node.syncing.reset();
     return IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
   }
+  if (node.replica->differs() != 0) {
+    return Quarantine(id);
+  }
   if (node.replica->forgotten()) {
     BeginAnew(id);
     return;
@@ -229,6 +245,7 @@ void World::FinishTurn(NodeId id) {
   Speak(id, effects);
   WorkOnHistory(id, effects);
   WorkOnFiles(id, effects);
+  WorkOnCheckpoints(id, effects);
   AnswerQuestions(node);
   if (node.replica && node.worked > 0) {
     Rest(id);

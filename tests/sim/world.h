@@ -5,6 +5,7 @@
 //
 // Invariants are checked after every step; failure() returns a breach as a sentence.
 
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
@@ -47,13 +48,17 @@ struct WorldOptions {
   std::size_t slots_in_flight = 4;
   std::uint64_t max_sessions = 1000;
   Micros session_rest = kSessionRest;
-  std::uint32_t old_programs = 0;         ///< Bit i: node i begins with the program of version 1.
+  std::uint32_t old_programs = 0;  ///< Bit i: node i begins with the program of `old_version`.
+  ClusterVersion old_version = kFirstVersion;
   ClusterVersion forms = kNewestVersion;  ///< See replica::Options.
   /// If not 0, each life of a node draws the budget of Apply from 1 to this.
   std::size_t keys_a_turn = 0;
   std::size_t piece_keys = 4096;  ///< See kv::StateMachine.
-  Micros prune_every = 0;         ///< About the time between checkpoints; 0: no node prunes.
+  double state_survives = 0;      ///< The share of restarts that need no replay.
   std::size_t padding = 0;        ///< See CheckpointMaker.
+  /// See replica::Options for these two.
+  std::uint64_t checkpoint_bytes = 4'000;
+  Micros base_patience = 30 * kSecond;
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
 };
@@ -109,6 +114,9 @@ class World {
   /// knows that the block is lost, and fetches it. If the block is pruned, a part of the base
   /// rots in its place. Returns false like LoseDisk.
   bool RotBlock(NodeId node, std::uint64_t dice);
+  /// The node's state gets a row that no block has written. Only one node of an era is ever hit, and only
+  /// if the others are a quorum and can take checkpoints. Returns false if nothing happens.
+  bool SpoilState(NodeId node);
   /// Cuts one direction.
   void Cut(NodeId from, NodeId to) { cuts_.insert({from, to}); }
   void CutBoth(NodeId a, NodeId b) {
@@ -149,9 +157,13 @@ class World {
   /// An empty key asks for a read point.
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
+  /// These four also return false if the node's program does not know the call.
   bool Manage(NodeId node, const api::ManageCall& call, OnAnswer on_answer);
-  /// Asks for cluster version 2. Also returns false if the node's program does not know the call.
-  bool Upgrade(NodeId node, std::uint32_t without, OnAnswer on_answer);
+  bool Upgrade(NodeId node, ClusterVersion version, std::uint32_t without, OnAnswer on_answer);
+  bool Retain(NodeId node, const RetentionPolicy& policy, OnAnswer on_answer);
+  bool Prune(NodeId node, Slot slot, OnAnswer on_answer);
+  /// A backup reads from the node for `duration`.
+  void HoldBase(NodeId node, Micros duration) { nodes_.at(node).backup_until = now_ + duration; }
   /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
   void WantHead(NodeId node, bool recover = false);
   /// Sends `times` requests for all blocks at once.
@@ -220,12 +232,17 @@ class World {
   struct Pruning {
     Random random;
     CheckpointMaker maker;
-    CheckpointPtr pending = nullptr;  // no quorum has it yet
-    CheckpointPtr agreed = nullptr;   // the newest one of this era that may be a base
-    Micros taken_at = 0;
-    Micros agreed_at = 0;
-    std::size_t taken = 0;
-    std::set<Revision> revisions = {};  // of all that were agreed
+    // By digest: the nodes that have stored the file, and have not given it up while it was needed.
+    std::map<Hash, std::set<NodeId>> holders = {};
+    std::set<Hash> checked = {};        // the blocks with a kPrune request
+    std::set<Revision> revisions = {};  // of all bases
+    bool ordered = false;               // an admin has asked to prune
+    NodeId spoiled = 0;                 // see SpoilState
+  };
+  /// The state that a process has left behind.
+  struct LeftState {
+    std::unique_ptr<kv::MemoryTable> table = nullptr;
+    BlockPtr block = nullptr;  // the last one that is applied
   };
 
   struct Node {
@@ -236,10 +253,11 @@ class World {
     std::unique_ptr<replica::Replica> replica;
     std::uint64_t life = 0;
     ClusterVersion speaks = kNewestVersion;  // of its program
-    std::uint32_t heard_new = 0;  // bit i: node i has told this life that it speaks version 2
-    bool lost = false;            // its disk was lost at least once
-    bool old = false;             // its disk was replaced by an old one
-    bool holes_known = false;     // this life knows that a block has rotted
+    // The greatest version that each node has told this life that it speaks.
+    std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
+    bool lost = false;         // its disk was lost at least once
+    bool old = false;          // its disk was replaced by an old one
+    bool holes_known = false;  // this life knows that a block has rotted
     Micros full_until = 0;
     std::size_t reserve = 0;                    // bytes, while the disk is full
     replica::Room room = replica::Room::kFree;  // as the replica knows it
@@ -262,10 +280,17 @@ class World {
     std::size_t questions_open = 0;
     std::map<replica::Token, OnAnswer> calls;
     std::optional<bool> kill_at_commit;  // true: before the write
+    LeftState left;
+    Slot decided_at_start = 0;
+    Micros backup_until = 0;
     std::shared_ptr<Fetching> fetching;
+    std::shared_ptr<Slot> taking;   // the checkpoint that it writes
+    std::optional<Micros> move_at;  // when the archive is written, and the base can move
   };
 
   bool RunOne();
+  /// Gives the node the state after its last decided block.
+  void LoadState(Node& node);
   void ScheduleTick(NodeId id);
   void AwaitDeparture(NodeId id, Micros until, Micros down_for);
   void Happen(NodeId id, std::function<void(replica::Replica&)> event, Share share = Share::kOwn,
@@ -296,7 +321,7 @@ class World {
   void WriteAtLostEra(NodeId id, const Request& request);
   /// False if the node's program refuses its disk. Then it soon gets the new program.
   bool MayStart(NodeId id);
-  /// Once a disk needs the new program, all nodes get it.
+  /// Once a disk needs a newer program than a node has, that node gets the newest one.
   void MendPrograms();
   /// Commits the node's write, and checks the version in its head.
   void Commit(NodeId id);
@@ -331,16 +356,25 @@ class World {
   void BeginAnew(NodeId id);
   void Trace(const std::string& line) const;
 
-  // Pruning (world_pruning.cc).
-  void SchedulePruning();
-  void TakeCheckpoint(NodeId id);
-  void RemakeCheckpoint(NodeId id, const CheckpointPtr& wanted);
-  CheckpointPtr StoreCheckpoint(NodeId id, const kv::TableView& table, Slot slot);
-  void Agree();
-  /// `holds`: it waits for peers that are behind.
-  bool MoveBase(NodeId id, bool holds);
-  /// Like the scrub.
-  void ReportDamage(NodeId id);
+  // Taking checkpoints and moving the base (world_pruning.cc).
+  void WorkOnCheckpoints(NodeId id, const replica::Effects& effects);
+  void TakeCheckpoint(NodeId id, Slot slot);
+  /// Makes the file durable. Now and then it rots soon.
+  void StoreFile(NodeId id, const CheckpointPtr& file);
+  void Discard(NodeId id, Slot slot);
+  void MoveBase(NodeId id, const replica::Base& base);
+  /// The node has found that its digest is not the quorum's.
+  void Quarantine(NodeId id);
+  /// The node writes or sends this block.
+  void CheckRecords(NodeId id, const Block& block);
+  /// The file becomes the node's base, in any way.
+  void CheckBase(NodeId id, const Checkpoint& file);
+  /// The slot of the newest checkpoint that the era's chain has agreed on.
+  [[nodiscard]] Slot NewestAgreed() const;
+
+  // Fetching files (world_install.cc).
+  /// Reports a rotten part of the base until it is mended.
+  void Scrub(NodeId id);
   void WorkOnFiles(NodeId id, const replica::Effects& effects);
   void Store(NodeId id, const replica::FileStep& step);
   void FinishFile(NodeId id, const CheckpointPtr& file);
@@ -365,10 +399,10 @@ class World {
   Invariants invariants_;
   std::vector<Era> eras_{1};  // the chain of the last one is in invariants_
   Hash era_hash_;
-  std::set<Hash> gates_;                   // the blocks with a kVersion request
-  std::optional<std::uint32_t> left_out_;  // by all calls for an upgrade; empty: there was none
-  std::optional<Micros> healed_;           // when all faults last ended
-  Micros greatest_offset_ = 0;             // that any wall clock has had
+  std::set<Hash> gates_;                              // the blocks with a kVersion request
+  std::map<ClusterVersion, std::uint32_t> left_out_;  // by all calls for an upgrade to the version
+  std::optional<Micros> healed_;                      // when all faults last ended
+  Micros greatest_offset_ = 0;                        // that any wall clock has had
   Situations situations_;
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;

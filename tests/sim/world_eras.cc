@@ -16,14 +16,16 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
   eras_.push_back({.begin = now_, .closing = first.head().tip});
   era_hash_ = first.era();
   gates_.insert(era_hash_);
+  pruning_.checked.insert(era_hash_);
   invariants_ = Invariants(ids_.size());
   invariants_.BeginWith(first.blocks());
   seen_requests_.clear();
-  pruning_.pending = pruning_.agreed = nullptr;
+  pruning_.spoiled = 0;
   StartCopies(go_on);
   for (std::size_t i = 0; i < ids_.size(); ++i) {
     Node& node = nodes_.at(ids_[i]);
     node.disk = disks[i];
+    node.left = {};
     node.lost = node.old = false;
     node.speaks = kNewestVersion;
     At(now_ + random_.Below(200'000), [this, id = ids_[i]] { Start(id); });
@@ -41,8 +43,8 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
   Node& node = nodes_.at(id);
   replica::Replica& replica = *node.replica;
   const bool has_era = !replica.era().IsZero() || replica.acceptor().log().tip() > 0;
-  const bool crosses =
-      has_era && inbound.era != replica.era() && !replica.forgotten() && !replica.installed();
+  const bool has_ended = replica.forgotten() || replica.installed() || replica.differs() != 0;
+  const bool crosses = has_era && inbound.era != replica.era() && !has_ended;
   replica.Step(inbound);
   if (crosses && replica.refusal() != api::Refusal::kReplaced) {
     Fail("D3: node " + std::to_string(IdOf(id)) + " heeds node " + std::to_string(inbound.from) +

@@ -18,13 +18,19 @@ void World::Kill(NodeId id) {
     situations_.Note(Situation::kKilledInAPause);
   } else if (node.machine && !IsCopy(id)) {
     const Slot base = node.disk.base_slot();
-    eras_.back().tables.push_back({node.machine->applied(), id, DigestOf(*node.table, base), base});
+    if (!node.table->Get(kStrayRow)) {
+      eras_.back().tables.push_back(
+          {node.machine->applied(), id, DigestOf(*node.table, base), base});
+    }
+    node.left = {std::move(node.table), node.disk.Read(node.machine->applied())};
   }
   node.replica.reset();
   node.machine.reset();
   node.table.reset();
   node.syncing.reset();
   node.fetching.reset();
+  node.taking.reset();
+  node.move_at.reset();
   node.inbox.Clear();
   node.worked = 0;
   node.questions = node.questions_open = 0;
@@ -105,6 +111,9 @@ bool World::RotBlock(NodeId id, std::uint64_t dice) {
   // Below the newest decided block, which a node has in memory.
   const Slot slot = 1 + dice % (disk.head().decided - 1);
   if (slot <= disk.base_slot()) {
+    if (!disk.rotten_part()) {
+      Scrub(id);
+    }
     disk.RotPart(dice % disk.base()->reader.index()->parts());
     Trace("a part rots at " + std::to_string(id));
     return true;
@@ -112,6 +121,17 @@ bool World::RotBlock(NodeId id, std::uint64_t dice) {
   disk.Rot(slot);
   nodes_.at(id).holes_known = false;
   Trace("a block rots at " + std::to_string(id));
+  return true;
+}
+
+bool World::SpoilState(NodeId id) {
+  if (ids_.size() < 3 || !Up(id) || machine(id).version() < kThirdVersion ||
+      (pruning_.spoiled != 0 && pruning_.spoiled != id)) {
+    return false;
+  }
+  Trace("the state of " + std::to_string(id) + " goes wrong");
+  pruning_.spoiled = id;
+  nodes_.at(id).table->Put(kStrayRow, "stray");
   return true;
 }
 
@@ -162,6 +182,7 @@ void World::RestoreDisk(NodeId id, const Disk& backup) {
   Trace("restore a backup of " + std::to_string(id));
   Kill(id);
   nodes_.at(id).disk = backup;
+  nodes_.at(id).left = {};
   nodes_.at(id).old = true;
   invariants_.Forget(id);
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/old_program.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -15,7 +16,7 @@ constexpr Micros kDepartureLook = 5'000;
 
 bool World::Manage(NodeId id, const api::ManageCall& call, OnAnswer on_answer) {
   Node& node = nodes_.at(id);
-  if (!node.replica || node.speaks == kFirstVersion) {
+  if (!node.replica || node.speaks < FirstToKnow(call)) {
     return false;
   }
   const replica::Token token = next_token_++;

@@ -139,7 +139,7 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
                            sender.replica->StampOf(sender.disk.commits()),
                            sender.replica->SeenOf(message.to),
                            sender.disk.era()};
-  if (sender.speaks == kFirstVersion && !PassOldCodec(&inbound.message)) {
+  if (!PassCodecOf(sender.speaks, &inbound.message)) {
     return;
   }
   if (lie_ && nodes_.at(place).replica) {
@@ -165,13 +165,12 @@ void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound&
   if (options_.trace != nullptr) {
     Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " + Describe(inbound.message));
   }
-  if (node.speaks == kFirstVersion && !PassOldCodec(&inbound.message)) {
+  if (!PassCodecOf(node.speaks, &inbound.message)) {
     return situations_.Note(Situation::kOldProgramDroppedAMessage);
   }
   const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
-  if (beat != nullptr ? beat->speaks > kFirstVersion : IsNewMessage(inbound.message)) {
-    node.heard_new |= 1U << inbound.from;
-  }
+  ClusterVersion& heard = node.heard_speak.at(inbound.from);
+  heard = std::max(heard, beat != nullptr ? beat->speaks : FirstToKnow(inbound.message));
   NoteArrival(to, inbound, life);
   node.woken = true;
   if (options_.labour.none() && !node.syncing && now_ >= node.paused_until && node.inbox.empty()) {

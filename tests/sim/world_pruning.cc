@@ -1,237 +1,267 @@
-// Pruning in a world. No record of the chain orders it yet, so the world itself does what P1 to P3 ask
-// for: one node takes a checkpoint of its state, the others make the same file by a replay, and once a
-// quorum has it, each node moves its base at a time of its own. Installing is the work of the replicas;
-// the world is their driver.
+// The driver of P1 to P3 in a world, and their rules as far as they concern disks. replay.cc checks that the
+// records follow the policy.
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "kv/effects_sweep.h"
+#include "sim/describe.h"
+#include "sim/replay.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
 namespace {
 
-/// Each one costs a replay at every node.
-constexpr std::size_t kMostCheckpoints = 16;
-/// The hour for which P3 waits for a peer.
-constexpr Micros kLongestHold = 30 * kSecond;
+/// The last kPrune in these blocks that `fits`.
+template <typename Fits>
+std::optional<PruneRecord> LastPruneIn(std::span<const BlockPtr> blocks, const Fits& fits) {
+  for (auto block = blocks.rbegin(); block != blocks.rend(); ++block) {
+    for (const Request& request : (*block)->requests) {
+      if (const std::optional<PruneRecord> record = PruneOf(request); record && fits(*record)) {
+        return record;
+      }
+    }
+  }
+  return std::nullopt;
+}
 
-std::string OfNode(NodeId id) { return "node " + std::to_string(id); }
+/// Whether one of the blocks has agreed on the file.
+bool AgreesOn(std::span<const BlockPtr> blocks, const replica::Base& base) {
+  const auto names_it = [&base](const PruneRecord& record) {
+    return record.slot == base.slot && record.digest == base.digest;
+  };
+  return LastPruneIn(blocks, names_it).has_value();
+}
+
+/// The time of work in the background: mostly less than a round of messages, or many heartbeats.
+Micros WorkTime(Random& random) { return random.Below(random.Chance(0.4) ? 400'000 : 5'000); }
 
 }  // namespace
 
-void World::SchedulePruning() {
-  At(now_ + pruning_.random.Between(1, options_.prune_every / (4 * ids_.size())), [this] {
-    Random& random = pruning_.random;
-    const NodeId id = ids_[random.Below(ids_.size())];
-    const Node& node = nodes_.at(id);
-    if (node.replica && !node.syncing && now_ >= node.paused_until && !node.machine->paused()) {
-      const bool holds = healed_ ? now_ < pruning_.agreed_at + kLongestHold : random.Chance(0.5);
-      if (random.Chance(0.2)) {
-        ReportDamage(id);
-      } else if (pruning_.agreed && !node.disk.HasFile(pruning_.agreed->base.digest) &&
-                 node.disk.base_slot() < pruning_.agreed->base.slot) {
-        RemakeCheckpoint(id, pruning_.agreed);
-      } else if (MoveBase(id, holds)) {
-        situations_.Note(Situation::kBaseMoved);
-      } else if (pruning_.pending && now_ < pruning_.taken_at + 4 * options_.prune_every) {
-        RemakeCheckpoint(id, pruning_.pending);
-      } else if (now_ >= pruning_.taken_at + options_.prune_every &&
-                 pruning_.taken < kMostCheckpoints) {
-        TakeCheckpoint(id);
-      }
+// --- admins
+
+bool World::Retain(NodeId id, const RetentionPolicy& policy, OnAnswer on_answer) {
+  const api::ManageCall call{.kind = api::ManageCall::Kind::kRetain, .policy = policy};
+  return Manage(id, call, [this, policy, done = std::move(on_answer)](const api::Answer& answer) {
+    const auto sets_it = [&policy](const BlockPtr& block) {
+      return std::ranges::any_of(block->requests,
+                                 [&](const Request& one) { return RetainOf(one) == policy; });
+    };
+    if (answer.code == Code::kOk && policy != RetentionPolicy() &&
+        std::ranges::none_of(invariants_.chain(), sets_it)) {
+      Fail("B: a policy is acknowledged, and not decided");
     }
-    SchedulePruning();
+    done(answer);
   });
 }
 
-void World::TakeCheckpoint(NodeId id) {
-  const Node& node = nodes_.at(id);
-  const Slot slot = node.machine->applied();
-  // A closing block needs the effects of the blocks in doubt below it, which no checkpoint has.
-  const Slot least = pruning_.agreed ? pruning_.agreed->base.slot + 1 : closing();
-  if (slot < least || node.machine->version() < kSecondVersion || node.disk.damaged()) {
+bool World::Prune(NodeId id, Slot slot, OnAnswer on_answer) {
+  pruning_.ordered = true;
+  const api::ManageCall call{.kind = api::ManageCall::Kind::kPrune, .slot = slot};
+  return Manage(id, call, [this, call, done = std::move(on_answer)](const api::Answer& answer) {
+    if (answer.code == Code::kOk && (answer.slot <= call.slot || answer.slot > NewestAgreed())) {
+      Fail("B: `prune` is acknowledged, and no later checkpoint is agreed");
+    }
+    done(answer);
+  });
+}
+
+// --- the driver
+
+void World::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
+  Node& node = nodes_.at(id);
+  if (!node.replica) {
     return;
   }
-  pruning_.pending = StoreCheckpoint(id, *node.table, slot);
-  pruning_.taken_at = now_;
-  ++pruning_.taken;
-  Agree();
-}
-
-void World::RemakeCheckpoint(NodeId id, const CheckpointPtr& wanted) {
-  const Node& node = nodes_.at(id);
-  const Slot slot = wanted->base.slot;
-  if (node.machine->applied() >= slot && !node.disk.HasFile(wanted->base.digest) &&
-      !node.disk.damaged()) {
-    kv::MemoryTable table = node.disk.base() ? node.disk.base()->table : kv::MemoryTable();
-    kv::StateMachine machine = NewMachine(&table);
-    while (machine.applied() < slot) {
-      machine.Apply(*node.disk.ReadKept(machine.applied() + 1));
+  for (const Slot slot : effects.discard) {
+    Discard(id, slot);
+  }
+  if (effects.take != 0) {
+    TakeCheckpoint(id, effects.take);
+  }
+  node.replica->HoldBase(now_ < node.backup_until);
+  if (const std::optional<replica::Base> base = node.replica->BaseToMove()) {
+    if (!node.move_at) {
+      node.move_at = now_ + (pruning_.random.Chance(0.5) ? 0 : WorkTime(pruning_.random));
     }
-    if (StoreCheckpoint(id, table, slot) != wanted) {
-      Fail("P2: base and blocks of " + OfNode(id) + " give another checkpoint of slot " +
-           std::to_string(slot) + " than another node's state");
+    if (now_ >= *node.move_at && !node.machine->paused()) {
+      node.move_at.reset();
+      MoveBase(id, *base);
     }
   }
-  Agree();
 }
 
-CheckpointPtr World::StoreCheckpoint(NodeId id, const kv::TableView& table, Slot slot) {
-  Disk& disk = nodes_.at(id).disk;
-  const Result<CheckpointPtr> file = pruning_.maker.Make(disk, table, slot);
-  if (!file.ok()) {
-    Fail("P1: " + OfNode(id) + " takes no checkpoint: " + file.status().message());
-    return nullptr;
-  }
-  Trace("checkpoint of slot " + std::to_string(slot) + " at " + std::to_string(id));
-  disk.StoreFile(file.value());
-  return file.value();
-}
-
-void World::Agree() {
-  // The quorum that accepts the record of the agreement writes the checkpoint's slot as decided.
-  const auto is_ready = [this](NodeId id) {
-    return disk(id).HasFile(pruning_.pending->base.digest) &&
-           disk(id).head().decided >= pruning_.pending->base.slot;
-  };
-  if (pruning_.pending &&
-      std::cmp_greater_equal(std::ranges::count_if(ids_, is_ready), QuorumOf(ids_.size()))) {
-    pruning_.agreed = std::exchange(pruning_.pending, nullptr);
-    pruning_.agreed_at = now_;
-    pruning_.revisions.insert(pruning_.agreed->revision);
-  }
-}
-
-bool World::MoveBase(NodeId id, bool holds) {
+void World::TakeCheckpoint(NodeId id, Slot slot) {
   Node& node = nodes_.at(id);
-  const CheckpointPtr file = pruning_.agreed;
-  const Slot slot = file ? file->base.slot : 0;
-  if (slot <= node.disk.base_slot() || !node.disk.HasFile(file->base.digest) ||
-      std::min(node.disk.head().decided, node.machine->applied()) < slot ||
-      node.disk.IsRotten(slot) || (holds && std::ranges::any_of(ids_, [&](NodeId peer) {
-                                     return node.replica->Hears(peer) &&
-                                            node.replica->LastOf(peer)->decided < slot;
-                                   }))) {
-    return false;
+  if (node.machine->applied() != slot || node.machine->paused()) {
+    return Fail("P1: " + NodeInWords(id) + " takes the checkpoint of slot " + std::to_string(slot) +
+                " from the state of another slot");
   }
-  Trace("base of " + std::to_string(id) + " moves to slot " + std::to_string(slot));
+  const Result<CheckpointPtr> made = pruning_.maker.Make(node.disk, *node.table, slot);
+  if (!made.ok()) {
+    return Fail("P1: " + NodeInWords(id) + " takes no checkpoint: " + made.status().message());
+  }
+  const auto is_rotten = [&node](const BlockPtr& block) {
+    return node.disk.IsRotten(block->slot());
+  };
+  const bool fails = std::ranges::any_of(made.value()->kept, is_rotten) ||
+                     (!healed_ && pruning_.random.Chance(0.05));
+  node.taking = std::make_shared<Slot>(slot);
+  At(now_ + WorkTime(pruning_.random), [=, this, file = made.value(), taking = node.taking] {
+    if (nodes_.at(id).taking != taking) {
+      return;
+    }
+    const bool is_stored = !fails && nodes_.at(id).room != replica::Room::kNone;
+    situations_.Note(is_stored ? Situation::kCheckpointTaken : Situation::kCheckpointFailed);
+    if (is_stored) {
+      StoreFile(id, file);
+    }
+    Happen(id, [=, this](replica::Replica& replica) {
+      if (nodes_.at(id).taking == taking) {
+        nodes_.at(id).taking.reset();
+        const bool is_there = is_stored && disk(id).FileAt(slot) == file;
+        replica.OnCheckpointTaken(is_there ? file->held : replica::HeldFile{slot});
+      }
+    });
+  });
+}
+
+void World::StoreFile(NodeId id, const CheckpointPtr& file) {
+  const Slot slot = file->base.slot;
+  Trace("checkpoint of slot " + std::to_string(slot) + " at " + std::to_string(id));
+  nodes_.at(id).disk.StoreFile(file);
+  pruning_.holders[file->base.digest].insert(IdOf(id));
+  if (healed_ || !pruning_.random.Chance(0.03)) {
+    return;
+  }
+  // The fetch for an install has just checked each part, and its write follows at once.
+  const auto lose = [=, this](replica::Replica& replica) {
+    if (disk(id).FileAt(slot) == file && disk(id).base_slot() < slot &&
+        machine(id).applied() >= slot && replica.Report().installs == 0 && !healed_) {
+      Trace("the checkpoint of slot " + std::to_string(slot) + " rots at " + std::to_string(id));
+      situations_.Note(Situation::kCheckpointLost);
+      nodes_.at(id).disk.RemoveFile(slot);
+      replica.OnFileLost(slot);
+    }
+  };
+  At(now_ + 1 + WorkTime(pruning_.random), [this, id, lose] {
+    if (Up(id)) {
+      Happen(id, lose);
+    }
+  });
+}
+
+void World::Discard(NodeId id, Slot slot) {
+  Node& node = nodes_.at(id);
+  if (slot <= node.disk.base_slot()) {
+    return Fail("P3: " + NodeInWords(id) + " deletes the file of its base");
+  }
+  if (node.taking && *node.taking == slot) {
+    node.taking.reset();
+  }
+  const CheckpointPtr file = node.disk.FileAt(slot);
+  if (file == nullptr) {
+    return;
+  }
+  situations_.Note(Situation::kCheckpointDiscarded);
+  node.disk.RemoveFile(slot);
+  if (!IsCopy(id) && slot >= NewestAgreed()) {
+    pruning_.holders[file->base.digest].erase(id);
+    if (AgreesOn(invariants_.chain(), file->base)) {
+      Fail("P2: " + NodeInWords(id) + " deletes the newest agreed checkpoint");
+    }
+  }
+}
+
+void World::MoveBase(NodeId id, const replica::Base& base) {
+  Node& node = nodes_.at(id);
+  Trace("base of " + std::to_string(id) + " moves to slot " + std::to_string(base.slot));
+  const CheckpointPtr file = node.disk.FileAt(base.slot);
+  // A state that has survived shows durably that its blocks are decided.
+  const Slot durable = std::max(node.disk.head().decided, node.decided_at_start);
+  if (file == nullptr || file->base != base) {
+    return Fail("P3: " + NodeInWords(id) + " takes a base whose file is not durable");
+  }
+  if (base.slot <= node.disk.base_slot() || base.slot > node.disk.head().decided ||
+      !AgreesOn(std::span(node.disk.blocks()).first(durable + 1), base)) {
+    return Fail("P3: " + NodeInWords(id) + " prunes on a kPrune that is not durably decided");
+  }
+  CheckBase(id, *file);
+  situations_.Note(Situation::kBaseMoved);
+  if (node.room != replica::Room::kFree) {
+    situations_.Note(Situation::kBaseMovedOnAFullDisk);
+  }
   node.disk.MoveBase(file);
-  node.replica->SetBase(file->base);
-  for (kv::EffectsSweep sweep(node.table.get()); !sweep.HasReached(slot);) {
-    sweep.Step(slot);
+  if (!healed_ && !IsCopy(id) && pruning_.random.Chance(0.03)) {
+    return KillFor(id, 50'000);
   }
-  return true;
+  node.replica->SetBase(base);
+  for (kv::EffectsSweep sweep(node.table.get()); !sweep.HasReached(base.slot);) {
+    sweep.Step(base.slot);
+  }
+}
+
+void World::Quarantine(NodeId id) {
+  Node& node = nodes_.at(id);
+  const Slot slot = node.replica->differs();
+  const CheckpointPtr file = node.disk.FileAt(slot);
+  Trace("quarantine the state of " + std::to_string(id));
+  Kill(id);
+  if (IsCopy(id)) {
+    return;
+  }
+  if (pruning_.spoiled != id || (file != nullptr && !file->table.Get(kStrayRow))) {
+    return Fail("P2: " + NodeInWords(id) + " has another digest of slot " + std::to_string(slot) +
+                " than the quorum, and nothing has spoiled its state");
+  }
+  situations_.Note(Situation::kWrongStateFound);
+  node.left = {};
+  if (healed_ || pruning_.random.Chance(0.8)) {  // else it crashes between the two steps
+    node.disk.RemoveFile(slot);
+  }
+  At(now_ + pruning_.random.Below(100'000), [this, id] { Start(id); });
+}
+
+// --- the rules
+
+void World::CheckRecords(NodeId id, const Block& block) {
+  for (const Request& request : block.requests) {
+    if (request.op == Op::kCheckpoint && !pruning_.ordered &&
+        CheckpointOf(request) != CheckpointRecord()) {
+      Fail("P1: " + NodeInWords(id) + " orders a checkpoint, and nobody has asked");
+    }
+    // Only the node that has sealed the block sees it first.
+    if (request.op == Op::kPrune && pruning_.checked.insert(block.hash).second &&
+        pruning_.holders[PruneOf(request).value().digest].size() < QuorumOf(ids_.size())) {
+      Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");
+    }
+  }
+}
+
+void World::CheckBase(NodeId id, const Checkpoint& file) {
+  pruning_.revisions.insert(file.revision);
+  if (IsCopy(id)) {
+    return;
+  }
+  const Slot slot = file.base.slot;
+  if (!AgreesOn(invariants_.chain(), file.base)) {
+    Fail("P3: the chain has not agreed on the base of " + NodeInWords(id));
+  } else if (pruning_.holders[file.base.digest].size() < QuorumOf(ids_.size())) {
+    Fail("P3: " + NodeInWords(id) + " prunes up to a slot whose file no quorum has");
+  }
+  eras_.back().tables.push_back({slot, id, DigestOf(file.table, slot), slot});
+}
+
+Slot World::NewestAgreed() const {
+  const auto is_any = [](const PruneRecord& /*record*/) { return true; };
+  return LastPruneIn(invariants_.chain(), is_any).value_or(PruneRecord()).slot;
 }
 
 Revision World::PrunedUpTo(Revision most) const {
   const auto above = pruning_.revisions.upper_bound(most);
   return above == pruning_.revisions.begin() ? 0 : *std::prev(above);
-}
-
-// --- the driver of an install
-
-void World::ReportDamage(NodeId id) {
-  if (!disk(id).rotten_part()) {
-    return;
-  }
-  Happen(id, [this, id](replica::Replica& replica) {
-    if (const std::optional<std::size_t> part = disk(id).rotten_part()) {
-      replica.NoteDamagedBase(disk(id).base()->reader.index(), {&*part, 1});
-    }
-  });
-}
-
-void World::WorkOnFiles(NodeId id, const replica::Effects& effects) {
-  if (!Up(id)) {
-    return;
-  }
-  for (const replica::ServePart& serve : effects.serve_parts) {
-    SayAll(id, {{serve.to, disk(id).Serve(serve.ask)}});
-  }
-  for (const replica::FileStep& step : effects.file) {
-    Store(id, step);
-  }
-}
-
-void World::Store(NodeId id, const replica::FileStep& step) {
-  using Kind = replica::FileStep::Kind;
-  Node& node = nodes_.at(id);
-  if (step.kind == Kind::kBegin || step.kind == Kind::kDrop) {
-    if (node.fetching) {
-      situations_.Note(Situation::kFetchedFileDropped);
-    }
-    node.fetching = step.kind == Kind::kBegin ? std::make_shared<Fetching>() : nullptr;
-    return;
-  }
-  const CheckpointPtr file = pruning_.maker.Find(step.index->digest());
-  if (file == nullptr || (step.kind != Kind::kMend && !node.fetching)) {
-    return Fail("P4: " + OfNode(id) + " stores a file that nobody has made, or that has not begun");
-  }
-  if (step.kind == Kind::kFinish) {
-    return FinishFile(id, file);
-  }
-  const checkpoint::Index& index = *file->reader.index();
-  if (step.bytes !=
-      std::string_view(file->bytes).substr(index.OffsetOf(step.part), index.LengthOf(step.part))) {
-    Fail("P4: " + OfNode(id) + " stores a part that is not that of the file");
-  } else if (step.kind == Kind::kPart && !node.fetching->insert(step.part).second) {
-    Fail("P4: " + OfNode(id) + " stores a part twice");
-  } else if (step.kind == Kind::kMend && node.disk.base() == file &&
-             node.disk.rotten_part() == step.part) {
-    node.disk.RotPart(std::nullopt);
-    situations_.Note(Situation::kPartMended);
-  }
-}
-
-void World::FinishFile(NodeId id, const CheckpointPtr& file) {
-  const std::shared_ptr<Fetching> fetching = nodes_.at(id).fetching;
-  if (fetching->size() != file->reader.index()->parts()) {
-    return Fail("P4: " + OfNode(id) + " finishes a file that lacks parts");
-  }
-  Random& random = pruning_.random;
-  const bool fails = !healed_ && random.Chance(0.05);
-  At(now_ + random.Below(random.Chance(0.5) ? 400'000 : 5'000), [=, this] {
-    if (nodes_.at(id).fetching != fetching) {
-      return;
-    }
-    Happen(id, [=, this](replica::Replica& replica) {
-      if (nodes_.at(id).fetching != fetching) {
-        return;
-      }
-      if (!fails) {
-        nodes_.at(id).disk.StoreFile(file);
-      }
-      replica.OnFileStored(file->base.slot, fails ? nullptr : file->kept.back());
-    });
-  });
-}
-
-void World::CheckNewBase(NodeId id, const replica::LedgerWrite& write) {
-  const Node& node = nodes_.at(id);
-  const Block& block = *write.base->block;
-  const paxos::Acceptor& acceptor = node.replica->acceptor();
-  const paxos::Log& log = acceptor.log();
-  const bool had_it = block.slot() <= log.decided() || log.Has(block.slot(), block.hash);
-  Trace("install the base of slot " + std::to_string(block.slot()) + " at " + std::to_string(id));
-  if (!node.disk.HasFile(write.base->digest)) {
-    Fail("P4: " + OfNode(id) + " takes a base whose file is not durable");
-  } else if (write.head.promised != acceptor.promised() ||
-             write.head.accepted != acceptor.accepted()) {
-    Fail("P4: the install of " + OfNode(id) + " changes a ballot");
-  } else if (had_it && (write.head.tip != log.tip() || write.head.decided < log.decided())) {
-    Fail("P4: " + OfNode(id) + " installs a base that it has passed, and drops blocks above it");
-  } else if (had_it && node.replica->Report().lost + node.replica->Report().lost_parts == 0) {
-    Fail("P4: " + OfNode(id) + " takes a base that it does not need");
-  } else if (block.slot() <= node.disk.base_slot() || block.slot() > write.head.decided) {
-    Fail("P4: the new base of " + OfNode(id) + " is not above the old one, or not decided");
-  }
-  situations_.Note(had_it ? Situation::kDamageClosedByABase : Situation::kBaseInstalled);
-  if (!had_it && log.tip() > log.decided()) {
-    situations_.Note(Situation::kInstallDroppedBlocks);
-  }
 }
 
 }  // namespace cairn::sim

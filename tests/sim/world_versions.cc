@@ -20,12 +20,12 @@ void World::Install(NodeId id, ClusterVersion speaks, Micros down) {
   node.speaks = speaks;
 }
 
-bool World::Upgrade(NodeId id, std::uint32_t without, OnAnswer on_answer) {
-  left_out_ = left_out_.value_or(0) | without;
+bool World::Upgrade(NodeId id, ClusterVersion version, std::uint32_t without, OnAnswer on_answer) {
+  left_out_[version] |= without;
   const api::ManageCall call{
-      .kind = api::ManageCall::Kind::kUpgrade, .version = kSecondVersion, .without = without};
-  return Manage(id, call, [this, done = std::move(on_answer)](const api::Answer& answer) {
-    const auto is_new = [](const BlockPtr& block) { return IsNewBlock(*block); };
+      .kind = api::ManageCall::Kind::kUpgrade, .version = version, .without = without};
+  return Manage(id, call, [this, version, done = std::move(on_answer)](const api::Answer& answer) {
+    const auto is_new = [version](const BlockPtr& block) { return FirstToRead(*block) >= version; };
     if (answer.code == Code::kOk && std::ranges::none_of(invariants_.chain(), is_new)) {
       Fail("V4: an upgrade is acknowledged, and not decided");
     }
@@ -34,8 +34,11 @@ bool World::Upgrade(NodeId id, std::uint32_t without, OnAnswer on_answer) {
 }
 
 void World::MendPrograms() {
-  if (std::ranges::any_of(ids_, [this](NodeId id) { return disk(id).version() > kFirstVersion; })) {
-    std::ranges::for_each(ids_, [this](NodeId id) { Install(id, kNewestVersion, 0); });
+  for (const NodeId id : ids_) {
+    const auto is_newer = [&](NodeId other) { return disk(other).version() > speaks(id); };
+    if (std::ranges::any_of(ids_, is_newer)) {
+      Install(id, kNewestVersion, 0);
+    }
   }
 }
 
@@ -52,24 +55,29 @@ bool World::MayStart(NodeId id) {
 void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
   const Node& node = nodes_.at(id);
   for (const BlockPtr& block : blocks) {
+    CheckRecords(id, *block);
     const bool raises = std::ranges::any_of(
         block->requests, [](const Request& request) { return request.op == Op::kVersion; });
     if (!raises || !gates_.insert(block->hash).second) {
       continue;  // only the node that has sealed the block sees it first
     }
-    if (block->slot() > 1 && !left_out_) {
-      Fail("V4: node " + std::to_string(id) + " raises the cluster version, and nobody has asked");
+    const ClusterVersion version = FirstToRead(*block);
+    const bool forms = block->slot() == 1;
+    if (!forms && !left_out_.contains(version)) {
+      return Fail("V4: node " + std::to_string(id) +
+                  " raises the cluster version, and nobody has asked");
     }
-    const std::uint32_t spared = block->slot() > 1 ? left_out_.value_or(0) : 0;
+    const std::uint32_t spared = forms ? 0 : left_out_.at(version);
     for (const NodeId other : ids_) {
-      const bool is_known =
-          other == id ? node.speaks > kFirstVersion : (node.heard_new >> other & 1U) != 0;
+      const bool is_known = (other == id ? node.speaks : node.heard_speak.at(other)) >= version;
       if (!is_known && (other == id || (spared >> other & 1U) == 0)) {
         Fail("V4: node " + std::to_string(id) + " raises the cluster version, and node " +
              std::to_string(other) + " has not said that it speaks it");
       }
     }
-    situations_.Note(block->slot() > 1 ? Situation::kVersionRaised : Situation::kFormedAtVersion2);
+    situations_.Note(forms                                   ? Situation::kFormedAboveVersion1
+                     : node.disk.version() == kSecondVersion ? Situation::kSecondVersionRaised
+                                                             : Situation::kVersionRaised);
   }
 }
 
@@ -84,8 +92,10 @@ void World::Commit(NodeId id) {
   if (node.disk.version() < before) {
     Fail("V3: the version in the head of node " + std::to_string(id) + " has fallen");
   }
-  const auto is_new = [](const BlockPtr& block) { return IsNewBlock(*block); };
-  if (node.disk.version() == kFirstVersion && std::ranges::any_of(write.blocks, is_new)) {
+  const auto is_above = [&node](const BlockPtr& block) {
+    return FirstToRead(*block) > node.disk.version();
+  };
+  if (std::ranges::any_of(write.blocks, is_above) || (write.base && is_above(write.base->block))) {
     Fail("V3: node " + std::to_string(id) + " has a block above the version in its head");
   }
   if (healed_ && node.disk.version() > before) {
@@ -101,10 +111,9 @@ void World::CheckVersionOf(NodeId id, const replica::Outbound& message) {
   if (const auto* sync = std::get_if<paxos::AcceptSync>(&message.message)) {
     return CheckGate(id, sync->blocks);
   }
-  const auto* read = std::get_if<replica::ForwardRead>(&message.message);
-  if ((IsNewMessage(message.message) || (read != nullptr && read->manage)) &&
-      node.speaks > kFirstVersion && node.disk.version() == kFirstVersion &&
-      (node.heard_new >> message.to & 1U) == 0) {
+  const ClusterVersion needed = FirstToKnow(message.message);
+  if (node.speaks >= needed && node.disk.version() < needed &&
+      node.heard_speak.at(message.to) < needed) {
     Fail("V2: node " + std::to_string(id) + " sends a new message to node " +
          std::to_string(message.to) + ", which may not know it");
   }
