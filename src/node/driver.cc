@@ -53,13 +53,19 @@ void Driver::Turn() {
   }
 }
 
+void Driver::WhileBeating(const std::function<void()>& wait) {
+  heartbeat_during_sync_.Begin();
+  wait();
+  heartbeat_during_sync_.End();
+}
+
 void Driver::Commit(const replica::LedgerWrite& write) {
   const Micros began = system::MonotonicNow();
-  heartbeat_during_sync_.Begin();
-  stops_.BeforeCommit();
-  ledger_->Commit(write);
-  stops_.AfterCommit();
-  heartbeat_during_sync_.End();
+  WhileBeating([this, &write] {
+    stops_.BeforeCommit();
+    ledger_->Commit(write);
+    stops_.AfterCommit();
+  });
   const Micros took = system::MonotonicNow() - began;
   replica_->NoteSync(took);
   hooks_.on_commit(write, took);

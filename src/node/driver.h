@@ -30,7 +30,7 @@ class Driver {
     /// Does what a turn asks for the history (head_signer.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(const replica::Effects&)> on_history =
         [](const auto&) { return std::vector<replica::Outbound>(); };
-    /// Does what a turn asks for checkpoint files (base/base_keeper.h), and returns what is to be sent.
+    /// Does what a turn asks for checkpoint files (base/pruner.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(replica::Effects*)> on_files = [](const auto*) {
       return std::vector<replica::Outbound>();
     };
@@ -47,6 +47,8 @@ class Driver {
   /// True if there is work that needs no further event: the caller must not sleep before the next
   /// Turn.
   [[nodiscard]] bool HasWork() const { return replica_->HasWork() || !serves_.empty(); }
+  /// Runs a function that waits for the disk, and repeats the last heartbeats meanwhile.
+  void WhileBeating(const std::function<void()>& wait);
   /// The stops that are in force on this node (stops.h).
   [[nodiscard]] Stops& stops() { return stops_; }
   [[nodiscard]] const Stops& stops() const { return stops_; }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "chain/ed25519.h"
 #include "kv/state_machine.h"
@@ -29,6 +30,11 @@ struct DurableState {
   std::function<void(const std::string& why)> restart = nullptr;
   /// The file of the ledger's base. Never null.
   std::shared_ptr<storage::BaseFile> base = std::make_shared<storage::BaseFile>();
+  /// The whole checkpoint files above the base that the start has found.
+  std::vector<std::shared_ptr<storage::CheckpointFile>> above_base = {};
+  /// Once the base reaches this slot, the node restarts to load its state from it
+  /// (storage/directory/wrong_state.h). 0: it need not.
+  Slot reloads_at = 0;
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

@@ -9,7 +9,6 @@
 #include <csignal>
 #include <utility>
 
-#include "api/readiness.h"
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
@@ -51,11 +50,14 @@ std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
 std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "era " + era.Hex(); }
 
 replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
-                                ClusterVersion forms) {
+                                const Surroundings& surroundings) {
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
                                                      IdsOf(cluster), system::RandomBits());
-  options.forms = forms;
+  options.forms = surroundings.forms;
+  if (surroundings.checkpoint_bytes != 0) {
+    options.checkpoint_bytes = surroundings.checkpoint_bytes;
+  }
   options.was_member = identity.formed.has_value();
   options.key = chain::PublicHalf(memory.seed);
   return options;
@@ -94,7 +96,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       door_(std::move(door)),
       last_turn_(system::MonotonicNow()),
       replica_now_(last_turn_),
-      replica_(ReplicaOptions(cluster, *memory, surroundings.forms), memory->recovered,
+      replica_(ReplicaOptions(cluster, *memory, surroundings), memory->recovered,
                memory->machine.get(), last_turn_),
       trace_(
           &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
@@ -102,7 +104,8 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       settings_(cluster, memory, peers_.get(), door_.get(), &replica_),
       memory_watch_(&replica_, memory),
       signer_(&replica_, memory),
-      base_keeper_(&replica_, memory),
+      pruner_(&replica_, memory, metrics_.get(), surroundings.archive,
+              [this](const std::function<void()>& wait) { driver_.WhileBeating(wait); }),
       service_(door_.get(), &replica_, memory, cluster.name,
                {.report = [this] { return Report(); },
                 .fault = [this](const api::FaultCall& call) { return DoFault(call); },
@@ -125,7 +128,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                  }
                },
            .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
-           .on_files = [this](replica::Effects* effects) { return base_keeper_.Work(effects); },
+           .on_files = [this](replica::Effects* effects) { return pruner_.Work(effects); },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
   settings_.AdmitCallers();
@@ -135,13 +138,13 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
 }
 
 int Node::WaitMs() const {
-  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || base_keeper_.HasWork()) {
+  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || pruner_.HasWork()) {
     return 0;
   }
-  if (replica_.IsBatching()) {
+  if (replica_.IsBatching() || pruner_.sweeps() || service_.past().sweeps()) {
     return kShortWaitMs;
   }
-  if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
+  if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() || pruner_.AwaitsTicks() ||
       driver_.stops().late()) {
     return kWaitMs;
   }
@@ -180,8 +183,9 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     SayWhoIsSilent();
     LearnIdentity();
     TellOfStrangers();
-    base_keeper_.Look(last_turn_);
-    memory_watch_.Look(last_turn_, driver_.stops().full_disk());
+    replica_.HoldBase(service_.backups().HoldsTheBase(last_turn_));
+    pruner_.Look(last_turn_, service_.past().shrinks());
+    memory_watch_.Look(last_turn_, driver_.stops().full_disk(), pruner_.RoomToKeep());
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
     }
@@ -193,6 +197,10 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     if (has_new_base()) {
       memory_watch_.OnNewBase();
       return called;  // The state may name blocks that are gone now, so nothing may read it.
+    }
+    if (replica_.differs() != 0) {
+      memory_watch_.OnWrongState(replica_.differs());
+      return called;
     }
     service_.AnswerQuestions();
   } while (driver_.HasWork() && ++turns < kTurnsInARow &&
@@ -269,6 +277,7 @@ api::StatusReport Node::Report() const {
   report.sessions = machine().session_count();
   report.longest_turn = longest_turn_;
   report.notes = Notes();
+  pruner_.Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
     report.replica.role = "paused";
@@ -518,24 +527,13 @@ void Node::Measure(const api::ReplicaStatus& status) {
   }
   measured_at_ = last_turn_;
   const api::StatusReport report = Report();
+  metrics_->Set(report);
   const auto set = [this](Figure figure, auto value) {
     metrics_->Set(figure, static_cast<double>(value));
   };
-  set(Figure::kIsLeader, status.role == "leader");
-  set(Figure::kHasQuorum, status.quorum);
-  set(Figure::kReady, api::WhyNotReady(report).empty());
-  set(Figure::kBallotRound, status.ballot.round);
-  set(Figure::kClusterVersion, status.version);
-  set(Figure::kSpokenVersion, status.speaks);
-  set(Figure::kTipSlot, status.tip);
-  set(Figure::kDecidedSlot, status.decided);
-  set(Figure::kAppliedSlot, status.applied);
-  set(Figure::kBehindSlots, status.goal - std::min(status.goal, status.applied));
-  set(Figure::kLostSlots, status.lost);
   set(Figure::kRestoredBlocks, replica_.restored());
   set(Figure::kRevision, machine().revision());
   set(Figure::kOpenRequests, service_.open_requests());
-  set(Figure::kSessions, report.sessions);
   set(Figure::kLeases, machine().leases().all().size());
   set(Figure::kWatches, service_.watches());
   set(Figure::kWatchesBehind, service_.watches_behind());
@@ -547,15 +545,12 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kSentToClients, with_clients.sent);
   set(Figure::kPeerConnections, with_peers.connections);
   set(Figure::kClientConnections, with_clients.connections);
-  set(Figure::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
-  set(Figure::kBackupSlot, report.backup_slot);
   set(Figure::kDenied, service_.denied());
   set(Figure::kDroppedFromPeers, peers_->dropped());
   set(Figure::kDroppedFromClients, door_->dropped());
   set(Figure::kUnsentToPeers, peers_->unsent());
   set(Figure::kUnsentToClients, door_->unsent());
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
-  set(Figure::kDiskFull, status.full);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
   if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
     scrub_passes_ = passes;

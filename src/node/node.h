@@ -12,7 +12,7 @@
 #include "config/cluster.h"
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
-#include "node/base/base_keeper.h"
+#include "node/base/pruner.h"
 #include "node/departure.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
@@ -125,7 +125,7 @@ class Node {
   Settings settings_;
   MemoryWatch memory_watch_;
   HeadSigner signer_;
-  BaseKeeper base_keeper_;
+  Pruner pruner_;
   Service service_;
   Driver driver_;
   Departure departure_{&replica_, &service_};

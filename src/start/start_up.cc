@@ -11,10 +11,13 @@
 #include "start/fetch_before_replay.h"
 #include "start/needs.h"
 #include "start/replay.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
 #include "storage/directory/membership.h"
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
+#include "storage/directory/wrong_state.h"
+#include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/salvage_mark.h"
 
@@ -77,14 +80,23 @@ Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& mem
   return storage::State::Open(memory.directory.path(), StateOptions(memory, cluster, talk));
 }
 
-Result<std::unique_ptr<storage::State>> OpenState(const node::DurableState& memory,
-                                                  const config::Cluster& cluster,
-                                                  const StartUpTalk& talk) {
-  auto state = storage::State::Open(memory.directory.path(), StateOptions(memory, cluster, talk));
-  if (state.ok() || state.status().code() != Code::kIntegrity) {
-    return state;
+Status OpenState(node::DurableState* memory, const config::Cluster& cluster,
+                 const StartUpTalk& talk) {
+  const std::string& path = memory->directory.path();
+  const Result<Slot> reloads_at = storage::FinishWrongState(path, memory->base->slot());
+  if (!reloads_at.ok()) {
+    return reloads_at.status();
   }
-  return FreshState(memory, cluster, state.status().message(), talk);
+  memory->reloads_at = reloads_at.value();
+  auto state = storage::State::Open(path, StateOptions(*memory, cluster, talk));
+  if (state.status().code() == Code::kIntegrity) {
+    state = FreshState(*memory, cluster, state.status().message(), talk);
+  }
+  if (!state.ok()) {
+    return state.status();
+  }
+  memory->state = std::move(state).value();
+  return Status::Ok();
 }
 
 /// True if the state's last block is the chain's block at that slot. A block that can't be read
@@ -288,13 +300,50 @@ Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
   return Status::Ok();
 }
 
-void RecallLedger(node::DurableState* memory) {
+/// Opens the checkpoint files above the base, and tells the replica of all files. A damaged one is deleted: a
+/// node fetches the file again if it needs it.
+Status RecallCheckpoints(node::DurableState* memory, const StartUpTalk& talk) {
+  const std::string& path = memory->directory.path();
+  const Result<std::vector<Slot>> slots = storage::ListCheckpoints(path);
+  if (!slots.ok()) {
+    return slots.status();
+  }
+  for (const Slot slot : slots.value()) {
+    const bool is_base = slot == memory->base->slot();
+    if (slot <= memory->base->slot() && (!is_base || slot == 0)) {
+      continue;
+    }
+    const Result<std::shared_ptr<storage::CheckpointFile>> file =
+        is_base ? memory->base->get() : storage::CheckpointFile::Open(path, slot, {});
+    if (file.status().code() == Code::kIntegrity) {
+      talk.say(file.status().message() + " It is not the base, so it is deleted");
+      if (Status deleted = storage::DeleteDurably(storage::CheckpointPath(path, slot));
+          !deleted.ok()) {
+        return deleted;
+      }
+      continue;
+    }
+    if (!file.ok()) {
+      return file.status();
+    }
+    const checkpoint::Index& index = *file.value()->index();
+    memory->recovered.files.push_back({slot, index.digest(), index.file_bytes()});
+    if (!is_base) {
+      memory->above_base.push_back(file.value());
+    }
+  }
+  return Status::Ok();
+}
+
+Status RecallLedger(node::DurableState* memory, const StartUpTalk& talk) {
   memory->recovered.holes = memory->ledger->holes();
   memory->recovered.commits = memory->ledger->commits();
+  memory->recovered.block_bytes = storage::BytesOfFiles(memory->directory.Sub("ledger"));
   if (const std::shared_ptr<storage::CheckpointFile> file = memory->base->get()) {
     memory->recovered.base = {file->index()->slot(), memory->base->blocks().back()->hash,
                               file->index()->digest(), file->index()->version()};
   }
+  return RecallCheckpoints(memory, talk);
 }
 
 /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
@@ -348,15 +397,15 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status noted = NoteMembership(&memory); !noted.ok()) {
     return noted;
   }
-  auto state = OpenState(memory, cluster, talk);
-  if (!state.ok()) {
-    return state.status();
+  if (Status opened = OpenState(&memory, cluster, talk); !opened.ok()) {
+    return opened;
   }
-  memory.state = std::move(state).value();
   if (Status opened = OpenMachine(&memory, cluster, talk); !opened.ok()) {
     return opened;
   }
-  RecallLedger(&memory);
+  if (Status recalled = RecallLedger(&memory, talk); !recalled.ok()) {
+    return recalled;
+  }
   const auto began = Clock::now();
   const Slot applied = memory.machine->applied();
   const ReplayOf of{memory.ledger.get(), memory.directory.Sub("ledger"), memory.state.get(),

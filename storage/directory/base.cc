@@ -9,7 +9,8 @@
 namespace cairn::storage {
 namespace {
 
-constexpr char kLoadedState[] = "state.new";
+/// Of a derived folder that is being loaded or deleted.
+constexpr char kUnfinishedEnding[] = ".new";
 
 std::string BaseMarkOf(const std::string& directory) {
   return AbsolutePath(directory) + "/check-base";
@@ -57,23 +58,28 @@ Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* 
   return status;
 }
 
+Status DeleteDerived(const std::string& directory, const std::string& name) {
+  const std::string path = AbsolutePath(directory) + "/" + name;
+  const std::string unfinished = path + kUnfinishedEnding;
+  const Result<bool> exists = Exists(path);
+  Status status = exists.ok() ? DeleteTree(unfinished) : exists.status();
+  if (status.ok() && exists.value()) {
+    status = MoveDurably(path, unfinished);
+    status = status.ok() ? DeleteTree(unfinished) : status;
+  }
+  return status;
+}
+
 Status LoadState(const std::string& directory, State::Options options,
                  const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   const std::string path = AbsolutePath(directory) + "/" + options.name;
-  const std::string loaded = AbsolutePath(directory) + "/" + kLoadedState;
-  // The old state loses its name first, so that no start meets half of it.
-  const Result<bool> exists = Exists(path);
-  Status status = exists.ok() ? DeleteTree(loaded) : exists.status();
-  if (status.ok() && exists.value()) {
-    status = MoveDurably(path, loaded);
-    status = status.ok() ? DeleteTree(loaded) : status;
-  }
+  Status status = DeleteDerived(directory, options.name);
   if (!status.ok()) {
     return status;
   }
   const std::uint64_t all = options.base->get()->index()->file_bytes();
   std::uint64_t done = 0;
-  options.name = kLoadedState;
+  options.name += kUnfinishedEnding;
   options.on_damage = nullptr;
   {
     const Result<std::unique_ptr<State>> state = State::Open(directory, options);
@@ -82,7 +88,7 @@ Status LoadState(const std::string& directory, State::Options options,
       progress(done, all);
     });
   }
-  return status.ok() ? MoveDurably(loaded, path) : status;
+  return status.ok() ? MoveDurably(path + kUnfinishedEnding, path) : status;
 }
 
 Status MarkBaseForCheck(const std::string& directory) {
@@ -97,7 +103,9 @@ Status TidyAroundBase(const std::string& directory, Slot base) {
     return status;
   }
   status = status.ok() ? DeleteCheckpointsBelow(directory, base) : status;
-  status = status.ok() ? DeleteTree(AbsolutePath(directory) + "/" + kLoadedState) : status;
+  for (const char* const name : {"/state", "/versions"}) {
+    status = status.ok() ? DeleteTree(AbsolutePath(directory) + name + kUnfinishedEnding) : status;
+  }
   return status.ok() ? DeleteDurably(BaseMarkOf(directory)) : status;
 }
 

@@ -25,6 +25,10 @@ namespace cairn::storage {
 /// Ledger::MoveBase hold.
 [[nodiscard]] Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* base);
 
+/// Deletes the folder "state" or "versions", if it exists. It must be closed. The folder loses its name first,
+/// so that no start meets half of it.
+[[nodiscard]] Status DeleteDerived(const std::string& directory, const std::string& name);
+
 /// Replaces the state in `directory`, which must be closed, by that of options.base. It loads the state
 /// in the folder state.new and renames that, so a crash leaves the old state, none, or the whole new one.
 /// `progress` gets the bytes of the file that were read, and all.

@@ -24,9 +24,10 @@ Result<std::string> FreeNameInQuarantine(const std::string& directory, const std
 
 }  // namespace
 
-Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name) {
+Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name,
+                                     const std::string& as) {
   const std::string absolute = AbsolutePath(directory);
-  const Result<std::string> to = FreeNameInQuarantine(absolute, name);
+  const Result<std::string> to = FreeNameInQuarantine(absolute, as.empty() ? name : as);
   if (!to.ok()) {
     return to.status();
   }

@@ -9,8 +9,9 @@
 namespace cairn::storage {
 
 /// Moves `directory`/`name` to `directory`/quarantine/`name`-1 (or the next free number), durably.
-/// Returns the new absolute path. No process may have it open.
-Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name);
+/// Returns the new absolute path. No process may have it open. `as`, unless empty, is its name there.
+Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name,
+                                     const std::string& as = {});
 
 /// Writes the bytes to a new file `directory`/quarantine/`name`-1 (or the next free number),
 /// durably. Returns its absolute path.

@@ -10,12 +10,26 @@ namespace {
 
 /// RocksDB merges the levels in pieces, and deletes the inputs of each before it begins the next.
 constexpr std::uint64_t kLargestMergeBytes = std::uint64_t{512} << 20;
+/// So much garbage is not worth a merge.
+constexpr std::uint64_t kHarmlessBytes = std::uint64_t{64} << 10;
+
+std::uint64_t BytesOfTables(rocksdb::DB* db) {
+  std::uint64_t bytes = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+  return bytes;
+}
 
 bool HasRoomToWrite(const LargeValueBytes& disk, std::uint64_t bytes) {
   return disk.free >= kDiskFloorBytes + bytes;
 }
 
 }  // namespace
+
+StateShrinker::StateShrinker(State* state, std::uint64_t live_bytes)
+    : state_(state), generation_(state->GenerationOfPresent()) {
+  rocksdb::DB* const db = state->impl_->db.get();
+  is_done_ = BytesOfTables(db) + LargeValuesIn(db).all <= live_bytes / 4 * 5 + kHarmlessBytes;
+}
 
 StateShrinker::~StateShrinker() {
   stop_ = true;
@@ -25,7 +39,7 @@ StateShrinker::~StateShrinker() {
 }
 
 bool StateShrinker::Poll() {
-  if (!thread_.joinable() && state_->WriteUpTo(generation_)) {
+  if (!is_done_ && !thread_.joinable() && state_->WriteUpTo(generation_)) {
     thread_ = std::thread([this] { Run(); });
   }
   return is_done_;
@@ -38,9 +52,7 @@ void StateShrinker::Run() {
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kDisable;
   options.canceled = &stop_;
-  std::uint64_t tables = 0;
-  db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
-  tables = std::min(tables, kLargestMergeBytes);
+  const std::uint64_t tables = std::min(BytesOfTables(db), kLargestMergeBytes);
   if (HasRoomToWrite(LargeValuesIn(db), tables) &&
       db->CompactRange(options, nullptr, nullptr).ok()) {
     // Only a merge finds out what is garbage.

@@ -18,8 +18,8 @@ namespace cairn::storage {
 
 class StateShrinker {
  public:
-  /// The state must outlive this object.
-  explicit StateShrinker(State* state) : state_(state), generation_(state->GenerationOfPresent()) {}
+  /// The state must outlive this object. It does nothing if the files are hardly larger than `live_bytes`.
+  StateShrinker(State* state, std::uint64_t live_bytes);
   /// Cancels the merge, and waits for the thread.
   ~StateShrinker();
   StateShrinker(const StateShrinker&) = delete;

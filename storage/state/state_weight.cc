@@ -51,29 +51,26 @@ bool StateWeight::NoteSome() {
   return shard_ == Overlay::kShards;
 }
 
-std::optional<std::uint64_t> StateWeight::Finish(const std::atomic<bool>& stop) {
-  std::ranges::sort(noted_);
-  std::string next;
-  do {
-    std::size_t read = 0;
-    const auto weigh = [&](std::string_view key, std::string_view row) {
-      if (read >= kWeighedAtATime) {
-        next = key;
-        return false;
-      }
-      read += key.size() + row.size();
-      if (!std::ranges::binary_search(noted_, std::hash<std::string_view>()(key))) {
-        bytes_ += WeightOfRow(key, row);
-      }
-      return true;
-    };
-    const std::string from = std::exchange(next, {});
-    std::string rest;
-    if (stop || !ScanLayers(state_->impl_->db.get(), {}, from, "", weigh, {}, &rest).ok()) {
-      return std::nullopt;
+bool StateWeight::ReadSome() {
+  const std::string from = std::exchange(next_, {});
+  if (from.empty()) {
+    std::ranges::sort(noted_);
+  }
+  std::size_t read = 0;
+  const auto weigh = [&](std::string_view key, std::string_view row) {
+    if (read >= kWeighedAtATime) {
+      next_ = key;
+      return false;
     }
-  } while (!next.empty());
-  return bytes_;
+    read += key.size() + row.size();
+    if (!std::ranges::binary_search(noted_, std::hash<std::string_view>()(key))) {
+      bytes_ += WeightOfRow(key, row);
+    }
+    return true;
+  };
+  std::string rest;
+  has_failed_ = !ScanLayers(state_->impl_->db.get(), {}, from, "", weigh, {}, &rest).ok();
+  return has_failed_ || next_.empty();
 }
 
 }  // namespace cairn::storage

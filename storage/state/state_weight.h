@@ -7,10 +7,10 @@
 //
 // It takes no snapshot and sorts no overlay. The result is exact if the state does not change meanwhile.
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "storage/state/state.h"
@@ -24,15 +24,20 @@ class StateWeight {
 
   /// One short step, on the thread that uses the state. True after the last one.
   [[nodiscard]] bool NoteSome();
-  /// Takes long, and may run on any thread. Returns nothing if it was stopped or a read failed; the scrub
-  /// reports damage. Requires: NoteSome has returned true.
-  [[nodiscard]] std::optional<std::uint64_t> Finish(const std::atomic<bool>& stop);
+  /// Reads some megabytes, on any thread. True after the last ones. Requires: NoteSome has returned true.
+  [[nodiscard]] bool ReadSome();
+  /// After that, the result. Nothing if a read has failed; the scrub reports damage.
+  [[nodiscard]] std::optional<std::uint64_t> bytes() const {
+    return has_failed_ ? std::nullopt : std::optional(bytes_);
+  }
 
  private:
   const State* state_;
   std::size_t shard_ = 0;
   std::vector<std::size_t> noted_;  // hashes of keys
+  std::string next_;                // the key at which ReadSome goes on
   std::uint64_t bytes_ = 0;
+  bool has_failed_ = false;
 };
 
 }  // namespace cairn::storage

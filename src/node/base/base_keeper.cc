@@ -36,9 +36,10 @@ replica::Part PartFor(const replica::FetchPart& ask, const storage::CheckpointFi
   return part;
 }
 
-BaseKeeper::BaseKeeper(replica::Replica* replica, const DurableState* durable)
+BaseKeeper::BaseKeeper(replica::Replica* replica, const DurableState* durable, HeldFiles* files)
     : replica_(replica),
       durable_(durable),
+      files_(files),
       warnings_([](const std::string& line) { spdlog::warn(line); }),
       writer_(durable->directory.path()) {}
 
@@ -54,7 +55,7 @@ std::vector<replica::Outbound> BaseKeeper::Work(replica::Effects* effects) {
   }
   std::vector<replica::Outbound> answers;
   for (std::size_t bytes = 0; !asked_.empty() && bytes < kServedBytesATurn; asked_.pop_front()) {
-    replica::Part part = PartFor(asked_.front().ask, durable_->base->get().get());
+    replica::Part part = PartFor(asked_.front().ask, files_->Find(asked_.front().ask.slot).get());
     // A damaged part was read, too.
     bytes += part.bytes.empty() ? kServedBytesATurn / 4 : part.bytes.size();
     answers.push_back({asked_.front().to, std::move(part)});
@@ -69,6 +70,9 @@ void BaseKeeper::Look(Micros now) {
           fmt::format("what peers sent of the checkpoint of slot {} is not stored, and "
                       "will be fetched again: {}",
                       outcome.slot, outcome.status.message()));
+    }
+    if (outcome.file != nullptr) {
+      files_->Add(outcome.file);
     }
     if (!outcome.of_mend) {
       replica_->OnFileStored(outcome.slot, outcome.block);

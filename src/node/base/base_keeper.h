@@ -1,5 +1,5 @@
 #pragma once
-// The driver's work on checkpoint files: it serves the parts of this node's base to peers, stores those
+// The driver's work on checkpoint files: it serves the parts of this node's files to peers, stores those
 // that the replica fetches (replica/install.h), and has the replica fetch the parts of the base that any
 // reader has found damaged.
 
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "net/wire/warn_limiter.h"
+#include "node/base/held_files.h"
 #include "node/base/part_writer.h"
 #include "node/durable_state.h"
 #include "replica/replica.h"
@@ -21,7 +22,7 @@ namespace cairn::node {
 class BaseKeeper {
  public:
   /// Nothing is owned.
-  BaseKeeper(replica::Replica* replica, const DurableState* durable);
+  BaseKeeper(replica::Replica* replica, const DurableState* durable, HeldFiles* files);
 
   /// Once a turn: takes `serve_parts` and `file` out of the effects, and returns the parts to send now.
   [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
@@ -35,6 +36,7 @@ class BaseKeeper {
 
   replica::Replica* replica_;
   const DurableState* durable_;
+  HeldFiles* files_;
   net::WarnLimiter warnings_;
   std::deque<replica::ServePart> asked_;
   Micros next_look_ = 0;

@@ -27,7 +27,9 @@ Result<BlockPtr> PartStore::Do(const replica::FileStep& step,
     if (!whole.ok()) {
       return whole.status();
     }
-    return checkpoint::ReadBlock(whole.value()->reader(), step.index->slot());
+    Result<BlockPtr> block = checkpoint::ReadBlock(whole.value()->reader(), step.index->slot());
+    finished_ = block.ok() ? whole.value() : nullptr;
+    return block;
   }
   return BlockPtr();
 }

@@ -19,10 +19,15 @@ class PartStore {
   /// otherwise null. An error drops the file, whose further steps then do nothing.
   Result<BlockPtr> Do(const replica::FileStep& step,
                       const storage::CheckpointProgress& goes_on = {});
+  /// The file that the last step has finished, once; otherwise null.
+  [[nodiscard]] std::shared_ptr<storage::CheckpointFile> TakeFinished() {
+    return std::move(finished_);
+  }
 
  private:
   std::string directory_;
   std::unique_ptr<storage::NewCheckpoint> file_;
+  std::shared_ptr<storage::CheckpointFile> finished_;
 };
 
 }  // namespace cairn::node

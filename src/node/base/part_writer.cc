@@ -68,7 +68,7 @@ PartWriter::Outcome PartWriter::Do(const Job& job) {
     return {};
   }
   const Result<BlockPtr> done = store_.Do(step, [&](std::size_t) { return job.file == file_; });
-  return {false, slot, done.status(), done.ok() ? done.value() : nullptr};
+  return {false, slot, done.status(), done.ok() ? done.value() : nullptr, store_.TakeFinished()};
 }
 
 }  // namespace cairn::node

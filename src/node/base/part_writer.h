@@ -26,6 +26,7 @@ class PartWriter {
     Slot slot = 0;
     Status status = {};
     BlockPtr block = nullptr;  ///< Of a durable file: the one at its slot.
+    std::shared_ptr<storage::CheckpointFile> file = nullptr;  ///< That file.
   };
 
   /// `directory` is the data directory.

@@ -31,9 +31,9 @@ std::string DeviceOf(const std::string& path) {
   return error ? numbers : link.filename().string();
 }
 
-replica::Room RoomFor(std::uint64_t free, replica::Room before) {
+replica::Room RoomFor(std::uint64_t free, std::uint64_t kept, replica::Room before) {
   using Room = replica::Room;
-  if (free >= (before == Room::kFree ? kDiskReserveBytes : kDiskRoomBytes)) {
+  if (free >= kept + (before == Room::kFree ? kDiskReserveBytes : kDiskRoomBytes)) {
     return Room::kFree;
   }
   // The same ratio as between kDiskRoomBytes and kDiskReserveBytes.
@@ -69,7 +69,7 @@ std::optional<std::string> DiskWatch::Complaint(Micros now) {
       directory_, device_, syncs.size(), Milliseconds(median), Milliseconds(worst));
 }
 
-replica::Room DiskWatch::LookForRoom(Micros now) {
+replica::Room DiskWatch::LookForRoom(Micros now, std::uint64_t kept) {
   if (looked_at_ != 0 && now - looked_at_ < kSecond) {
     return room_;
   }
@@ -79,7 +79,7 @@ replica::Room DiskWatch::LookForRoom(Micros now) {
     return room_;
   }
   free_bytes_ = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
-  room_ = RoomFor(free_bytes_, room_);
+  room_ = RoomFor(free_bytes_, kept, room_);
   return room_;
 }
 

@@ -24,8 +24,8 @@ class DiskWatch {
 
   /// Applies the limits in common/limits.h, with hysteresis. Asks the system at most once a second.
   /// If the system gives no answer, the last result stands: the writes themselves will report the
-  /// problem.
-  replica::Room LookForRoom(Micros now);
+  /// problem. `kept`: bytes by which the reserve is larger.
+  replica::Room LookForRoom(Micros now, std::uint64_t kept = 0);
   /// Free bytes at the last check.
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
 

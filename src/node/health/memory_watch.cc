@@ -7,6 +7,7 @@
 #include "common/fatal.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
+#include "storage/directory/wrong_state.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/salvage_mark.h"
 
@@ -25,9 +26,9 @@ MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
       scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log(),
              kScrubRestSeconds, memory->base.get()) {}
 
-void MemoryWatch::Look(Micros now, bool plays_full) {
+void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   const auto say = [](const std::string& line) { spdlog::warn(line); };
-  const replica::Room room = disk_.LookForRoom(now);
+  const replica::Room room = disk_.LookForRoom(now, kept);
   replica_->SetRoom(plays_full ? replica::Room::kReserve : room);
   if (auto complaint = disk_.Complaint(now)) {
     spdlog::warn(*complaint);
@@ -49,6 +50,9 @@ void MemoryWatch::Look(Micros now, bool plays_full) {
     OnBadRead(*trouble, now);
   } else if (now - unreadable_at_ > kUnreadableFor) {
     unreadable_.reset();
+  }
+  if (memory_->reloads_at != 0 && memory_->ledger->base() >= memory_->reloads_at) {
+    must_restart_ = "has the checkpoint of the quorum as its base, and loads its state from that";
   }
   if (replica_->forgotten()) {
     const Status forgot =
@@ -80,6 +84,19 @@ void MemoryWatch::Salvage(const Status& damage) {
 void MemoryWatch::OnNewBase() {
   must_restart_ = "has installed the checkpoint of slot " +
                   std::to_string(memory_->ledger->base()) + " as its base";
+}
+
+void MemoryWatch::OnWrongState(Slot slot) {
+  const std::string& path = memory_->directory.path();
+  spdlog::error(
+      "ITS STATE DIFFERS: its checkpoint of slot {} has another digest than that of a quorum, so "
+      "its "
+      "earlier answers may have been wrong. It keeps state and checkpoint in {}/quarantine, and "
+      "rebuilds. Check this machine's memory and disk",
+      slot, path);
+  const Status set_aside = storage::SetAsideWrongState(path, slot);
+  must_restart_ = set_aside.ok() ? "its state differs from that of the quorum, and is rebuilt"
+                                 : set_aside.message();
 }
 
 void MemoryWatch::Wipe() {

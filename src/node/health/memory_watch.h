@@ -17,8 +17,8 @@ class MemoryWatch {
   MemoryWatch(replica::Replica* replica, DurableState* memory);
 
   /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
-  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full.
-  void Look(Micros now, bool plays_full);
+  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full. `kept`: Pruner::RoomToKeep.
+  void Look(Micros now, bool plays_full, std::uint64_t kept);
   /// A commit took so long.
   void NoteSync(Micros took) { disk_.Note(took); }
   /// Handles a block or a file of the state that could not be used. The next start salvages damage.
@@ -27,6 +27,8 @@ class MemoryWatch {
   void OnBadRead(const Status& problem, Micros now);
   /// The ledger has taken a peer's base, from which the next start loads the state.
   void OnNewBase();
+  /// The checkpoint at that slot shows that this node's state is not that of the quorum.
+  void OnWrongState(Slot slot);
   /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
   void Wipe();
 

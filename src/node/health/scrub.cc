@@ -130,7 +130,9 @@ void Scrub::VerifyBase(const storage::CheckpointProgress& goes_on) {
   if (file == nullptr) {
     return;
   }
-  Status status = file->Verify(goes_on);
+  // An older base stays on the disk for as long as this thread reads it.
+  Status status = file->Verify(
+      [&](std::size_t bytes) { return goes_on(bytes) && base_->slot() == file->index()->slot(); });
   if (status.code() == Code::kIntegrity) {
     // The damage may also lie around the parts, and this node has those bytes in memory.
     spdlog::warn(status.message());

@@ -105,6 +105,39 @@ constexpr auto kRows = std::to_array<Row>({
     {Figure::kDiskFree, kGauge, "cairn_disk_free_bytes", "Room on the disk of its data."},
     {Figure::kDiskFull, kGauge, "cairn_disk_full",
      "Whether the disk is full: the node takes no new blocks."},
+    {Figure::kLedgerBytes,
+     kGauge,
+     "cairn_disk_used_bytes",
+     "Space that a part of its data directory takes.",
+     {"part", "ledger"}},
+    {Figure::kStateBytes, kGauge, "cairn_disk_used_bytes", "", {"part", "state"}},
+    {Figure::kVersionsBytes, kGauge, "cairn_disk_used_bytes", "", {"part", "versions"}},
+    {Figure::kHistoryBytes, kGauge, "cairn_disk_used_bytes", "", {"part", "history"}},
+    {Figure::kCheckpointsBytes, kGauge, "cairn_disk_used_bytes", "", {"part", "checkpoints"}},
+    {Figure::kLiveBytes, kGauge, "cairn_live_bytes",
+     "About the size of a checkpoint of its present state."},
+    {Figure::kRetainsAll, kGauge, "cairn_retains_all", "Whether the policy keeps all blocks."},
+    {Figure::kBaseSlot, kGauge, "cairn_base_slot",
+     "Slot below which it has pruned its blocks; 0: it has all."},
+    {Figure::kPendingSlot, kGauge, "cairn_checkpoint_pending_slot",
+     "Slot of the checkpoint that waits to be agreed; 0: none does."},
+    {Figure::kAgreedSlot, kGauge, "cairn_checkpoint_agreed_slot",
+     "Slot of the newest checkpoint whose digest the chain records; 0: none."},
+    {Figure::kCheckpoints, kCounter, "cairn_checkpoints_total", "Checkpoints that it has written."},
+    {Figure::kCheckpointFailures, kCounter, "cairn_checkpoint_failures_total",
+     "Checkpoints that it could not write."},
+    {Figure::kCheckpointSeconds, kGauge, "cairn_checkpoint_seconds",
+     "Time that its last checkpoint took."},
+    {Figure::kPruningWaits, kGauge, "cairn_pruning_waits_seconds",
+     "Time for which its base has stayed below the agreed checkpoint."},
+    {Figure::kStateDiffered, kGauge, "cairn_state_differed",
+     "Whether its quarantine has a checkpoint whose digest was not the quorum's."},
+    {Figure::kInstallParts, kGauge, "cairn_install_parts",
+     "Parts of the checkpoint that it fetches; 0: it fetches none."},
+    {Figure::kInstallFetchedParts, kGauge, "cairn_install_fetched_parts",
+     "Parts of that checkpoint that have arrived."},
+    {Figure::kLostParts, kGauge, "cairn_lost_parts",
+     "Parts of its base that are damaged and that it fetches again."},
     {Figure::kProofsLost, kGauge, "cairn_proofs_lost",
      "Whether the cluster serves, and too few nodes have keys that verifiers know."},
     {Figure::kBackupAge, kGauge, "cairn_backup_age_seconds",
@@ -186,6 +219,40 @@ Metrics::Metrics(std::string directory)
 void Metrics::Turned(Micros took) {
   turns_.Note(took);
   turned_at_.store(system::MonotonicNow(), std::memory_order_relaxed);
+}
+
+void Metrics::Set(const api::StatusReport& report) {
+  const api::ReplicaStatus& status = report.replica;
+  const auto set = [this](Figure figure, auto value) { Set(figure, static_cast<double>(value)); };
+  set(Figure::kIsLeader, status.role == "leader");
+  set(Figure::kHasQuorum, status.quorum);
+  set(Figure::kReady, api::WhyNotReady(report).empty());
+  set(Figure::kBallotRound, status.ballot.round);
+  set(Figure::kClusterVersion, status.version);
+  set(Figure::kSpokenVersion, status.speaks);
+  set(Figure::kTipSlot, status.tip);
+  set(Figure::kDecidedSlot, status.decided);
+  set(Figure::kAppliedSlot, status.applied);
+  set(Figure::kBehindSlots, status.goal - std::min(status.goal, status.applied));
+  set(Figure::kLostSlots, status.lost);
+  set(Figure::kSessions, report.sessions);
+  set(Figure::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
+  set(Figure::kBackupSlot, report.backup_slot);
+  set(Figure::kDiskFull, status.full);
+  set(Figure::kLedgerBytes, report.disk.ledger);
+  set(Figure::kStateBytes, report.disk.state);
+  set(Figure::kVersionsBytes, report.disk.versions);
+  set(Figure::kHistoryBytes, report.disk.history);
+  set(Figure::kCheckpointsBytes, report.disk.checkpoints);
+  set(Figure::kLiveBytes, report.disk.live);
+  set(Figure::kRetainsAll, status.policy.kind == RetentionPolicy::Kind::kAll);
+  set(Figure::kBaseSlot, status.base);
+  set(Figure::kPendingSlot, status.pending);
+  set(Figure::kAgreedSlot, status.agreed);
+  set(Figure::kStateDiffered, report.differed != 0);
+  set(Figure::kInstallParts, status.parts);
+  set(Figure::kInstallFetchedParts, status.parts_here);
+  set(Figure::kLostParts, status.lost_parts);
 }
 
 void Metrics::Set(NodeId peer, const Peer& known) {

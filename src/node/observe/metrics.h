@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "api/status_report.h"
 #include "common/status.h"
 #include "common/types.h"
 
@@ -48,6 +49,24 @@ enum class Figure : std::uint8_t {
   kUnsentToClients,
   kDiskFree,
   kDiskFull,
+  kLedgerBytes,
+  kStateBytes,
+  kVersionsBytes,
+  kHistoryBytes,
+  kCheckpointsBytes,
+  kLiveBytes,
+  kRetainsAll,
+  kBaseSlot,
+  kPendingSlot,
+  kAgreedSlot,
+  kCheckpoints,
+  kCheckpointFailures,
+  kCheckpointSeconds,
+  kPruningWaits,
+  kStateDiffered,
+  kInstallParts,
+  kInstallFetchedParts,
+  kLostParts,
   kProofsLost,
   kBackupAge,
   kBackupSlot,
@@ -98,6 +117,8 @@ class Metrics {
     auto& value = figures_.at(static_cast<std::size_t>(figure));
     value.store(value.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
   }
+  /// Sets the figures that the report has.
+  void Set(const api::StatusReport& report);
   /// What is known of another node.
   struct Peer {
     bool up = false;

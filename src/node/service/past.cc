@@ -1,12 +1,17 @@
 #include "node/service/past.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "common/check.h"
 #include "common/fatal.h"
 #include "common/limits.h"
+#include "node/background.h"
 #include "node/service/access.h"
+#include "storage/directory/base.h"
+#include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "text/text.h"
 
@@ -29,6 +34,9 @@ constexpr std::size_t kFilterBits = std::size_t{1} << 25;
 /// An index that lags by so many revisions defers the merges of its files until it has caught up: each file
 /// spans all keys, so each merge rewrites the whole index.
 constexpr Revision kManyRevisions = 25'000;
+/// While it sweeps, the index takes one step for so many revisions that it adds, or its garbage could grow
+/// faster than the sweep goes.
+constexpr Revision kRevisionsAStep = kv::kSweptRows / 4;
 
 /// The index is derived, and need not survive damage.
 storage::State::Options TableOptions(const DurableState* durable) {
@@ -70,7 +78,7 @@ Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr
       durable_(durable),
       recent_(std::move(recent)),
       learns_(std::move(learns)),
-      effects_sweep_(durable->state.get()) {}
+      shrunk_(durable->base->slot()) {}
 
 Past::~Past() = default;
 
@@ -84,6 +92,10 @@ Result<BlockPtr> Past::Read(Slot slot) const {
 }
 
 Status Past::Open() {
+  if (deleting_.valid()) {
+    return Status::Unavailable(
+        "this node deletes its old index of versions: ask again in a moment");
+  }
   const std::string& directory = durable_->directory.path();
   for (bool again = false;; again = true) {
     auto table = storage::State::Open(directory, TableOptions(durable_));
@@ -104,6 +116,7 @@ Status Past::Open() {
       }
       if (index->floor() <= base &&
           (needs_no_block || (block.ok() && block.value()->hash == index->hash()))) {
+        shrunk_ = 0;  // The last life may have ended before the files had shrunk.
         table_ = std::move(table).value();
         index_ = std::move(index);
         history_ = std::make_unique<kv::History>(durable_->machine.get(), index_.get(),
@@ -133,16 +146,51 @@ void Past::FollowBase() {
   }
 }
 
+bool Past::sweeps() const {
+  return index_ != nullptr && !index_->IsSwept(history_->base().slot) && blocked_by_.ok();
+}
+
+bool Past::shrinks() const {
+  return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleting_.valid();
+}
+
 bool Past::SweepIndex() {
-  if (index_ == nullptr) {
+  if (!sweeps() || index_->slot() < history_->base().slot || table_->MayWait()) {
     return false;
   }
-  const Slot base = history_->base().slot;
-  if (index_->slot() < base || index_->IsSwept(base) || table_->MayWait()) {
-    return false;
-  }
-  index_->Sweep(base);
+  index_->Sweep(history_->base().slot);
   return true;
+}
+
+void Past::PruneIndex(const TimeIsUp& time_is_up) {
+  while (SweepIndex() && (swept_up_to_ += kRevisionsAStep) < index_->revision() && !time_is_up()) {
+  }
+  swept_up_to_ = sweeps() ? std::min(swept_up_to_, index_->revision()) : index_->revision();
+  if (shrinker_ != nullptr && shrinker_->Poll()) {
+    shrinker_.reset();
+  }
+  const Slot floor = index_->floor();
+  if (shrinker_ == nullptr && floor > shrunk_ && index_->IsSwept(floor)) {
+    shrunk_ = floor;
+    shrinker_ = std::make_unique<storage::StateShrinker>(
+        table_.get(), durable_->base->get()->index()->file_bytes());
+  }
+}
+
+void Past::DeleteUnusedIndex() {
+  if (const std::optional<Status> deleted = TakeIfDone(&deleting_); deleted && !deleted->ok()) {
+    spdlog::warn("the old index of versions stays: {}", deleted->message());
+  }
+  if (deleting_.valid() || shrunk_ == durable_->base->slot()) {
+    return;
+  }
+  shrunk_ = durable_->base->slot();
+  if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kName));
+      exists.ok() && exists.value()) {
+    deleting_ = InBackground([directory = durable_->directory.path()] {
+      return storage::DeleteDerived(directory, kName);
+    });
+  }
 }
 
 Status Past::AddToIndex() {
@@ -269,18 +317,13 @@ Slot Past::behind() const {
 void Past::Work(Micros now, const TimeIsUp& time_is_up) {
   blocked_by_ = Status::Ok();
   FollowBase();
-  if (const Slot base = durable_->base->slot(); !effects_sweep_.HasReached(base) &&
-                                                !durable_->machine->paused() &&
-                                                !durable_->state->MayWait()) {
-    effects_sweep_.Step(base);
-  }
-  SweepIndex();
   if (Follows(now)) {
     Follow(time_is_up);
   } else {
     followed_ = durable_->machine->applied();
     followed_revision_ = durable_->machine->revision();
   }
+  index_ == nullptr ? DeleteUnusedIndex() : PruneIndex(time_is_up);
   if ((!waiting_.empty() || now < indexes_until_) && CatchUp(time_is_up)) {
     ServeWaiting(/*watches_only=*/false);
   }

@@ -4,13 +4,14 @@
 // when a client first asks for the past; from then on it grows in a small share of the node's time, and at
 // full speed when a call needs it. A watch that keeps up does not (kv/history.h).
 //
-// The index and the effects in the state follow the node's base: the index is seeded if it has not reached the
-// base, and both are swept, some rows in each turn.
+// The index follows the node's base. It is seeded if it has not reached the base; otherwise it is swept, some
+// rows in each turn, and then its files shrink. If no client has asked for it since the start, it is deleted.
 //
 // A client that waits for changes (a watch) costs a node its open call and nothing else: it asks again
 // from the revision that it has reached, here or at another node.
 
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,9 +20,9 @@
 #include <vector>
 
 #include "door/door.h"
-#include "kv/effects_sweep.h"
 #include "kv/history.h"
 #include "node/durable_state.h"
+#include "storage/state/state_shrinker.h"
 
 namespace cairn::node {
 
@@ -49,6 +50,10 @@ class Past {
   [[nodiscard]] bool HasWork() const {
     return (!waiting_.empty() || behind() > 0) && blocked_by_.ok();
   }
+  /// Whether each turn seeds or sweeps some rows of the index, so that the loop should turn often.
+  [[nodiscard]] bool sweeps() const;
+  /// Whether the index still has space to give back.
+  [[nodiscard]] bool shrinks() const;
   [[nodiscard]] std::size_t watches() const { return watches_.size(); }
   /// Blocks that were applied, and whose changes the watches have not yet been told.
   [[nodiscard]] Slot behind() const;
@@ -67,6 +72,9 @@ class Past {
   void FollowBase();
   /// One step of the sweep of the index. False if there is nothing to do now.
   bool SweepIndex();
+  /// Sweeps faster than the index grows, and shrinks its files at the end of each pass.
+  void PruneIndex(const TimeIsUp& time_is_up);
+  void DeleteUnusedIndex();
   /// Adds the next block, or some rows of the base.
   Status AddToIndex();
   /// False if the time was up before the index had caught up with the state.
@@ -94,7 +102,10 @@ class Past {
   std::unique_ptr<storage::State> table_;  // Null until the past was first asked for.
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
-  kv::EffectsSweep effects_sweep_;
+  std::unique_ptr<storage::StateShrinker> shrinker_;
+  Slot shrunk_;               // the base for which the index was last shrunk or deleted
+  Revision swept_up_to_ = 0;  // the sweep has kept pace with the index up to this revision
+  std::future<Status> deleting_;
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
   std::map<Id, Watch> watches_;

@@ -67,6 +67,7 @@ class Service {
   [[nodiscard]] Slot watches_behind() const { return past_.behind(); }
   /// Calls that the key of their client does not allow.
   [[nodiscard]] std::uint64_t denied() const { return access_.denied(); }
+  [[nodiscard]] const Past& past() const { return past_; }
   [[nodiscard]] const Backups& backups() const { return backups_; }
 
  private:

@@ -1,0 +1,85 @@
+#include "storage/directory/wrong_state.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string_view>
+#include <vector>
+
+#include "storage/directory/base.h"
+#include "storage/files/files.h"
+#include "storage/files/quarantine.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr std::string_view kWrongCheckpoint = "wrong-checkpoint-";
+constexpr std::size_t kLongestWrongStateMark = 64;
+
+std::string WrongStateMarkOf(const std::string& directory) {
+  return AbsolutePath(directory) + "/wrong-state";
+}
+
+/// 0 if the text does not begin with a number.
+Slot LeadingSlot(std::string_view text) {
+  Slot slot = 0;
+  std::from_chars(text.data(), text.data() + text.size(), slot);
+  return slot;
+}
+
+Status QuarantineIfThere(const std::string& directory, const std::string& name) {
+  const Result<bool> exists = Exists(directory + "/" + name);
+  return exists.ok() && exists.value() ? MoveToQuarantine(directory, name).status()
+                                       : exists.status();
+}
+
+/// The signed heads are not derived, and stay.
+Status DeleteHistoryTree(const std::string& directory) {
+  const std::string folder = directory + "/history/";
+  const Result<std::vector<std::string>> names = ListFiles(folder, "");
+  Status status = names.status();
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    status = status.ok() && name != "heads" ? DeleteDurably(folder + name) : status;
+  }
+  return status;
+}
+
+}  // namespace
+
+Status SetAsideWrongState(const std::string& directory, Slot slot) {
+  Status status = ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n");
+  status = status.ok() ? QuarantineIfThere(directory, "versions") : status;
+  status = status.ok() ? QuarantineIfThere(directory, "state") : status;
+  status = status.ok() ? DeleteHistoryTree(directory) : status;
+  return status.ok() ? MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
+                                        std::string(kWrongCheckpoint) + std::to_string(slot))
+                           .status()
+                     : status;
+}
+
+Result<Slot> FinishWrongState(const std::string& directory, Slot base) {
+  const Result<std::string> mark =
+      ReadSmallFile(WrongStateMarkOf(directory), kLongestWrongStateMark);
+  if (!mark.ok()) {
+    return mark.status().code() == Code::kNotFound ? Result<Slot>(Slot{0}) : mark.status();
+  }
+  if (const Slot slot = LeadingSlot(mark.value()); slot > base) {
+    return slot;
+  }
+  Status status = DeleteDerived(directory, "versions");
+  status = status.ok() ? DeleteDerived(directory, "state") : status;
+  status = status.ok() ? DeleteDurably(WrongStateMarkOf(directory)) : status;
+  return status.ok() ? Result<Slot>(Slot{0}) : status;
+}
+
+Slot LastWrongCheckpoint(const std::string& directory) {
+  const Result<std::vector<std::string>> names = ListNames(directory + "/quarantine");
+  Slot last = 0;
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    if (name.starts_with(kWrongCheckpoint)) {
+      last = std::max(last, LeadingSlot(std::string_view(name).substr(kWrongCheckpoint.size())));
+    }
+  }
+  return last;
+}
+
+}  // namespace cairn::storage

@@ -1,0 +1,27 @@
+#pragma once
+// What becomes of a data directory whose checkpoint has another digest than the chain records (P2).
+//
+//   1 write the mark `wrong-state`, which names the slot
+//   2 move the state and the index of versions to quarantine/, and delete the history tree
+//   3 move the checkpoint to quarantine/
+//   4 the next start replays from the node's own base; the node then fetches the agreed file as its base
+//   5 the start after that deletes the replayed state, so that it is loaded from that file, and then the mark
+//
+// A crash before the end of step 3 leaves the checkpoint, and the node finds the difference again.
+
+#include <string>
+
+#include "common/status.h"
+#include "common/types.h"
+
+namespace cairn::storage {
+
+/// Steps 1 to 3. The state may be open, but the process must restart before it writes it again.
+[[nodiscard]] Status SetAsideWrongState(const std::string& directory, Slot slot);
+/// Step 5, if it is due at this base. Returns the slot that the base must still reach; 0: none. Requires:
+/// the state is closed.
+[[nodiscard]] Result<Slot> FinishWrongState(const std::string& directory, Slot base);
+/// The greatest slot of a checkpoint that step 3 has left in quarantine/; 0: there is none.
+[[nodiscard]] Slot LastWrongCheckpoint(const std::string& directory);
+
+}  // namespace cairn::storage
