@@ -92,6 +92,7 @@ std::optional<HeldFile> Install::OnFileStored(Slot slot, BlockPtr block) {
     block_ = std::move(block);
   }
   copy_.reset();
+  setbacks_ = 0;
   return file;
 }
 

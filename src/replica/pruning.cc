@@ -121,10 +121,12 @@ std::string Pruning::Holdback() const {
   if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
     return {};
   }
-  // Such a node would have to install the checkpoint, and perhaps one after the other.
+  // Such a node would have to install the checkpoint, and perhaps one after the other. Waiting does not
+  // help a program that is too old, nor a full disk, which takes no block until a peer's base moves.
   for (const NodeId node : core_.election.peers()) {
-    if (core_.election.Linked(node, core_.now) &&
-        core_.election.Last(node)->decided < target_->base.slot) {
+    const paxos::Heartbeat* const last = core_.election.Last(node);
+    if (core_.election.Linked(node, core_.now) && last->decided < target_->base.slot &&
+        !last->full && last->speaks >= target_->base.version) {
       return "node " + std::to_string(node) + " to reach slot " +
              std::to_string(target_->base.slot);
     }
