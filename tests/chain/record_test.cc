@@ -63,8 +63,10 @@ TEST(RecordTest, OperationsStandOnlyWhereTheyBelong) {
     EXPECT_EQ(CheckRequest(request, 1).ok(), anywhere || first) << op;
     const bool later = request.op == Op::kReadmit || request.op == Op::kRecover ||
                        request.op == Op::kIdentify || request.op == Op::kVersion ||
-                       request.op == Op::kSkip;
+                       request.op == Op::kSkip || request.op == Op::kRetain ||
+                       request.op == Op::kCheckpoint;
     EXPECT_EQ(CheckRequest(request, 2).ok(), anywhere || later) << op;
+    EXPECT_EQ(CheckRequest(request, 3).ok(), anywhere || later || request.op == Op::kPrune) << op;
   }
 }
 

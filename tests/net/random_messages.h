@@ -89,9 +89,29 @@ class RandomMessages {
   /// One message of every type between nodes.
   std::vector<replica::Message> EveryPeerMessage() {
     return {
-        paxos::Heartbeat{Ballot(), true, true, static_cast<std::uint32_t>(Number(1, 511)) << 1,
-                         Ballot(), AnySlot(), AnySlot(), true, Wide(), Wide(), Wide(), true,
-                         SignerKey{AnyHash().bytes}, true, Wide(), 2, 2, true, AnySlot()},
+        paxos::Heartbeat{Ballot(),
+                         true,
+                         true,
+                         static_cast<std::uint32_t>(Number(1, 511)) << 1,
+                         Ballot(),
+                         AnySlot(),
+                         AnySlot(),
+                         true,
+                         Wide(),
+                         Wide(),
+                         Wide(),
+                         true,
+                         SignerKey{AnyHash().bytes},
+                         true,
+                         Wide(),
+                         2,
+                         2,
+                         true,
+                         AnySlot(),
+                         AnySlot(),
+                         AnyHash(),
+                         true,
+                         true},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -159,7 +179,12 @@ class RandomMessages {
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
             api::BackupCall{api::BackupCall::Step::kParts, AnySlot(), AnySlot(), AnySlot(), Wide()},
-            api::ManageCall{api::ManageCall::Kind::kUpgrade, Node(), 2, 8},
+            api::ManageCall{api::ManageCall::Kind::kPrune,
+                            Node(),
+                            2,
+                            8,
+                            {RetentionPolicy::Kind::kPeriod, 90, true},
+                            AnySlot()},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
   }
@@ -192,6 +217,14 @@ class RandomMessages {
     report.replica.parts = 700;
     report.replica.parts_here = 30;
     report.replica.lost_parts = 2;
+    report.replica.policy = {RetentionPolicy::Kind::kCompacted, 0, true};
+    report.replica.pending = AnySlot();
+    report.replica.agreed = AnySlot();
+    report.replica.pending_bytes = Wide();
+    report.replica.base_bytes = Wide();
+    report.replica.pruning_waits = Bytes(40);
+    report.disk = {Wide(), Wide(), Wide(), Wide(), Wide(), Wide(), Wide()};
+    report.differed = AnySlot();
     report.verified = AnySlot();
     report.sessions = Wide();
     report.longest_turn = Wide();
@@ -320,7 +353,7 @@ inline auto Fields(const api::Answer& m) {
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
-                  m.base);
+                  m.base, m.checkpoint, m.digest, m.taking, m.reserve);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -405,7 +438,8 @@ inline auto Fields(const api::StatusReport& m) {
                          r.tip, r.tip_hash, r.leader, r.quorum, r.heard, r.missing, r.words,
                          m.backup_age, m.backup_slot, m.incarnation, links, m.dropped, m.verified,
                          m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
-                         r.parts_here, r.lost_parts);
+                         r.parts_here, r.lost_parts, r.policy, r.pending, r.agreed, r.pending_bytes,
+                         r.base_bytes, r.pruning_waits, m.disk, m.differed);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));

@@ -33,6 +33,10 @@ class OneNode {
     SignerKey key = {};
     std::vector<Hole> holes{};
     Base base = {};
+    std::vector<HeldFile> files{};
+    std::uint64_t block_bytes = 0;
+    std::uint64_t checkpoint_bytes = Options{}.checkpoint_bytes;
+    Micros base_patience = Options{}.base_patience;
   };
   explicit OneNode(Made made)
       : options_(OptionsOf(Completed(made))),
@@ -102,6 +106,10 @@ class OneNode {
     steps.insert(steps.end(), effects.file.begin(), effects.file.end());
     answers.insert(answers.end(), effects.answers.begin(), effects.answers.end());
     signs.insert(signs.end(), effects.sign.begin(), effects.sign.end());
+    discards.insert(discards.end(), effects.discard.begin(), effects.discard.end());
+    if (effects.take != 0) {
+      takes.push_back(effects.take);
+    }
   }
   void Turn() {
     Effects effects = TakeEffects();
@@ -132,6 +140,8 @@ class OneNode {
     serves.clear();
     steps.clear();
     signs.clear();
+    takes.clear();
+    discards.clear();
   }
 
   // --- roles
@@ -187,6 +197,8 @@ class OneNode {
   std::vector<ServeBlocks> serves;
   std::vector<FileStep> steps;
   std::vector<SignHead> signs;
+  std::vector<Slot> takes;
+  std::vector<Slot> discards;
   std::map<NodeId, Incarnation> lives;  ///< Of peers with a new incarnation (R7).
 
  private:
@@ -206,6 +218,8 @@ class OneNode {
     options.max_slots_in_flight = made.slots_in_flight;
     options.was_member = made.was_member;
     options.key = made.key;
+    options.checkpoint_bytes = made.checkpoint_bytes;
+    options.base_patience = made.base_patience;
     return options;
   }
   static Recovered RecoveredOf(const Made& made, kv::StateMachine* machine) {
@@ -216,7 +230,9 @@ class OneNode {
     return {.head = {made.ballot, made.ballot, tip, made.decided},
             .blocks = paxos::Part(made.chain, made.decided, tip),
             .holes = made.holes,
-            .base = made.base};
+            .base = made.base,
+            .files = made.files,
+            .block_bytes = made.block_bytes};
   }
   /// The heartbeat of a peer that hears this node and follows no leader.
   static paxos::Heartbeat Silent(const Made& made) {
