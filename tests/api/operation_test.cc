@@ -68,8 +68,8 @@ TEST(OperationTest, ATransactionHasNoKeyAndTheRightBytes) {
 }
 
 TEST(OperationTest, TheClustersOwnOperationsAreNoneOfClients) {
-  for (const Op op :
-       {Op::kGenesis, Op::kForm, Op::kReadmit, Op::kRecover, Op::kIdentify, static_cast<Op>(200)}) {
+  for (const Op op : {Op::kGenesis, Op::kForm, Op::kReadmit, Op::kRecover, Op::kIdentify,
+                      Op::kRetain, Op::kCheckpoint, Op::kPrune, static_cast<Op>(200)}) {
     Request request = PutOf("k", "v");
     request.op = op;
     EXPECT_EQ(CheckRequest(request).code(), Code::kDenied) << NameOf(op);
