@@ -302,6 +302,10 @@ Status Script::DoNodes(const Words& words) {
       stage_->SlowDisk(id);
     } else if (verb == "sync") {
       stage_->Sync(id);
+    } else if (verb == "prune") {
+      stage_->Prune(id);
+    } else if (verb == "file") {
+      stage_->FinishFile(id);
     } else if (verb == "log") {
       stage_->TellLog(id);
     } else if (verb == "status") {

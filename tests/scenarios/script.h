@@ -26,6 +26,7 @@
 //   tick N T               advances the clock by T, and only N notices
 //   pass T                 time passes for all nodes; only heartbeats arrive
 //   run T                  time passes and all messages arrive;  `quietly run T` without output
+//   prune N                an admin at N orders a prune;  `file N …`: its checkpoint becomes durable
 //   log N …, status N …    `status all`
 //   verbose on|off         also prints heartbeats
 

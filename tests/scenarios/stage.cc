@@ -54,6 +54,7 @@ void Stage::Crash(NodeId id) {
   node.machine.reset();
   node.table.reset();
   node.unsynced.reset();
+  node.taking.reset();
   node.inbox.clear();
   node.crash_at_write.reset();
   node.slow = false;
@@ -248,6 +249,7 @@ void Stage::FinishTurn(NodeId id) {
   Say(id, effects.after_sync);
   node.replica->Apply(&effects);
   Speak(id, effects);
+  WorkOnCheckpoints(id, effects);
   if (node.replica->HasWork() || !node.inbox.empty()) {
     Turn(id);
   }

@@ -28,6 +28,7 @@
 
 #include "kv/table.h"
 #include "replica/replica.h"
+#include "sim/checkpoint_maker.h"
 #include "sim/disk.h"
 #include "sim/invariants.h"
 
@@ -124,6 +125,12 @@ class Stage {
   /// Reads the node's own state: a stale read, which clients must request explicitly.
   void GetLocal(NodeId id, const std::string& key);
 
+  // Pruning. The stage passes no files between nodes.
+  /// An admin at the node orders a prune of all that the node knows as decided.
+  void Prune(NodeId id);
+  /// The checkpoint that the node writes becomes durable.
+  void FinishFile(NodeId id);
+
   // Inspection.
   void TellLog(NodeId id);
   void TellStatus(NodeId id);
@@ -141,6 +148,7 @@ class Stage {
     std::optional<bool> crash_at_write;        // true: before the sync
     std::optional<replica::Effects> unsynced;  // a write is under way
     std::vector<Event> inbox;                  // waits for the write
+    sim::CheckpointPtr taking;                 // not yet durable
   };
   struct InFlight {
     std::uint64_t number = 0;
@@ -153,6 +161,7 @@ class Stage {
   void FinishTurn(NodeId id);
   void Say(NodeId id, const std::vector<replica::Outbound>& late);
   void Speak(NodeId id, const replica::Effects& effects);
+  void WorkOnCheckpoints(NodeId id, const replica::Effects& effects);
   void TellSaid(NodeId id, const std::string& when, const std::vector<replica::Outbound>& messages);
   void Post(NodeId from, const replica::Outbound& message);
   void HearAll(const std::vector<InFlight>& messages);
@@ -191,6 +200,7 @@ class Stage {
   replica::Token next_token_ = 1;
   std::map<replica::Token, std::string> asked_;
   sim::Invariants invariants_;
+  sim::CheckpointMaker maker_{0};
 };
 
 }  // namespace cairn::scenarios

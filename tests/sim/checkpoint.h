@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "chain/kept_tiles.h"
 #include "checkpoint/file_reader.h"
 #include "kv/table.h"
 #include "replica/effects.h"
@@ -25,6 +26,7 @@ struct Checkpoint {
   Revision revision = 0;
   kv::MemoryTable table = {};
   std::vector<BlockPtr> kept = {};
+  chain::KeptTiles tiles = {};
   /// All blocks up to its own. Only the checks read them: no node gets them from the file.
   std::vector<BlockPtr> chain = {};
 };

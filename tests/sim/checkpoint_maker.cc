@@ -46,6 +46,10 @@ Result<CheckpointPtr> ReadBack(const std::string& bytes, std::size_t padding, co
   if (!revision.ok() || !kept.ok()) {
     return revision.ok() ? kept.status() : revision.status();
   }
+  const Result<chain::KeptTiles> tiles = checkpoint::ReadKeptTiles(reader.value());
+  if (!tiles.ok()) {
+    return tiles.status();
+  }
   const checkpoint::Index& index = *reader->index();
   auto file = std::make_shared<Checkpoint>(Checkpoint{
       .base = {index.slot(), kept->back()->hash, index.digest(), index.version()},
@@ -54,6 +58,7 @@ Result<CheckpointPtr> ReadBack(const std::string& bytes, std::size_t padding, co
       .reader = reader.value(),
       .revision = revision.value(),
       .kept = kept.value(),
+      .tiles = tiles.value(),
       .chain = disk.blocks()});
   file->chain.resize(index.slot() + 1);
   const Status loaded = checkpoint::ScanTable(
@@ -77,7 +82,10 @@ Result<CheckpointPtr> CheckpointMaker::Make(const Disk& disk, const kv::TableVie
     const BlockPtr kept = disk.ReadKept(wanted);
     return kept != nullptr ? Result<BlockPtr>(kept) : Status::NotFound("a needed block is pruned");
   };
-  const auto levels = [this](std::size_t level, std::uint64_t first, std::size_t count) {
+  const auto levels = [this, &disk](std::size_t level, std::uint64_t first, std::size_t count) {
+    if (disk.base() && !disk.base()->tiles.Has(level, first >> chain::kLevelBits)) {
+      return std::vector<Hash>();
+    }
     const auto begin = levels_.at(level).begin() + static_cast<std::ptrdiff_t>(first);
     return std::vector<Hash>(begin, begin + static_cast<std::ptrdiff_t>(count));
   };

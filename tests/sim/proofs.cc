@@ -38,8 +38,11 @@ chain::Archive Prover::ArchiveOf(NodeId node) {
   };
   const replica::Heads& heads = world_->replica(node).heads();
   chain::Archive archive{once, {}, {}};
+  if (const CheckpointPtr& base = world_->disk(node).base()) {
+    archive.tiles = base->tiles;
+  }
   for (const SignerList& list : heads.lists()) {
-    archive.changes.push_back(world_->disk(node).Read(list.last));
+    archive.changes.push_back(world_->disk(node).ReadKept(list.last));
   }
   for (const replica::HeadToKeep& head : heads.kept()) {
     archive.heads.push_back(head.note);

@@ -51,6 +51,9 @@ void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
       }
       continue;
     }
+    if (node.disk.base() && !node.disk.base()->tiles.Covers(wanted.size - 1)) {
+      continue;  // it has dropped the hashes for that head
+    }
     const chain::Head head{wanted.origin, wanted.size, *root};
     const replica::Cosigned cosigned{wanted.size, *root,
                                      chain::Cosign(head, node.disk.seed(), now_ / kSecond)};
