@@ -113,11 +113,14 @@ std::optional<std::pair<bool, bool>> WritingBranches(const api::CallBody& body) 
 }
 
 std::optional<api::ReplyBody> InOlderTerms(const ReturnAddress& to, const api::ReplyBody& body) {
-  if (to.speaks >= kSecondVersion) {
+  if (to.speaks >= kNewestVersion) {
     return std::nullopt;
   }
   if (const auto* const blocks = std::get_if<api::ChainPart>(&body)) {
     return OlderChain(*blocks, to.speaks);
+  }
+  if (to.speaks >= kSecondVersion) {
+    return std::nullopt;
   }
   if (const auto* const range = std::get_if<api::RangePart>(&body)) {
     return OlderRange(*range);

@@ -5,6 +5,7 @@
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
 #include "common/limits.h"
+#include "common/retention.h"
 
 namespace cairn::door {
 namespace {
@@ -21,6 +22,15 @@ TEST(OldClientsTest, TheChainEndsBeforeABlockWithAnAuthor) {
   EXPECT_EQ(blocks({first, second}), std::vector{first});
   EXPECT_TRUE(blocks({}).empty());
   EXPECT_EQ(std::get<api::Answer>(ForOldClient({.blocks = {second}})).code, Code::kUsage);
+}
+
+TEST(OldClientsTest, TheRecordsOfPruningAreHiddenBelowVersionThree) {
+  const api::ChainPart part{.blocks = {chain::Seal(2, {}, 0, {RetainRequest({}), SkipRequest(7)})}};
+  EXPECT_FALSE(InOlderTerms({.speaks = kThirdVersion}, part));
+  const BlockPtr block =
+      std::get<api::ChainPart>(InOlderTerms({.speaks = kSecondVersion}, part).value()).blocks.at(0);
+  EXPECT_EQ(block->requests.at(0).op, Op::kHidden);
+  EXPECT_EQ(block->requests.at(1).op, Op::kSkip);
 }
 
 class FirstVersionClientTest : public ::testing::Test {
