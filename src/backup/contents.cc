@@ -5,7 +5,9 @@
 
 #include "chain/block_format.h"
 #include "chain/record.h"
+#include "checkpoint/index_parser.h"
 #include "common/coding.h"
+#include "common/retention.h"
 #include "common/version.h"
 
 namespace cairn::backup {
@@ -28,6 +30,12 @@ ClusterVersion RaisedByUndecodable(std::string_view encoded) {
   return version;
 }
 
+Status NewerVersionOfChain(ClusterVersion version) {
+  return NeedsNewerProgram("the chain has cluster version " + std::to_string(version) +
+                           ", and this program runs version " + std::to_string(kNewestVersion) +
+                           " at most");
+}
+
 }  // namespace
 
 Result<BlockPtr> ReadBlock(std::string_view encoded, std::shared_ptr<Block> spare) {
@@ -38,11 +46,24 @@ Result<BlockPtr> ReadBlock(std::string_view encoded, std::shared_ptr<Block> spar
       version = std::max(version, RaisedBy(request));
     }
   }
-  return version <= kNewestVersion
-             ? std::move(block)
-             : NeedsNewerProgram("the chain has cluster version " + std::to_string(version) +
-                                 ", and this program runs version " +
-                                 std::to_string(kNewestVersion) + " at most");
+  return version <= kNewestVersion ? std::move(block) : NewerVersionOfChain(version);
+}
+
+Result<checkpoint::IndexPtr> ReadIndexOfBase(std::string_view bytes, const BaseName& name) {
+  const Result<checkpoint::IndexPtr> index = checkpoint::ParseIndex(bytes);
+  const Status named = index.ok() ? index.value()->Expect(name.slot, name.digest) : index.status();
+  if (!named.ok()) {
+    return named;
+  }
+  const ClusterVersion version = index.value()->version();
+  return version <= kNewestVersion ? index : NewerVersionOfChain(version);
+}
+
+bool VouchesFor(const Block& block, Slot slot, const Hash& digest) {
+  return std::ranges::any_of(block.requests, [&](const Request& request) {
+    const std::optional<PruneRecord> record = PruneOf(request);
+    return record && record->slot == slot && record->digest == digest;
+  });
 }
 
 Result<chain::Head> ReadHead(std::string_view note) {

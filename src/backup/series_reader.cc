@@ -9,6 +9,7 @@
 #include "backup/frame_reader.h"
 #include "chain/block_format.h"
 #include "chain/history_tree.h"
+#include "checkpoint/contents.h"
 #include "common/signers.h"
 #include "text/text.h"
 
@@ -16,8 +17,8 @@ namespace cairn::backup {
 
 class SeriesReader::Impl {
  public:
-  Impl(std::vector<Source> sources, chain::Trusted trusted)
-      : sources_(std::move(sources)), trusted_(std::move(trusted)) {
+  Impl(std::vector<Source> sources, chain::Trusted trusted, SeriesOptions options)
+      : sources_(std::move(sources)), trusted_(std::move(trusted)), options_(std::move(options)) {
     CAIRN_CHECK(!sources_.empty(), "a series has a file");
   }
 
@@ -33,39 +34,53 @@ class SeriesReader::Impl {
   /// Reads one frame, which may yield an item.
   Status Step() {
     if (!frames_ && opened_ == sources_.size()) {
-      item_ = End{};
-      return Status::Ok();
+      return Finish();
     }
     if (!frames_) {
       frames_.emplace(std::move(sources_[opened_++]));
     }
     const std::uint64_t before = frames_->bytes();
     const Result<std::optional<Frame>> next = frames_->Next();
-    if (!next.ok()) {
-      return next.status();
-    }
+    Status status = next.ok() && next.value() ? Take(*next.value()) : next.status();
     summary_.bytes += frames_->bytes() - before;
-    if (!next.value()) {
+    if (next.ok() && !next.value()) {
       frames_.reset();
-      return Status::Ok();
     }
-    const Frame& frame = *next.value();
+    return status;
+  }
+
+  Status Take(const Frame& frame) {
     switch (frame.kind) {
       case FrameKind::kStart:
-        return TakeStart(frame.content);
+      case FrameKind::kArchive:
+        return TakeStart(frame);
+      case FrameKind::kBase:
+        return TakeBase(frame.content);
       case FrameKind::kBlock:
         return TakeBlock(frame.content);
       case FrameKind::kHead:
         return TakeHead(frame.content);
       case FrameKind::kProof:
         return TakeProof(frame.content);
-      case FrameKind::kBase:
-      case FrameKind::kArchive:
-        return frames_->Located(NeedsNewerProgram("it has a base or is an archive file"));
       case FrameKind::kEnd:
         break;
     }
-    previous_ = frames_->name();
+    if (next_ == tree_.size()) {
+      previous_ = frames_->name();
+    }
+    return CheckComplete();
+  }
+
+  Status Finish() {
+    if (summary_.signed_blocks < tree_.size() && !options_.may_end_unsigned) {
+      return Status::Integrity("no signature vouches for the blocks from slot " +
+                               text::CountText(summary_.signed_blocks) +
+                               " on, because the series ends with the archive file " + previous_ +
+                               "; name a later backup behind it. If there is none, --unsigned "
+                               "takes the blocks as they are");
+    }
+    summary_.trusted.cluster_key = origin_;
+    item_ = End{};
     return Status::Ok();
   }
 
@@ -77,12 +92,27 @@ class SeriesReader::Impl {
     return Status::Integrity(frames_->name() + " " + why);
   }
 
-  Status TakeStart(std::string_view content) {
-    const Result<Start> start = DecodeStart(content);
+  [[nodiscard]] Status OfAnotherHistory() const {
+    return Misfit("continues another history than " + previous_ +
+                  ": one of them is from before a restore or a recovery of the cluster; name the "
+                  "files of one series");
+  }
+  [[nodiscard]] std::string EndOfPrevious() const {
+    return previous_ + " ends at slot " + text::CountText(tree_.size() - 1);
+  }
+  [[nodiscard]] Status Gap(Slot first) const {
+    return Misfit("leaves a gap: it begins at slot " + text::CountText(first) + ", and " +
+                  EndOfPrevious() + "; name the files between them, in their order");
+  }
+
+  Status TakeStart(const Frame& frame) {
+    const Result<Start> start = DecodeStart(frame.content, frame.kind);
     if (!start.ok()) {
       return frames_->Located(start.status());
     }
     start_ = start.value();
+    next_ = first_block_ = start_.first;
+    may_overlap_ = may_overlap_ || start_.is_archive;
     if (summary_.last != nullptr) {
       return CheckSequel();
     }
@@ -90,8 +120,8 @@ class SeriesReader::Impl {
     summary_.formed = start_.formed;
     return start_.first == 0
                ? Status::Ok()
-               : Misfit("is an incremental backup that begins at slot " +
-                        text::CountText(start_.first) +
+               : Misfit((start_.is_archive ? "is an archive file" : "is an incremental backup") +
+                        (" that begins at slot " + text::CountText(start_.first)) +
                         "; name the full backup first, and then the later files in their order");
   }
 
@@ -103,21 +133,72 @@ class SeriesReader::Impl {
                                                         text::Quote(summary_.name)) +
                     "; name the files of one cluster");
     }
-    const std::string slots = "it begins at slot " + text::CountText(start_.first) + ", and " +
-                              previous_ + " ends at slot " + text::CountText(tree_.size() - 1);
-    if (start_.first < tree_.size()) {
-      return Misfit("is out of order: " + slots +
-                    "; name each file behind the one that its "
-                    "--after named");
-    }
     if (start_.first > tree_.size()) {
-      return Misfit("leaves a gap: " + slots + "; name the files between them, in their order");
+      return Gap(start_.first);
     }
-    return start_.parent == summary_.last->hash
+    if (start_.first == tree_.size()) {
+      return start_.parent == summary_.last->hash ? Status::Ok() : OfAnotherHistory();
+    }
+    if (!may_overlap_) {
+      return Misfit("is out of order: it begins at slot " + text::CountText(start_.first) +
+                    ", and " + EndOfPrevious() +
+                    "; name each file behind the one that its --after named");
+    }
+    return start_.is_archive || start_.last + 1 >= tree_.size()
                ? Status::Ok()
-               : Misfit("continues another history than " + previous_ +
-                        ": one of them is from before a restore or a recovery of the cluster; name "
-                        "the files of one series");
+               : Misfit("is out of order: it ends at slot " + text::CountText(start_.last) +
+                        ", and " + EndOfPrevious() +
+                        "; name the files in the order of their last slots");
+  }
+
+  Status TakeBase(std::string_view content) {
+    if (next_ != 0) {
+      return Damaged("the frames are out of order");
+    }
+    const Result<checkpoint::IndexPtr> read = ReadIndexFrames(content, &*frames_);
+    if (!read.ok()) {
+      return read.status();
+    }
+    const checkpoint::IndexPtr& index = read.value();
+    if (index->slot() >= start_.last) {
+      return Damaged("no block follows the checkpoint");
+    }
+    next_ = first_block_ = index->slot() + 1;
+    const NextPart part = [&](std::size_t number) {
+      return ReadPartFrame(*index, number, &*frames_);
+    };
+    if (summary_.last == nullptr) {
+      const Result<checkpoint::FileReader> file = options_.store(index, part);
+      return file.ok() ? BeginAt(file.value()) : file.status();
+    }
+    // The files before this one have the blocks for which its base stands.
+    Status status = next_ > tree_.size() ? Gap(next_) : Status::Ok();
+    for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
+      status = part(number).status();
+    }
+    return status;
+  }
+
+  Status BeginAt(const checkpoint::FileReader& file) {
+    Result<std::vector<BlockPtr>> blocks = checkpoint::ReadBlocks(file);
+    Result<chain::HistoryTree> tree =
+        blocks.ok() ? checkpoint::CheckHistory(file) : blocks.status();
+    Status status = tree.ok() ? CheckLink(*blocks->front()) : tree.status();
+    if (status.ok() && blocks->at(1)->hash != start_.formed) {
+      status = Status::Integrity("block 1 is not the one that the first frame names");
+    }
+    if (!status.ok()) {
+      return frames_->Located(status);
+    }
+    tree_ = std::move(tree).value();
+    for (const BlockPtr& block : blocks.value()) {
+      NoteSigners(*block);
+    }
+    unvouched_ = file.index();
+    summary_.base = file.index()->slot();
+    summary_.last = blocks->back();
+    item_ = Base{file, std::move(blocks).value()};
+    return CheckKey();
   }
 
   Status TakeBlock(std::string_view content) {
@@ -126,19 +207,43 @@ class SeriesReader::Impl {
       return frames_->Located(read.status());
     }
     const Block& block = *read.value();
+    if (next_ > start_.last) {
+      return Damaged("the file has more blocks than its first frame says");
+    }
+    if (block.slot() != next_) {
+      return Damaged("the block of slot " + text::CountText(next_) + " is missing");
+    }
+    if (++next_ <= tree_.size()) {  // An earlier file has it.
+      return next_ < tree_.size() || block.hash == summary_.last->hash ? Status::Ok()
+                                                                       : OfAnotherHistory();
+    }
     if (const Status fits = CheckLink(block); !fits.ok()) {
-      return frames_->Located(fits);
+      const bool follows_a_file =
+          start_.first == 0 && block.slot() == first_block_ && !previous_.empty();
+      return follows_a_file ? OfAnotherHistory() : frames_->Located(fits);
     }
     tree_.Append(block.hash);
     NoteSigners(block);
-    if (!trusted_.cluster_key.empty() && !origin_.empty() && origin_ != trusted_.cluster_key) {
-      return Misfit("is of another cluster: its key is " + origin_ + ", not " +
-                    trusted_.cluster_key + "; check the file and the key");
+    if (unvouched_ != nullptr && VouchesFor(block, unvouched_->slot(), unvouched_->digest())) {
+      unvouched_ = nullptr;
     }
     summary_.last = read.value();
     summary_.requests += block.requests.size();
     item_ = read.value();
-    return Status::Ok();
+    return CheckKey();
+  }
+
+  [[nodiscard]] Status CheckKey() const {
+    return trusted_.cluster_key.empty() || origin_.empty() || origin_ == trusted_.cluster_key
+               ? Status::Ok()
+               : Misfit("is of another cluster: its key is " + origin_ + ", not " +
+                        trusted_.cluster_key + "; check the file and the key");
+  }
+
+  [[nodiscard]] Status CheckComplete() const {
+    return next_ == start_.last + 1
+               ? Status::Ok()
+               : Damaged("the blocks from slot " + text::CountText(next_) + " on are missing");
   }
 
   [[nodiscard]] Status CheckLink(const Block& block) const {
@@ -147,9 +252,6 @@ class SeriesReader::Impl {
       return !genesis.ok() || genesis->name == start_.name
                  ? genesis.status()
                  : Status::Integrity("block 0 names another cluster than the first frame");
-    }
-    if (block.slot() > start_.last) {
-      return Status::Integrity("the file has more blocks than its first frame says");
     }
     if (block.slot() == 1 && block.hash != start_.formed) {
       return Status::Integrity("block 1 is not the one that the first frame names");
@@ -171,15 +273,14 @@ class SeriesReader::Impl {
     }
   }
 
-  /// Each file has all kept heads. Of one from an earlier file, only the signatures can be checked.
+  /// Each file has all kept heads. Of one from an earlier file or below the base, only the signatures can be checked.
   Status TakeHead(std::string_view note) {
     const Result<chain::Head> head = ReadHead(note);
     if (!head.ok()) {
       return frames_->Located(head.status());
     }
     const std::string what = "the kept head of " + text::CountText(head->size) + " blocks";
-    if (head->size != tree_.size() &&
-        !(head->size < tree_.size() && tree_.size() == start_.first)) {
+    if (head->size != next_ && !(head->size < next_ && next_ == first_block_)) {
       return Damaged(what + " is out of place");
     }
     if (head->size == tree_.size() && head->root != tree_.Root()) {
@@ -199,8 +300,8 @@ class SeriesReader::Impl {
   }
 
   Status TakeProof(std::string_view content) {
-    if (tree_.size() != start_.last + 1) {
-      return Damaged("the blocks from slot " + text::CountText(tree_.size()) + " on are missing");
+    if (Status complete = CheckComplete(); !complete.ok()) {
+      return complete;
     }
     const Result<chain::Proof> proof = chain::ParseProof(content);
     if (!proof.ok()) {
@@ -218,6 +319,12 @@ class SeriesReader::Impl {
           "is changed: its blocks are not those that the members have signed; use another "
           "copy, or an older backup");
     }
+    if (unvouched_ != nullptr) {
+      return Misfit(
+          "is changed: no block names the digest of its checkpoint; use another copy, or an older "
+          "backup");
+    }
+    summary_.signed_blocks = tree_.size();
     summary_.head = proven->head;
     summary_.trusted = trusted;
     return Status::Ok();
@@ -225,10 +332,15 @@ class SeriesReader::Impl {
 
   std::vector<Source> sources_;
   chain::Trusted trusted_;
+  SeriesOptions options_;
   std::size_t opened_ = 0;
   std::optional<FrameReader> frames_;
-  std::string previous_;  // the name of the last whole file
+  std::string previous_;  // the name of the whole file with the last block
   Start start_;
+  Slot first_block_ = 0;  // of the present file
+  Slot next_ = 0;         // the slot of its next block
+  bool may_overlap_ = false;
+  checkpoint::IndexPtr unvouched_;  // the base, until a kPrune names it
   chain::HistoryTree tree_;
   std::string origin_;
   std::vector<SignerList> lists_;  // all that the chain has had
@@ -238,8 +350,9 @@ class SeriesReader::Impl {
   Status fault_;
 };
 
-SeriesReader::SeriesReader(std::vector<Source> sources, chain::Trusted trusted)
-    : impl_(std::make_unique<Impl>(std::move(sources), std::move(trusted))) {}
+SeriesReader::SeriesReader(std::vector<Source> sources, chain::Trusted trusted,
+                           SeriesOptions options)
+    : impl_(std::make_unique<Impl>(std::move(sources), std::move(trusted), std::move(options))) {}
 
 SeriesReader::~SeriesReader() = default;
 

@@ -1,7 +1,10 @@
 #pragma once
 // Reads a series of backup files: a full one, then incremental ones in their order. It checks frames,
-// order, cluster, blocks, links, kept heads and the proof at the end of each file. It holds one block
-// at a time.
+// order, cluster, base, blocks, links, kept heads and the proof at the end of each file. It holds one
+// block at a time.
+//
+// Archive files may stand anywhere in a series. A node cuts them at its bases, and not where a backup ends,
+// so from the first one on a file may begin below the end of those before it.
 //
 //   SeriesReader reader(sources, trusted);
 //   for (auto item = reader.Next(); item.ok() && !std::holds_alternative<End>(item.value()); …)
@@ -15,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "backup/base_frames.h"
 #include "backup/format.h"
 #include "chain/proof_check.h"
 #include "common/block.h"
@@ -23,17 +27,30 @@ namespace cairn::backup {
 
 /// All files have been read, and all checks have passed.
 struct End {};
-/// Blocks come in order from slot 0 on. A kept head comes once, and not before its newest block.
-using Item = std::variant<BlockPtr, KeptHead, End>;
+/// Stands for the blocks up to its slot.
+struct Base {
+  checkpoint::FileReader file;
+  std::vector<BlockPtr> blocks = {};  ///< Those that it keeps: from block 0 to its own.
+};
+/// Blocks come in order, from slot 0 on or behind a base. A kept head comes once, and not before its newest
+/// block.
+using Item = std::variant<BlockPtr, KeptHead, Base, End>;
+
+struct SeriesOptions {
+  BaseStore store = StoreInMemory;  ///< For the base of the first file.
+  bool may_end_unsigned = false;    ///< The last blocks may come from archive files.
+};
 
 /// What has been read so far.
 struct Summary {
   std::string name = {};  ///< Of the cluster.
   Hash formed = {};       ///< Hash of block 1.
+  Slot base = 0;
   BlockPtr last = nullptr;
+  Slot signed_blocks = 0;  ///< A signature vouches for the blocks below this slot.
   std::uint64_t requests = 0;
   std::uint64_t bytes = 0;
-  /// Of the last whole file: its head, and what its proof was checked with.
+  /// Of the last whole backup: its head, and what its proof was checked with.
   chain::SignedHead head = {};
   chain::Trusted trusted = {};
 };
@@ -42,7 +59,7 @@ class SeriesReader {
  public:
   /// If `trusted` has no cluster key, each proof is checked with the key and the recoveries that it
   /// names itself. That finds damage, but no forgery. Requires: at least one source.
-  SeriesReader(std::vector<Source> sources, chain::Trusted trusted);
+  SeriesReader(std::vector<Source> sources, chain::Trusted trusted, SeriesOptions options = {});
   ~SeriesReader();
   SeriesReader(const SeriesReader&) = delete;
   SeriesReader& operator=(const SeriesReader&) = delete;

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "chain/block_format.h"
-#include "common/version.h"
 
 namespace cairn::chain {
 namespace {
@@ -31,7 +30,8 @@ Status CheckClock(Micros wall, Slot slot, Micros time) {
 }
 
 Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed, Micros wall,
-                             Slot doubted, const std::optional<Request>& prune) {
+                             Slot doubted, const std::optional<Request>& prune,
+                             ClusterVersion version) {
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
   }
@@ -39,8 +39,7 @@ Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot liste
   for (const auto& [node, signer] : nodes) {
     incarnations[node] = signer.incarnation;
   }
-  std::vector<Request> requests = {VersionRequest(kSecondVersion),
-                                   MakeRecoverRequest(incarnations)};
+  std::vector<Request> requests = {VersionRequest(version), MakeRecoverRequest(incarnations)};
   if (listed != 0) {
     requests.push_back(MakeIdentifyRequest(listed, nodes));
   }

@@ -2,7 +2,7 @@
 // The closing block ends the chain that `cairn restore` or `cairn recover` has kept, and begins a new era.
 // Its hash names the era (replica/era.h). Its requests, in order:
 //
-//   kVersion    the cluster version that has kSkip
+//   kVersion    the chain's cluster version, and at least the one that has kSkip
 //   kRecover    a new incarnation of each node
 //   kIdentify   the new keys that sign heads. Nobody vouches for them (recovery.h), so a verifier must name
 //               this block. It is left out if the chain names no signers yet.
@@ -16,6 +16,7 @@
 #include "common/roster.h"
 #include "common/signers.h"
 #include "common/status.h"
+#include "common/version.h"
 
 namespace cairn::chain {
 
@@ -27,7 +28,8 @@ namespace cairn::chain {
 /// chain's last kIdentify request; 0: the block names no keys. `doubted`: see SkipRequest. Errors: those of CheckClock.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed,
                                            Micros wall, Slot doubted = 0,
-                                           const std::optional<Request>& prune = std::nullopt);
+                                           const std::optional<Request>& prune = std::nullopt,
+                                           ClusterVersion version = kSecondVersion);
 
 /// The revision to which a closing block skips; empty for any other block.
 [[nodiscard]] std::optional<Revision> SkipIn(const Block& block);

@@ -50,6 +50,7 @@ struct Words {
   std::string receipt;  // the file that gets it
   std::string what;     // SLOT, SLOT:INDEX or "refresh"
   std::string file;
+  std::string archive;
   bool hash_only = false;
   std::optional<std::uint64_t> older;  // blocks in the head that somebody has
   TrustWords trust;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "offline/new_directories.h"
 #include "storage/history/history_store.h"
 #include "text/text.h"
 
@@ -19,17 +20,39 @@ std::string ClusterText(const chain::GenesisParameters& cluster) {
 }  // namespace
 
 BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
-                         const chain::GenesisParameters& cluster)
-    : bytes_(files.bytes),
-      genesis_(chain::MakeGenesis(cluster)),
-      reader_(std::move(files.sources), std::move(trusted)) {}
+                         const chain::GenesisParameters& cluster, bool may_end_unsigned)
+    : files_(std::move(files)),
+      trusted_(std::move(trusted)),
+      may_end_unsigned_(may_end_unsigned),
+      genesis_(chain::MakeGenesis(cluster)) {}
 
-Status BackupChain::Open() {
-  const Result<BlockPtr> first = NextBlock();
-  if (!first.ok() || first.value()->hash == genesis_->hash) {
-    return first.status();
+Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Progress& progress) {
+  const auto store = [this, directory, progress](
+                         const checkpoint::IndexPtr& index,
+                         const backup::NextPart& part) -> Result<checkpoint::FileReader> {
+    Result<Base> file = StoreCheckpoint(directory, index, [&](std::size_t number) {
+      progress(index->OffsetOf(number), index->file_bytes());
+      return part(number);
+    });
+    if (!file.ok()) {
+      return file.status();
+    }
+    base_ = std::move(file).value();
+    return base_->reader();
+  };
+  reader_.emplace(std::move(files_.sources), trusted_,
+                  backup::SeriesOptions{store, may_end_unsigned_});
+  // No kept head and no end comes before block 0.
+  const Result<backup::Item> item = reader_->Next();
+  if (!item.ok()) {
+    return item.status();
   }
-  const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first.value());
+  const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())
+                                           : std::get<backup::Base>(item.value()).blocks.front();
+  if (first->hash == genesis_->hash) {
+    return base_;
+  }
+  const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first);
   if (!theirs.ok()) {
     return theirs.status();
   }
@@ -41,7 +64,7 @@ Status BackupChain::Open() {
 
 Result<BlockPtr> BackupChain::NextBlock() {
   for (;;) {
-    Result<backup::Item> item = reader_.Next();
+    Result<backup::Item> item = reader_->Next();
     if (!item.ok()) {
       return item.status();
     }

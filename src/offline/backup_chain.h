@@ -1,6 +1,8 @@
 #pragma once
 // The chain in a series of backup files, for the cluster that a cluster file describes.
 
+#include <optional>
+
 #include "backup/series_reader.h"
 #include "chain/block_format.h"
 #include "offline/backup_files.h"
@@ -10,13 +12,17 @@ namespace cairn::offline {
 
 class BackupChain final : public OldChain {
  public:
-  BackupChain(BackupFiles files, chain::Trusted trusted, const chain::GenesisParameters& cluster);
+  /// `may_end_unsigned`: see backup::SeriesOptions.
+  BackupChain(BackupFiles files, chain::Trusted trusted, const chain::GenesisParameters& cluster,
+              bool may_end_unsigned = false);
 
-  /// Reads the first block. Integrity if the backup is of another cluster, or the errors of Next.
-  [[nodiscard]] Status Open();
+  /// Integrity if the backup is of another cluster, or the errors of Next.
+  [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
+  /// Requires: Open was called.
+  [[nodiscard]] const backup::Summary& summary() const { return reader_->summary(); }
 
   [[nodiscard]] const BlockPtr& genesis() const override { return genesis_; }
-  [[nodiscard]] std::uintmax_t bytes() const override { return bytes_; }
+  [[nodiscard]] std::uintmax_t bytes() const override { return files_.bytes; }
   /// The errors of backup::SeriesReader. Requires: Open has succeeded.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
   [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;
@@ -25,9 +31,12 @@ class BackupChain final : public OldChain {
   /// Null at the end.
   [[nodiscard]] Result<BlockPtr> NextBlock();
 
-  std::uintmax_t bytes_;
+  BackupFiles files_;
+  chain::Trusted trusted_;
+  bool may_end_unsigned_;
   BlockPtr genesis_;
-  backup::SeriesReader reader_;
+  std::optional<backup::SeriesReader> reader_;
+  Base base_;
   std::vector<backup::KeptHead> heads_;
 };
 

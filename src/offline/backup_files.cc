@@ -7,9 +7,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <memory>
+#include <system_error>
+#include <tuple>
 #include <utility>
 
+#include "backup/frame_reader.h"
 #include "storage/files/files.h"
 
 namespace cairn::offline {
@@ -45,6 +49,41 @@ backup::Source SourceAt(const std::string& path) {
           }};
 }
 
+/// The last slot of the backup, if that can be read without using up a pipe.
+std::optional<Slot> ReachOfBackup(const std::string& path) {
+  std::error_code unknown;
+  if (path == "-" || !std::filesystem::is_regular_file(path, unknown)) {
+    return std::nullopt;
+  }
+  const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+  return start.ok() && !start->is_archive ? std::optional(start->last) : std::nullopt;
+}
+
+/// Replaces each directory by its archive files, but those whose blocks another one has.
+Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>& named) {
+  std::vector<std::string> paths;
+  for (auto path = named.begin(); path != named.end(); ++path) {
+    if (std::error_code unknown; *path == "-" || !std::filesystem::is_directory(*path, unknown)) {
+      paths.push_back(*path);
+      continue;
+    }
+    const Result<std::vector<ArchiveFile>> archive = ListArchive(*path);
+    if (!archive.ok()) {
+      return archive.status();
+    }
+    const std::optional<Slot> reach =
+        path + 1 == named.end() ? std::nullopt : ReachOfBackup(path[1]);
+    std::optional<Slot> last;
+    for (const ArchiveFile& file : archive.value()) {
+      if (file.last > last && file.last <= reach.value_or(file.last)) {
+        paths.push_back(file.path);
+        last = file.last;
+      }
+    }
+  }
+  return paths;
+}
+
 }  // namespace
 
 Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb) {
@@ -67,13 +106,38 @@ Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb
                                        : std::nullopt};
 }
 
+Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
+  const Result<std::vector<std::string>> names = storage::ListNames(directory);
+  if (!names.ok()) {
+    return Status::Usage(names.status().message());
+  }
+  std::vector<ArchiveFile> files;
+  for (const std::string& name : names.value()) {
+    if (const auto slots = backup::SlotsOfArchive(name)) {
+      files.push_back({slots->first, slots->second, std::filesystem::path(directory) / name});
+    }
+  }
+  if (files.empty()) {
+    return Status::Usage(directory +
+                         " is a directory without archive files; name a file that `cairn backup` "
+                         "wrote, or the directory of `cairn server --archive`");
+  }
+  std::ranges::sort(files, {},
+                    [](const ArchiveFile& file) { return std::tuple(file.first, ~file.last); });
+  return files;
+}
+
 Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   if (std::ranges::count(paths, "-") > 1) {
     return Status::Usage("standard input can be read only once; join the files with `cat`");
   }
+  const Result<std::vector<std::string>> all = WithArchiveFiles(paths);
+  if (!all.ok()) {
+    return all.status();
+  }
   BackupFiles files;
   bool sized = true;
-  for (const std::string& path : paths) {
+  for (const std::string& path : all.value()) {
     Result<InputFile> file = OpenInputFile(path, "backup");
     if (!file.ok()) {
       return file.status();

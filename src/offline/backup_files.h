@@ -23,8 +23,17 @@ struct BackupFiles {
   std::uint64_t bytes = 0;  ///< Of all files, for a display of progress; 0: not known.
 };
 
-/// "-" is standard input. A file is open only while it is read. Usage if a file does not exist, is a
-/// directory or can't be read.
+/// "-" is standard input. A directory stands for its archive files, as far as a backup that is named behind it
+/// reaches. A file is open only while it is read. Usage if a file does not exist or can't be read, or if a
+/// directory has no archive file.
 [[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
+
+struct ArchiveFile {
+  Slot first = 0;
+  Slot last = 0;
+  std::string path = {};
+};
+/// By their names; ascending by the first slot, and then the longer one first. Usage if there is none.
+[[nodiscard]] Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory);
 
 }  // namespace cairn::offline

@@ -8,6 +8,7 @@
 #include "chain/closing.h"
 #include "chain/head.h"
 #include "chain/recovery.h"
+#include "common/retention.h"
 #include "offline/new_directories.h"
 #include "text/text.h"
 
@@ -27,16 +28,21 @@ class ChainCopy {
         read_(old->genesis()) {}
 
   Result<NewCluster> Run() {
-    Status status = ReadAll();
+    Status status = Begin();
+    status = status.ok() ? ReadAll() : status;
     status = status.ok() ? CheckPoint() : status;
     const Micros wall = options_.wall();
     status = status.ok() ? chain::CheckClock(wall, read_->slot(), read_->header.time) : status;
     if (!status.ok()) {
       return status;
     }
+    // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
+    const Slot certain = std::max(made_.base, machine().retention().agreed.slot);
+    const Slot doubted = std::min(old_->DoubtedUpTo(kept_->slot()), kept_->slot() - certain);
+    made_.version = std::max(machine().version(), kSecondVersion);
     const Result<BlockPtr> closing =
-        chain::SealClosing(*kept_, directories_->nodes(), machine().signers().last, wall,
-                           old_->DoubtedUpTo(kept_->slot()));
+        chain::SealClosing(*kept_, directories_->nodes(), machine().signers().last, wall, doubted,
+                           CutOffPrune(), made_.version);
     if (!closing.ok()) {
       return closing.status();
     }
@@ -55,8 +61,58 @@ class ChainCopy {
  private:
   [[nodiscard]] kv::StateMachine& machine() const { return directories_->machine(); }
 
+  /// Takes the base, if the chain has one.
+  Status Begin() {
+    const Result<OldChain::Base> file = old_->Open(
+        directories_->first(),
+        [this](std::uint64_t done, std::uint64_t all) { options_.base_progress(done, 2 * all); });
+    if (!file.ok() || file.value() == nullptr) {
+      return file.status();
+    }
+    base_ = file.value()->index();
+    Status status = CheckRoom(base_->file_bytes(), directories_->nodes().size(), partial_);
+    const auto progress = [this](std::uint64_t done, std::uint64_t all) {
+      options_.base_progress(all + done, 2 * all);
+    };
+    status = status.ok() ? directories_->SetBase(file.value(), progress) : status;
+    if (!status.ok()) {
+      return status;
+    }
+    for (const BlockPtr& block : directories_->base().blocks()) {
+      NoteList(*block);
+      kept_ = read_ = block;
+    }
+    made_.base = kept_->slot();
+    return CheckPointIsKept();
+  }
+
+  [[nodiscard]] Status CheckPointIsKept() const {
+    const RestorePoint& point = options_.point;
+    const Revision revision = machine().revision();
+    if (point.slot.value_or(made_.base) >= made_.base &&
+        point.revision.value_or(revision) >= revision &&
+        point.time.value_or(kept_->header.time) >= kept_->header.time) {
+      return Status::Ok();
+    }
+    return Status::Usage(fmt::format(
+        "the backup begins at slot {} and revision {}, of {}, behind that point: the blocks before "
+        "were pruned. Name an older backup, or the archive before this one, or a later point.",
+        made_.base, revision, text::TimeText(kept_->header.time)));
+  }
+
+  /// The kPrune of the base, if the kept chain ends before it.
+  [[nodiscard]] std::optional<Request> CutOffPrune() const {
+    const kv::Checkpoint& pending = machine().retention().pending;
+    if (base_ == nullptr || pending.slot != base_->slot()) {
+      return std::nullopt;
+    }
+    // Only an import has keys before the first block that a client can write.
+    const bool imported = pending.slot == 2 && pending.revision > 1;
+    return PruneRequest({pending.slot, base_->digest(), pending.revision, imported});
+  }
+
   Status ReadAll() {
-    std::uintmax_t bytes = 0;
+    std::uintmax_t bytes = base_ == nullptr ? 0 : base_->file_bytes();
     for (Result<std::vector<BlockPtr>> piece = old_->Next();;) {
       if (!piece.ok() || piece->empty()) {
         return piece.status();
@@ -100,15 +156,22 @@ class ChainCopy {
   }
 
   void NoteSigners(const Block& block) {
-    const SignerList& signers = machine().signers();
-    if (signers.last != block.slot()) {
+    if (machine().signers().last == block.slot()) {
+      NoteList(block);
+    }
+  }
+
+  /// Requires: the block has no list of signers, or one that took effect.
+  void NoteList(const Block& block) {
+    const auto list = std::ranges::find_if(block.requests, NamesSigners);
+    if (list == block.requests.end()) {
       return;
     }
-    const Request& list = *std::ranges::find_if(block.requests, NamesSigners);
+    const Result<SignerList> named = DecodeSigners(list->value);
     if (made_.cluster_key.empty()) {
       made_.cluster_key = chain::OriginOf(block.hash);
-    } else if (chain::IsRecovery(DecodeSigners(list.value)->signers.size(),
-                                 signers.signers.size())) {
+    } else if (named.ok() &&
+               chain::IsRecovery(named->signers.size(), machine().signers().signers.size())) {
       made_.recoveries.emplace_back(block.slot(), block.hash);
     }
   }
@@ -141,6 +204,7 @@ class ChainCopy {
   const RebuildOptions& options_;
   NewDirectories* directories_;
   std::string partial_;
+  checkpoint::IndexPtr base_;
   BlockPtr kept_;  // the last block that is applied
   BlockPtr read_;
   Revision revision_before_ = 0;  // before kept_

@@ -1,6 +1,6 @@
 #pragma once
 // Makes new directories for a whole cluster from an old chain: one for each node, with a new incarnation
-// and a new key, the chain up to a chosen block, the closing block (chain/closing.h), and the state after
+// and a new key, the base if there is one, the chain up to a chosen block, the closing block (chain/closing.h), and the state after
 // it. All of these blocks are decided. `cairn recover` and `cairn restore` both work this way.
 //
 // Why the new cluster is consistent: its nodes begin with equal logs, promises and accepted
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/block.h"
+#include "common/version.h"
 #include "offline/new_place.h"
 #include "offline/old_chain.h"
 
@@ -33,6 +34,8 @@ struct RebuildOptions {
   std::function<Micros()> wall = {};  ///< The time of day.
   /// Called now and then with the last slot that was read, and the bytes of all blocks up to it.
   std::function<void(Slot slot, std::uintmax_t bytes)> progress = {};
+  /// The same before that, while a base is copied and loaded.
+  OldChain::Progress base_progress = [](std::uint64_t, std::uint64_t) {};
 };
 
 struct NewDirectory {
@@ -48,7 +51,9 @@ struct NewCluster {
   Revision revision = 0;                       ///< Of the store after that block,
   Revision new_revision = 0;                   ///< and after the closing block.
   Slot last_read = 0;                          ///< The last slot of the old chain.
-  std::string cluster_key = {};                ///< Empty: the chain names no signers yet.
+  Slot base = 0;                               ///< Of the new directories.
+  ClusterVersion version = kSecondVersion;
+  std::string cluster_key = {};  ///< Empty: the chain names no signers yet.
   /// The blocks that verifiers must accept (chain/recovery.h). With a cluster key, the last one is `decision`.
   std::vector<std::pair<Slot, Hash>> recoveries = {};
 };

@@ -41,7 +41,8 @@ text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
 std::string ConsequencesText(const NewCluster& made) {
   const Slot tip = made.decision->slot() - 1;
   std::string text = fmt::format(
-      "The new directories have cluster version 2, so all nodes need this program or a newer one.\n"
+      "The new directories have cluster version {3}, so all nodes need this program or a newer "
+      "one.\n"
       "They refuse every node that runs on an older directory.\n"
       "\n"
       "What clients must know:\n"
@@ -50,7 +51,7 @@ std::string ConsequencesText(const NewCluster& made) {
       "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
       "- Restart programs that use the client of 3b89c5c: a write that they have queued\n"
       "  for a lost node could be applied twice.\n",
-      tip, made.revision, made.new_revision);
+      tip, made.revision, made.new_revision, made.version);
   if (made.recoveries.empty()) {
     return text;
   }
@@ -76,6 +77,7 @@ text::Json NewClusterJson(const NewCluster& made) {
   json["time"] = made.time;
   json["slot"] = made.decision->slot();
   json["hash"] = made.decision->hash.Hex();
+  json["base"] = made.base;
   json["new_revision"] = made.new_revision;
   json["cluster_key"] = made.cluster_key.empty() ? text::Json() : text::Json(made.cluster_key);
   json["accept_recovery"] = nullptr;

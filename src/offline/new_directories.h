@@ -41,6 +41,7 @@ class NewDirectories {
   [[nodiscard]] const Signers& nodes() const { return nodes_; }
   /// SetBase replaces it.
   [[nodiscard]] kv::StateMachine& machine() { return *machine_; }
+  [[nodiscard]] const storage::BaseFile& base() const { return *base_; }
   /// The path of the first node's directory.
   [[nodiscard]] const std::string& first() const { return directories_.front().path(); }
 

@@ -52,6 +52,9 @@ std::string SurvivorText(const Survivor& survivor) {
       record.node == 0 ? "unknown" : FormatIncarnation(record.incarnation), head.tip,
       text::TimeText(survivor.time), record.tip_hash.Hex(), head.accepted.ToString(),
       head.promised.ToString());
+  if (survivor.base() > 0) {
+    text += fmt::format("  pruned         below slot {}\n", survivor.base());
+  }
   const Slot undecided = head.tip - survivor.decided;
   text += fmt::format("  decided        up to slot {}", survivor.decided);
   if (undecided > 0) {
@@ -266,7 +269,14 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
       err << fmt::format("{} of {} blocks are copied\n", done, survivor.head().tip) << std::flush;
     }
   };
-  const Result<NewCluster> made = Rebuild(&old, {place, {}, system::WallNow, progress});
+  const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {
+    if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
+      said = now;
+      err << fmt::format("{}% of the checkpoint is copied\n", 100 * done / all) << std::flush;
+    }
+  };
+  const Result<NewCluster> made =
+      Rebuild(&old, {place, {}, system::WallNow, progress, base_progress});
   if (!made.ok()) {
     return Refuse(command, made.status(), out, err);
   }

@@ -32,6 +32,8 @@ class ScratchState {
   [[nodiscard]] storage::State* state() const { return state_.get(); }
   /// Other if fewer than `bytes` are free in its folder.
   [[nodiscard]] Status CheckRoom(std::uintmax_t bytes) const;
+  /// The folder may take other files, too.
+  [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
   explicit ScratchState(std::string path);

@@ -4,8 +4,12 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <utility>
 
+#include "checkpoint/contents.h"
+#include "offline/new_directories.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
 #include "storage/history/history_store.h"
 
@@ -31,6 +35,12 @@ Status SurvivorChain::CheckFormed() const {
   if (chosen_.head().tip > 0) {
     return Status::Ok();
   }
+  if (chosen_.base() > 0) {
+    return Status::Usage(fmt::format(
+        "the blocks below slot {} in {} are pruned, and none from there on can be taken. Name a "
+        "later slot with --up-to, name other directories, or restore a backup.",
+        chosen_.base(), chosen_.ledger->path()));
+  }
   const bool member = std::ranges::any_of(survivors_.all, [](const Survivor& each) {
     return each.directory->identity().formed || each.remembered > 1;
   });
@@ -44,13 +54,86 @@ Status SurvivorChain::CheckFormed() const {
 }
 
 std::uintmax_t SurvivorChain::bytes() const {
-  return storage::BytesOfFiles(chosen_.ledger->path());
+  return storage::BytesOfFiles(chosen_.ledger->path()) +
+         storage::BytesOfFiles(storage::CheckpointFolder(chosen_.path()));
 }
 
 Slot SurvivorChain::DoubtedUpTo(Slot tip) const {
   // The chosen chain holds all that any survivor knows as decided.
   const Slot decided = std::ranges::max_element(survivors_.all, {}, &Survivor::decided)->decided;
   return tip - std::min(tip, decided);
+}
+
+bool SurvivorChain::HasBaseOf(const Survivor& owner) const {
+  const Slot slot = owner.base();
+  if (slot == 0 || slot > chosen_.head().tip) {
+    return false;
+  }
+  const Result<BlockPtr> mine = chosen_.ledger->Read(slot);
+  const Result<BlockPtr> its = owner.ledger->Read(slot);
+  return !mine.ok() || !its.ok() || mine.value() == nullptr || its.value() == nullptr ||
+         chosen_.ledger->InDoubt(slot) || mine.value()->hash == its.value()->hash;
+}
+
+Result<OldChain::Base> SurvivorChain::CopyBaseOf(const Survivor& owner,
+                                                 const std::string& directory,
+                                                 const Progress& progress) const {
+  std::vector<Base> files;
+  Status problem;
+  for (const Survivor& survivor : survivors_.all) {
+    const Result<Base> file = storage::CheckpointFile::Open(
+        survivor.path(), owner.base(), owner.ledger->record().lifecycle.digest);
+    if (file.ok()) {
+      files.push_back(file.value());
+    } else if (file.status().code() == Code::kOther) {
+      return file.status();
+    } else if (&survivor == &owner) {
+      problem = file.status();
+    }
+  }
+  if (files.empty()) {
+    return Status::Integrity(problem.message());
+  }
+  const checkpoint::IndexPtr& index = files.front()->index();
+  return StoreCheckpoint(directory, index, [&](std::size_t number) {
+    progress(index->OffsetOf(number), index->file_bytes());
+    Result<std::string> part = files.front()->reader().ReadPart(number);
+    for (auto file = files.begin() + 1; !part.ok() && file != files.end(); ++file) {
+      part = (*file)->reader().ReadPart(number);
+    }
+    return part;
+  });
+}
+
+Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const Progress& progress) {
+  std::map<Slot, const Survivor*, std::greater<>> owners;
+  for (const Survivor& survivor : survivors_.all) {
+    if (HasBaseOf(survivor)) {
+      owners.try_emplace(survivor.base(), &survivor);
+    }
+  }
+  Status problem;
+  for (const auto& [slot, owner] : owners) {
+    Result<Base> file = CopyBaseOf(*owner, directory, progress);
+    const Result<BlockPtr> block =
+        file.ok() ? checkpoint::ReadBlock(file.value()->reader(), slot) : file.status();
+    if (block.ok()) {
+      last_ = block.value();
+      return file;
+    }
+    if (file.ok() || file.status().code() != Code::kIntegrity) {
+      return block.status();
+    }
+    problem = Status::Integrity(fmt::format(
+        "the checkpoint of slot {} in {} stands for the pruned blocks, and no directory here has "
+        "all of it: {} Name the directory of another node beside it, or restore a backup.",
+        slot, owner->path(), file.status().message()));
+  }
+  const auto is_unpruned = [](const Survivor& each) {
+    return each.base() == 0 && each.head().tip > 0;
+  };
+  return problem.ok() || std::ranges::any_of(survivors_.all, is_unpruned) ? Result<Base>(Base())
+                                                                          : problem;
 }
 
 Result<std::vector<BlockPtr>> SurvivorChain::Next() {
@@ -75,7 +158,7 @@ Result<std::vector<BlockPtr>> SurvivorChain::Next() {
 Result<BlockPtr> SurvivorChain::Above() const {
   const Slot slot = last_->slot() + 1;
   std::vector<const Survivor*> sources = {&chosen_};
-  if (chosen_.ledger->InDoubt(slot)) {
+  if (chosen_.ledger->InDoubt(slot) || slot < chosen_.base()) {
     for (const Survivor& other : survivors_.all) {
       const bool certain = slot <= other.decided && !other.ledger->InDoubt(slot);
       sources.insert(certain ? sources.begin() : sources.end(), &other);

@@ -1,5 +1,6 @@
 #pragma once
 // The chain of the chosen survivor up to its tip. A block that it has lost is taken from another survivor.
+// The chain begins at the highest base of any survivor whose parts can all be read in some directory.
 
 #include "offline/old_chain.h"
 #include "offline/survivors.h"
@@ -18,11 +19,17 @@ class SurvivorChain final : public OldChain {
   [[nodiscard]] const BlockPtr& genesis() const override { return survivors_.genesis; }
   [[nodiscard]] std::uintmax_t bytes() const override;
   [[nodiscard]] Slot DoubtedUpTo(Slot tip) const override;
+  /// Integrity if all survivors are pruned, and no base can be read.
+  [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
   /// Integrity, naming the slot, if a block is missing or damaged. The errors of CheckFormed.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
   [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;
 
  private:
+  /// Whether that survivor's base lies in the chosen chain, as far as their blocks tell.
+  [[nodiscard]] bool HasBaseOf(const Survivor& owner) const;
+  [[nodiscard]] Result<Base> CopyBaseOf(const Survivor& owner, const std::string& directory,
+                                        const Progress& progress) const;
   [[nodiscard]] Result<BlockPtr> Above() const;
 
   const Survivors& survivors_;

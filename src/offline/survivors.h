@@ -41,6 +41,7 @@ struct Survivor {
   Micros time = 0;  ///< Time of the tip, since the Unix epoch.
 
   [[nodiscard]] const replica::LedgerHead& head() const { return ledger->record().head; }
+  [[nodiscard]] Slot base() const { return ledger->record().lifecycle.base; }
   [[nodiscard]] const std::string& path() const { return directory->path(); }
   /// The directory, or the ledger if that is not the directory's present one.
   [[nodiscard]] const std::string& name() const {

@@ -1,13 +1,17 @@
 #include "offline/verify_backup.h"
 
+#include <algorithm>
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "chain/block_format.h"
+#include "checkpoint/contents.h"
 #include "kv/state_machine.h"
 #include "offline/backup_files.h"
+#include "offline/new_directories.h"
 #include "offline/scratch_state.h"
 #include "system/progress.h"
 #include "text/text.h"
@@ -19,11 +23,12 @@ namespace {
 constexpr std::uint64_t kSmallBackupBytes = std::uint64_t{4} << 20;
 
 /// Null: the replay takes place in memory. `bytes`: of the files; 0: not known.
-std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
+std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes,
+                                               std::shared_ptr<const storage::BaseFile> base) {
   if (bytes != 0 && bytes <= kSmallBackupBytes) {
     return nullptr;
   }
-  auto scratch = ScratchState::Make(nullptr, bytes);
+  auto scratch = ScratchState::Make(nullptr, bytes, std::move(base));
   if (!scratch.ok()) {
     std::cerr << "note: the backup is replayed in memory, not on a disk: "
               << scratch.status().message() << ". Name another folder with TMPDIR.\n";
@@ -33,33 +38,88 @@ std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
   return std::move(scratch).value();
 }
 
+/// The table into which a series is replayed, and the place of its base.
+class BackupReplay {
+ public:
+  BackupReplay(std::uint64_t bytes, system::Progress* progress)
+      : scratch_(ScratchForBackup(bytes, base_)), progress_(progress) {}
+
+  [[nodiscard]] Revision revision() const { return machine_->revision(); }
+
+  Result<checkpoint::FileReader> Store(const checkpoint::IndexPtr& index,
+                                       const backup::NextPart& part) {
+    if (scratch_ == nullptr) {
+      return backup::StoreInMemory(index, part);
+    }
+    const auto file = StoreCheckpoint(scratch_->path(), index, [&](std::size_t number) {
+      progress_->Show(number, index->parts(), [] { return "verifies the checkpoint"; });
+      return part(number);
+    });
+    const Status status = file.ok() ? base_->Set(file.value()) : file.status();
+    return status.ok() ? Result<checkpoint::FileReader>(file.value()->reader()) : status;
+  }
+
+  Status Load(const backup::Base& base) {
+    auto show = [&, done = std::uint64_t{0}](std::size_t bytes) mutable {
+      const std::uint64_t all = base.file.index()->file_bytes();
+      progress_->Show(done = std::min(all, done + bytes), all,
+                      [] { return "loads the checkpoint"; });
+    };
+    Status status =
+        scratch_ ? scratch_->state()->LoadBase(show) : checkpoint::LoadTable(base.file, &memory_);
+    status = status.ok() ? CheckStateOfBase(*table(), *base.blocks.back()) : status;
+    if (status.ok()) {
+      Apply(*base.blocks.front());
+    }
+    return status;
+  }
+
+  /// Block 0 comes first, also above a base.
+  void Apply(const Block& block) {
+    if (machine_) {
+      machine_->Apply(block);
+    } else {
+      machine_.emplace(table(), chain::ReadGenesis(block)->max_sessions);
+    }
+  }
+
+ private:
+  kv::Table* table() { return scratch_ ? static_cast<kv::Table*>(scratch_->state()) : &memory_; }
+
+  std::shared_ptr<storage::BaseFile> base_ = std::make_shared<storage::BaseFile>();
+  std::unique_ptr<ScratchState> scratch_;
+  system::Progress* progress_;
+  kv::MemoryTable memory_;
+  std::optional<kv::StateMachine> machine_;
+};
+
 }  // namespace
 
 Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
-                                   const chain::Trusted& trusted) {
+                                   const chain::Trusted& trusted, bool may_end_unsigned) {
   const Result<BackupFiles> files = OpenBackupFiles(paths);
   if (!files.ok()) {
     return files.status();
   }
-  const std::unique_ptr<ScratchState> scratch = ScratchForBackup(files->bytes);
-  kv::MemoryTable memory;
-  kv::Table* const table = scratch ? static_cast<kv::Table*>(scratch->state()) : &memory;
-  std::optional<kv::StateMachine> machine;
-  backup::SeriesReader reader(files->sources, trusted);
+  system::Progress progress(system::Progress::Terminal());
+  BackupReplay replay(files->bytes, &progress);
+  backup::SeriesReader reader(files->sources, trusted,
+                              {std::bind_front(&BackupReplay::Store, &replay), may_end_unsigned});
   const backup::Summary& read = reader.summary();
-  for (system::Progress progress(system::Progress::Terminal());;) {
+  for (;;) {
     const Result<backup::Item> item = reader.Next();
     if (!item.ok()) {
       return item.status();
     }
     if (std::holds_alternative<backup::End>(item.value())) {
-      return BackupVerdict{read, machine->revision()};
+      return BackupVerdict{read, replay.revision()};
     }
-    const BlockPtr* block = std::get_if<BlockPtr>(&item.value());
-    if (block != nullptr && machine) {
-      machine->Apply(**block);
-    } else if (block != nullptr) {
-      machine.emplace(table, chain::ReadGenesis(**block)->max_sessions);
+    if (const auto* block = std::get_if<BlockPtr>(&item.value())) {
+      replay.Apply(**block);
+    } else if (const auto* base = std::get_if<backup::Base>(&item.value())) {
+      if (Status loaded = replay.Load(*base); !loaded.ok()) {
+        return loaded;
+      }
     }
     progress.Show(read.bytes, files->bytes, [&read] {
       return "verified up to slot " + text::CountText(read.last->slot()) + ", " +

@@ -16,6 +16,7 @@ struct BackupVerdict {
 /// Errors are those of OpenBackupFiles and of backup::SeriesReader. A large backup is replayed on a disk
 /// (scratch_state.h). Progress and notes go to standard error.
 [[nodiscard]] Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
-                                                 const chain::Trusted& trusted);
+                                                 const chain::Trusted& trusted,
+                                                 bool may_end_unsigned = false);
 
 }  // namespace cairn::offline

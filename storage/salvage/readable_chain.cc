@@ -27,14 +27,6 @@ Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& le
   std::unique_ptr<ReadableChain> readable(
       new ReadableChain(ledger, std::make_unique<LedgerFragments>(std::move(fragments).value())));
   const std::vector<HeadRecord>& heads = readable->fragments_->heads();
-  for (const HeadRecord& known : heads) {
-    if (known.genesis == options.genesis && known.lifecycle.base > 0) {
-      return Status::Usage(
-          "the blocks below slot " + std::to_string(known.lifecycle.base) + " in " + ledger +
-          " are pruned, and a recovery needs the chain from its first block. Nothing was changed. "
-          "Name only directories that are not pruned, or restore a backup.");
-    }
-  }
   const auto head = std::ranges::find(heads, options.genesis, &HeadRecord::genesis);
   HeadRecord& record = readable->record_;
   record.genesis = record.tip_hash = options.genesis;
@@ -89,8 +81,8 @@ void ReadableChain::Walk(Slot up_to) {
     }
     above = block->slot();
   }
-  if (above > 1) {
-    gaps_.push_back({1, above - 1});
+  if (const Slot lowest = std::max<Slot>(record_.lifecycle.base, 1); above > lowest) {
+    gaps_.push_back({lowest, above - 1});
   }
   std::ranges::reverse(gaps_);
   doubts_ = walk.holes();
@@ -101,7 +93,8 @@ bool ReadableChain::InDoubt(Slot slot) const { return HoleAt(doubts_, slot) != n
 
 Result<BlockPtr> ReadableChain::Read(Slot slot) const {
   const auto gap = std::ranges::lower_bound(gaps_, slot, {}, &Gap::last);
-  if (slot > record_.head.tip || (gap != gaps_.end() && gap->first <= slot)) {
+  const bool pruned = slot > 0 && slot < record_.lifecycle.base;
+  if (pruned || slot > record_.head.tip || (gap != gaps_.end() && gap->first <= slot)) {
     return BlockPtr();
   }
   const auto hidden = hidden_.find(slot);

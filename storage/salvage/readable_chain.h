@@ -28,7 +28,7 @@ class ReadableChain {
     Slot up_to = ~Slot{0};  ///< Blocks above it are left out.
   };
   /// Reads and verifies all blocks in the database directory. NotFound if there is neither a head
-  /// nor a block; Usage if the ledger has a base; Other if something can't be read for a reason other than damage.
+  /// nor a block; Other if something can't be read for a reason other than damage.
   static Result<std::unique_ptr<ReadableChain>> Open(const std::string& ledger,
                                                      const Options& options);
   ~ReadableChain();
@@ -46,11 +46,11 @@ class ReadableChain {
     Slot first = 0;
     Slot last = 0;
   };
-  /// The blocks below the tip that can't be read, ascending.
+  /// The blocks from the base to the tip that can't be read, ascending.
   [[nodiscard]] const std::vector<Gap>& gaps() const { return gaps_; }
   /// The slot is lost, or lies so close below a lost one that its block may be one that was replaced.
   [[nodiscard]] bool InDoubt(Slot slot) const;
-  /// The verified block; null in a gap and above the tip. Other if the disk can't be read.
+  /// The verified block; null if it is pruned, in a gap or above the tip. Other if the disk can't be read.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
 
  private:

@@ -25,10 +25,7 @@ class BackupChainTest : public ::testing::Test {
       sources.sources.push_back(backup::SourceOf("file", file));
     }
     BackupChain old(std::move(sources), stage_.trusted(), {name, {1, 2, 3}, 100});
-    const Status opened = old.Open();
-    return opened.ok()
-               ? Rebuild(&old, {out_, point, [wall] { return wall; }, [](Slot, std::uintmax_t) {}})
-               : opened;
+    return Rebuild(&old, {out_, point, [wall] { return wall; }, [](Slot, std::uintmax_t) {}});
   }
   void ExpectRefused(const Result<NewCluster>& made, Code code, const std::string& words) const {
     EXPECT_EQ(made.status().code(), code) << made.status().message();

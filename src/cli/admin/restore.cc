@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/backup/backup_commands.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/verb.h"
 #include "config/cluster.h"
@@ -30,6 +31,7 @@ struct RestoreWords {
   offline::RestorePoint point;
   std::optional<std::string> time;
   TrustWords trust;
+  bool is_unsigned = false;
   bool json = false;
 };
 
@@ -37,7 +39,8 @@ struct Restored {
   offline::NewCluster made;
   std::string name;
   bool key_given = false;
-  bool ends_early = false;  ///< The backup ends before the time that was asked for.
+  bool ends_early = false;                 ///< The backup ends before the time that was asked for.
+  std::optional<Slot> unsigned_from = {};  ///< Of the restored blocks.
 };
 
 Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
@@ -68,25 +71,29 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   if (trusted.cluster_key.empty()) {
     trusted.cluster_key = cluster->cluster_key;
   }
-  offline::BackupChain old(std::move(files).value(), trusted,
-                           config::ParametersOf(cluster.value()));
-  if (Status opened = old.Open(); !opened.ok()) {
-    return opened;
-  }
+  offline::BackupChain old(std::move(files).value(), trusted, config::ParametersOf(cluster.value()),
+                           words.is_unsigned);
   system::Progress shown(system::Progress::Terminal());
   const auto progress = [&](Slot slot, std::uintmax_t bytes) {
     shown.Show(bytes, old.bytes(), [&] {
       return "restores: " + text::CountText(slot) + " blocks, " + text::SizeText(bytes);
     });
   };
+  const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {
+    shown.Show(done, all, [] { return "restores the checkpoint"; });
+  };
   Result<offline::NewCluster> made =
-      offline::Rebuild(&old, {words.out, point.value(), system::WallNow, progress});
+      offline::Rebuild(&old, {words.out, point.value(), system::WallNow, progress, base_progress});
   if (!made.ok()) {
     return made.status();
   }
   const bool ends_early =
       made->last_read < made->decision->slot() && made->time < point->time.value_or(0);
-  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty(), ends_early};
+  const Slot vouched = old.summary().signed_blocks;
+  const auto unsigned_from =
+      vouched < made->decision->slot() ? std::optional(vouched) : std::nullopt;
+  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty(), ends_early,
+                  unsigned_from};
 }
 
 std::string RestoredText(const Restored& restored) {
@@ -95,6 +102,13 @@ std::string RestoredText(const Restored& restored) {
   std::string text =
       fmt::format("restored to slot {}, revision {}, of {}: cluster {}\n", tip, made.revision,
                   text::TimeText(made.time), text::Quote(restored.name));
+  if (made.base > 0) {
+    text += fmt::format("the blocks below slot {} are pruned\n", made.base);
+  }
+  if (restored.unsigned_from) {
+    text += fmt::format("no signature vouches for slots {} to {}, which come from the archive\n",
+                        *restored.unsigned_from, tip);
+  }
   if (made.last_read > tip) {
     text += fmt::format("slots {} to {} of the backup are left out\n", tip + 1, made.last_read);
   }
@@ -121,6 +135,8 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
   if (words.json) {
     text::Json json{{"ok", true}, {"cluster", restored->name}, {"key_given", restored->key_given}};
     json["ends_early"] = restored->ends_early;
+    json["unsigned_from"] =
+        restored->unsigned_from ? text::Json(*restored->unsigned_from) : text::Json();
     json.update(offline::NewClusterJson(restored->made));
     *streams.out << text::Dump(json) << "\n";
   } else {
@@ -135,9 +151,7 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<RestoreWords>();
   CLI::App* verb =
       app->add_subcommand("restore", "Make the data directories of all nodes from a backup");
-  verb->add_option("FILE", words->files,
-                   "a full backup, then its incremental ones in order; -: standard input")
-      ->required();
+  verb->add_option("FILE", words->files, kSeriesHelp)->required();
   verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
   verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
       ->type_name("DIR")
@@ -157,6 +171,7 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
       ->type_name("TIME")
       ->excludes(slot, revision);
   AddTrust(verb, &words->trust);
+  AddUnsigned(verb, &words->is_unsigned);
   verb->add_flag("--json", words->json, "print one JSON object");
   verb->callback([=] { *exit_code = RunRestore(*words, streams); });
 }

@@ -16,6 +16,7 @@ namespace {
 struct VerifyBackupWords {
   std::vector<std::string> files = {};
   TrustWords trust = {};
+  bool is_unsigned = false;
 };
 
 void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& verdict,
@@ -23,27 +24,36 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   const backup::Summary& series = verdict.series;
   const Block& last = *series.last;
   const std::string& key = series.trusted.cluster_key;
+  const bool is_signed = series.signed_blocks > last.slot();
   std::ostream& out = *context.streams.out;
   if (context.global->json) {
-    out << text::Dump({{"op", "backup verify"},
-                       {"ok", true},
-                       {"files", files},
-                       {"cluster", series.name},
-                       {"first", 0},
-                       {"last", last.slot()},
-                       {"hash", last.hash.Hex()},
-                       {"requests", series.requests},
-                       {"revision", verdict.revision},
-                       {"time", last.header.time},
-                       {"cluster_key", key},
-                       {"key_given", key_given}})
+    out << text::Dump(
+               {{"op", "backup verify"},
+                {"ok", true},
+                {"files", files},
+                {"cluster", series.name},
+                {"first", 0},
+                {"base", series.base},
+                {"unsigned_from", is_signed ? text::Json() : text::Json(series.signed_blocks)},
+                {"last", last.slot()},
+                {"hash", last.hash.Hex()},
+                {"requests", series.requests},
+                {"revision", verdict.revision},
+                {"time", last.header.time},
+                {"cluster_key", key},
+                {"key_given", key_given}})
         << "\n";
     return;
   }
-  out << "ok: slots 0 to " << text::CountText(last.slot()) << " of cluster "
+  out << "ok: " << SlotsOfBackup(series.base, 0, last.slot()) << " of cluster "
       << Printable(series.name, series.name.size()) << ", revision " << verdict.revision
-      << ", newest block of " << text::TimeText(last.header.time) << "; a majority signed it at "
-      << text::TimeText(series.head.Time() * kSecond) << "\n";
+      << ", newest block of " << text::TimeText(last.header.time);
+  if (is_signed) {
+    out << "; a majority signed it at " << text::TimeText(series.head.Time() * kSecond) << "\n";
+  } else {
+    out << "\nnot proven: the blocks from slot " << text::CountText(series.signed_blocks)
+        << " on. They come from the archive, and no later backup vouches for them\n";
+  }
   if (key_given) {
     return;
   }
@@ -59,7 +69,8 @@ int RunVerifyBackup(const Context& context, const VerifyBackupWords& words) {
   const Result<chain::Trusted> with_key = TrustedOf(words.trust);
   const Result<chain::Trusted> trusted = with_key.ok() ? with_key : GivenTrust(words.trust);
   const Result<offline::BackupVerdict> verdict =
-      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value()) : trusted.status();
+      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value(), words.is_unsigned)
+                   : trusted.status();
   if (!verdict.ok()) {
     return Refuse(context.streams, context.global->json, "backup verify", verdict.status());
   }
@@ -80,13 +91,18 @@ int RunBackup(const Invocation& verb, const Words& words) {
 
 }  // namespace
 
+void AddUnsigned(CLI::App* verb, bool* is_unsigned) {
+  verb->add_flag("--unsigned", *is_unsigned,
+                 "also take archive files at the end, for which no signature vouches");
+}
+
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* backup =
       AddVerb(app, context, "backup", "Write the chain of the running cluster into a file", words,
               RunBackup);
   backup->add_option("FILE", words->file, "the file to write; -: standard output")->type_name("");
-  backup->add_option("--after", words->old, "only the blocks after those of this backup")
+  backup->add_option("--after", words->old, "only the blocks after those of this backup or archive")
       ->check(NotEmpty("name the last backup, or leave the option out for a full one"))
       ->type_name("FILE");
   AddNode(backup, "--node", &words->node, "ask this node first (else a follower)");
@@ -94,12 +110,9 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
 
   auto given = std::make_shared<VerifyBackupWords>();
   CLI::App* verify = backup->add_subcommand("verify", "Check backup files, without a cluster");
-  verify
-      ->add_option("FILE", given->files,
-                   "a full backup, then incremental ones in their order; -: standard input")
-      ->required()
-      ->type_name("");
+  verify->add_option("FILE", given->files, kSeriesHelp)->required()->type_name("");
   AddTrust(verify, &given->trust);
+  AddUnsigned(verify, &given->is_unsigned);
   verify->add_flag("--json", context->global->json, "print JSON");
   verify->callback([context, words, given] {
     // These options may stand before `verify`.

@@ -12,14 +12,21 @@ namespace {
 
 using BackupStep = api::BackupCall::Step;
 
-/// Adds the node's kept heads up to the size of `newest`.
-Status AddKeptHeadsOf(client::Client* client, NodeId node, const chain::Head& newest,
-                      std::map<Slot, std::string>* heads) {
+/// Adds the node's kept heads up to the size of `newest`, and returns its base.
+Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
+                                        const chain::Head& newest, BackupNodes* nodes) {
   for (Slot first = 0;;) {
-    const Result<api::BackupPart> part = client::Expect<api::BackupPart>(
-        client->Ask(node, api::BackupCall{BackupStep::kHeads, first, newest.size}, true));
-    if (!part.ok() || part->items.empty()) {
+    const Result<api::BackupPart> part = client::Expect<api::BackupPart>(client->Ask(
+        node, api::BackupCall{BackupStep::kHeads, first, newest.size, 0, nodes->id}, true));
+    if (!part.ok()) {
       return part.status();
+    }
+    if (part->base > 0 &&
+        (part->index_bytes == 0 || part->index_bytes > checkpoint::kMaxIndexBytes)) {
+      return Status::Integrity("node " + std::to_string(node) + " names a base that can't exist");
+    }
+    if (part->items.empty()) {
+      return backup::BaseName{part->base, part->digest, part->index_bytes};
     }
     for (Reader notes(part->items); !notes.AtEnd();) {
       const std::string_view note = notes.String();
@@ -28,7 +35,7 @@ Status AddKeptHeadsOf(client::Client* client, NodeId node, const chain::Head& ne
           head->size > newest.size) {
         return Status::Integrity("node " + std::to_string(node) + " sends a wrong kept head");
       }
-      heads->try_emplace(head->size, note);
+      nodes->heads.try_emplace(head->size, note);
       first = head->size + 1;
     }
   }
@@ -45,57 +52,61 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
   return node.node == preferred ? 0 : !is_current ? 3 : status.role == "leader" ? 2 : 1;
 }
 
-/// Compacted if all nodes that answer have pruned the block at `first`.
-Status CheckNotPruned(const std::vector<client::NodeReport>& reports, Slot first) {
-  std::optional<Slot> lowest;
-  for (const client::NodeReport& node : reports) {
-    if (node.report) {
-      lowest = std::min(lowest.value_or(~Slot{0}), node.report->replica.base);
-    }
-  }
-  if (lowest.value_or(0) <= first) {
+/// Keeps in the order the nodes that have the block at `first`. Compacted if all that answer have pruned it.
+Status LeaveOutPruned(const std::map<NodeId, Slot>& bases, Slot first, std::vector<NodeId>* order) {
+  std::erase_if(*order,
+                [&](NodeId node) { return bases.contains(node) && bases.at(node) > first; });
+  const auto lowest =
+      std::ranges::min_element(bases, {}, [](const auto& each) { return each.second; });
+  if (lowest == bases.end() || lowest->second <= first) {
     return Status::Ok();
   }
   return {Code::kCompacted, "the backup needs the blocks from slot " + std::to_string(first) +
                                 " on, and the nodes have pruned those below slot " +
-                                std::to_string(*lowest) +
-                                "; use `cairn export`, or copy the directory of a stopped node"};
+                                std::to_string(lowest->second) +
+                                "; make a full backup, without --after, or name the archive there"};
 }
 
 }  // namespace
 
 Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
-                                    const chain::Head& head, Slot first) {
+                                    const chain::Head& head, Slot first, std::uint64_t id) {
   std::vector<client::NodeReport> reports = client->StatusOfAll();
-  if (Status kept = CheckNotPruned(reports, first); !kept.ok()) {
-    return kept;
-  }
   std::ranges::stable_sort(reports, {}, [&](const client::NodeReport& node) {
     return RankForBackup(node, client->preferred(), head.size - 1);
   });
-  BackupNodes nodes;
+  BackupNodes nodes{.id = id};
+  std::map<NodeId, Slot> bases;
   std::vector<NodeId> old;
   Status refusal = Status::Unavailable("no node answers; see `cairn status`, and try again");
   for (const client::NodeReport& node : reports) {
     const bool serves = node.report && node.report->replica.role != "paused";
-    const Status asked = serves ? AddKeptHeadsOf(client, node.node, head, &nodes.heads) : refusal;
-    if (asked.code() == Code::kDenied) {
-      return asked;
+    const Result<backup::BaseName> base =
+        serves ? AddKeptHeadsOf(client, node.node, head, &nodes) : refusal;
+    if (base.status().code() == Code::kDenied) {
+      return base.status();
     }
-    if (asked.code() == Code::kUsage) {
+    if (base.status().code() == Code::kUsage) {
       old.push_back(node.node);
       continue;
     }
-    if (!node.report || node.report->replica.base <= first) {
-      nodes.order.push_back(node.node);
+    nodes.order.push_back(node.node);
+    if (!base.ok()) {
+      refusal = base.status();
+      continue;
     }
-    if (asked.ok()) {
-      nodes.answering.push_back(node.node);
-    } else {
-      refusal = asked;
+    if (first == 0 && nodes.answering.empty()) {
+      nodes.base = base.value();
     }
+    nodes.answering.push_back(node.node);
+    nodes.highest_base = std::max(nodes.highest_base, base->slot);
+    bases[node.node] = base->slot;
   }
-  if (nodes.answering.empty() || nodes.order.empty()) {
+  if (Status kept = LeaveOutPruned(bases, std::max(first, nodes.base.slot), &nodes.order);
+      !kept.ok()) {
+    return kept;
+  }
+  if (nodes.answering.empty()) {
     std::ranges::sort(old);
     return old.empty() ? refusal
                        : Status::Usage("the program of " + text::NodesText(old) +
@@ -114,7 +125,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
 bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last) {
   bool noted = false;
   for (const NodeId node : nodes.answering) {
-    const api::BackupCall done{.step = BackupStep::kDone, .last = last};
+    const api::BackupCall done{.step = BackupStep::kDone, .last = last, .backup = nodes.id};
     noted = client::Expect<api::BackupPart>(client->Ask(node, done, true)).ok() || noted;
   }
   return noted;

@@ -1,10 +1,12 @@
 #pragma once
-// What a backup asks of all nodes: which of them can serve it, their kept heads, and a note at its end.
+// What a backup asks of all nodes: which of them can serve it, their bases and kept heads, and a note at its
+// end. From the first question on, each node keeps its base for the backup.
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "backup/format.h"
 #include "chain/proof_check.h"
 #include "client/client.h"
 
@@ -16,12 +18,17 @@ struct BackupNodes {
   std::vector<NodeId> order = {};
   std::vector<NodeId> answering = {};
   std::map<Slot, std::string> heads = {};  ///< The notes of the kept heads, by their sizes.
+  std::uint64_t id = 0;                    ///< api::BackupCall::backup.
+  backup::BaseName base =
+      {};                 ///< With which a full backup begins: that of the first node that answers.
+  Slot highest_base = 0;  ///< Of all nodes.
 };
 
 /// For a backup from slot `first` up to the head of `proof`. Usage if all nodes that answer are too old for
-/// backups; Compacted if they have pruned that slot; Denied if this client may not read all keys.
+/// backups; Compacted if they have pruned that slot, and it is not 0; Denied if this client may not read all keys.
 [[nodiscard]] Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
-                                                  const chain::Head& head, Slot first = 0);
+                                                  const chain::Head& head, Slot first = 0,
+                                                  std::uint64_t id = 0);
 /// Tells the nodes that a backup up to `last` is complete. False if none has noted it.
 [[nodiscard]] bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last);
 

@@ -1,175 +1,37 @@
 #include "cli/backup/block_fetch.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "backup/contents.h"
-#include "common/coding.h"
-#include "common/limits.h"
-#include "text/text.h"
 
 namespace cairn::cli {
-namespace {
-
-/// Calls for so many pieces from the front are open, or answered.
-constexpr std::size_t kPiecesAhead = 8;
-/// Smaller pieces push answered ones back. This bounds the memory of all.
-constexpr std::ptrdiff_t kMostHeldPieces = 16;
-constexpr Slot kFirstSpan = 16;
-constexpr Slot kLongestSpan = 1024;
-/// A node without a connection is left after the short time, and a silent one after the client's timeout.
-constexpr Micros kFetchSlice = 100'000;
-constexpr Micros kUnconnectedTime = 500'000;
-
-}  // namespace
 
 BlockFetch::BlockFetch(client::Client* client, std::function<Micros()> now,
-                       std::vector<NodeId> nodes, const backup::Start& start)
-    : client_(client),
-      now_(std::move(now)),
-      nodes_(std::move(nodes)),
-      next_(start.first),
-      parent_(start.parent),
-      last_(start.last),
-      span_(kFirstSpan),
-      pieces_(1, Piece{start.first, start.last}) {}
+                       std::vector<NodeId> nodes, const backup::Start& start, Slot base,
+                       std::uint64_t id)
+    : parent_(base == 0 ? std::optional(start.parent) : std::nullopt),
+      pieces_(client, std::move(now), std::move(nodes),
+              {.first = base == 0 ? start.first : base + 1, .last = start.last, .backup = id},
+              std::bind_front(&BlockFetch::Take, this)) {}
 
 Result<const Block*> BlockFetch::Next() {
-  std::optional<Micros> deadline;
-  for (std::size_t failures = 1;; ++failures) {
-    Status status = unread_.empty() ? AwaitPiece() : Status::Ok();
-    status = status.ok() ? TakeBlock() : status;
-    if (status.ok()) {
-      reasons_.clear();
-      return block_.get();
-    }
-    if (status.code() == Code::kUsage) {
-      return status;
-    }
-    reasons_[node()] = std::move(status);
-    deadline = deadline.value_or(now_() + client_->timeout());
-    if (failures % nodes_.size() == 0) {
-      if (now_() >= *deadline) {
-        return GiveUp();
-      }
-      client_->link(node()).Listen(now_() + kFetchSlice,
-                                   [](const api::ClientReply&) { return false; });
-    }
-    Turn();
-  }
+  const Status status = pieces_.Next().status();
+  return status.ok() ? Result<const Block*>(block_.get()) : status;
 }
 
-Status BlockFetch::TakeBlock() {
-  Reader items(unread_);
-  const std::string_view encoded = items.String();
-  unread_.remove_prefix(unread_.size() - items.left());
+Status BlockFetch::Take(Slot slot, std::string_view encoded) {
   Result<BlockPtr> block =
       backup::ReadBlock(encoded, std::const_pointer_cast<Block>(std::exchange(block_, nullptr)));
   if (!block.ok()) {
     return block.status();
   }
   block_ = std::move(block).value();
-  if (block_->slot() != next_ || block_->header.parent != parent_) {
+  if (block_->slot() != slot || (parent_ && block_->header.parent != *parent_)) {
     return Status::Integrity("its block does not stand on the one before");
   }
-  ++next_;
   parent_ = block_->hash;
   return Status::Ok();
-}
-
-Status BlockFetch::AwaitPiece() {
-  client::Link& link = client_->link(node());
-  Status status = Ask();
-  for (Micros heard = now_(); status.ok() && pieces_.front().items.empty();) {
-    std::optional<api::ClientReply> reply = link.Receive(now_() + kFetchSlice);
-    const Micros now = now_();
-    if (reply) {
-      heard = now;
-      status = Take(*std::move(reply));
-      status = status.ok() ? Ask() : status;
-    } else if (now - heard >= (link.Connected() ? client_->timeout() : kUnconnectedTime)) {
-      status = Status::Unavailable("it does not answer");
-    }
-  }
-  if (!status.ok()) {
-    return status;
-  }
-  items_ = std::move(pieces_.front().items);
-  unread_ = items_;
-  pieces_.pop_front();
-  return Ask();
-}
-
-Status BlockFetch::Ask() {
-  auto held =
-      std::ranges::count_if(pieces_, [](const Piece& each) { return each.call.has_value(); });
-  for (std::size_t i = 0; i < std::min(kPiecesAhead, pieces_.size()); ++i) {
-    if (pieces_[i].call || (i > 0 && held >= kMostHeldPieces)) {
-      continue;
-    }
-    if (const Piece whole = pieces_[i]; whole.last - whole.first >= span_) {
-      pieces_[i].last = whole.first + span_ - 1;
-      pieces_.insert(pieces_.begin() + static_cast<std::ptrdiff_t>(i + 1),
-                     {whole.first + span_, whole.last});
-    }
-    const Result<std::uint64_t> call = client_->link(node()).Send(
-        api::BackupCall{.first = pieces_[i].first, .last = pieces_[i].last});
-    if (!call.ok()) {
-      return Status::Unavailable(call.status().message());
-    }
-    pieces_[i].call = call.value();
-    ++held;
-  }
-  return Status::Ok();
-}
-
-Status BlockFetch::Take(api::ClientReply reply) {
-  const auto piece = std::ranges::find(pieces_, reply.id, &Piece::call);
-  if (reply.id != 0 && (piece == pieces_.end() || !piece->items.empty())) {
-    return Status::Ok();  // to a call that was given up
-  }
-  const Status sender = client_->link(node()).CheckSender(reply);
-  Result<api::BackupPart> part =
-      sender.ok() ? client::Expect<api::BackupPart>(std::move(reply.body)) : sender;
-  if (!part.ok() || piece == pieces_.end()) {
-    return part.status().code() == Code::kDenied ? part.status()
-                                                 : Status::Unavailable(part.status().message());
-  }
-  Slot count = 0;
-  Reader items(part->items);
-  for (; items.ok() && items.left() > 0; ++count) {
-    (void)items.String();
-  }
-  if (!items.ok() || count == 0 || count - 1 > piece->last - piece->first) {
-    return Status::Integrity("it sends other blocks than it was asked for");
-  }
-  // Three quarters of a reply leave room for blocks that are somewhat larger.
-  span_ =
-      std::clamp<Slot>(count * (kMaxCatchUpBytes / 4 * 3) / part->items.size(), 1, kLongestSpan);
-  piece->items = std::move(part).value().items;
-  if (const Slot end = piece->first + count - 1; end < piece->last) {
-    const Piece rest{end + 1, std::exchange(piece->last, end)};
-    pieces_.insert(piece + 1, rest);
-  }
-  return Status::Ok();
-}
-
-void BlockFetch::Turn() {
-  client_->link(node()).Close();
-  ++turn_;
-  unread_ = {};
-  pieces_.assign(1, Piece{next_, last_});
-}
-
-Status BlockFetch::GiveUp() const {
-  Code code = Code::kUnavailable;
-  std::string words = "no node sends the block at slot " + text::CountText(next_);
-  for (const auto& [node, reason] : reasons_) {
-    words += "; node " + std::to_string(node) + ": " + reason.message();
-    code = std::max(code, reason.code());
-  }
-  return {code, words + "; see `cairn status`, and try again"};
 }
 
 }  // namespace cairn::cli

@@ -7,10 +7,12 @@
 #include <memory>
 #include <utility>
 
+#include "backup/contents.h"
 #include "backup/file_writer.h"
 #include "backup/frame_reader.h"
 #include "cli/backup/backup_nodes.h"
 #include "cli/backup/backup_place.h"
+#include "cli/backup/base_fetch.h"
 #include "cli/backup/block_fetch.h"
 #include "client/proof_client.h"
 #include "offline/backup_files.h"
@@ -21,6 +23,9 @@
 
 namespace cairn::cli {
 namespace {
+
+/// A backup with a base needs two heads, and more only if a node does not keep its base.
+constexpr Slot kMostBackupHeads = 5;
 
 struct MadeBackup {
   backup::Start start = {};
@@ -36,12 +41,20 @@ Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* p
   if (!files.ok()) {
     return files.status();
   }
-  return backup::ReadFileEnd(files->sources.front(), [&](std::uint64_t bytes) {
-    progress->Show(bytes, files->bytes, [] { return "checking the backup before"; });
+  return backup::ReadFileEnd(files->sources.back(), [&](std::uint64_t bytes) {
+    progress->Show(bytes, files->sources.size() == 1 ? files->bytes : 0,
+                   [] { return "checking the backup before"; });
   });
 }
 
-/// Integrity unless the head continues the file. Requires: the proof was asked for the file's size.
+Status NotContinued(const std::string& path) {
+  return Status::Integrity("the cluster's chain does not continue " + path +
+                           ": the file is from before a restore or a recovery. Keep it, and make "
+                           "a full backup, without --after");
+}
+
+/// Integrity if the head does not continue the file. Where it shows no older root, the links of the blocks
+/// must tell.
 Status CheckContinues(client::Client* client, const std::string& path, const backup::FileEnd& old,
                       const chain::Proven& head) {
   if (client->formed() != old.start.formed) {
@@ -50,15 +63,51 @@ Status CheckContinues(client::Client* client, const std::string& path, const bac
                              old.start.formed.Hex() +
                              "; name a backup of this one, or make a full one");
   }
-  if (head.older.size != old.head.size || head.older.root != old.head.root) {
-    return Status::Integrity("the cluster's chain does not continue " + path +
-                             ": the file is from before a restore or a recovery. Keep it, and make "
-                             "a full backup, without --after");
+  const bool has_root = old.head.size != 0 && head.older.size == old.head.size;
+  return head.block.slot < old.start.last || (has_root && head.older.root != old.head.root)
+             ? NotContinued(path)
+             : Status::Ok();
+}
+
+/// Gets the first head, which is compared with the one that the user remembers, and is remembered with its
+/// recoveries.
+Result<client::HeadMemory::Met> MeetCluster(const Invocation& verb, client::ProofClient* proofs,
+                                            system::Progress* progress) {
+  Result<client::HeadMemory::Met> head = proofs->Head(0);
+  if (head.status().code() == Code::kCompacted) {
+    // The signatures still vouch for the backup, and a job in cron must go on.
+    progress->Erase();
+    *verb.streams.err << "note: " << head.status().message() << "\n";
+    head = proofs->HeadSince(0, 0);
   }
+  if (head.ok() && !head->news.empty()) {
+    progress->Erase();
+    *verb.streams.err << head->news << "\n";
+  }
+  return head;
+}
+
+/// Lets the backup end with that head, and finds the nodes.
+Status EndBackupAt(client::Client* client, Result<client::HeadMemory::Met> head, MadeBackup* made) {
+  if (!head.ok()) {
+    return head.status();
+  }
+  const chain::Head& signed_head = head->proven.head.head;
+  if (!client->formed() || head->proof.slot + 1 != signed_head.size) {
+    return Status::Integrity("a node has sent a head without its newest block; try again");
+  }
+  Result<BackupNodes> nodes =
+      FindBackupNodes(client, head->proof, signed_head, made->start.first, made->nodes.id);
+  if (!nodes.ok()) {
+    return nodes.status();
+  }
+  made->start.formed = *client->formed();
+  made->start.last = head->proof.slot;
+  made->nodes = std::move(nodes).value();
+  made->head = std::move(head).value();
   return Status::Ok();
 }
 
-/// Gets the head, and finds the nodes.
 Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
                               system::Progress* progress) {
   client::Client* const client = verb.client;
@@ -72,74 +121,91 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
       " to `cairn backup` and `cairn backup verify`, also where cron runs them, and make the next "
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
-  // This one is compared with the head that the user remembers, and is remembered with its recoveries.
-  Result<client::HeadMemory::Met> head = proofs.Head(0);
-  if (head.status().code() == Code::kCompacted) {
-    // The signatures still vouch for the backup, and a job in cron must go on.
-    progress->Erase();
-    *verb.streams.err << "note: " << head.status().message() << "\n";
-    head = proofs.HeadSince(0, 0);
-  }
-  const bool first_use = head.ok() && head->first_use;
-  if (head.ok() && !head->news.empty()) {
-    progress->Erase();
-    *verb.streams.err << head->news << "\n";
-  }
-  if (head.ok() && !order.after.empty()) {
-    head = proofs.HeadSince(0, old->head.size);
-  }
+  Result<client::HeadMemory::Met> head = MeetCluster(verb, &proofs, progress);
+  MadeBackup made{.start = {.name = client->cluster().name,
+                            .first = order.after.empty() ? 0 : old->start.last + 1,
+                            .parent = old->hash},
+                  .nodes = {.id = system::RandomBits()},
+                  .first_use = head.ok() && head->first_use};
   Status status = head.status();
   if (status.ok() && !order.after.empty()) {
-    status = CheckContinues(client, order.after, old.value(), head->proven);
+    if (auto since = proofs.HeadSince(0, old->head.size);
+        since.status().code() != Code::kCompacted) {
+      head = std::move(since);
+    }
+    status =
+        head.ok() ? CheckContinues(client, order.after, old.value(), head->proven) : head.status();
   }
-  if (status.ok() && (!client->formed() || head->proof.slot + 1 != head->proven.head.head.size)) {
-    status = Status::Integrity("a node has sent a head without its newest block; try again");
+  status = status.ok() ? EndBackupAt(client, std::move(head), &made) : status;
+  // Only a head that is newer than the first sight of a base is sure to cover the base's kPrune.
+  for (Slot seen = 0, heads = 1; status.ok() && made.nodes.base.slot > seen; ++heads) {
+    seen = made.nodes.highest_base;
+    status = heads < kMostBackupHeads
+                 ? EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made)
+                 : Status::Unavailable("the nodes keep moving their bases; try again");
   }
-  Result<BackupNodes> nodes =
-      status.ok() ? FindBackupNodes(client, head->proof, head->proven.head.head, old->head.size)
-                  : status;
-  if (!nodes.ok()) {
-    return nodes.status();
-  }
-  return MadeBackup{.start = {client->cluster().name, *client->formed(), old->head.size, old->hash,
-                              head->proof.slot},
-                    .head = std::move(head).value(),
-                    .nodes = std::move(nodes).value(),
-                    .first_use = first_use};
+  return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
 
-Status WriteBackup(client::Client* client, const backup::Sink& sink, system::Progress* progress,
-                   MadeBackup* made) {
+/// Writes the blocks and the kept heads.
+Status CopyBlocks(client::Client* client, const std::string& after, backup::FileWriter* writer,
+                  system::Progress* progress, MadeBackup* made) {
   const backup::Start& start = made->start;
-  backup::FileWriter writer(sink, start);
-  BlockFetch fetch(client, system::MonotonicNow, made->nodes.order, start);
+  const backup::BaseName& base = made->nodes.base;
+  const Slot first = base.slot == 0 ? start.first : base.slot + 1;
+  BlockFetch fetch(client, system::MonotonicNow, made->nodes.order, start, base.slot,
+                   made->nodes.id);
   auto kept = made->nodes.heads.begin();
   Hash newest = start.parent;
+  bool has_digest = base.slot == 0;
   Status status;
-  for (Slot slot = start.first;; ++slot) {
+  for (Slot slot = first;; ++slot) {
     for (; status.ok() && kept != made->nodes.heads.end() && kept->first <= slot; ++kept) {
-      status = writer.AddHead(kept->second);
+      status = writer->AddHead(kept->second);
     }
     if (!status.ok() || slot > start.last) {
       break;
     }
     const Result<const Block*> block = fetch.Next();
     if (!block.ok()) {
-      return block.status();
+      const bool at_seam = slot == start.first && slot > 0 && made->head.proven.older.size != slot;
+      return at_seam && block.status().code() == Code::kIntegrity ? NotContinued(after)
+                                                                  : block.status();
     }
     newest = block.value()->hash;
-    status = writer.AddBlock(block.value()->encoded);
-    progress->Show(slot - start.first, start.last + 1 - start.first, [&] {
+    has_digest = has_digest || backup::VouchesFor(*block.value(), base.slot, base.digest);
+    status = writer->AddBlock(block.value()->encoded);
+    progress->Show(slot - first, start.last + 1 - first, [&] {
       return "slot " + text::CountText(slot) + " of " + text::CountText(start.last) + ", " +
-             text::SizeText(writer.bytes()) + ", from node " + std::to_string(fetch.node());
+             text::SizeText(writer->bytes()) + ", from node " + std::to_string(fetch.node());
     });
   }
   made->node = fetch.node();
-  if (status.ok() && newest != made->head.proven.hash) {
-    status = Status::Integrity("the blocks of node " + std::to_string(made->node) +
-                               " are not those that the members have signed; run `cairn verify "
-                               "--cluster --full`, and name another node with --node");
+  if (!status.ok() || (newest == made->head.proven.hash && has_digest)) {
+    return status;
   }
+  return first > start.last && !after.empty()
+             ? NotContinued(after)
+             : Status::Integrity("the " +
+                                 std::string(has_digest ? "blocks" : "checkpoint and blocks") +
+                                 " of node " + std::to_string(made->node) +
+                                 " are not those that the members have signed; run `cairn verify "
+                                 "--cluster --full`, and name another node with --node");
+}
+
+Status WriteBackup(client::Client* client, const std::string& after, const backup::Sink& sink,
+                   system::Progress* progress, MadeBackup* made) {
+  backup::FileWriter writer(sink, made->start);
+  const auto show = [&](std::uint64_t done, std::uint64_t all, NodeId node) {
+    progress->Show(done, all, [&] {
+      return "the checkpoint, " + text::SizeText(writer.bytes()) + ", from node " +
+             std::to_string(node);
+    });
+  };
+  Status status = made->nodes.base.slot == 0
+                      ? Status::Ok()
+                      : CopyBase(client, system::MonotonicNow, made->nodes, &writer, show);
+  status = status.ok() ? CopyBlocks(client, after, &writer, progress, made) : status;
   status = status.ok() ? writer.Finish(chain::FormatProof(made->head.proof)) : status;
   made->bytes = writer.bytes();
   return status;
@@ -184,12 +250,20 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
     return draft ? draft->Append(bytes) : WriteToOutput(verb.streams, bytes);
   };
   Status status = CheckReplaceable(place.value(), made.start);
-  status = status.ok() ? WriteBackup(verb.client, sink, &progress, &made) : status;
+  status = status.ok() ? WriteBackup(verb.client, order.after, sink, &progress, &made) : status;
   status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(verb.streams);
   return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
 
 }  // namespace
+
+std::string SlotsOfBackup(Slot base, Slot first, Slot last) {
+  if (first > last) {
+    return "no new block after slot " + text::CountText(last);
+  }
+  return (base == 0 ? "" : "the checkpoint of slot " + text::CountText(base) + " and ") + "slots " +
+         text::CountText(base == 0 ? first : base + 1) + " to " + text::CountText(last);
+}
 
 int MakeBackup(const Invocation& verb, const BackupOrder& order) {
   const Result<MadeBackup> made = BackUp(verb, order);
@@ -206,6 +280,7 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
                               {"ok", true},
                               {"file", order.file},
                               {"first", start.first},
+                              {"base", made->nodes.base.slot},
                               {"last", start.last},
                               {"hash", head.hash.Hex()},
                               {"time", head.block.time},
@@ -215,10 +290,9 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
                << "\n";
   } else {
     *words.out << (order.file == "-" ? "standard output" : order.file) << ": "
-               << (start.first > start.last ? "no new block after slot "
-                                            : "slots " + text::CountText(start.first) + " to ")
-               << text::CountText(start.last) << " of cluster " << start.name << ", "
-               << text::SizeText(made->bytes) << ", from node " << made->node << "\n";
+               << SlotsOfBackup(made->nodes.base.slot, start.first, start.last) << " of cluster "
+               << start.name << ", " << text::SizeText(made->bytes) << ", from node " << made->node
+               << "\n";
   }
   if (!noted) {
     *words.err << "the backup is complete, but no node has noted it, so they report an older one\n";

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chain/head.h"
+#include "cli/proofs/archived_receipt.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
 #include "client/proof_client.h"
@@ -76,20 +77,22 @@ int WriteProof(const Invocation& verb, const std::string& op,
   return Written(verb.streams, Code::kOk);
 }
 
-/// `what`: SLOT or SLOT:INDEX; empty: the last write of `key`. `file`: empty: standard output.
-int RunReceipt(const Invocation& verb, const std::string& what, const std::string& key,
-               const std::string& file, bool hash_only, const chain::Trusted& trusted) {
-  client::ProofClient proofs(verb.client, trusted);
-  if (!key.empty()) {
-    return WriteProof(verb, "receipt", proofs.ReceiptOf(key, hash_only), file);
-  }
-  const Result<api::ReceiptCall> call = ParsePlace(what);
+/// `words.what`: SLOT or SLOT:INDEX; empty: the last write of the key. `words.file`: empty: standard output.
+int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted& trusted) {
+  const Result<api::ReceiptCall> call =
+      words.key.empty() ? ParsePlace(words.what) : api::ReceiptCall{.key = words.key};
   if (!call.ok()) {
     return Reject(verb, "receipt", call.status());
   }
   api::ReceiptCall wanted = call.value();
-  wanted.hash_only = hash_only;
-  return WriteProof(verb, "receipt", proofs.Receipt(wanted), file);
+  wanted.hash_only = words.hash_only;
+  client::ProofClient proofs(verb.client, trusted);
+  Result<client::HeadMemory::Met> met =
+      words.key.empty() ? proofs.Receipt(wanted) : proofs.ReceiptOf(words.key, words.hash_only);
+  if (met.status().code() == Code::kCompacted && !words.archive.empty()) {
+    met = ReceiptFromArchive(verb.client, &proofs, words.archive, wanted);
+  }
+  return WriteProof(verb, "receipt", met, words.file);
 }
 
 /// Replaces the file by a proof of the same under a newer head.
@@ -213,7 +216,7 @@ int Receipt(const Invocation& verb, const Words& words) {
   if (words.what.empty() == words.key.empty()) {
     return Reject(verb, "receipt", Status::Usage("write SLOT, SLOT:INDEX or --of KEY"));
   }
-  return RunReceipt(verb, words.what, words.key, words.file, words.hash_only, trusted.value());
+  return RunReceipt(verb, words, trusted.value());
 }
 
 int Head(const Invocation& verb, const Words& words) {
@@ -232,6 +235,8 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
   receipt->add_option("FILE,-o,--out", words->file, "write it into this file")->type_name("FILE");
   receipt->add_option("--of", words->key, "the last write of KEY")->type_name("KEY");
   receipt->add_flag("--hash-only", words->hash_only, "leave the value out; its hash stays");
+  receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
+      ->type_name("DIR");
   AddNode(receipt, "--node", &words->node, "ask this node first");
   AddTrust(receipt, &words->trust);
 }

@@ -320,14 +320,17 @@ TEST_F(LedgerBaseTest, ALedgerThatLostTheRecordOfItsBaseGetsItFromTheGuard) {
   ExpectWhole(10, 20);
 }
 
-TEST_F(LedgerBaseTest, ARecoveryRefusesAPrunedLedger) {
+TEST_F(LedgerBaseTest, ARecoveryReadsAPrunedLedgerFromItsBaseOn) {
   Fill(20, 20, 20);
   Prune(10);
   ledger_.reset();
-  const Status status =
-      ReadableChain::Open(dir_.Sub("ledger"), {.genesis = Genesis()->hash}).status();
-  EXPECT_EQ(status.code(), Code::kUsage);
-  EXPECT_NE(status.message().find("below slot 10"), std::string::npos) << status.message();
+  const auto chain = ReadableChain::Open(dir_.Sub("ledger"), {.genesis = Genesis()->hash}).value();
+  EXPECT_EQ(chain->record().lifecycle.base, 10U);
+  EXPECT_EQ(chain->record().head.tip, 20U);
+  EXPECT_TRUE(chain->gaps().empty());
+  for (Slot slot = 0; slot <= 20; ++slot) {
+    EXPECT_EQ(chain->Read(slot).value() != nullptr, slot == 0 || slot >= 10) << slot;
+  }
 }
 
 TEST_F(LedgerBaseTest, TheSpaceInTablesAndLogsComesBack) {

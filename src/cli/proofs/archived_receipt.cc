@@ -1,0 +1,133 @@
+#include "cli/proofs/archived_receipt.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "api/operation.h"
+#include "api/transaction_format.h"
+#include "backup/contents.h"
+#include "backup/frame_reader.h"
+#include "chain/proof_maker.h"
+#include "offline/backup_files.h"
+#include "system/progress.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+bool MayWriteValue(const api::Transaction& transaction, const std::string& key,
+                   const std::string& value) {
+  const auto writes = [&](const api::TxnOperation& operation) {
+    const auto* put = std::get_if<api::TxnPut>(&operation);
+    const auto* inner = std::get_if<api::Transaction>(&operation);
+    return (put != nullptr && put->key == key && (put->keep_value || put->value == value)) ||
+           (inner != nullptr && MayWriteValue(*inner, key, value));
+  };
+  return std::ranges::any_of(transaction.then, writes) ||
+         std::ranges::any_of(transaction.otherwise, writes);
+}
+
+bool MayWriteValue(const Request& request, const std::string& key, const std::string& value) {
+  if (!api::IsTransaction(request.op)) {
+    const api::OperationRow* const row = api::FindOperation(request.op);
+    return row != nullptr && row->has_key && row->has_value && request.key == key &&
+           request.value == value;
+  }
+  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+  return transaction.ok() && MayWriteValue(transaction.value(), key, value);
+}
+
+Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) {
+  const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file.path});
+  if (!files.ok()) {
+    return files.status();
+  }
+  backup::FrameReader frames(files->sources.front());
+  system::Progress progress(system::Progress::Terminal());
+  for (Slot next = file.first;;) {
+    const Result<std::optional<backup::Frame>> frame = frames.Next();
+    if (!frame.ok()) {
+      return frame.status();
+    }
+    if (!frame.value()) {
+      break;
+    }
+    if (frame.value()->kind == backup::FrameKind::kBlock && next++ == slot) {
+      const Result<BlockPtr> block = backup::ReadBlock(frame.value()->content);
+      if (block.ok() && block.value()->slot() != slot) {
+        break;
+      }
+      return block.ok() ? block : frames.Located(block.status());
+    }
+    progress.Show(next - file.first, slot + 1 - file.first, [&] { return "reads " + file.path; });
+  }
+  return Status::Integrity(
+      file.path + " does not have the blocks that its name says; use the archive of another node");
+}
+
+}  // namespace
+
+Result<std::uint32_t> FindWrite(const Block& block, const std::string& key,
+                                const std::string& value) {
+  std::vector<std::uint32_t> places;
+  for (std::uint32_t place = 0; place < block.requests.size(); ++place) {
+    if (MayWriteValue(block.requests[place], key, value)) {
+      places.push_back(place);
+    }
+  }
+  const std::string slot = std::to_string(block.slot());
+  if (places.empty()) {
+    return Status::NotFound("the archived block at slot " + slot + " has no such request");
+  }
+  if (places.size() > 1) {
+    return Status::Usage(std::to_string(places.size()) + " requests of the pruned block at slot " +
+                         slot + " put this value; name one of them, such as " + slot + ":" +
+                         std::to_string(places.back()) + ", in the place of --of");
+  }
+  return places.front();
+}
+
+Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
+                                                   client::ProofClient* proofs,
+                                                   const std::string& directory,
+                                                   api::ReceiptCall call) {
+  std::string value;
+  if (!call.key.empty()) {
+    const client::OperationResult entry = client->GetEntry(call.key, 0);
+    if (!entry.ok()) {
+      return Status(entry.code, entry.message);
+    }
+    call.slot = entry.range.entries.front().slot;
+    value = entry.range.entries.front().value;
+  }
+  const Result<std::vector<offline::ArchiveFile>> archive = offline::ListArchive(directory);
+  if (!archive.ok()) {
+    return archive.status();
+  }
+  Result<client::HeadMemory::Met> met = Status(
+      Code::kCompacted, "no file in " + directory + " has the block at slot " +
+                            std::to_string(call.slot) + "; name the archive of another node");
+  // Several files may have the slot: of other nodes, or from before a restore.
+  for (const offline::ArchiveFile& file : archive.value()) {
+    if (met.ok() || call.slot < file.first || call.slot > file.last) {
+      continue;
+    }
+    const Result<BlockPtr> block = ReadArchivedBlock(file, call.slot);
+    const Result<std::uint32_t> place = !block.ok() ? block.status()
+                                        : call.key.empty()
+                                            ? Result<std::uint32_t>(call.index)
+                                            : FindWrite(*block.value(), call.key, value);
+    const Result<chain::Proof> begun =
+        place.ok() ? chain::BeginReceipt(*block.value(), place.value(), !call.hash_only)
+                   : place.status();
+    met = begun.ok() ? proofs->Refresh(begun.value()) : begun.status();
+    if (begun.ok() && met.status().code() == Code::kIntegrity) {
+      met = Status::Integrity(met.status().message() + "; the block is from " + file.path +
+                              ", which may be of another cluster or from before a restore");
+    }
+  }
+  return met;
+}
+
+}  // namespace cairn::cli
