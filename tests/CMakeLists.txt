@@ -115,11 +115,6 @@ target_include_directories(cairn-crash PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cairn-crash PRIVATE cairn_client CLI11::CLI11 Threads::Threads)
 set_target_properties(cairn-crash PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# Gives a stopped directory a base, for the tests of processes: build/cairn-make-base.
-add_executable(cairn-make-base offline/make_base_main.cc)
-target_link_libraries(cairn-make-base PRIVATE cairn_offline)
-set_target_properties(cairn-make-base PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-
 # A library that is preloaded into a node, so that a kill can act as a power loss
 # (process/power_loss.py).
 add_library(cairn-power-loss SHARED crash/power_loss/power_loss.cc)

@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} takes no new blocks, because its disk is full."
-          action: Make room on the disk; the node goes on by itself.
+          action: "Make room on the disk, or run `cairn prune`; the node goes on by itself."
 
       - alert: CairnDiskNearlyFull
         expr: cairn_disk_free_bytes < 2e9
@@ -51,6 +51,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its disk."
           action: Make room before less than 256 MiB are left, when it takes no new blocks.
+
+      - alert: CairnNoRoomForCheckpoints
+        expr: cairn_disk_free_bytes < 2 * cairn_live_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left, which is less than twice its live data."
+          action: Make room or prune now. A node needs room for a checkpoint before it can delete blocks.
+
+      - alert: CairnCheckpointFails
+        expr: increase(cairn_checkpoint_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write a checkpoint."
+          action: Its log says why. Nothing is pruned unless a majority can write theirs.
+
+      # A member that is behind, or a backup, may hold the base back for an hour.
+      - alert: CairnPruningWaits
+        expr: cairn_pruning_waits_seconds > 2 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has kept pruned blocks for {{ $value | humanizeDuration }}."
+          action: "`cairn status` says what it waits for, such as its archive."
+
+      - alert: CairnStateDiffered
+        expr: cairn_state_differed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} had another state than the majority, and may have given wrong answers."
+          action: It rebuilds its state by itself. Check its memory and disk, then empty its quarantine.
+
+      - alert: CairnRepairsBase
+        expr: cairn_lost_parts > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged parts in its base, and has not got them back yet."
+          action: Look whether its peers are up; replace the disk.
 
       - alert: CairnRepairs
         expr: cairn_lost_slots > 0

@@ -285,6 +285,18 @@ class Nodes {
   api::Answer Get(NodeId id, const std::string& key) {
     return std::get<api::Answer>(Call(id, api::Read{key}));
   }
+  /// Orders all blocks so far pruned, and runs until node `id` has moved its base. Returns that.
+  Slot Prune(NodeId id) {
+    const api::ManageCall order{.kind = api::ManageCall::Kind::kPrune,
+                                .slot = (*this)[id].machine().applied()};
+    api::Answer answer;
+    EXPECT_TRUE(RunUntil([&] {
+      answer = std::get<api::Answer>(Call(id, order));
+      return answer.code == Code::kOk;
+    }));
+    EXPECT_TRUE(RunUntil([&] { return memory(id).ledger->base() == answer.slot; }));
+    return answer.slot;
+  }
 
  private:
   struct Running {

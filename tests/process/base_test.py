@@ -36,17 +36,15 @@ class ServicesAtABase(SharedClusterTest):
         cluster = cls.cluster
         cls.past = Past(cluster, TILE)
         cls.receipt = cluster.directory / "old.receipt"
-        cls.backup = cluster.directory / "old.cairn"
         for words in (
             ("receipt", str(cls.past.first["slot"]), "-o", cls.receipt),
             ("history", "k", "--node", "1"),
-            ("backup", cls.backup),
         ):
             done = cluster.cairn(*words, "--timeout", "60")
             assert done.code == 0, done
         cls.key = report_of(cluster, 1)["cluster_key"]
+        cls.past.prune()
         cluster.stop()
-        cls.past.prune(1, 2, 3)
         cls.past.delete_derived(2)
         cls.past.delete_derived(3)
         (cluster[3].data / "history" / "0").unlink()
@@ -136,16 +134,6 @@ class ServicesAtABase(SharedClusterTest):
         self.assertEqual((status, page["base"], page["blocks"][0]["slot"]), (200, base, base))
         self.assertEqual(fetch_json(self.cluster.http_port(3), "/chain?from=4")[0], 410)
 
-    def test_a_backup_is_refused_unless_it_continues_one_that_reaches_the_base(self):
-        full = self.cluster.directory / "full.cairn"
-        self.assert_compacted("backup", full)
-        self.assertEqual(list(self.cluster.directory.glob("full.*")), [])
-        self.past.put("since", b"the backup")
-        rest = self.cluster.directory / "rest.cairn"
-        self.ask("backup", rest, "--after", self.backup)
-        done = self.cluster.cairn("backup", "verify", self.backup, rest, "--cluster-key", self.key)
-        self.assertEqual(done.code, 0, done)
-
     def test_clients_of_etcd_learn_that_the_past_is_compacted(self):
         port = self.cluster.etcd_port(2)
         key = {"key": base64.b64encode(b"k").decode()}
@@ -183,8 +171,8 @@ class InstallOfABase(ProcessTest):
 
     def test_a_wiped_node_installs_and_is_readmitted(self):
         past = Past(self.cluster, TILE)
+        past.prune()
         self.cluster.stop()
-        past.prune(1, 2)
         shutil.rmtree(self.cluster[3].data)
         self.assert_installs_and_votes(past)
 
@@ -193,8 +181,7 @@ class InstallOfABase(ProcessTest):
         self.cluster[3].stop()
         identity = (self.cluster[3].data / "identity").read_text(encoding="utf-8")
         past = Past(self.cluster)
-        self.cluster.stop()
-        past.prune(1, 2)
+        past.prune()
         self.assert_installs_and_votes(past)
         self.assertEqual((self.cluster[3].data / "identity").read_text(encoding="utf-8"), identity)
 
@@ -204,10 +191,10 @@ class InstallOfABase(ProcessTest):
         cluster.settle()
         cluster[3].stop()
         past = Past(cluster)
+        past.prune()
         past.put("large/3", b"no longer in the checkpoint")
-        past.make_durable()
+        cluster.settle()
         cluster.stop()
-        past.prune(1, 2)
         file = past.file_of(1)
         at = file.read_bytes().index(past.large(3)[:64])
         flip(file, (at + 1000) / file.stat().st_size)
@@ -232,8 +219,8 @@ class InstallOfABase(ProcessTest):
 
     def test_lost_blocks_that_the_others_have_pruned_give_way_to_their_base(self):
         past = Past(self.cluster)
-        self.cluster.stop()
-        past.prune(1, 2)
+        self.cluster[3].stop()
+        past.prune()
         past.delete_derived(3)
         (blocks,) = (self.cluster[3].data / "ledger").rglob("*.blocks")
         flip(blocks, (blocks.read_bytes().index(past.large(1)[:64]) + 9) / blocks.stat().st_size)
@@ -244,7 +231,6 @@ class RepairOfABase(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3).form()
         self.past = Past(self.cluster)
-        self.cluster.stop()
 
     def assert_repaired(self, whole, *ids):
         self.cluster.start()
@@ -257,7 +243,8 @@ class RepairOfABase(ProcessTest):
         self.cluster.verify_all()
 
     def test_the_scrub_finds_a_rotten_part_and_the_running_node_replaces_it(self):
-        self.past.prune(1, 2, 3)
+        self.past.prune()
+        self.cluster.stop()
         whole = self.past.file_of(3).read_bytes()
         flip(self.past.file_of(3), 0.5)
         self.assert_repaired(whole, 3)
@@ -265,7 +252,8 @@ class RepairOfABase(ProcessTest):
 
     def test_nodes_that_can_not_start_repair_each_other(self):
         """Node 1 lacks a part, node 2 another part and the index, and node 3 the whole file."""
-        self.past.prune(1, 2, 3)
+        self.past.prune()
+        self.cluster.stop()
         whole = self.past.file_of(3).read_bytes()
         flip(self.past.file_of(1), 0.3)
         flip(self.past.file_of(2), 0.7)
@@ -276,16 +264,37 @@ class RepairOfABase(ProcessTest):
         self.assert_repaired(whole, 1, 2, 3)
 
     def test_a_node_takes_a_later_base_if_nobody_has_its_own(self):
-        self.past.prune(1, 2)
-        self.past.prune(3, slot=self.past.second["slot"])
-        self.past.file_of(3, self.past.second["slot"]).unlink()
+        self.past.prune()
+        self.cluster[3].stop()
+        self.past.file_of(3).unlink()
+        self.past.prune()
+        wait_until("the older file is gone", lambda: all(
+            list(self.past.file_of(n).parent.iterdir()) == [self.past.file_of(n)] for n in (1, 2)))
         self.assert_repaired(self.past.file_of(1).read_bytes(), 3)
 
-    def test_a_node_learns_the_chain_anew_if_nobody_else_has_a_base(self):
+    def test_a_node_learns_the_chain_anew_if_nobody_else_has_a_checkpoint(self):
+        """Nodes 1 and 2 keep their blocks, because they can't write their archive."""
+        cluster = self.cluster
+        archive = cluster.directory / "archive"
+        cluster.stop()
+        cluster.start(3)
+        cluster.server_words = ("--archive", archive)
+        cluster.start(1, 2)
+        cluster.server_words = ()
+        cluster.leader()
+        cluster.settle(1, 2, 3)
+        archive.rmdir()
+        archive.touch()
         self.past.prune(3)
-        self.past.file_of(3).unlink()
-        self.cluster.start()
-        self.cluster[3].says("listens on")
-        wait_until("it has a vote", lambda: report_of(self.cluster, 3)["role"] in VOTERS)
+        for node_id in (1, 2):
+            cluster[node_id].says("the base stays at slot 0: it waits for its archive")
+        cluster.stop()
+        identity = (cluster[3].data / "identity").read_bytes()
+        for node_id in cluster.nodes:
+            self.past.file_of(node_id).unlink()
+        cluster.start()
+        cluster[3].says("listens on")
+        wait_until("it has a vote", lambda: report_of(cluster, 3)["role"] in VOTERS)
         self.past.check(3)
-        self.assertEqual(self.cluster.chain(3)[0]["slot"], 0)
+        self.assertNotEqual((cluster[3].data / "identity").read_bytes(), identity)
+        self.past.prune()

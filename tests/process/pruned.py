@@ -1,14 +1,12 @@
-"""Clusters whose nodes have a base, which `cairn-make-base` gives to a stopped directory."""
+"""Clusters whose nodes have a base, and a known past below and above it."""
 
-import pathlib
 import random
 import shutil
 
 from case import report_of
-from cluster import PROGRAM, run_cairn, wait_until
+from cluster import wait_until
 from load import Shell
 
-MAKE_BASE = pathlib.Path(PROGRAM).with_name("cairn-make-base")
 # Bytes. The state of a node keeps only the place of such a value, and each one fills a part.
 LARGE = 200_000
 # Blocks. The history tree has files only for whole tiles of so many.
@@ -34,9 +32,8 @@ class Past:
         self.values["gone"] = None
         self.second = self.put("k", b"second")
         self.at_base = self.put("last", b"below the base")
-        self.base = self.at_base["slot"]
-        self.third = self.put("k", b"third")
-        self.make_durable()
+        self.base = None
+        cluster.settle()
 
     @staticmethod
     def large(number):
@@ -48,30 +45,29 @@ class Past:
         self.values[key] = value
         return done.json
 
-    def make_durable(self):
-        """A disk learns that a block is decided with the next block."""
-        self.cluster.settle()
-        self.put("later", b"above the base")
+    def prune(self, *ids):
+        """Prunes all blocks so far, waits for the base of these nodes or of all that run, and
+        writes a block above it."""
+        done = self.cluster.cairn("prune", "--yes", "--no-wait", "--json", "--timeout", "60")
+        assert done.code == 0, done
+        self.base = done.json["base"]
+        for node_id in ids or self.cluster.running():
+            self.await_base(node_id)
+        self.put("k", b"third")
         self.cluster.settle()
 
-    def prune(self, *ids, slot=None):
-        """Gives these stopped nodes a base."""
-        for node_id in ids:
-            done = run_cairn(self.cluster[node_id].data, str(slot or self.base), program=MAKE_BASE)
-            assert done.code == 0, done
-
-    def file_of(self, node_id, slot=None):
-        return self.cluster[node_id].data / "checkpoints" / str(slot or self.base)
+    def file_of(self, node_id):
+        return self.cluster[node_id].data / "checkpoints" / str(self.base)
 
     def delete_derived(self, node_id):
         """Deletes all that a node can make from its base and its blocks."""
         for name in ("state", "versions"):
             shutil.rmtree(self.cluster[node_id].data / name, ignore_errors=True)
 
-    def await_base(self, node_id, slot=None):
+    def await_base(self, node_id):
         wait_until(
             f"node {node_id} has the base",
-            lambda: report_of(self.cluster, node_id).get("base") == (slot or self.base),
+            lambda: report_of(self.cluster, node_id).get("base") == self.base,
         )
 
     def check(self, node_id):

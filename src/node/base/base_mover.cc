@@ -55,7 +55,8 @@ void BaseMover::Prepare(Slot slot, Micros now) {
   slot_ = slot;
   is_prepared_ = false;
   generation_ = taken_at != 0 ? 0 : durable_->state->GenerationOfPresent();
-  const bool reads_it = taken_at == 0 || now > taken_at + kReadBackHolds;
+  const bool reads_it =
+      taken_at == 0 || now > taken_at + kReadBackHolds || !file->damaged().empty();
   preparing_ = InBackground([this, slot, reads_it, file = std::move(file)]() mutable {
     const storage::CheckpointProgress goes_on = [this](std::size_t) { return !stop_; };
     Prepared prepared{.file = CheckBeforeMove(*std::exchange(file, nullptr), reads_it, goes_on)};

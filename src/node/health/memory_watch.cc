@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "common/fatal.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/wrong_state.h"
+#include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/salvage_mark.h"
 
@@ -88,6 +90,15 @@ void MemoryWatch::OnNewBase() {
 
 void MemoryWatch::OnWrongState(Slot slot) {
   const std::string& path = memory_->directory.path();
+  // A file whose index has rotted since an earlier life has another digest, too.
+  const auto file = storage::CheckpointFile::Open(path, slot, {});
+  if (const Status read = file.ok() ? file.value()->Verify() : file.status();
+      read.code() == Code::kIntegrity) {
+    const Status deleted = storage::DeleteDurably(storage::CheckpointPath(path, slot));
+    must_restart_ =
+        deleted.ok() ? read.message() + " It is not the base, so it is deleted" : deleted.message();
+    return;
+  }
   spdlog::error(
       "ITS STATE DIFFERS: its checkpoint of slot {} has another digest than that of a quorum, so "
       "its "

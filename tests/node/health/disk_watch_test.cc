@@ -53,6 +53,14 @@ TEST(DiskWatchTest, ItComplainsAtMostOnceAMinuteAndOfWhatIsNew) {
   EXPECT_TRUE(watch.Complaint(90 * kSecond).has_value());
 }
 
+TEST(DiskWatchTest, RoomThatIsKeptEnlargesTheReserveButNotTheFloor) {
+  const storage::TempDirectory dir;
+  DiskWatch watch(dir.Sub(""));
+  ASSERT_EQ(watch.LookForRoom(kSecond), replica::Room::kFree);
+  EXPECT_EQ(watch.LookForRoom(2 * kSecond, 2 * watch.free_bytes()), replica::Room::kReserve);
+  EXPECT_EQ(watch.LookForRoom(3 * kSecond, 0), replica::Room::kFree);
+}
+
 TEST(DiskWatchTest, ADiskThatCannotBeAskedHasRoomAndIsAskedAgainAfterASecond) {
   const storage::TempDirectory dir;
   DiskWatch watch(dir.Sub("later"));

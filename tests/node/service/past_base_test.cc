@@ -1,8 +1,6 @@
 #include <gtest/gtest.h>
 
 #include "node/fixture.h"
-#include "storage/directory/base.h"
-#include "storage/state/checkpoint_taker.h"
 
 namespace cairn::node {
 namespace {
@@ -15,21 +13,6 @@ class PastWithBaseTest : public ::testing::Test {
     nodes_.AwaitLeader();
   }
 
-  /// Makes the block that the node has applied its base.
-  Slot Prune() {
-    DurableState& durable = nodes_.memory(1);
-    const Slot slot = durable.machine->applied();
-    storage::CheckpointTaker taker(durable.directory.path(), slot, durable.state.get(),
-                                   durable.ledger.get(), durable.history->Levels());
-    nodes_.Put(1, "other", "later");
-    std::optional<storage::CheckpointTaker::Taken> file;
-    EXPECT_TRUE(nodes_.RunUntil([&] {
-      file = taker.Poll();
-      return file.has_value() && durable.ledger->head().decided >= slot;
-    }));
-    EXPECT_TRUE(storage::MoveBase(file->value(), durable.ledger.get(), durable.base.get()).ok());
-    return slot;
-  }
   /// Asks again while the node makes its index.
   std::vector<std::string> Values(const api::RangeCall& call) {
     api::ReplyBody reply;
@@ -52,13 +35,13 @@ TEST_F(PastWithBaseTest, ThePastFollowsTheBaseAndARestart) {
   const api::RangeCall versions{.from = "a", .view = api::View::kVersions};
   nodes_.Put(1, "a", "1");
   const Revision first = nodes_.Put(1, "a", "2").revision;
-  Prune();
+  nodes_.Prune(1);
   nodes_.Put(1, "a", "3");
   EXPECT_EQ(Values(versions), (Texts{"3", "2"}));
   EXPECT_EQ(Values({.view = api::View::kAt, .revision = first}), Texts{"2"});
 
   const Revision second = nodes_.Put(1, "a", "4").revision;
-  const Slot base = Prune();
+  const Slot base = nodes_.Prune(1);
   nodes_.Put(1, "a", "5");
   const kv::Table& state = *nodes_.memory(1).state;
   ASSERT_TRUE(nodes_.RunUntil([&] { return !state.Get(kv::Effects::RowKey(base)); }));
@@ -69,7 +52,7 @@ TEST_F(PastWithBaseTest, ThePastFollowsTheBaseAndARestart) {
     EXPECT_EQ(refusal.code, Code::kCompacted);
     EXPECT_EQ(refusal.revision, second + 1);
     watch.revision = second;
-    EXPECT_EQ(Values(watch), (Texts{"later", "5"}));
+    EXPECT_EQ(Values(watch), (Texts{"5"}));
     nodes_.Crash(1);
     nodes_.Start();
     nodes_.AwaitLeader();

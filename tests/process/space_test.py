@@ -1,0 +1,233 @@
+"""Nodes that prune: their space comes back by itself, their disks stay the same size, and full
+disks take writes again."""
+
+import random
+import re
+import shutil
+import unittest
+import urllib.request
+
+from case import ProcessTest, report_of
+from cluster import PATIENCE, wait_until
+from load import Shell
+from pruned import Past
+from rot import flip
+from small_disk import MIB, RESERVE, Forbidden, SmallDisk, enter_namespace
+
+TIMEOUT = ("--timeout", "60")
+
+
+def space_of(path):
+    """As du counts it. A running node deletes files meanwhile."""
+    while True:
+        try:
+            return sum(file.lstat().st_blocks * 512 for file in path.rglob("*"))
+        except FileNotFoundError:
+            continue
+
+
+def metric(cluster, node_id, name):
+    url = f"http://127.0.0.1:{cluster.http_port(node_id)}/metrics"
+    with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
+        return float(re.search(f"(?m)^{re.escape(name)} (.*)", reply.read().decode())[1])
+
+
+class Writes:
+    """For tests that have `self.cluster`."""
+
+    def ok(self, *words, **options):
+        done = self.cluster.cairn(*words, "--json", *TIMEOUT, **options)
+        self.assertEqual(done.code, 0, done)
+        return done.json
+
+    def write(self, count, size, keys=1):
+        """Values that do not compress. Returns the last revision."""
+        shell = Shell(self.cluster, self.cluster.leader(), timeout=60)
+        for number in range(count):
+            answer = shell.ask(f"put big/{number % keys} {random.randbytes(size // 2).hex()}")
+            self.assertTrue(answer["ok"], answer)
+        shell.close()
+        return answer["revision"]
+
+    def await_less_than(self, limit):
+        for node in self.cluster.nodes.values():
+            wait_until(f"node {node.id} takes less than {limit} bytes",
+                       lambda n=node: space_of(n.data) < limit)
+
+
+class SpaceComesBack(Writes, ProcessTest):
+    def assert_space_comes_back(self, size, *words):
+        """Neither a restart nor a further write helps. The restart before puts all into files."""
+        self.cluster = cluster = self.make_cluster(size, http=True)
+        cluster.server_words = ("--checkpoint-bytes", str(MIB))
+        cluster.form()
+        cluster.put("stays", "value")
+        self.write(40, 500_000, keys=20)
+        self.write(1500, 2000, keys=1500)
+        cluster.settle()
+        cluster.stop()
+        cluster.start()
+        cluster.leader()
+        self.assertEqual(cluster.cairn("history", "big/1", "--node", "1", *TIMEOUT).code, 0)
+        self.assertGreater(space_of(cluster[1].data), 20_000_000)
+        wait_until("it knows its live data", lambda: report_of(cluster, 1)["live_bytes"] > 3e6)
+        self.ok("compact", str(self.ok("del", "big/", "--prefix")["revision"]))
+        self.ok(*words)
+
+        for node in cluster.nodes.values():
+            node.says("has given back the space of the blocks below slot")
+            self.assertNotIn("starts anew", node.log())
+        self.await_less_than(4 * MIB)  # The ledger's log reserves 2 MiB.
+        self.assertLess(space_of(cluster[1].data / "state"), MIB)
+        self.assertEqual(cluster.get("stays"), b"value")
+        wait_until("status says so", lambda: report_of(cluster, 1)["disk"]["total"] < 4 * MIB)
+        wait_until("and the live data", lambda: metric(cluster, 1, "cairn_live_bytes") < 100_000)
+        wait_until("and the base", lambda: metric(cluster, 1, "cairn_base_slot") > 0)
+        self.assertGreater(metric(cluster, 1, "cairn_checkpoints_total"), 0)
+        self.assertGreater(metric(cluster, 1, 'cairn_disk_used_bytes{part="checkpoints"}'), 0)
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_a_single_node_after_retain_compacted(self):
+        self.assert_space_comes_back(1, "retain", "compacted")
+
+    def test_three_nodes_after_prune(self):
+        self.assert_space_comes_back(3, "prune", "--yes")
+
+    def test_overwrites_with_compactions_keep_the_disk_at_one_size(self):
+        self.cluster = cluster = self.make_cluster(3)
+        cluster.server_words = ("--checkpoint-bytes", str(MIB))
+        cluster.form()
+        self.ok("retain", "compacted")
+        for _ in range(8):
+            self.ok("compact", str(self.write(30, 100_000, keys=5)))
+            self.await_less_than(10 * MIB)
+        for node in cluster.nodes.values():
+            self.assertGreater(node.log().count("has moved its base"), 1)
+        cluster.settle()
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_an_index_that_nobody_uses_any_more_is_deleted(self):
+        self.cluster = cluster = self.make_cluster(1).form()
+        past = Past(cluster)
+        self.assertEqual(cluster.cairn("history", "k", *TIMEOUT).code, 0)
+        cluster.stop()
+        cluster.start()
+        cluster.leader()
+        past.prune()
+        cluster[1].says("has given back the space")
+        self.assertEqual(list(cluster[1].data.glob("versions*")), [])
+        versions = cluster.cairn("history", "k", "--json", *TIMEOUT).lines
+        self.assertEqual([each["value"] for each in versions], ["third", "second"])
+
+
+class PendingCheckpoints(Writes, ProcessTest):
+    """Under a long period a checkpoint stays pending, and `retain 1s` makes it the base."""
+
+    def setUp(self):
+        self.cluster = cluster = self.make_cluster(3).form()
+        self.past = Past(cluster)
+        self.ok("retain", "30d")
+        for node in cluster.nodes.values():
+            node.says("has written the checkpoint")
+        self.past.base = report_of(cluster, 3)["pending_checkpoint"]["slot"]
+        self.file = self.past.file_of(3)
+
+    def assert_prunes_without_alarm(self):
+        self.cluster.start()
+        self.ok("retain", "1s")
+        self.cluster[3].says("has moved its base|has installed the checkpoint")
+        self.ok("retain", "all")
+        self.past.check(3)
+        self.assertFalse((self.cluster[3].data / "quarantine").exists())
+        self.cluster.stop()
+        self.cluster.verify_all()
+
+    def test_a_file_with_a_rotten_part_does_not_become_the_base(self):
+        self.cluster[3].stop()
+        flip(self.file, 0.5)
+        self.assert_prunes_without_alarm()
+
+    def test_a_file_with_a_rotten_index_is_not_taken_for_a_wrong_state(self):
+        self.cluster[3].stop()
+        data = self.file.read_bytes()
+        lengths = 4 * int.from_bytes(data[int.from_bytes(data[-8:], "little") + 12:][:4], "little")
+        flip(self.file, (len(data) - 8 - lengths - 16) / len(data))  # the hash of the last part
+        self.assert_prunes_without_alarm()
+        self.assertIn("It is not the base, so it is deleted", self.cluster[3].log())
+
+    def test_retain_all_deletes_the_file(self):
+        self.ok("retain", "all")
+        wait_until("the file is gone", lambda: not self.file.exists())
+
+    def test_a_node_that_can_not_write_its_checkpoint_says_so_and_fetches_it_later(self):
+        cluster = self.cluster
+        shutil.rmtree(self.file.parent)
+        self.file.parent.touch()
+        self.past.prune(1, 2)
+        cluster[3].says(f"could not take the checkpoint of slot {self.past.base}")
+        self.assertIn("could not take the checkpoint", str(report_of(cluster, 3)["notes"]))
+        self.file.parent.unlink()
+        self.past.await_base(3)
+        self.past.check(3)
+        self.assertNotIn("could not take the checkpoint", str(report_of(cluster, 3)["notes"]))
+
+
+class PruningOfFullDisks(Writes, ProcessTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        try:
+            enter_namespace()
+        except Forbidden as reason:
+            raise unittest.SkipTest(f"no small disks here: {reason}") from None
+
+    def form(self, size):
+        self.cluster = self.make_cluster(size)
+        self.disks = [SmallDisk(node.data, 500) for node in self.cluster.nodes.values()]
+        for disk in self.disks:
+            self.addCleanup(disk.unmount)
+        self.cluster.form()
+
+    def fill(self, leave):
+        self.cluster.settle()
+        for disk in self.disks:
+            disk.fill(leave)
+        wait_until("all are full", lambda: all(n["full"] for n in self.cluster.status()["nodes"]))
+        wait_until("writes are refused", lambda: not self.takes_writes())
+
+    def takes_writes(self):
+        done = self.cluster.cairn("put", "--json", "room", "again", *TIMEOUT)
+        self.assertTrue(done.code == 0 or done.json["error"] == "full", done)
+        return done.code == 0
+
+    def test_a_cluster_below_the_reserve_compacts_prunes_and_takes_writes_again(self):
+        self.form(3)
+        self.write(90, 1_000_000)
+        self.fill(RESERVE - 2 * MIB)
+        self.ok("compact", str(self.ok("get", "big/0")["revision"]))
+        self.ok("retain", "compacted")
+        wait_until("writes go on", self.takes_writes)
+        self.cluster.settle()
+        self.cluster.stop()
+        self.cluster.verify_all()
+
+    def test_under_a_policy_a_node_keeps_room_for_its_next_checkpoint(self):
+        self.form(1)
+        self.ok("retain", "compacted")
+        self.write(20, 1_000_000, keys=20)
+        wait_until("it is weighed", lambda: report_of(self.cluster, 1)["live_bytes"] > 20e6)
+        self.fill(RESERVE + 10 * MIB)
+        self.assertIn("for its next checkpoint", str(report_of(self.cluster, 1)["notes"]))
+
+    def test_a_checkpoint_that_has_no_room_is_given_up_and_deletes_nothing(self):
+        self.form(1)
+        self.write(20, 1_000_000, keys=20)
+        self.fill(RESERVE // 2 + 16 * MIB)
+        order = self.cluster.start_client("prune", "--yes", *TIMEOUT)
+        self.cluster[1].says("could not take the checkpoint .* has no room")
+        self.assertEqual(report_of(self.cluster, 1)["base"], 0)
+        self.disks[0].empty()
+        self.assertEqual(order.wait(PATIENCE), 0)
+        wait_until("writes go on", self.takes_writes)
