@@ -12,7 +12,10 @@
 #include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/proof_maker.h"
+#include "checkpoint/contents.h"
 #include "common/coding.h"
+#include "common/retention.h"
+#include "kv/state_machine.h"
 #include "tests/chain/history_levels.h"
 #include "tests/chain/signing.h"
 
@@ -21,11 +24,16 @@ namespace cairn::backup {
 class BackupStage {
  public:
   static constexpr Slot kLast = 19;
+  /// A stage that prunes has a checkpoint at this slot, and its kPrune two slots later.
+  static constexpr Slot kBase = 9;
+  /// Bytes of a value that fills a part, and of which a state keeps only the place.
+  static constexpr std::size_t kLarge = 200'000;
 
   /// Another `formed` makes another cluster of the same name. Another `value` makes another history
-  /// from slot 9 on. `extra` stands in block 15.
+  /// from slot 9 on. `extra` stands in block 15. With `base_values` the stage prunes, and its base
+  /// has two values of so many bytes.
   explicit BackupStage(const std::string& formed = "formed", const std::string& value = "value",
-                       const std::vector<Request>& extra = {}) {
+                       const std::vector<Request>& extra = {}, std::size_t base_values = 0) {
     Add(chain::MakeGenesis({"stage", {1, 2, 3}, 100}));
     Append({{7, 1, 1, 0, Op::kPut, "form", formed}});
     Identify({{1, "1"}, {2, "2"}, {3, "3"}});
@@ -37,6 +45,8 @@ class BackupStage {
         archive_.heads.push_back(kept_[slot + 1]);
       } else if (slot == 15 && !extra.empty()) {
         Append(extra);
+      } else if (base_values > 0 && (slot <= 5 || slot == kBase || slot == kBase + 2)) {
+        Append({RequestOfPruning(slot, base_values)});
       } else {
         Append({{7, slot, 1, 0, Op::kPut, "key", slot < 9 ? "value" : value}});
       }
@@ -71,26 +81,74 @@ class BackupStage {
   }
 
   [[nodiscard]] std::string File(Slot first = 0, Slot last = kLast) const {
-    std::string file;
-    FileWriter writer(
-        [&file](std::string_view bytes) {
-          file += bytes;
-          return Status::Ok();
-        },
-        StartOf(first, last));
-    for (Slot slot = 0; slot <= last; ++slot) {
-      if (slot >= first) {
-        (void)writer.AddBlock(At(slot).encoded);
-      }
-      if (kept_.contains(slot + 1)) {
-        (void)writer.AddHead(kept_.at(slot + 1));
-      }
+    return Written(StartOf(first, last), nullptr);
+  }
+  [[nodiscard]] std::string ArchiveFile(Slot first, Slot last) const {
+    Start start = StartOf(first, last);
+    start.is_archive = true;
+    return Written(start, nullptr);
+  }
+  /// `forged`: the checkpoint has a row that the chain does not give. Requires: the stage prunes.
+  [[nodiscard]] std::string FileWithBase(Slot last = kLast, bool forged = false) const {
+    const checkpoint::FileReader base = Checkpoint(forged);
+    return Written(StartOf(0, last), &base);
+  }
+  [[nodiscard]] checkpoint::FileReader Checkpoint(bool forged = false) const {
+    kv::MemoryTable table;
+    kv::StateMachine machine(&table, 100);
+    while (machine.applied() < kBase) {
+      machine.Apply(At(machine.applied() + 1));
     }
-    (void)writer.Finish(ProofOf(last));
-    return file;
+    if (forged) {
+      table.Put("kforged", table.Get("kkey").value());
+    }
+    std::string file;
+    const auto block = [this](Slot slot) -> Result<BlockPtr> { return blocks_.at(slot); };
+    CAIRN_CHECK(checkpoint::Write({kBase, &table, block, history_.Read()}, SinkInto(&file)).ok(),
+                "the stage has a checkpoint");
+    return checkpoint::FileReader::Of(std::move(file)).value();
   }
 
  private:
+  static Sink SinkInto(std::string* file) {
+    return [file](std::string_view bytes) {
+      *file += bytes;
+      return Status::Ok();
+    };
+  }
+  [[nodiscard]] std::string Written(const Start& start, const checkpoint::FileReader* base) const {
+    std::string file;
+    FileWriter writer(SinkInto(&file), start);
+    if (base != nullptr) {
+      (void)writer.AddIndex(*base->index());
+      for (std::size_t part = 0; part < base->index()->parts(); ++part) {
+        (void)writer.AddPart(base->ReadPart(part).value());
+      }
+    }
+    for (Slot slot = 0; slot <= start.last; ++slot) {
+      if (slot >= (base == nullptr ? start.first : kBase + 1)) {
+        (void)writer.AddBlock(At(slot).encoded);
+      }
+      if (kept_.contains(slot + 1) && !start.is_archive) {
+        (void)writer.AddHead(kept_.at(slot + 1));
+      }
+    }
+    (void)writer.Finish(start.is_archive ? "" : ProofOf(start.last));
+    return file;
+  }
+  [[nodiscard]] Request RequestOfPruning(Slot slot, std::size_t bytes) const {
+    if (slot == 3) {
+      return VersionRequest(kThirdVersion);
+    }
+    if (slot < kBase) {
+      return {7, slot, 1, 0, Op::kPut, "large" + std::to_string(slot), std::string(bytes, 'v')};
+    }
+    if (slot == kBase) {
+      return CheckpointRequest();
+    }
+    const checkpoint::FileReader file = Checkpoint();
+    return PruneRequest({kBase, file.index()->digest(), checkpoint::ReadRevision(file).value()});
+  }
   void Add(BlockPtr block) {
     history_.Append(block->hash);
     blocks_.push_back(std::move(block));

@@ -257,7 +257,11 @@ void Backups(std::string_view bytes) {
 }
 std::vector<std::string> BackupSamples(std::uint64_t seed) {
   static const backup::BackupStage stage;
+  static const backup::BackupStage pruned("formed", "value", {}, 10);
   const Slot last = 2 + seed % 12;
+  if (seed % 3 == 2) {
+    return {pruned.FileWithBase(12) + pruned.ArchiveFile(10, 14) + pruned.File(15)};
+  }
   return {stage.File(0, last) + (seed % 2 == 0 ? stage.File(last + 1) : "")};
 }
 

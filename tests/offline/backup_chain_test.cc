@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "backup/contents.h"
 #include "offline/new_cluster.h"
 #include "offline/verify.h"
 #include "storage/files/files.h"
@@ -87,6 +88,35 @@ TEST_F(BackupChainTest, WhatLiesBehindThePointMustBeWholeAndBeforeTheClock) {
   const std::string file = stage_.File();
   ExpectRefused(Restore({file.substr(0, file.size() - 1)}, {.slot = 9}), Code::kIntegrity, "file");
   ExpectRefused(Restore({file}, {.slot = 9}, 1015), Code::kUsage, "behind the block of slot 19");
+}
+
+TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
+  const backup::BackupStage pruned("formed", "value", {}, backup::BackupStage::kLarge);
+  const std::string file = pruned.FileWithBase();
+  constexpr Slot kBase = backup::BackupStage::kBase;
+  for (const Slot slot : {kBase, kBase + 1, kBase + 2, Slot{19}}) {
+    const auto made = Restore({file}, {.slot = slot});
+    ASSERT_TRUE(made.ok()) << made.status().message();
+    EXPECT_EQ(made->base, kBase);
+    EXPECT_EQ(made->version, kThirdVersion);
+    EXPECT_EQ(made->cluster_key, pruned.trusted().cluster_key);
+    EXPECT_EQ(made->decision->header.parent, pruned.At(slot).hash);
+    EXPECT_EQ(backup::VouchesFor(*made->decision, kBase, pruned.Checkpoint().index()->digest()),
+              slot < kBase + 2);
+    for (const NewDirectory& directory : made->directories) {
+      const VerifyReport report = Verify(directory.path);
+      EXPECT_TRUE(report.ok) << report.problem.message();
+      EXPECT_EQ(report.decided, slot + 1);
+    }
+    std::filesystem::remove_all(out_);
+  }
+  for (const RestorePoint& point :
+       {RestorePoint{.slot = kBase - 1}, RestorePoint{.revision = 3}, RestorePoint{.time = 1008}}) {
+    ExpectRefused(Restore({file}, point), Code::kUsage, "begins at slot 9");
+  }
+  ExpectRefused(Restore({pruned.FileWithBase(19, true)}), Code::kIntegrity, "digest");
+  ExpectRefused(Restore({file.substr(0, file.size() / 2)}), Code::kIntegrity, "is cut");
+  ExpectRefused(Restore({file}, {}, kRestoredAt, "other"), Code::kIntegrity, "of another cluster");
 }
 
 TEST_F(BackupChainTest, AnotherClusterOrOrderIsRefused) {

@@ -4,6 +4,10 @@
 
 #include <array>
 
+#include "storage/files/files.h"
+#include "tests/backup/backup_stage.h"
+#include "tests/storage/temp_directory.h"
+
 namespace cairn::offline {
 namespace {
 
@@ -12,6 +16,25 @@ TEST(BackupFilesTest, RefusesWhatCannotBeReadBeforeAnythingIsRead) {
        {std::vector<std::string>{"/dev/null", "/no/such/file"}, {"/"}, {"-", "-"}}) {
     EXPECT_EQ(OpenBackupFiles(paths).status().code(), Code::kUsage) << paths.back();
   }
+}
+
+TEST(BackupFilesTest, ADirectoryStandsForItsArchiveFilesUpToTheNextBackup) {
+  const storage::TempDirectory dir;
+  for (const char* name : {"0-4.cairn", "0-9.cairn", "5-9.cairn", "10-12.cairn", "13-100.cairn",
+                           "101-102.cairn.new"}) {
+    ASSERT_TRUE(storage::ReplaceFile(dir.Sub(name), "").ok());
+  }
+  ASSERT_TRUE(storage::ReplaceFile(dir.Sub("full"), backup::BackupStage().File()).ok());
+  const auto names = [&dir](const std::vector<std::string>& paths) {
+    std::string all;
+    const Result<BackupFiles> files = OpenBackupFiles(paths);
+    for (const backup::Source& source : files->sources) {
+      all += source.name.substr(dir.path().size());
+    }
+    return all;
+  };
+  EXPECT_EQ(names({dir.path()}), "/0-9.cairn/10-12.cairn/13-100.cairn");
+  EXPECT_EQ(names({dir.path(), dir.Sub("full")}), "/0-9.cairn/10-12.cairn/full");
 }
 
 TEST(BackupFilesTest, ReadsAFileOfUnknownSize) {

@@ -48,7 +48,8 @@ class UpkeepPages(ProcessTest):
         cluster = self.cluster.form()
         cluster.put("color", "green")
         cluster.put("color", "red")
-        for heading in ("Make a backup", "Verify a backup", "Export", "Import", "Restore a cluster"):
+        for heading in ("Make a backup", "Verify a backup", "Export", "Import",
+                        "Restore a cluster"):
             self.shell(commands_in("backup", heading))
         earlier = commands_in("backup", "Restore to an earlier point")
         self.shell(earlier.replace("10 minutes ago", "1 second"))
@@ -58,6 +59,14 @@ class UpkeepPages(ProcessTest):
                             ("imported", b"red")):
             self.start_from(name)
             self.assertEqual(cluster.get("color"), value)
+
+    def test_an_archive_gives_what_is_pruned(self):
+        cluster = self.cluster
+        cluster.server_words = ("--archive", str(cluster.directory / "archive"))
+        cluster.form().put("color", "green")
+        self.shell("cairn prune --yes")
+        self.shell(commands_in("backup", "Archive"))
+        self.shell('cairn prove verify receipt --key color --cluster-key "$(cairn key)"')
 
     def test_the_script_for_cron_makes_a_series_with_the_key_of_a_reader(self):
         cluster = self.cluster.form()
@@ -70,6 +79,10 @@ class UpkeepPages(ProcessTest):
             cluster.put("color", value)
             self.shell("sh script backups", CAIRN_KEY="backup.key", CAIRN_CLUSTER_KEY=key)
         self.assertEqual(len(list(cluster.directory.glob("backups/day/*"))), 3)
+        cluster.put("color", "blue")
+        self.shell("cairn prune --yes")
+        self.shell("sh script backups", CAIRN_KEY="backup.key", CAIRN_CLUSTER_KEY=key)
+        self.assertEqual(len(list(cluster.directory.glob("backups/day.until-*/*"))), 3)
         said = self.shell("cairn restore backups/day/* --out restored")
         self.start_from("restored")
         self.assertEqual(cluster.get("color"), b"blue")
