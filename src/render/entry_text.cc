@@ -25,8 +25,10 @@ std::string ShownValue(bool to_terminal, const std::string& value) {
 }
 
 std::string VersionText(const api::Entry& version, const std::string& author) {
+  // A version from the base has lost its block, and with that its time.
+  const std::string time = version.time == 0 ? "(time unknown)" : text::TimeText(version.time);
   return "revision " + std::to_string(version.revision) + "  slot " + std::to_string(version.slot) +
-         "  " + text::TimeText(version.time) + (author.empty() ? "  " : "  " + author + "  ") +
+         "  " + time + (author.empty() ? "  " : "  " + author + "  ") +
          (version.deleted() ? "deleted" : text::Quote(version.value, kMaxValueBytes)) + "\n";
 }
 

@@ -118,7 +118,7 @@ export class Keys {
           key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => this.edit() }, 'Close')), said),
       entries.length > 0 && [h('h3', {}, plural(entries.length, 'version')),
         h('ol', { class: 'line' }, entries.map((entry) => h('li', {},
-          h('time', {}, clock(entry.time / 1000)),
+          h('time', {}, entry.time ? clock(entry.time / 1000) : 'unknown'),
           h('span', {}, entry.deleted ? h('i', {}, 'deleted') : h('span', { class: 'value' }, cut(shown(entry.value), SHOWN_VALUE)),
             h('small', {}, `block ${count(entry.slot)}`)))))]);
   }
