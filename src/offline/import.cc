@@ -97,7 +97,7 @@ class ImportRun {
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
     machine.Apply(Seal({MakeFormRequest(incarnations), VersionRequest(kThirdVersion)}));
     machine.TakeRevision(made_.counts.revision);
-    machine.Apply(Seal({CheckpointRequest({.ordered = true})}));
+    machine.Apply(Seal({CheckpointRequest()}));
   }
 
   Status MakeBase(NewDirectories* directories) {

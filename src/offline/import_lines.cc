@@ -39,7 +39,8 @@ class ExportFields {
 
   std::uint64_t Number(const char* name) {
     const text::Json& field = Of(name);
-    return Holds(field.is_number_unsigned(), name, "a whole number from 0 on, without quotes")
+    return Holds(field.is_number_unsigned(), name,
+                 "a whole number from 0 on, without a point or quotes")
                ? field.get<std::uint64_t>()
                : 0;
   }
@@ -154,7 +155,9 @@ Result<Revision> ImportLines::Begin() {
   const std::string begins = R"(an export begins with the line {"cairn":1,"revision":R})";
   const Result<text::Json> line = Parse();
   if (!line.ok() || !line->contains("cairn")) {
-    return line.ok() ? Wrong(begins) : text::WithClause(line.status(), begins);
+    return line.ok()
+               ? Wrong(begins)
+               : text::WithClause(line.status(), begins + ", and each object stands on one line");
   }
   ExportFields fields(line.value(), {"cairn", "revision"});
   if (const std::uint64_t format = fields.Number("cairn"); format > kExportFormat) {

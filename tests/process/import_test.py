@@ -108,14 +108,14 @@ class Import(ImportCase):
         self.assertIsNone(cluster.get("brief"))
 
         receipt = cluster.directory / "receipt"
-        cluster.put("newest", "later", "--receipt", receipt, *key)
+        self.ok("put", "newest", "later", "--receipt", receipt, *key)
         self.ok("prove", "verify", receipt, *key)
-        entry = self.ok("get", "newest", "--json").json
-        self.assertEqual([entry[name] for name in ("create_revision", "mod_revision", "version")],
-                         [7, REVISION + 2, 3])
+        self.assertIn(key_line("newest", "later", mod_revision=REVISION + 2, version=3),
+                      self.ok("export").lines)
         self.assertEqual(cluster.get("newest", "--at", str(REVISION)), "ä".encode())
         versions = self.ok("history", "newest", "--json").lines
         self.assertCountEqual([each["value"] for each in versions], ["later", "ä"])
+        self.assertIn("slot 2  (time unknown)", self.ok("history", "newest").text)
         self.assert_compacted("get", "newest", "--at", str(REVISION - 1))
         self.assert_compacted("watch", "newest", "--from", str(REVISION))
         self.assert_compacted("receipt", "--of", "large")
