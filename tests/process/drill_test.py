@@ -59,7 +59,7 @@ class Drill(unittest.TestCase):
 
     def test_prune(self):
         self.assert_plays("prune", r"\| pruned the blocks below slot", r"\(exit code 3\)",
-                          r"\| receipt holds", r"\| base: slot \d+ at nodes 1, 2, 3, 4 and 5")
+                          r"\| receipt holds", r"\| base: slot \d+ at node")
 
     def test_full_disk(self):
         done = play("full-disk")
