@@ -162,10 +162,12 @@ class Page(unittest.TestCase):
         self.sees("all 5 nodes are up")
         facts = "return new RegExp(arguments[0]).test(document.querySelector('#node dl').innerText)"
         self.browser.wait("the policy is there", facts, r"keeps\s+all blocks[^]*on disk[^]*live data")
-        self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i % 9, b"v" * 9000) for i in range(900)))
+        self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i % 9, b"v" * 9000) for i in range(200)))
         base = self.cairn("prune", "--yes", "--json").json["base"]
         self.happened(f"The blocks below {base:,} are pruned")
         self.browser.wait("the base is there", facts, rf"base\s+{base:,} ")
+        first = "return document.querySelector('#blocks li').innerText === arguments[0]"
+        self.browser.wait("the row begins at the base", first, f"{base:,} pruned")
         self.browser.type("#wanted", f"{base}\ue007")
         self.browser.wait("the block is open", "return document.querySelector('#block').open")
         self.browser.click("#block > button")

@@ -12,6 +12,7 @@ const PRUNED = 410;  // the status of HTTP
 
 export class Chain {
   newest = -1;
+  base = 0;
   drawn = 0;
 
   constructor(cluster, keys) {
@@ -32,8 +33,9 @@ export class Chain {
   }
 
   update() {
-    const slots = [...this.cluster.blocks.keys()].sort((a, b) => a - b).slice(-SHOWN);
-    if (slots.length === 0 || slots.at(-1) === this.newest) {
+    const { base } = this.cluster;
+    const slots = [...this.cluster.blocks.keys()].filter((slot) => slot >= base).sort((a, b) => a - b).slice(-SHOWN);
+    if (slots.length === 0 || (slots.at(-1) === this.newest && base === this.base)) {
       return;
     }
     // A busy chain grows by many blocks at once, and people want to read.
@@ -50,7 +52,8 @@ export class Chain {
       return [...(gap ? [h('li', { class: 'gap' }, `${count(slot - slots[i - 1] - 1)} more`)] : []),
         old.get(String(slot)) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
     });
-    row.replaceChildren(...items);
+    row.replaceChildren(...(slots[0] === base && base > 0 ? [h('li', { class: 'gap' }, `${count(base)} pruned`)] : []), ...items);
+    this.base = base;
     this.newest = slots.at(-1);
     if (atEnd || old.size === 0) {
       row.scrollLeft = row.scrollWidth;

@@ -119,6 +119,8 @@ export class Cluster extends EventTarget {
   get leader() {
     return this.up.find((node) => node.now.role === 'leader' && node.now.quorum) ?? null;
   }
+  /** The blocks below this slot are pruned at some node. */
+  get base() { return Math.max(0, ...this.all.map((node) => node.now?.base ?? 0)); }
   /** A node to ask: the leader, or any that answers. */
   get voice() { return this.leader ?? this.up.find((node) => node.now.quorum) ?? this.up[0] ?? null; }
 

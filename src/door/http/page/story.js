@@ -29,7 +29,7 @@ export class Story {
     const now = {
       leader: leader?.id ?? 0,
       majority: up.length >= quorum,
-      base: Math.max(this.before?.base ?? 0, ...up.map((node) => node.now.base ?? 0)),
+      base: this.cluster.base,
       states: new Map(all.map((node) => [node.id, { up: node.up, ...stateOf(node) }])),
       links: new Map(all.flatMap((a) => all.filter((b) => b.id > a.id).map((b) => {
         const [link, state] = [`${a.id}–${b.id}`, linkOf(a, b)];
