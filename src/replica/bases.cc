@@ -42,6 +42,8 @@ void Replica::OnFileLost(Slot slot) {
   RunPruning();
 }
 
+void Replica::SetLiveBytes(std::uint64_t bytes) { pruning_->SetLiveBytes(bytes); }
+
 void Replica::HoldBase(bool held) { pruning_->HoldBase(held); }
 
 std::optional<Base> Replica::BaseToMove() const {

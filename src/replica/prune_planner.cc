@@ -32,9 +32,12 @@ bool PrunePlanner::IsDue(std::uint64_t last_bytes) const {
       core_.machine->applied() <= retention.agreed.slot + 1) {
     return false;
   }
+  const bool has_shrunk =
+      live_bytes_ && last_bytes > 2 * *live_bytes_ + core_.options.checkpoint_bytes;
   return retention.policy.kind == RetentionPolicy::Kind::kPeriod ||
          bytes_ >= std::max(core_.options.checkpoint_bytes, 2 * last_bytes) ||
-         (core_.machine->compacted() > retention.agreed.revision && !disks_.RoomForWrites());
+         (core_.machine->compacted() > retention.agreed.revision &&
+          (has_shrunk || !disks_.RoomForWrites()));
 }
 
 bool PrunePlanner::PolicyAllows() const {

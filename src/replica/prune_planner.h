@@ -3,8 +3,9 @@
 //
 //   policy      a checkpoint is due                                  it may be pruned
 //   all         never
-//   compacted   after enough bytes of blocks; on full disks also     once clients have compacted to its
-//               after a compaction                                   revision
+//   compacted   after enough bytes of blocks; also after a           once clients have compacted to its
+//               compaction, if the store has shrunk or disks are     revision
+//               full
 //   a period    as soon as there is a new block                      once its block is that old
 //
 // A checkpoint that an admin has ordered may be pruned at once. Each node keeps a planner current, because
@@ -27,6 +28,7 @@ class PrunePlanner {
       : core_(core), disks_(disks), bytes_(block_bytes) {}
 
   void OnApplied(const Block& block);
+  void SetLiveBytes(std::uint64_t bytes) { live_bytes_ = bytes; }
 
   /// Whether a checkpoint is due. Requires: none is pending. `last_bytes`: the size of the last one.
   [[nodiscard]] bool IsDue(std::uint64_t last_bytes) const;
@@ -42,8 +44,9 @@ class PrunePlanner {
   const Disks& disks_;
   std::uint64_t bytes_;                 // of the blocks above the agreed checkpoint
   std::uint64_t bytes_to_pending_ = 0;  // those of them up to the pending one
-  std::optional<Micros> replace_at_;    // while no quorum can have the pending checkpoint
-  unsigned replaced_ = 0;               // checkpoints in a row that this node has replaced
+  std::optional<std::uint64_t> live_bytes_;
+  std::optional<Micros> replace_at_;  // while no quorum can have the pending checkpoint
+  unsigned replaced_ = 0;             // checkpoints in a row that this node has replaced
 };
 
 /// Whether the log holds a kRetain, kCheckpoint or kPrune that is not applied yet. A leader seals one at a

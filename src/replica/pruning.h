@@ -34,6 +34,7 @@ class Pruning {
   void OnTaken(const HeldFile& file);
   void OnFetched(const HeldFile& file) { files_[file.slot] = file; }
   void OnLost(Slot slot) { files_.erase(slot); }
+  void SetLiveBytes(std::uint64_t bytes) { planner_.SetLiveBytes(bytes); }
   void HoldBase(bool held) { held_ = held; }
   /// Compares digests, chooses the target, and gives up the files that nobody needs. Call it once a tick,
   /// and after a change of the files or the base.

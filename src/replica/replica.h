@@ -143,6 +143,8 @@ class Replica {
   void OnCheckpointTaken(const HeldFile& file);
   /// A file above the base has turned out to be damaged, and the driver has removed it.
   void OnFileLost(Slot slot);
+  /// Sets about how large a checkpoint of the present state would be.
+  void SetLiveBytes(std::uint64_t bytes);
   /// Sets whether a backup reads from this node, and so holds the base back.
   void HoldBase(bool held);
   /// P3: the checkpoint that may become the base now. Its kPrune is durably decided, its file is here, and

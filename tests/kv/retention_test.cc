@@ -84,11 +84,11 @@ TEST_F(RetentionTest, StaleAndMalformedRecordsChangeNothing) {
 TEST_F(RetentionTest, TheRecordsDoNothingBelowVersionThree) {
   MemoryTable table;
   StateMachine machine(&table, 100);
-  const BlockPtr first =
-      chain::Seal(1, {}, 0, {VersionRequest(kSecondVersion), RetainRequest(kCompacted)});
-  EXPECT_EQ(machine.Apply(*first).back().code, Code::kUsage);
-  EXPECT_EQ(machine.Apply(*chain::Seal(2, first->hash, 0, {CheckpointRequest()})).back().code,
-            Code::kUsage);
+  machine.Apply(*chain::Seal(1, {}, 0, {VersionRequest(kSecondVersion)}));
+  for (const Request& record : {RetainRequest(kCompacted), CheckpointRequest()}) {
+    const BlockPtr block = chain::Seal(machine.applied() + 1, machine.applied_hash(), 0, {record});
+    EXPECT_EQ(machine.Apply(*block).back().code, Code::kUsage);
+  }
   EXPECT_FALSE(table.Get(kRetentionRow)) << "an older program may still read this table";
 }
 

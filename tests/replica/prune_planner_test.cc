@@ -163,6 +163,26 @@ TEST_F(PrunePlannerTest, CompactedWaitsForBytesAndThenForACompaction) {
   EXPECT_EQ(node().takes.size(), 2U);
 }
 
+TEST_F(PrunePlannerTest, AStoreThatHasShrunkGetsOneCheckpointForEachCompaction) {
+  Append(RetainRequest(kUntilCompacted));
+  Append(CheckpointRequest());
+  Append(PruneRequest({3, kRight, 1}));
+  Append(PutOf(9, 1));
+  Lead({.files = {{3, kRight, 100'000}}, .checkpoint_bytes = 5000});
+  node()->SetLiveBytes(48'000);
+  Compact(2);
+  Settle();
+  EXPECT_TRUE(node().takes.empty());
+  node()->SetLiveBytes(100);
+  Settle();
+  ASSERT_EQ(node().takes, std::vector<Slot>{7});
+  TwoAgree(100'000);
+  Submit(Op::kPut, "k", "v");
+  Settle();
+  EXPECT_EQ(retention().agreed.slot, 7U);
+  EXPECT_EQ(node().takes.size(), 1U) << "a wrong estimate makes no loop";
+}
+
 TEST_F(PrunePlannerTest, BlocksOfAnEarlierLifeCount) {
   Append(RetainRequest(kUntilCompacted));
   Lead({.block_bytes = 5000, .checkpoint_bytes = 5000});

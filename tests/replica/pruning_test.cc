@@ -128,6 +128,7 @@ TEST_F(PruningTest, TheTargetStaysAndFilesBetweenAreDiscarded) {
   EXPECT_EQ(node().discards, std::vector{second});
   ASSERT_EQ(Movable(), first);
   node()->SetBase(node()->BaseToMove().value());
+  node().Turns();
   EXPECT_EQ(Movable(), third);
 }
 
@@ -137,6 +138,7 @@ TEST_F(PruningTest, AReplacedOrWithdrawnCheckpointIsGivenUp) {
   Decide(CheckpointRequest());
   node()->OnCheckpointTaken({3, kRight, 100});
   Decide(RetainRequest({}));
+  node().Pass(10'000);
   EXPECT_EQ(node().takes, (std::vector<Slot>{2, 3}));
   EXPECT_EQ(node().discards, (std::vector<Slot>{2, 3}));
 }

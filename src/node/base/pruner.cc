@@ -41,6 +41,7 @@ void Pruner::Look(Micros now, bool index_shrinks) {
   checkpointer_.Look(now);
   mover_.Look(now);
   meter_.Look(now);
+  replica_->SetLiveBytes(meter_.use().live);
   LookAtWait(now);
 }
 
