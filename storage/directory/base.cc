@@ -10,7 +10,7 @@ namespace cairn::storage {
 namespace {
 
 /// Of a derived folder that is being loaded or deleted.
-constexpr char kUnfinishedEnding[] = ".new";
+constexpr char kLoadingEnding[] = ".new";
 
 std::string BaseMarkOf(const std::string& directory) {
   return AbsolutePath(directory) + "/check-base";
@@ -60,7 +60,7 @@ Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* 
 
 Status DeleteDerived(const std::string& directory, const std::string& name) {
   const std::string path = AbsolutePath(directory) + "/" + name;
-  const std::string unfinished = path + kUnfinishedEnding;
+  const std::string unfinished = path + kLoadingEnding;
   const Result<bool> exists = Exists(path);
   Status status = exists.ok() ? DeleteTree(unfinished) : exists.status();
   if (status.ok() && exists.value()) {
@@ -79,7 +79,7 @@ Status LoadState(const std::string& directory, State::Options options,
   }
   const std::uint64_t all = options.base->get()->index()->file_bytes();
   std::uint64_t done = 0;
-  options.name += kUnfinishedEnding;
+  options.name += kLoadingEnding;
   options.on_damage = nullptr;
   {
     const Result<std::unique_ptr<State>> state = State::Open(directory, options);
@@ -88,7 +88,7 @@ Status LoadState(const std::string& directory, State::Options options,
       progress(done, all);
     });
   }
-  return status.ok() ? MoveDurably(path + kUnfinishedEnding, path) : status;
+  return status.ok() ? MoveDurably(path + kLoadingEnding, path) : status;
 }
 
 Status MarkBaseForCheck(const std::string& directory) {
@@ -104,7 +104,7 @@ Status TidyAroundBase(const std::string& directory, Slot base) {
   }
   status = status.ok() ? DeleteCheckpointsBelow(directory, base) : status;
   for (const char* const name : {"/state", "/versions"}) {
-    status = status.ok() ? DeleteTree(AbsolutePath(directory) + name + kUnfinishedEnding) : status;
+    status = status.ok() ? DeleteTree(AbsolutePath(directory) + name + kLoadingEnding) : status;
   }
   return status.ok() ? DeleteDurably(BaseMarkOf(directory)) : status;
 }
