@@ -9,6 +9,7 @@
 
 #include "chain/block_format.h"
 #include "checkpoint/contents.h"
+#include "common/retention.h"
 #include "offline/scratch_state.h"
 #include "offline/verify_files.h"
 #include "offline/verify_history.h"
@@ -54,7 +55,8 @@ class ChainWalk {
     const Slot tip = ledger_->head().tip;
     ok = ok && (next > tip || Segment(next, tip));
     report_.ok = ok;
-    return report_;
+    return ok && report_.base_agreed_at == 0 && other_digest_ ? Failed(report_, OtherDigest())
+                                                              : report_;
   }
 
  private:
@@ -104,6 +106,25 @@ class ChainWalk {
     }
     history_->Add(*block);
     last_ = block;
+    if (report_.base > 0 && report_.base_agreed_at == 0) {
+      NotePrune(*block);
+    }
+  }
+  void NotePrune(const Block& block) {
+    for (const Request& request : block.requests) {
+      const std::optional<PruneRecord> record = PruneOf(request);
+      if (record && record->slot == report_.base && record->digest == ledger_->base_digest()) {
+        report_.base_agreed_at = block.slot();
+      } else if (record && record->slot == report_.base) {
+        other_digest_ = record->digest;
+      }
+    }
+  }
+  [[nodiscard]] Status OtherDigest() const {
+    return Status::Integrity(fmt::format(
+        "the checkpoint of slot {} in {} has the digest {}, and the chain names {}. Move the "
+        "directory away and start the node empty beside the others, or restore a backup.",
+        report_.base, directory_->path(), ledger_->base_digest().Hex(), other_digest_->Hex()));
   }
   /// A broken link has two ends. To find out which is wrong, this checks the chain from the head
   /// down: there each block names the right hash of the one below.
@@ -136,6 +157,7 @@ class ChainWalk {
   VerifyReport report_;
   BlockPtr last_;
   const replica::Hole* above_hole_ = nullptr;
+  std::optional<Hash> other_digest_;  // of a kPrune that names the slot of the base
 };
 
 /// Checks that head, guard and identity fit each other.
@@ -365,8 +387,11 @@ int RunVerify(const VerifyCommand& command) {
     if (report.base > 0) {
       std::cout << fmt::format(
           "this proves the chain from slot {0} on; the blocks before are pruned, and "
-          "checkpoints/{0} has the digest that the ledger names\n",
-          report.base);
+          "checkpoints/{0} has the digest that {1} names\n",
+          report.base,
+          // A node that has just installed its base may not have the kPrune yet.
+          report.base_agreed_at == 0 ? "the ledger"
+                                     : fmt::format("block {}", report.base_agreed_at));
     }
   }
   return ExitCode(report.problem.code());

@@ -27,6 +27,7 @@ struct VerifyReport {
   Hash tip_hash;
   Slot decided = 0;
   Slot base = 0;  ///< The blocks between genesis and this slot are pruned, and are not counted.
+  Slot base_agreed_at = 0;  ///< The slot of the kPrune with the base's digest; 0: none was read.
   std::vector<replica::Hole> holes;  ///< Decided blocks that are known to be lost.
   std::optional<Slot> state;         ///< The slot that the compared state has applied.
   std::optional<Slot> first_bad;
@@ -46,7 +47,7 @@ struct VerifyReport {
 /// the checksums of the ledger's tables and of versions/. Changes nothing in the directory.
 ///
 /// With a base, it first checks the whole checkpoint file against the digest in the ledger. The blocks are
-/// then read from the base on, and the replay begins with the file's state.
+/// then read from the base on, and the replay begins with the file's state. The base's kPrune must name that digest.
 [[nodiscard]] VerifyReport Verify(const std::string& directory);
 
 /// Prints the report. Returns the exit code (6 if anything does not verify).

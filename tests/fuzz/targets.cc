@@ -13,6 +13,7 @@
 #include "backup/series_reader.h"
 #include "chain/fork.h"
 #include "chain/record.h"
+#include "checkpoint/index_parser.h"
 #include "common/check.h"
 #include "config/cluster.h"
 #include "door/etcd/message_json.h"

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "common/retention.h"
 #include "offline/verify.h"
 #include "tests/offline/make_base.h"
 #include "tests/storage/base_stage.h"
@@ -19,6 +20,21 @@ class VerifyBaseTest : public storage::BaseStage {
     EXPECT_TRUE(index.ok()) << index.status().message();
   }
 
+  void AppendPrune(const Hash& digest) {
+    const storage::Identity identity = storage::DataDirectory::OpenExisting(path_)->identity();
+    const auto ledger = storage::Ledger::Open(path_, chain_.front(),
+                                              {.node = 1, .incarnation = identity.incarnation})
+                            .value();
+    const Block& tip = *chain_.back();
+    replica::LedgerWrite write;
+    write.needed = true;
+    write.head = ledger->head();
+    write.head.tip = tip.slot() + 1;
+    write.blocks = {
+        chain::Seal(write.head.tip, tip.hash, tip.header.time, {PruneRequest({kBase, digest, 1})})};
+    ledger->Commit(write);
+    chain_.push_back(write.blocks.front());
+  }
   void ExpectFault(const std::string& text) const {
     const VerifyReport report = Verify(path_);
     EXPECT_FALSE(report.ok);
@@ -36,6 +52,15 @@ TEST_F(VerifyBaseTest, ItProvesFromTheBaseOn) {
   EXPECT_EQ(MakeBase(path_, kBase).status().code(), Code::kUsage);
   EXPECT_EQ(MakeBase(path_, 0).value()->digest(), DigestAt(kTip));
   EXPECT_TRUE(Verify(path_).ok) << Verify(path_).problem.message();
+}
+
+TEST_F(VerifyBaseTest, TheChainMustNameTheDigestOfTheBase) {
+  AppendPrune(DigestAt(kBase - 1));
+  ExpectFault("and the chain names " + DigestAt(kBase - 1).Hex());
+  AppendPrune(DigestAt(kBase));
+  const VerifyReport report = Verify(path_);
+  EXPECT_TRUE(report.ok) << report.problem.message();
+  EXPECT_EQ(report.base_agreed_at, kTip + 2);
 }
 
 TEST_F(VerifyBaseTest, AStateBelowTheBaseIsNoFault) {

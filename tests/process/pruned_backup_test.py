@@ -44,6 +44,8 @@ class PrunedCase:
             shutil.rmtree(node.data, ignore_errors=True)
         cluster.take_directories(self.out)
         cluster.verify_all()
+        if made["base"]:
+            self.assertIn("has the digest that block", self.ok("verify", cluster[1].data).text)
         cluster.start()
         cluster.leader()
         self.stage.check_values()
