@@ -3,6 +3,7 @@ a checkpoint, moves its base or installs one. The faults are functions of the sc
 crash_faults.py."""
 
 import contextlib
+import glob
 import json
 import os
 import shutil
@@ -112,16 +113,15 @@ def bases(cluster):
 
 
 def _files(node):
-    try:
-        return set(os.listdir(node.data / "checkpoints"))
-    except FileNotFoundError:
-        return set()
+    """Name -> slot."""
+    names = glob.glob("*", root_dir=node.data / "checkpoints")
+    return {name: int(name.partition(".")[0]) for name in names}
 
 
-def _await_new_file(scene, node, known):
-    """Returns its name as soon as it appears: a checkpoint is written within milliseconds."""
+def _await_new_file(scene, node, above):
+    """Of a slot above this one. Returns its name at once: it is whole within milliseconds."""
     deadline = time.monotonic() + PATIENCE
-    while not (new := _files(node) - known):
+    while not (new := [name for name, slot in _files(node).items() if slot > above]):
         assert node.running, f"node {node.id} ended by itself"
         assert time.monotonic() < deadline, f"node {node.id} makes no checkpoint"
         time.sleep(0.0005)
@@ -148,7 +148,7 @@ def _end(scene, ids):
 def checkpoint(scene):
     node = scene.cluster[scene.pick(1)[0]]
     ids = _victims(scene, node.id)
-    file = _await_new_file(scene, node, _files(node))
+    file = _await_new_file(scene, node, max(_files(node).values(), default=0))
     return f"{_end(scene, ids)} as {node.id} writes {file}"
 
 
@@ -175,9 +175,8 @@ def install(scene):
         scene.rotten.append(node.id)
     wait_until("the others prune", lambda: min(bases(cluster).values(), default=0) > tip + 1,
                HELD_PATIENCE)
-    known = _files(node)
     scene.start(node.id)
-    file = _await_new_file(scene, node, known)
+    file = _await_new_file(scene, node, tip + 1)
     scene.sleep(0.0, scene.random.choice((0.0, 0.02, 0.2)))
     return f"{_end(scene, [node.id])}{', wiped,' if wiped else ''} as it gets {file}"
 
