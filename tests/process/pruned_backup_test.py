@@ -79,7 +79,9 @@ class PrunedBackup(PrunedCase, ProcessTest):
         self.assertEqual(restored["base"], base)
         self.go_on_from(restored)
 
-    def test_a_restore_to_the_base_itself_repeats_its_prune(self):
+    def test_a_restore_to_the_base_itself_repeats_its_prune_also_without_old_hashes(self):
+        self.stage.ok("retain", "all", "--drop-hashes")
+        self.stage.write(blocks=520)  # The history has a whole tile that nothing needs.
         base = self.stage.prune()
         self.cluster.put("lost", "by the restore")
         full, _ = self.back_up("full")

@@ -41,14 +41,18 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
   }
 }
 
+/// A follower hears of a decision a moment after its leader.
+bool IsCurrentForBackup(const api::ReplicaStatus& status, Slot last) {
+  return status.tip >= last && status.lost == 0 && status.role != "paused";
+}
+
 /// The smaller, the earlier the node is asked.
 int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
   if (!node.report) {
     return 4;
   }
   const api::ReplicaStatus& status = node.report->replica;
-  // A follower hears of a decision a moment after its leader.
-  const bool is_current = status.tip >= last && status.lost == 0 && status.role != "paused";
+  const bool is_current = IsCurrentForBackup(status, last);
   return node.node == preferred ? 0 : !is_current ? 3 : status.role == "leader" ? 2 : 1;
 }
 
@@ -78,6 +82,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   BackupNodes nodes{.id = id};
   std::map<NodeId, Slot> bases;
   std::vector<NodeId> old;
+  bool has_current = false;
   Status refusal = Status::Unavailable("no node answers; see `cairn status`, and try again");
   for (const client::NodeReport& node : reports) {
     const bool serves = node.report && node.report->replica.role != "paused";
@@ -95,15 +100,18 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
       refusal = base.status();
       continue;
     }
-    if (first == 0 && nodes.answering.empty()) {
+    const bool is_current = IsCurrentForBackup(node.report->replica, head.size - 1);
+    if (first == 0 && (nodes.answering.empty() || (is_current && !has_current))) {
       nodes.base = base.value();
     }
+    has_current = has_current || is_current;
     nodes.answering.push_back(node.node);
     nodes.highest_base = std::max(nodes.highest_base, base->slot);
     bases[node.node] = base->slot;
   }
   if (Status kept = LeaveOutPruned(bases, std::max(first, nodes.base.slot), &nodes.order);
       !kept.ok()) {
+    GiveUpBackup(client, nodes);
     return kept;
   }
   if (nodes.answering.empty()) {
@@ -120,6 +128,10 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
     }
   }
   return nodes;
+}
+
+void GiveUpBackup(client::Client* client, const BackupNodes& nodes) {
+  (void)AnnounceBackup(client, nodes, 0);  // The nodes note no backup that ends at slot 0.
 }
 
 bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last) {

@@ -20,7 +20,7 @@ struct BackupNodes {
   std::map<Slot, std::string> heads = {};  ///< The notes of the kept heads, by their sizes.
   std::uint64_t id = 0;                    ///< api::BackupCall::backup.
   backup::BaseName base =
-      {};                 ///< With which a full backup begins: that of the first node that answers.
+      {};  ///< With which a full backup begins: that of the first node that is up to date.
   Slot highest_base = 0;  ///< Of all nodes.
 };
 
@@ -29,6 +29,8 @@ struct BackupNodes {
 [[nodiscard]] Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
                                                   const chain::Head& head, Slot first = 0,
                                                   std::uint64_t id = 0);
+/// Tells the nodes that they need not keep their bases any longer.
+void GiveUpBackup(client::Client* client, const BackupNodes& nodes);
 /// Tells the nodes that a backup up to `last` is complete. False if none has noted it.
 [[nodiscard]] bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last);
 

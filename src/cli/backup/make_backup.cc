@@ -252,6 +252,9 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
   Status status = CheckReplaceable(place.value(), made.start);
   status = status.ok() ? WriteBackup(verb.client, order.after, sink, &progress, &made) : status;
   status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(verb.streams);
+  if (!status.ok() && status.code() != Code::kUnavailable) {
+    GiveUpBackup(verb.client, made.nodes);
+  }
   return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
 

@@ -127,5 +127,32 @@ TEST_F(BlockFetchTest, FollowersComeFirstAndOldNodesAreLeftOut) {
   EXPECT_NE(status.message().find("nodes 1 and 2 is too old"), std::string::npos);
 }
 
+TEST_F(BlockFetchTest, AFullBackupTakesTheBaseOfANodeThatIsUpToDate) {
+  std::size_t released = 0;
+  const auto runs = [&](NodeId node, Slot tip, Slot base) {
+    fake_.nodes[node].answer = [=, &released](const api::CallBody& body) -> api::ReplyBody {
+      if (const auto* call = std::get_if<api::BackupCall>(&body)) {
+        released += call->step == api::BackupCall::Step::kDone && call->backup == 77 ? 1 : 0;
+        return api::BackupPart{"", base, {}, 100};
+      }
+      api::StatusReport report;
+      report.replica.node = node;
+      report.replica.role = node == 1 ? "leader" : "follower";
+      report.replica.tip = tip;
+      return report;
+    };
+  };
+  const chain::Head head{"origin", kNewest + 1, {}};
+  runs(1, kNewest, 300);
+  runs(2, 150, 100);
+  runs(3, kNewest, 200);
+  const BackupNodes full = FindBackupNodes(&client_, {}, head).value();
+  EXPECT_EQ(std::pair(full.base.slot, full.highest_base), std::pair(Slot{200}, Slot{300}));
+  EXPECT_EQ(full.order, (std::vector<NodeId>{3, 2}));
+  EXPECT_EQ(FindBackupNodes(&client_, {}, head, 300)->base.slot, 0U);
+  EXPECT_EQ(FindBackupNodes(&client_, {}, head, 99, 77).status().code(), Code::kCompacted);
+  EXPECT_EQ(released, 3U);
+}
+
 }  // namespace
 }  // namespace cairn::cli
