@@ -14,8 +14,21 @@ namespace {
 
 constexpr Micros kOperatorsPause = 50'000;
 
-/// One file with the node's blocks from `first` up to its newest head.
-std::string BackupFile(const World& world, NodeId node, Slot first, const chain::Proof& proof) {
+/// The disk's base, if a block below `size` vouches for it.
+CheckpointPtr BaseBelow(const Disk& disk, Slot size) {
+  for (Slot slot = disk.base_slot(); disk.base() && slot < size; ++slot) {
+    for (const Request& request : disk.Read(slot)->requests) {
+      if (PruneOf(request).value_or(PruneRecord()).slot == disk.base_slot()) {
+        return disk.base();
+      }
+    }
+  }
+  return nullptr;
+}
+
+/// One file with the node's blocks from `first` up to its newest head. `base` may stand for the first ones.
+std::string BackupFile(const World& world, NodeId node, Slot first, const CheckpointPtr& base,
+                       const chain::Proof& proof) {
   const Disk& disk = world.disk(node);
   const replica::Heads& heads = world.replica(node).heads();
   const Slot last = heads.newest().size - 1;
@@ -33,6 +46,14 @@ std::string BackupFile(const World& world, NodeId node, Slot first, const chain:
       }
     }
   };
+  if (base) {
+    const checkpoint::Index& index = *base->reader.index();
+    (void)writer.AddIndex(index);
+    for (std::size_t part = 0; part < index.parts(); ++part) {
+      (void)writer.AddPart(base->bytes.substr(index.OffsetOf(part), index.LengthOf(part)));
+    }
+    first = index.slot() + 1;
+  }
   add_heads(1, first);
   for (Slot slot = first; slot <= last; ++slot) {
     (void)writer.AddBlock(disk.Read(slot)->encoded);
@@ -72,8 +93,12 @@ bool Restores::BackUpFrom(NodeId node, Random& dice) {
   };
   const bool continues = !series_.empty() && is_continued(series_.back()) && dice.Chance(0.6);
   Series& series = continues ? series_.back() : series_.emplace_back();
-  series.base = continues ? series.base : disk.base();
-  series.files.push_back(BackupFile(*world_, node, series.chain.size(), proof.value()));
+  // Without the base it stands for a series with archives. After its restore no node has the agreed file.
+  if (!continues && dice.Chance(0.7)) {
+    series.base = BaseBelow(disk, size);
+  }
+  series.files.push_back(BackupFile(*world_, node, series.chain.size(),
+                                    continues ? nullptr : series.base, proof.value()));
   series.trusted = prover.trusted;
   series.chain = disk.blocks();
   series.chain.resize(size);
@@ -130,6 +155,12 @@ Result<Restores::Kept> Restores::Read(const Series& series, Slot slot) {
       if (head->size <= slot + 1) {
         kept.heads.push_back(head->note);
       }
+    } else if (const auto* base = std::get_if<backup::Base>(&item.value())) {
+      if (!series.base || base->file.index()->digest() != series.base->base.digest) {
+        return Status(Code::kOther, "it has another base than the node had");
+      }
+      kept.base = series.base;
+      kept.chain = series.base->chain;
     } else {
       return kept;
     }
@@ -157,7 +188,7 @@ std::optional<Restores::Kept> Restores::FromABackup(Random& dice) {
   const Series& series = series_[dice.Below(series_.size())];
   const Slot last = series.chain.size() - 1;
   Slot slot = dice.Chance(0.4) ? last : dice.Between(1, last);
-  if (series.base && series.base->base.slot <= last && dice.Chance(0.3)) {
+  if (series.base && (slot < series.base->base.slot || dice.Chance(0.2))) {
     slot = std::min(last, series.base->base.slot + dice.Below(3));  // mostly below its kPrune
   }
   for (const BlockPtr& block : std::span(series.chain).subspan(slot)) {
@@ -175,12 +206,7 @@ std::optional<Restores::Kept> Restores::FromABackup(Random& dice) {
     return std::nullopt;
   }
   world_->Note(Situation::kRestored);
-  Kept restored = std::move(kept).value();
-  // Without the base it is a restore from archives, after which no node has the agreed checkpoint.
-  if (series.base && series.base->base.slot <= slot && dice.Chance(0.7)) {
-    restored.base = series.base;
-  }
-  return restored;
+  return std::move(kept).value();
 }
 
 std::optional<Restores::Kept> Restores::FromASurvivor(Random& dice) {
@@ -217,9 +243,9 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
     prune = PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
   }
-  const Result<BlockPtr> closing =
-      chain::SealClosing(*kept.chain.back(), signers, fold.signers().last,
-                         world_->LatestClock() + 1, kept.doubted, prune);
+  const Result<BlockPtr> closing = chain::SealClosing(
+      *kept.chain.back(), signers, fold.signers().last, world_->LatestClock() + 1, kept.doubted,
+      prune, std::max(fold.version(), kSecondVersion));
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }

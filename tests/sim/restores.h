@@ -35,7 +35,7 @@ class Restores {
     std::vector<std::string> files = {};
     chain::Trusted trusted = {};
     std::vector<BlockPtr> chain = {};  // as the cluster had it, from genesis on
-    CheckpointPtr base = nullptr;      // of the node that gave the full backup
+    CheckpointPtr base = nullptr;      // of the full backup
   };
   /// What a new era begins with.
   struct Kept {
