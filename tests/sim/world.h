@@ -59,6 +59,7 @@ struct WorldOptions {
   /// See replica::Options for these two.
   std::uint64_t checkpoint_bytes = 4'000;
   Micros base_patience = 30 * kSecond;
+  std::uint64_t live_bytes = 1 << 20;  ///< What each replica is told, whatever its state holds.
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
 };
