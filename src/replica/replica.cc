@@ -181,6 +181,8 @@ void Replica::Apply(Effects* effects) {
 }
 
 void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
+  // A discard that waited could meet a file that the driver has finished and reported meanwhile.
+  MoveInto(core_.effects.discard, effects->discard);
   if (core_.acceptor.changed()) {
     return;  // a new leader must write its log first: the rest goes with the next turn
   }
@@ -189,7 +191,6 @@ void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
   MoveInto(core_.effects.serve, effects->serve);
   MoveInto(core_.effects.serve_parts, effects->serve_parts);
   MoveInto(core_.effects.file, effects->file);
-  MoveInto(core_.effects.discard, effects->discard);
   MoveInto(core_.effects.answers, effects->answers);
   MoveInto(core_.effects.applied, effects->applied);
   MoveInto(core_.effects.sign, effects->sign);

@@ -100,6 +100,24 @@ TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   EXPECT_EQ(LastAnswer().slot, 2U);
 }
 
+TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
+  LeadWithAnOrder();
+  TwoAgree();
+  ASSERT_EQ(retention().agreed.slot, 2U);
+  Order(3);
+  Settle();
+  ASSERT_EQ(node().takes, (std::vector<Slot>{2, 4}));
+  Vote(2, kRight);
+  Vote(3, kRight);
+  node().Pass(50'000);
+  Retain(kUntilCompacted);
+  ASSERT_EQ(Newest(), PruneRequest({4, kRight, 1}));
+  node().Hear(2, paxos::Accepted{ballot_, node().Tip()});
+  node().Turn();
+  ASSERT_EQ(Newest(), RetainRequest(kUntilCompacted, kAdmin));
+  EXPECT_EQ(node().discards, std::vector<Slot>{4});
+}
+
 TEST_F(PrunePlannerTest, ANodeWithoutAVoteDoesNotCount) {
   LeadWithAnOrder();
   node().lives[2] = 999;
