@@ -3,7 +3,6 @@ disks take writes again."""
 
 import random
 import re
-import shutil
 import unittest
 import urllib.request
 
@@ -157,13 +156,11 @@ class PendingCheckpoints(Writes, ProcessTest):
         self.assert_prunes_without_alarm()
         self.assertIn("It is not the base, so it is deleted", self.cluster[3].log())
 
-    def test_retain_all_deletes_the_file(self):
-        self.ok("retain", "all")
-        wait_until("the file is gone", lambda: not self.file.exists())
-
     def test_a_node_that_can_not_write_its_checkpoint_says_so_and_fetches_it_later(self):
         cluster = self.cluster
-        shutil.rmtree(self.file.parent)
+        self.ok("retain", "all")
+        wait_until("the pending file is deleted", lambda: not self.file.exists())
+        self.file.parent.rmdir()
         self.file.parent.touch()
         self.past.prune(1, 2)
         cluster[3].says(f"could not take the checkpoint of slot {self.past.base}")
