@@ -37,7 +37,8 @@ void BaseMover::Look(Micros now) {
     OnPrepared(*prepared, now);
   }
   const std::optional<replica::Base> base = replica_->BaseToMove();
-  if (!base || busy() || now < next_try_) {
+  // After a start the replica also counts as decided what only the state's files know as such.
+  if (!base || base->slot > durable_->ledger->head().decided || busy() || now < next_try_) {
     return;
   }
   if (base->slot != slot_ || !is_prepared_) {
