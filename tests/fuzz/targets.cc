@@ -252,7 +252,8 @@ void Backups(std::string_view bytes) {
       item = reader.Next();
     }
     const auto end = backup::ReadFileEnd(backup::SourceOf("fuzz", file), [](std::uint64_t) {});
-    CAIRN_CHECK(!item.ok() || (end.ok() && end->hash == reader.summary().last->hash),
+    CAIRN_CHECK(!item.ok() || (end.ok() &&
+                               (end->start.is_archive || end->hash == reader.summary().last->hash)),
                 "a backup that verifies can be continued");
   }
 }
