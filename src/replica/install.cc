@@ -22,6 +22,11 @@ constexpr unsigned kMostSetbacks = 6;
 }  // namespace
 
 void Install::Run() {
+  std::erase_if(served_, [this](const auto& served) {
+    const paxos::Heartbeat* const last = core_.election.Last(served.first);
+    return core_.now - served.second.at >= core_.options.base_patience ||
+           (last != nullptr && last->decided > served.second.slot);
+  });
   if (!busy() && wanted_.slot == 0 && core_.GreatestBase() <= core_.base.slot) {
     hindered_at_ = core_.now;
     return;
@@ -53,6 +58,10 @@ void Install::LearnIfHeld(const Base& base) {
 }
 
 void Install::OnFetchPart(NodeId from, const FetchPart& ask) {
+  if (const paxos::Heartbeat* const last = core_.election.Last(from);
+      last != nullptr && last->decided < ask.slot && ask.slot == core_.base.slot) {
+    served_[from] = {ask.slot, core_.now};
+  }
   if (core_.effects.serve_parts.size() < kMostPartsServed) {
     core_.effects.serve_parts.push_back({from, ask});
   }

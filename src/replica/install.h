@@ -66,6 +66,9 @@ class Install {
   /// `write` holds the changes of this turn, and the head of the log in memory.
   void AddBase(LedgerWrite* write) const;
 
+  /// Whether the peer has lately fetched a base from this node, and has not been heard beyond it since.
+  [[nodiscard]] bool ServesInstallOf(NodeId node) const { return served_.contains(node); }
+
   [[nodiscard]] bool busy() const { return fetch_ || copy_ || mend_; }
   /// Whether it fetches a base above the decided slot.
   [[nodiscard]] bool replaces_log() const {
@@ -74,6 +77,12 @@ class Install {
   void Report(api::ReplicaStatus* status) const;
 
  private:
+  /// A peer's last request for a part of a base above its decided slot.
+  struct Served {
+    Slot slot = 0;
+    Micros at = 0;
+  };
+
   void LearnIfHeld(const Base& base);
   /// Whether a base at this slot would give the node something that it lacks.
   [[nodiscard]] bool Helps(Slot slot) const;
@@ -94,6 +103,7 @@ class Install {
   Core& core_;
   const Disks& disks_;
   const Learner& learner_;
+  std::map<NodeId, Served> served_;
   std::map<NodeId, Base> offers_;  // the last base that each peer has named
   Micros ask_at_ = 0;              // no base is asked for before this time
   Micros begin_at_ = 0;            // no fetch begins before this time

@@ -122,11 +122,15 @@ std::string Pruning::Holdback() const {
     return {};
   }
   // Such a node would have to install the checkpoint, and perhaps one after the other. Waiting does not
-  // help a program that is too old, nor a full disk, which takes no block until a peer's base moves.
+  // help a program that is too old, nor a full disk, which takes no block until a peer's base moves. A node
+  // is silent while it restarts from the base that it has installed.
   for (const NodeId node : core_.election.peers()) {
     const paxos::Heartbeat* const last = core_.election.Last(node);
-    if (core_.election.Linked(node, core_.now) && last->decided < target_->base.slot &&
-        !last->full && last->speaks >= target_->base.version) {
+    const bool is_behind = core_.election.Linked(node, core_.now)
+                               ? last->decided < target_->base.slot && !last->full &&
+                                     last->speaks >= target_->base.version
+                               : install_.ServesInstallOf(node);
+    if (is_behind) {
       return "node " + std::to_string(node) + " to reach slot " +
              std::to_string(target_->base.slot);
     }

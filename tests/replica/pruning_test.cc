@@ -120,6 +120,22 @@ TEST_F(PruningTest, AMemberThatCanNotCatchUpHoldsNothingBack) {
   EXPECT_EQ(Movable(), 2U);
 }
 
+TEST_F(PruningTest, AMemberIsWaitedForWhileItRestartsFromAnInstalledBase) {
+  Follow({.base_patience = 20 * kSecond});
+  const Slot first = TakeAndAgree();
+  node()->SetBase(node()->BaseToMove().value());
+  const Slot second = TakeAndAgree();
+  node().Peer(3).decided = 1;
+  node().Pass(10'000);
+  node().Hear(3, FetchPart{first, kRight});
+  node().Turns();
+  node().Lose(3);
+  node().Pass(5 * kSecond);
+  EXPECT_EQ(Movable(), 0U);
+  node().Pass(16 * kSecond);
+  EXPECT_EQ(Movable(), second);
+}
+
 TEST_F(PruningTest, TheTargetStaysAndFilesBetweenAreDiscarded) {
   Follow();
   const Slot first = TakeAndAgree();
