@@ -56,11 +56,13 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   }
   if (prunes && retention.agreed.slot > wanted.slot) {
     return api::Answer{
+        .message = {},
         .slot = retention.agreed.slot,
         .value = "the blocks below slot " + std::to_string(retention.agreed.slot) + " are pruned"};
   }
   if (!prunes && retention.policy == wanted.policy) {
-    return api::Answer{.slot = core_.machine->applied(),
+    return api::Answer{.message = {},
+                       .slot = core_.machine->applied(),
                        .value = "retain " + NameOfPolicy(wanted.policy) +
                                 (wanted.policy.drop_hashes ? " --drop-hashes" : "")};
   }
