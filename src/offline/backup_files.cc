@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <system_error>
 #include <tuple>
@@ -79,6 +80,13 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
         paths.push_back(file.path);
         last = file.last;
       }
+    }
+    const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
+    if (reach && end > *reach) {
+      std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
+                << " only slot " << *reach
+                << ". The later archive files are left out; to take them, name the archive behind "
+                   "the backup, with --unsigned.\n";
     }
   }
   return paths;

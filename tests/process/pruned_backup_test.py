@@ -88,6 +88,15 @@ class PrunedBackup(PrunedCase, ProcessTest):
         words = ("--out", self.out, "--at", str(base), "--json")
         self.go_on_from(self.ok("restore", full, *words).json)
 
+    def test_a_base_whose_index_has_several_pieces_is_verified_on_a_disk(self):
+        keys = [f"long/{number:04000}" for number in range(1500)]
+        self.stage.ok("batch", stdin="".join(f"put {key} v\n" for key in keys).encode())
+        self.stage.values.update(dict.fromkeys(keys, "v"))
+        base = self.stage.prune()
+        full, _ = self.back_up("full")
+        self.assertEqual(self.ok("backup", "verify", full, "--json").json["base"], base)
+        self.go_on_from(self.ok("restore", full, "--out", self.out, "--json").json)
+
     def test_nodes_keep_their_base_until_a_backup_has_ended(self):
         cluster, stage = self.cluster, self.stage
         base = stage.prune()
@@ -136,6 +145,7 @@ class PrunedArchive(PrunedCase, ProcessTest):
         stage.values["early"] = "1"
         values = dict(stage.values)
         first = stage.prune()
+        older, _ = self.back_up("older")
         stage.write()
         second = stage.prune()
         self.assertEqual({file.name for file in self.archive.iterdir()},
@@ -153,6 +163,7 @@ class PrunedArchive(PrunedCase, ProcessTest):
             verdict = self.ok("backup", "verify", self.archive, last, "--json", *self.key).json
             self.assertEqual((verdict["base"], verdict["unsigned_from"]), (0, None))
             self.assertGreaterEqual(verdict["last"], made["last"])
+        self.assertIn("are left out", self.ok("backup", "verify", self.archive, older).err)
         self.fails(6, "--unsigned", "backup", "verify", self.archive)
         self.assertIn("not proven", self.ok("backup", "verify", self.archive, "--unsigned").text)
 
