@@ -40,7 +40,14 @@ DiskMeter::~DiskMeter() {
 void DiskMeter::Look(Micros now) {
   if (noting_ == nullptr) {
     const std::lock_guard lock(mutex_);
-    if (reading_ != nullptr || now < weigh_at_ || weighed_ == durable_->machine->applied()) {
+    if (reading_ != nullptr || weighed_ == durable_->machine->applied()) {
+      return;
+    }
+    // A new base that is much smaller shows that the last result is outdated.
+    const Slot base = durable_->base->slot();
+    const bool has_shrunk = std::exchange(base_, base) != base &&
+                            2 * durable_->base->get()->index()->file_bytes() < rows_.value_or(0);
+    if (now < weigh_at_ && !has_shrunk) {
       return;
     }
     weighed_ = durable_->machine->applied();

@@ -39,6 +39,7 @@ class DiskMeter {
   const DurableState* durable_;
   // Of the loop.
   std::optional<Slot> weighed_;  // the applied slot when the last weighing began
+  Slot base_ = 0;                // at the last look
   std::unique_ptr<storage::StateWeight> noting_;
   // Of the thread.
   Micros measure_at_ = 0;
