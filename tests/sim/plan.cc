@@ -109,6 +109,8 @@ class Striker {
         return TryRetain(world_, dice_.Next());
       case FaultKind::kPrune:
         return TryPrune(world_, dice_.Next());
+      case FaultKind::kPruneWithoutOne:
+        return PruneWithoutOne();
       case FaultKind::kCompact:
         return TryCompact(world_, dice_.Next());
       default:
@@ -185,6 +187,22 @@ class Striker {
                [world = world_, id = Any()] { world->MakeStand(id); });
     world_->At(world_->now() + dice_.Between(300'000, 600'000),
                [world = world_, id = Any()] { world->KillFor(id, 100'000); });
+  }
+
+  /// The others prune while one node is cut off. It may have undecided blocks, or a lost one.
+  void PruneWithoutOne() {
+    const NodeId id = dice_.Chance(0.6) ? LeaderOrAny() : Any();
+    std::ranges::for_each(world_->ids(), [&](NodeId other) { world_->CutBoth(id, other); });
+    if (dice_.Chance(0.5)) {
+      world_->At(world_->now() + dice_.Below(400'000), [world = world_, id, dice = dice_.Next()] {
+        if (!world->healed() && world->RotBlock(id, dice)) {
+          world->KillFor(id, 50'000);
+        }
+      });
+    }
+    TryPrune(world_, dice_.Next());
+    world_->At(world_->now() + dice_.Between(kSecond, 2 * kSecond),
+               [world = world_] { world->Heal(); });
   }
 
   void TakeProgramBack() {
@@ -341,7 +359,12 @@ void DrawPruning(Plan* plan) {
   }
   add(FaultKind::kRetain, random.Chance(0.8) ? 1 : 0, 0, 20);
   add(FaultKind::kRetain, random.Below(3), 10, 99);
-  add(FaultKind::kPrune, random.Below(8), 0, 99);
+  add(FaultKind::kPrune, random.Below(6), 0, 99);
+  add(FaultKind::kPruneWithoutOne, random.Below(3), 5, 80);
+  if (std::ranges::count(plan->faults, FaultKind::kRestore, &Fault::kind) > 0) {
+    add(FaultKind::kPrune, 1, 0, 10);
+    add(FaultKind::kBackUp, 2, 15, 60);
+  }
   add(FaultKind::kCompact, random.Below(12), 0, 99);
   add(FaultKind::kSpoilState, random.Chance(0.3) ? 2 : 0, 5, 99);
   add(FaultKind::kRotBlock, random.Below(3), 10, 99);

@@ -48,6 +48,7 @@ struct Fault {
     kRetain,
     kPrune,
     kCompact,
+    kPruneWithoutOne,
     kSpoilState,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
