@@ -50,14 +50,16 @@ backup::Source SourceAt(const std::string& path) {
           }};
 }
 
+constexpr Slot kUnknownReach = ~Slot{0};
+
 /// The last slot of the backup, if that can be read without using up a pipe.
-std::optional<Slot> ReachOfBackup(const std::string& path) {
+Slot ReachOfBackup(const std::string& path) {
   std::error_code unknown;
   if (path == "-" || !std::filesystem::is_regular_file(path, unknown)) {
-    return std::nullopt;
+    return kUnknownReach;
   }
   const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
-  return start.ok() && !start->is_archive ? std::optional(start->last) : std::nullopt;
+  return start.ok() && !start->is_archive ? start->last : kUnknownReach;
 }
 
 /// Replaces each directory by its archive files, but those whose blocks another one has.
@@ -72,19 +74,18 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
     if (!archive.ok()) {
       return archive.status();
     }
-    const std::optional<Slot> reach =
-        path + 1 == named.end() ? std::nullopt : ReachOfBackup(path[1]);
-    std::optional<Slot> last;
+    const Slot reach = path + 1 == named.end() ? kUnknownReach : ReachOfBackup(path[1]);
+    Slot last = 0;
     for (const ArchiveFile& file : archive.value()) {
-      if (file.last > last && file.last <= reach.value_or(file.last)) {
+      if (file.last > last && file.last <= reach) {
         paths.push_back(file.path);
         last = file.last;
       }
     }
     const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
-    if (reach && end > *reach) {
+    if (end > reach) {
       std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
-                << " only slot " << *reach
+                << " only slot " << reach
                 << ". The later archive files are left out; to take them, name the archive behind "
                    "the backup, with --unsigned.\n";
     }
@@ -121,7 +122,7 @@ Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
   }
   std::vector<ArchiveFile> files;
   for (const std::string& name : names.value()) {
-    if (const auto slots = backup::SlotsOfArchive(name)) {
+    if (const auto slots = backup::SlotsOfArchive(name); slots && slots->second > 0) {
       files.push_back({slots->first, slots->second, std::filesystem::path(directory) / name});
     }
   }
