@@ -44,7 +44,10 @@ Revision FirstReadable(const StateMachine& machine, const Base& base, const api:
   const bool needs_a_block = base.slot > 0 && call.view == api::View::kChanges;
   const Revision first = std::max({machine.compacted(), base.revision + (needs_a_block ? 1 : 0),
                                    skip == nullptr ? 0 : skip->to + 1});
-  const Skip* const over = machine.skips().Over(first);
+  const Skip* over = machine.skips().Over(first);
+  if (over == nullptr && call.view == api::View::kChanges && first > 0) {
+    over = machine.skips().Doubting(first - 1);  // A watch from `first` stands at that revision.
+  }
   return over == nullptr ? first : over->to + 1;
 }
 

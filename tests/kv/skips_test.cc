@@ -122,6 +122,15 @@ TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
             std::string::npos);
 }
 
+TEST_F(SkipsTest, ACompactionToTheEndOfTheGapNamesARevisionThatCanBeWatched) {
+  Add({SkipRequest(kJump)});
+  ++sequence_;
+  const Request compact{7, sequence_, sequence_, 0, Op::kCompact, "", api::EncodeCompaction(kJump)};
+  ASSERT_EQ(Add({compact}).code, Code::kOk);
+  EXPECT_EQ(history_.FirstAfter({.view = api::View::kAt, .revision = 2}), kJump);
+  EXPECT_EQ(history_.FirstAfter({.view = api::View::kChanges, .revision = 2}), kJump + 1);
+}
+
 TEST_F(SkipsTest, AWatchInBlocksThatWereInDoubtIsCompactedAndAReadIsNot) {
   Add({SkipRequest(kJump, 2)});
   EXPECT_EQ(CodeOf(api::View::kChanges, 3), Code::kOk);
