@@ -44,6 +44,9 @@ void Watch::Advance() {
   if (phase_ == Phase::kPart) {
     return Deliver();
   }
+  if (phase_ == Phase::kPrevious && call_->status().code() == Code::kCompacted) {
+    return AskChanges();  // That answer names where reads go on, which is not where watches do.
+  }
   if (!call_->status().ok()) {
     compacted_ = std::get<api::Answer>(call_->reply()).revision;
     return End(call_->status());

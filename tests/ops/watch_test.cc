@@ -92,6 +92,23 @@ TEST(Watch, ReportsProgressAtOnceWhenItIsHurried) {
   EXPECT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).wait_ms, 1000U);
 }
 
+TEST(Watch, AsksForTheChangesAgainIfAPreviousValueWasPrunedMeanwhile) {
+  FakeNode node;
+  node.is_old = true;  // so the watch reads previous values itself
+  node.Put("k", "before");
+  node.Put("k", "after");
+  Watch watch({.from = "k", .after = Position{2}, .previous = true});
+  watch.Take(node.Answer(*watch.Next(0).call));
+  ASSERT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).view, api::View::kAt);
+  watch.Take(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 3});
+  const Step again = watch.Next(0);
+  ASSERT_EQ(again.kind, Step::Kind::kCall);
+  EXPECT_EQ(std::get<api::RangeCall>(*again.call).view, api::View::kChanges);
+  watch.Take(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 4});
+  EXPECT_FALSE(node.Pull(&watch));
+  EXPECT_EQ(watch.compacted(), 4U);
+}
+
 TEST(Watch, EndsAtACompactedPosition) {
   FakeNode node;
   for (int i = 0; i < 4; ++i) {
