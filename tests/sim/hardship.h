@@ -20,6 +20,8 @@ struct Hardship {
   /// clock stands still meanwhile, like the clock in node/node.cc.
   Micros hold_max = 0;
 
+  int most_retries = 6;  ///< Of one message. Each takes twice as long as the one before.
+
   /// Whether the messages of a connection stay in order, as on TCP.
   [[nodiscard]] bool InOrder() const { return stalls > 0 || bandwidth > 0; }
 };

@@ -434,6 +434,10 @@ Plan PlanOf(std::uint64_t seed) {
   }
   if (seed % kPlansAHardship == 0) {
     plan.hardship = HardshipOf(seed);
+    if (plan.world.nodes == 2) {
+      // A third retry makes an outage (paxos/patience.h), which takes the majority from two nodes.
+      plan.hardship->most_retries = 2;
+    }
     plan.world.max_sessions = 1000;  // or its clients would be refused for lack of room
   }
   DrawLabour(&plan);

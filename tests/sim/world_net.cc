@@ -17,7 +17,6 @@ namespace {
 constexpr Micros kLongestStep = 100'000;
 /// TCP retransmits after at least this long, and doubles the time with each retry.
 constexpr Micros kLeastRetry = 200'000;
-constexpr int kMostRetries = 6;
 constexpr Micros kRepeatEvery = 40'000;
 
 /// Whether the network must not duplicate the message (replica/peer_message.h).
@@ -93,7 +92,7 @@ std::optional<Micros> World::ArrivalOf(NodeId from, const replica::Outbound& mes
     return sent + way;
   }
   Micros retry = std::max(kLeastRetry, 2 * options_.delay_max);
-  for (int i = 0; i < kMostRetries && random_.Chance(hardship_.stalls); ++i) {
+  for (int i = 0; i < hardship_.most_retries && random_.Chance(hardship_.stalls); ++i) {
     way += retry;
     retry *= 2;
   }
