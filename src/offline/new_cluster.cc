@@ -95,8 +95,9 @@ class ChainCopy {
       return Status::Ok();
     }
     return Status::Usage(fmt::format(
-        "the backup begins at slot {} and revision {}, of {}, behind that point: the blocks before "
-        "were pruned. Name an older backup, or the archive before this one, or a later point.",
+        "the backup begins at slot {} and revision {}, of {}; that point is earlier, and its "
+        "blocks were pruned. Name an older backup, or the archive before this one, or a later "
+        "point.",
         made_.base, revision, text::TimeText(kept_->header.time)));
   }
 

@@ -81,7 +81,10 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
 }
 
 std::string PrunedText(Slot base, const std::vector<client::Unpruned>& unpruned) {
-  std::string lines = "pruned the blocks below slot " + text::CountText(base) + "\n";
+  std::string lines =
+      (unpruned.empty() ? "pruned the blocks below slot "
+                        : "the cluster has agreed to prune the blocks below slot ") +
+      text::CountText(base) + "\n";
   for (const auto& [node, why] : unpruned) {
     lines += "node " + std::to_string(node) + " prunes later: " + why + "\n";
   }

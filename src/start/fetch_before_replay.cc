@@ -181,7 +181,8 @@ Status FetchBaseBeforeReplay(const config::Cluster& cluster,
   base.RepairOwn(file);
   say(problem +
       ": it is fetched from the other nodes; until then this node neither votes nor "
-      "serves. If that takes long, see whether they run, and what their logs say");
+      "serves. If that takes long, see whether they run, and what their logs say. If no "
+      "node has a sound copy of it, restore a backup");
   for (Micros said = system::MonotonicNow(); !base.done();) {
     if (links->LedInVain() && (links->greatest_base() < own || links->IsAccused())) {
       return Status::NotFound(problem + ", and no other node sends it, though a majority works");

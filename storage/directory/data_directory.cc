@@ -219,7 +219,7 @@ Result<DataDirectory> DataDirectory::Open(const std::string& path, const Hash& c
     return finished;
   }
   if (Status made = MakeDirectories(absolute); !made.ok()) {
-    return made;
+    return Status(made.code(), made.message() + " The directory comes from --data or CAIRN_DATA.");
   }
   const Result<bool> identified = Exists(absolute + "/identity");
   const Result<bool> holds = HoldsLedger(absolute);

@@ -109,10 +109,10 @@ Status MakeDirectories(const std::string& path) {
   if (::stat(path.c_str(), &info) == 0) {
     return S_ISDIR(info.st_mode)
                ? Status::Ok()
-               : SystemError("use as directory", path, ENOTDIR, "Name another place with --data.");
+               : SystemError("use as directory", path, ENOTDIR, "Name another place.");
   }
   if (errno != ENOENT && errno != ENOTDIR) {
-    return SystemError("look at", path, errno, "Name another place with --data.");
+    return SystemError("look at", path, errno, "Name another place.");
   }
   const std::string parent = std::filesystem::path(path).parent_path().string();
   if (!parent.empty() && parent != path) {
@@ -121,7 +121,7 @@ Status MakeDirectories(const std::string& path) {
     }
   }
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
-    return SystemError("make the directory", path, errno, "Name another place with --data.");
+    return SystemError("make the directory", path, errno, "Name another place.");
   }
   return SyncDirectory(parent);
 }

@@ -58,7 +58,7 @@ class Drill(unittest.TestCase):
         self.assert_plays("restore", r"\| anna", r"--accept-recovery \d+:", r"\(exit code 3\)")
 
     def test_prune(self):
-        self.assert_plays("prune", r"\| pruned the blocks below slot", r"\(exit code 3\)",
+        self.assert_plays("prune", r"pruned? the blocks below slot", r"\(exit code 3\)",
                           r"\| receipt holds", r"\| base: slot \d+ at node")
 
     def test_full_disk(self):

@@ -115,7 +115,8 @@ TEST_F(RetentionVerbsTest, NodesThatKeepTheirBlocksAreNamed) {
   fake_.nodes[3].up = false;
   ASSERT_EQ(Cairn({"prune", "--yes"}), 0) << err_;
   EXPECT_TRUE(
-      Said("node 2 prunes later: it waits for a backup\n"
+      Said("the cluster has agreed to prune the blocks below slot 21\n"
+           "node 2 prunes later: it waits for a backup\n"
            "node 3 prunes later: it does not answer\n"))
       << out_;
   ASSERT_EQ(Cairn({"prune", "--yes", "--json"}), 0) << out_;
