@@ -1,5 +1,6 @@
 // What a replica and its driver tell each other about checkpoint files (install.h, pruning.h).
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -13,6 +14,8 @@ void Replica::SetBase(const Base& base) {
   CAIRN_CHECK(base.slot >= core_.base.slot && base.slot <= core_.log().decided(),
               "a base moves up, and its block is decided");
   core_.base = base;
+  // Pruned blocks leave memory too, so a node answers its peers as it would after a restart.
+  core_.acceptor.Trim(std::min(base.slot, core_.machine->applied()), 0, 0);
   learner_.OnBaseMoved();
   install_->OnBaseMoved();
   RunPruning();
