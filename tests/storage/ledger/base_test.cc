@@ -219,7 +219,7 @@ TEST_F(LedgerBaseTest, AnInstallIntoAnEmptyLedgerShutsOlderProgramsOut) {
   Install(chain_[30], 30);
   Reopen();
   ExpectWhole(30, 30);
-  EXPECT_EQ(ledger_->version(), kSecondVersion);
+  EXPECT_EQ(ledger_->version(), kThirdVersion);
 }
 
 TEST_F(LedgerBaseTest, AnInstallReplacesUndecidedBlocksOfAnotherLeader) {

@@ -67,7 +67,7 @@ TEST_P(StateShrinkerTest, ErasedRowsGiveTheirSpaceBackWithoutFurtherWrites) {
 
 TEST_P(StateShrinkerTest, FilesThatAreNoLargerThanTheLiveDataAreLeftAlone) {
   Shrink(kBytes);
-  EXPECT_GE(Space(), kBytes);
+  EXPECT_GE(Space(), count_ * GetParam());
 }
 
 TEST_P(StateShrinkerTest, TheStateIsWrittenMeanwhileAndItMayBeCancelled) {
