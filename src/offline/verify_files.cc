@@ -9,13 +9,11 @@
 
 namespace cairn::offline {
 
-Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory& directory,
-                                                    const std::string& name,
-                                                    const storage::Ledger* ledger,
-                                                    std::shared_ptr<const storage::BaseFile> base) {
+Result<std::unique_ptr<storage::State>> OpenDerived(
+    const storage::DataDirectory& directory, const std::string& name, const storage::Ledger* ledger,
+    const std::shared_ptr<const storage::BaseFile>& base) {
   auto table = storage::State::Open(
-      directory.path(),
-      {.read_only = true, .name = name, .ledger = ledger, .base = std::move(base)});
+      directory.path(), {.read_only = true, .name = name, .ledger = ledger, .base = base});
   if (table.status().code() == Code::kNotFound) {
     const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
     if (tables.ok() && !tables->empty()) {

@@ -14,7 +14,7 @@ namespace cairn::offline {
 /// none; Integrity if it is damaged.
 [[nodiscard]] Result<std::unique_ptr<storage::State>> OpenDerived(
     const storage::DataDirectory& directory, const std::string& name, const storage::Ledger* ledger,
-    std::shared_ptr<const storage::BaseFile> base = nullptr);
+    const std::shared_ptr<const storage::BaseFile>& base = nullptr);
 
 /// Integrity if the signing key, versions/ or a table of the ledger is damaged, or if a salvage is due.
 [[nodiscard]] Status VerifyOtherFiles(const storage::DataDirectory& directory);

@@ -202,11 +202,10 @@ void SendBlocks(Errand& errand, const api::ChainPart& part) {
   if (part.base != 0) {
     about["base"] = part.base;
   }
-  errand.SendList(std::move(about), "blocks", part.blocks.size(),
-                  [&errand, &part, summary](std::size_t i) {
-                    return summary ? json::BlockSummary(*part.blocks[i])
-                                   : json::BlockJson(*part.blocks[i], errand.facts().name_of);
-                  });
+  errand.SendList(about, "blocks", part.blocks.size(), [&errand, &part, summary](std::size_t i) {
+    return summary ? json::BlockSummary(*part.blocks[i])
+                   : json::BlockJson(*part.blocks[i], errand.facts().name_of);
+  });
 }
 
 /// A request that names no first slot gets the blocks from the node's base on.
