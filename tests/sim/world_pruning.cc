@@ -2,6 +2,7 @@
 // records follow the policy.
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -33,6 +34,14 @@ bool AgreesOn(std::span<const BlockPtr> blocks, const replica::Base& base) {
     return record.slot == base.slot && record.digest == base.digest;
   };
   return LastPruneIn(blocks, names_it).has_value();
+}
+
+/// Whether one of the blocks has ordered a checkpoint above that slot.
+bool OrdersOneAbove(std::span<const BlockPtr> blocks, Slot slot) {
+  return std::ranges::any_of(blocks, [slot](const BlockPtr& block) {
+    return block->slot() > slot &&
+           std::ranges::count(block->requests, Op::kCheckpoint, &Request::op) > 0;
+  });
 }
 
 /// The time of work in the background: mostly less than a round of messages, or many heartbeats.
@@ -158,7 +167,8 @@ void World::Discard(NodeId id, Slot slot) {
   if (slot <= node.disk.base_slot()) {
     return Fail("P3: " + NodeInWords(id) + " deletes the file of its base");
   }
-  if (node.taking && *node.taking == slot) {
+  const bool is_unreported = node.taking && *node.taking == slot;
+  if (is_unreported) {
     node.taking.reset();
   }
   const CheckpointPtr file = node.disk.FileAt(slot);
@@ -168,8 +178,11 @@ void World::Discard(NodeId id, Slot slot) {
   situations_.Note(Situation::kCheckpointDiscarded);
   node.disk.RemoveFile(slot);
   if (!IsCopy(id) && slot >= NewestAgreed()) {
-    pruning_.holders[file->base.digest].erase(id);
-    if (AgreesOn(invariants_.chain(), file->base)) {
+    std::set<NodeId>& holders = pruning_.holders[file->base.digest];
+    holders.erase(id);
+    // No leader has counted a file that the driver has not reported, so a quorum must remain without it.
+    const bool is_spare = is_unreported && holders.size() >= QuorumOf(ids_.size());
+    if (!is_spare && AgreesOn(invariants_.chain(), file->base)) {
       Fail("P2: " + NodeInWords(id) + " deletes the newest agreed checkpoint");
     }
   }
@@ -233,8 +246,14 @@ void World::CheckRecords(NodeId id, const Block& block) {
       Fail("P1: " + NodeInWords(id) + " orders a checkpoint, and nobody has asked");
     }
     // Only the node that has sealed the block sees it first.
-    if (request.op == Op::kPrune && pruning_.checked.insert(block.hash).second &&
-        pruning_.holders[PruneOf(request).value().digest].size() < QuorumOf(ids_.size())) {
+    const std::optional<PruneRecord> prune = PruneOf(request);
+    if (!prune || !pruning_.checked.insert(block.hash).second) {
+      continue;
+    }
+    // An overtaken leader may not know that a later checkpoint is decided, for which the others have given
+    // up this one. CheckBase fails if such a record ever moves a base.
+    if (pruning_.holders[prune->digest].size() < QuorumOf(ids_.size()) &&
+        !OrdersOneAbove(invariants_.chain(), prune->slot)) {
       Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");
     }
   }
