@@ -13,6 +13,7 @@
 #include "kv/record.h"
 #include "kv/retention.h"
 #include "kv/store.h"
+#include "kv/table_rows.h"
 
 namespace cairn::checkpoint {
 namespace {
@@ -22,14 +23,10 @@ constexpr std::string_view kBlockRows = "B";
 constexpr std::string_view kBehindBlockRows = "C";
 constexpr std::string_view kTileRows = "T";
 constexpr std::string_view kBehindTileRows = "U";
-// Keys of the table (kv/state_machine.h). No key is below kPositionRow.
-constexpr std::string_view kPositionRow = "a";
-constexpr std::string_view kEffectRows = "e";
-constexpr std::string_view kBehindEffectRows = "f";
-constexpr std::string_view kSignersRow = "i";
-constexpr std::string_view kVersionRow = "v";
 // The position begins with the format of the table. Older states have 4 there, with the same rows.
-constexpr char kFormatOfTable = 5;
+constexpr char kFormatOfTable = kv::kTableVersion;
+static_assert(kFormatOfTable == 5,
+              "the digest covers this byte, so all releases must write the same");
 
 constexpr std::size_t kTileHashes = std::size_t{1} << chain::kLevelBits;
 constexpr std::size_t kHashBytes = sizeof(Hash::bytes);
@@ -104,7 +101,7 @@ Result<std::map<Slot, BlockPtr>> BlocksToKeep(const Source& source) {
     }
   }
   std::optional<Slot> list = 0;
-  if (const std::optional<std::string> row = RowOfTable(*source.table, kSignersRow)) {
+  if (const std::optional<std::string> row = RowOfTable(*source.table, kv::kSignersRow)) {
     const Result<SignerList> signers = DecodeSigners(*row);
     list =
         signers.ok() && signers->last <= source.slot ? std::optional(signers->last) : std::nullopt;
@@ -194,10 +191,10 @@ Status AddTiles(const Source& source, const std::map<Slot, BlockPtr>& blocks, Fi
 
 Status AddTableRow(const Source& source, std::string_view key, std::string_view row,
                    FileWriter* writer) {
-  if (key < kPositionRow) {
+  if (key < kv::kPositionRow) {
     return NoCheckpoint(Code::kOther, source, "the state has a row of an unknown kind");
   }
-  if (key == kPositionRow) {
+  if (key == kv::kPositionRow) {
     return writer->Add({key, kFormatOfTable + std::string(row.substr(1))});
   }
   if (key.front() != kv::kEntryPrefix) {
@@ -216,9 +213,9 @@ Status AddTable(const Source& source, FileWriter* writer) {
     status = AddTableRow(source, key, row, writer);
     return status.ok();
   };
-  source.table->Scan("", kEffectRows, add);
+  source.table->Scan("", kv::kEffectRows, add);
   if (status.ok()) {
-    source.table->Scan(kBehindEffectRows, "", add);
+    source.table->Scan(kv::kBehindEffectRows, "", add);
   }
   return status;
 }
@@ -275,7 +272,7 @@ std::vector<Hash> HashesIn(std::string_view bytes) {
 
 Result<IndexPtr> Write(const Source& source, const Sink& sink) {
   const std::optional<TablePosition> position =
-      DecodePosition(RowOfTable(*source.table, kPositionRow).value_or(""));
+      DecodePosition(RowOfTable(*source.table, kv::kPositionRow).value_or(""));
   if (!position || position->slot != source.slot || source.slot == 0) {
     return NoCheckpoint(Code::kOther, source,
                         "the state is at slot " + std::to_string(position ? position->slot : 0));
@@ -287,7 +284,7 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
   if (blocks->at(source.slot)->hash != position->hash) {
     return NoCheckpoint(Code::kIntegrity, source, "the state is that of another block");
   }
-  const std::optional<std::string> version = RowOfTable(*source.table, kVersionRow);
+  const std::optional<std::string> version = RowOfTable(*source.table, kv::kVersionRow);
   FileWriter writer(version ? Reader(*version).U32() : kFirstVersion, source.slot, sink);
   Status status;
   for (const auto& [slot, block] : blocks.value()) {
@@ -301,7 +298,7 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
 Status ScanTable(const FileReader& file, std::string_view from, std::string_view to,
                  const kv::TableView::Visit& visit) {
   std::string record;
-  return ScanKind(file, std::max(from, kPositionRow), to, "the state",
+  return ScanKind(file, std::max(from, kv::kPositionRow), to, "the state",
                   [&](const Row& row) -> std::optional<bool> {
                     if (row.key.front() != kv::kEntryPrefix) {
                       return row.value.empty() ? std::optional(visit(row.key, row.head))
@@ -342,7 +339,7 @@ Result<std::string> ReadTableRow(const FileReader& file, std::string_view key) {
 }
 
 Result<Revision> ReadRevision(const FileReader& file) {
-  const Result<std::string> row = ReadTableRow(file, kPositionRow);
+  const Result<std::string> row = ReadTableRow(file, kv::kPositionRow);
   if (!row.ok() && row.status().code() != Code::kNotFound) {
     return row.status();
   }

@@ -9,18 +9,15 @@
 #include "common/check.h"
 #include "common/coding.h"
 #include "common/roster.h"
+#include "kv/table_rows.h"
 
 namespace cairn::kv {
 namespace {
 
-constexpr std::uint8_t kTableVersion = 5;
 constexpr std::uint8_t kVersionWithoutPlaces = 4;  // It differs in nothing else (record.h).
-constexpr std::string_view kAppliedKey = "a";
 constexpr std::string_view kIncarnationsKey = "c";
 constexpr std::string_view kReplacedKey = "d";
 constexpr std::string_view kCompactedKey = "f";
-constexpr std::string_view kSignersKey = "i";
-constexpr std::string_view kVersionKey = "v";
 // Replaced incarnations that are remembered. Directories are rarely lost, so older incarnations
 // than these are long gone.
 constexpr std::size_t kMaxReplaced = 1000;
@@ -48,7 +45,7 @@ std::optional<Replaced> DecodeReplaced(std::string_view bytes) {
 }  // namespace
 
 Result<Position> PositionOf(const Table& table) {
-  const std::optional<std::string> record = table.Get(kAppliedKey);
+  const std::optional<std::string> record = table.Get(kPositionRow);
   if (!record) {
     return Position{};
   }
@@ -75,7 +72,7 @@ Status CheckFormat(const Table& table) {
   }
   const std::optional<std::string> incarnations = table.Get(kIncarnationsKey);
   const std::optional<std::string> replaced = table.Get(kReplacedKey);
-  const std::optional<std::string> signers = table.Get(kSignersKey);
+  const std::optional<std::string> signers = table.Get(kSignersRow);
   const std::optional<std::string> compacted = table.Get(kCompactedKey);
   if (compacted && !api::DecodeCompaction(*compacted)) {
     return Status::Integrity("the record of the key-value state of its compaction is damaged");
@@ -125,10 +122,10 @@ void StateMachine::Load() {
   if (const std::optional<std::string> bytes = table_->Get(kCompactedKey)) {
     compacted_ = api::DecodeCompaction(*bytes).value();
   }
-  if (const std::optional<std::string> bytes = table_->Get(kSignersKey)) {
+  if (const std::optional<std::string> bytes = table_->Get(kSignersRow)) {
     signers_ = DecodeSigners(*bytes).value();
   }
-  if (const std::optional<std::string> bytes = table_->Get(kVersionKey)) {
+  if (const std::optional<std::string> bytes = table_->Get(kVersionRow)) {
     version_ = Reader(*bytes).U32();
   }
   retention_ = RetentionOf(*table_).value();
@@ -192,7 +189,7 @@ std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
   applied_compacted_ = compacted_;
   Writer w;
   w.U8(kTableVersion).U64(applied_).Digest(applied_hash_).U64(revision_);
-  table_->Put(kAppliedKey, w.bytes());
+  table_->Put(kPositionRow, w.bytes());
   table_->EndBlock();
   return std::exchange(outcomes_, {});
 }
@@ -375,7 +372,7 @@ Outcome StateMachine::ApplySigners(const Request& request, Slot slot) {
     return {Code::kUsage, slot};
   }
   signers_ = std::move(signers).value();
-  table_->Put(kSignersKey, EncodeSigners(signers_.last, signers_.signers));
+  table_->Put(kSignersRow, EncodeSigners(signers_.last, signers_.signers));
   return {Code::kOk, slot};
 }
 
@@ -390,7 +387,7 @@ Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
       table_->Put(kRetentionRow, EncodeRetention(retention_));
     }
     version_ = *version;
-    table_->Put(kVersionKey, Writer().U32(version_).bytes());
+    table_->Put(kVersionRow, Writer().U32(version_).bytes());
   }
   return {Code::kOk, slot};
 }

@@ -8,6 +8,7 @@
 
 #include "kv/record.h"
 #include "kv/store.h"
+#include "kv/table_rows.h"
 #include "storage/state/state_impl.h"
 
 namespace cairn::storage {
@@ -15,15 +16,14 @@ namespace {
 
 /// The three lengths and the flag of a row in a checkpoint.
 constexpr std::uint64_t kRowFrameBytes = 13;
-/// A checkpoint leaves out the effects of blocks (kv/changes.h).
-constexpr char kEffectsRowPrefix = 'e';
 /// A step ends when it has noted so many keys.
 constexpr std::size_t kNotedInAStep = 2048;
 /// Each piece has an iterator of its own, because an iterator keeps all files that are there.
 constexpr std::size_t kWeighedAtATime = std::size_t{4} << 20;
 
 std::uint64_t WeightOfRow(std::string_view key, std::optional<std::string_view> row) {
-  if (!row || key.starts_with(kEffectsRowPrefix)) {
+  // A checkpoint leaves out the effects of blocks.
+  if (!row || key.starts_with(kv::kEffectRows)) {
     return 0;
   }
   return kRowFrameBytes + key.size() +

@@ -1,0 +1,20 @@
+#pragma once
+// The rows of the table that code outside the state machine must know. state_machine.h lists all rows.
+
+#include <cstdint>
+#include <string_view>
+
+namespace cairn::kv {
+
+/// The format of the table, and the first byte of kPositionRow.
+inline constexpr std::uint8_t kTableVersion = 5;
+
+/// No key is below this one.
+inline constexpr std::string_view kPositionRow = "a";
+/// The keys of effects (changes.h) and of their pieces begin with the first, and lie below the second.
+inline constexpr std::string_view kEffectRows = "e";
+inline constexpr std::string_view kBehindEffectRows = "f";
+inline constexpr std::string_view kSignersRow = "i";
+inline constexpr std::string_view kVersionRow = "v";
+
+}  // namespace cairn::kv
