@@ -35,14 +35,25 @@ void KeepAtSignals(const std::string& draft) {
   draft_to_remove.compare_exchange_strong(path, nullptr);
 }
 
-/// Only who holds the lock of the file that has the name may remove or rename it.
-bool LockDraft(const FileDescriptor& file, const std::string& path) {
+bool DraftHasName(const FileDescriptor& file, const std::string& path) {
   struct stat open{};
   struct stat named{};
+  return ::fstat(file.get(), &open) == 0 && ::lstat(path.c_str(), &named) == 0 &&
+         open.st_ino == named.st_ino && open.st_dev == named.st_dev;
+}
+
+/// NFS grants an exclusive lock only on a file that is open for writing.
+FileDescriptor OpenLeftDraft(const std::string& path) {
+  constexpr int kFlags = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+  const int writable = ::open(path.c_str(), O_RDWR | kFlags);
+  return FileDescriptor(writable >= 0 ? writable : ::open(path.c_str(), O_RDONLY | kFlags));
+}
+
+/// Only who holds the lock of the file that has the name may remove or rename it.
+bool LockDraft(const FileDescriptor& file, const std::string& path) {
   // Some file systems have no locks.
   return (::flock(file.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
-         ::fstat(file.get(), &open) == 0 && ::lstat(path.c_str(), &named) == 0 &&
-         open.st_ino == named.st_ino && open.st_dev == named.st_dev;
+         DraftHasName(file, path);
 }
 
 Status DraftFailure(std::string_view what, const std::string& path) {
@@ -61,7 +72,7 @@ Result<std::unique_ptr<DraftFile>> DraftFile::Begin(const std::string& path) {
   const Status busy =
       Status::Other("another process is writing " + draft + "; wait for it, or name another file");
   // A leftover is not reused: others may be able to read it.
-  const FileDescriptor left(::open(draft.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const FileDescriptor left = OpenLeftDraft(draft);
   if (left.valid() && !LockDraft(left, draft)) {
     return busy;
   }
@@ -92,7 +103,7 @@ void DraftFile::RemoveAtSignals() {
 
 DraftFile::~DraftFile() {
   KeepAtSignals(draft_);
-  if (!renamed_) {
+  if (!renamed_ && DraftHasName(file_, draft_)) {
     ::unlink(draft_.c_str());
   }
 }
@@ -121,6 +132,10 @@ Status DraftFile::Publish() {
     return DraftFailure("sync", draft_);
   }
   KeepAtSignals(draft_);
+  // Without locks, the name may by now stand for the unfinished draft of another process.
+  if (!DraftHasName(file_, draft_)) {
+    return Status::Other("another process has removed or replaced " + draft_ + "; try again");
+  }
   if (std::rename(draft_.c_str(), path_.c_str()) != 0) {
     return DraftFailure("rename", draft_);
   }

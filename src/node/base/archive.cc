@@ -15,6 +15,7 @@
 #include "common/limits.h"
 #include "storage/files/draft_file.h"
 #include "storage/files/files.h"
+#include "system/clock.h"
 
 namespace cairn::node {
 namespace {
@@ -112,8 +113,9 @@ Status CheckArchive(const std::string& folder) {
   const std::string place = storage::AbsolutePath(folder);
   Status status = storage::MakeDirectories(place);
   if (status.ok()) {
-    // No archive file ends at slot 0, and the process's number keeps nodes apart that start at once.
-    const std::string name = backup::ArchiveName(static_cast<Slot>(::getpid()), 0);
+    // Nodes in containers can have equal process ids. The name is not that of an archive file, so
+    // RemoveArchiveDrafts at another node leaves the draft alone.
+    const std::string name = "trial-" + std::to_string(system::RandomBits());
     const auto draft = storage::DraftFile::Begin(place + "/" + name);
     status = draft.ok() ? draft.value()->Append(backup::kMagic) : draft.status();
   }

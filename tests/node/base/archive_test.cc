@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+#include <utility>
+
 #include "backup/frame_reader.h"
 #include "tests/common/contains.h"
 #include "tests/storage/base_stage.h"
@@ -42,6 +45,47 @@ TEST_F(ArchiveTest, EachFileHasTheBlocksFromOneBaseToTheNext) {
   EXPECT_EQ(EndOf("0-300.cairn").hash, chain_[kBase]->hash);
   EXPECT_EQ(EndOf("301-330.cairn").start.parent, chain_[kBase]->hash);
   EXPECT_EQ(EndOf("301-330.cairn").hash, chain_[kTip]->hash);
+}
+
+TEST_F(ArchiveTest, NodesThatShareTheFolderLeaveEachOthersDraftsAlone) {
+  ASSERT_TRUE(CheckArchive(folder_).ok());
+  const DurableState node = StartAt(kTip);
+  bool met = false;
+  const Status written = WriteArchive(folder_, *node.ledger, kBase, [&](std::size_t) {
+    if (!std::exchange(met, true)) {
+      EXPECT_EQ(CheckArchive(folder_).message(), "");
+      EXPECT_TRUE(Contains(Archive(node, kBase), "another process is writing"));
+      EXPECT_EQ(Archive(node, kTip).message(), "");
+    }
+    return true;
+  });
+  EXPECT_EQ(written.message(), "");
+  EXPECT_EQ(Names(), (std::vector<std::string>{"0-300.cairn", "0-330.cairn"}));
+  EXPECT_EQ(EndOf("0-300.cairn").hash, chain_[kBase]->hash);
+}
+
+TEST_F(ArchiveTest, WithoutLocksANodeNeitherPublishesNorRemovesTheDraftOfAnother) {
+  ASSERT_TRUE(CheckArchive(folder_).ok());
+  const DurableState node = StartAt(kBase);
+  const std::string draft = folder_ + "/0-300.cairn.new";
+  const Status written = WriteArchive(folder_, *node.ledger, kBase, [&](std::size_t) {
+    return storage::ReplaceFile(draft, "unfinished").ok();
+  });
+  EXPECT_TRUE(Contains(written, "removed or replaced"));
+  EXPECT_EQ(Names(), std::vector<std::string>{"0-300.cairn.new"});
+}
+
+TEST_F(ArchiveTest, NodesWithOneProcessIdCheckTheFolderAtOnce) {
+  ASSERT_TRUE(CheckArchive(folder_).ok());
+  const auto check = [this] {
+    for (int round = 0; round < 200; ++round) {
+      ASSERT_EQ(CheckArchive(folder_).message(), "");
+    }
+  };
+  std::thread other(check);
+  check();
+  other.join();
+  EXPECT_TRUE(Names().empty());
 }
 
 TEST_F(ArchiveTest, RefusesAPlaceThatItCannotUse) {
