@@ -203,7 +203,12 @@ class PruningOfFullDisks(Writes, ProcessTest):
         self.form(3)
         self.write(90, 1_000_000)
         self.fill(RESERVE - 2 * MIB)
-        self.ok("compact", str(self.ok("get", "big/0")["revision"]))
+        revision = self.ok("get", "big/0")["revision"]
+        self.ok("compact", str(revision))
+        for first, error in ((revision, "compacted"), (revision + 1000, "future_revision")):
+            done = self.cluster.cairn("compact", str(first), "--json", *TIMEOUT)
+            self.assertEqual(done.json["error"], error, done)
+        self.assertFalse(self.takes_writes())
         self.ok("retain", "compacted")
         wait_until("writes go on", self.takes_writes)
         self.cluster.settle()

@@ -4,6 +4,7 @@
 #include <ostream>
 #include <utility>
 
+#include "api/answer.h"
 #include "api/compaction.h"
 #include "common/limits.h"
 #include "json/entry_json.h"
@@ -174,8 +175,18 @@ int RunHistory(const Invocation& verb, const std::string& key, std::uint64_t lim
 }
 
 int RunCompact(const Invocation& verb, Revision first) {
-  return Finish(verb, {"compact", {}, {}},
-                verb.client->Do({Op::kCompact, {}, api::EncodeCompaction(first)}),
+  client::OperationResult result =
+      verb.client->Do({Op::kCompact, {}, api::EncodeCompaction(first)});
+  // Full disks take only a compaction that advances. A read tells whether room would have helped.
+  if (result.code == Code::kFull) {
+    const client::OperationResult now = verb.client->ReadRevision("compact");
+    if (now.ok() && (first <= now.range.compacted || first > now.revision)) {
+      result = now;
+      result.code = first <= now.range.compacted ? Code::kCompacted : Code::kFutureRevision;
+      result.message = api::DescribeOutcome(result.code);
+    }
+  }
+  return Finish(verb, {"compact", {}, {}}, result,
                 "reads begin at revision " + std::to_string(first) + " from now on");
 }
 
