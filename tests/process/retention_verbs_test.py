@@ -4,10 +4,12 @@ import base64
 import json
 import os
 import re
+import signal
+import subprocess
 import urllib.request
 
 from case import ProcessTest, report_of, steady_leader
-from cluster import PATIENCE, wait_until
+from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
 from load import Shell
 from manual_test import page, section
 
@@ -61,6 +63,24 @@ class RetentionVerbs(ProcessTest):
         self.assertIn(down, again["pending_nodes"])
         self.assertEqual(console.ask("retain 12h")["retain_seconds"], 12 * 3600)
         wait_until("it shows the policy", lambda: console.ask("retain")["retain"] == "period")
+
+    def test_ctrl_c_in_a_pruning_says_that_the_order_stands(self):
+        cluster = self.cluster = self.make_cluster(1)
+        archive = cluster.directory / "archive"
+        cluster.server_words = ("--archive", str(archive))
+        cluster.form()
+        archive.rmdir()  # The base can't move, so the command waits.
+        with subprocess.Popen(
+            [PROGRAM, "prune", "--yes", "--timeout", "60"], stderr=subprocess.PIPE, text=True,
+            env=clean_environment(CAIRN_CONFIG=cluster.config),
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+        ) as prune:
+            self.assertTrue(any("is agreed" in line for line in prune.stderr))
+            prune.send_signal(signal.SIGINT)
+            self.assertRegex(prune.stderr.read(), "the order stands.*`cairn status`")
+        self.assertEqual(prune.returncode, -signal.SIGINT)
+        archive.mkdir()
+        wait_until("the base moves", lambda: report_of(cluster, 1)["base"])
 
     def test_the_page_about_disks_holds_and_needs_version_3(self):
         cluster = self.cluster = self.make_cluster(1)

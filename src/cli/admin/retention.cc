@@ -3,6 +3,7 @@
 #include <ostream>
 
 #include "cli/admin/retention_orders.h"
+#include "cli/locks/end_signal.h"
 #include "text/lines.h"
 #include "text/text.h"
 
@@ -11,6 +12,9 @@ namespace {
 
 /// More than any name of a cluster has.
 constexpr std::size_t kMostTypedNameBytes = 1024;
+constexpr const char* kPruneInterrupted =
+    "cairn prune: interrupted; the order stands if the cluster has received it, and `cairn status` "
+    "shows the progress\n";
 
 struct RetentionWords {
   std::optional<std::string> policy = std::nullopt;
@@ -51,6 +55,7 @@ std::string AskForClusterName(const Invocation& verb) {
 int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
   const std::string name = words.yes ? verb.client->cluster().name : AskForClusterName(verb);
   const auto progress = [&verb](const std::string& step) {
+    SayAtEnd(kPruneInterrupted);  // The first step comes right before the order is sent.
     *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
   };
   return FinishOrder(verb, "prune", OrderPrune(verb.client, name, !words.no_wait, progress));
