@@ -112,7 +112,7 @@ file(GLOB crash_sources CONFIGURE_DEPENDS crash/*.cc)
 list(FILTER crash_sources EXCLUDE REGEX "_test\\.cc$")
 add_executable(cairn-crash ${crash_sources} sim/history.cc)
 target_include_directories(cairn-crash PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(cairn-crash PRIVATE cairn_client CLI11::CLI11 Threads::Threads)
+target_link_libraries(cairn-crash PRIVATE cairn_client cairn_storage CLI11::CLI11 Threads::Threads)
 set_target_properties(cairn-crash PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # A library that is preloaded into a node, so that a kill can act as a power loss

@@ -13,6 +13,8 @@
 //   cairn-crash check --history FILE --watched FILE --chain FILE
 //     Checks what was recorded against a chain as `cairn chain --json` prints it. If a rule is broken,
 //     prints sentences on standard error and exits with code 1.
+//   cairn-crash falsify --data DIR --key KEY
+//     Flips the last bit of the key's small value in the state of a stopped node. All checksums hold.
 
 #include <CLI/CLI.hpp>
 #include <fstream>
@@ -23,6 +25,8 @@
 #include "crash/check.h"
 #include "crash/watchers.h"
 #include "crash/workload.h"
+#include "kv/store.h"
+#include "storage/state/state.h"
 
 namespace {
 
@@ -36,6 +40,8 @@ struct Arguments {
   std::string history;
   std::string watched;
   std::string chain;
+  std::string data;
+  std::string key;
   cairn::crash::WorkloadOptions workload;
 };
 
@@ -135,6 +141,24 @@ int RunCheck(const Arguments& arguments) {
   return verdict.breach_count == 0 ? 0 : 1;
 }
 
+int RunFalsify(const Arguments& arguments) {
+  const auto opened = cairn::storage::State::Open(arguments.data, {});
+  if (!opened.ok()) {
+    return Complain(opened.status().message());
+  }
+  cairn::storage::State& state = *opened.value();
+  const std::string row = cairn::kv::kEntryPrefix + arguments.key;
+  std::optional<std::string> record = state.Get(row);
+  if (!record) {
+    return Complain("the state has no key " + arguments.key);
+  }
+  record->back() ^= 1;
+  state.Put(row, *record);
+  state.EndBlock();
+  const cairn::Status flushed = state.Flush();
+  return flushed.ok() ? 0 : Complain(flushed.message());
+}
+
 }  // namespace
 
 int main(int count, char** words) {
@@ -152,6 +176,12 @@ int main(int count, char** words) {
   check->add_option("--history", arguments.history, "What the clients saw")->required();
   check->add_option("--watched", arguments.watched, "What watchers and holders saw")->required();
   check->add_option("--chain", arguments.chain, "From cairn chain --json")->required();
+  CLI::App* const falsify = app.add_subcommand("falsify", "Changes a value in a node's state");
+  falsify->add_option("--data", arguments.data, "The directory of a stopped node")->required();
+  falsify->add_option("--key", arguments.key, "A key with a small value")->required();
   CLI11_PARSE(app, count, words);
+  if (falsify->parsed()) {
+    return RunFalsify(arguments);
+  }
   return load->parsed() ? RunLoad(arguments) : RunCheck(arguments);
 }
