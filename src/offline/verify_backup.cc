@@ -97,13 +97,15 @@ class BackupReplay {
 
 Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
                                    const chain::Trusted& trusted, bool may_end_unsigned) {
-  const Result<BackupFiles> files = OpenBackupFiles(paths);
+  Result<BackupFiles> files = OpenBackupFiles(paths);
   if (!files.ok()) {
     return files.status();
   }
   system::Progress progress(system::Progress::Terminal());
-  BackupReplay replay(files->bytes, &progress);
-  backup::SeriesReader reader(files->sources, trusted,
+  const std::uint64_t bytes = files->bytes;
+  BackupReplay replay(bytes, &progress);
+  // A copy of a source would keep its file open.
+  backup::SeriesReader reader(std::move(files).value().sources, trusted,
                               {std::bind_front(&BackupReplay::Store, &replay), may_end_unsigned});
   const backup::Summary& read = reader.summary();
   for (;;) {
@@ -121,7 +123,7 @@ Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
         return loaded;
       }
     }
-    progress.Show(read.bytes, files->bytes, [&read] {
+    progress.Show(read.bytes, bytes, [&read] {
       return "verified up to slot " + text::CountText(read.last->slot()) + ", " +
              text::SizeText(read.bytes);
     });
