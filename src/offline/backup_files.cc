@@ -83,7 +83,10 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
       }
     }
     const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
-    if (end > reach) {
+    const auto has_the_rest = [end](const std::string& later) {
+      return ReachOfBackup(later) >= end;
+    };
+    if (end > reach && std::none_of(path + 2, named.end(), has_the_rest)) {
       std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
                 << " only slot " << reach
                 << ". The later archive files are left out; to take them, name the archive behind "

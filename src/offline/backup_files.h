@@ -24,7 +24,8 @@ struct BackupFiles {
 };
 
 /// "-" is standard input. A directory stands for its archive files, as far as a backup that is named behind it
-/// reaches; a note on standard error says if it has more. A file is open only while it is read. Usage if a file does not exist or can't be read, or if a
+/// reaches; a note on standard error says if it has more than all later files. A file is open from its first read
+/// until its source and all copies of that are gone. Usage if a file does not exist or can't be read, or if a
 /// directory has no archive file.
 [[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
 

@@ -37,6 +37,22 @@ TEST(BackupFilesTest, ADirectoryStandsForItsArchiveFilesUpToTheNextBackup) {
   EXPECT_EQ(names({dir.path(), dir.Sub("full")}), "/0-9.cairn/10-12.cairn/full");
 }
 
+TEST(BackupFilesTest, NotesOnlyArchivedBlocksThatNoLaterFileHas) {
+  const storage::TempDirectory dir;
+  const backup::BackupStage stage;
+  ASSERT_TRUE(storage::ReplaceFile(dir.Sub("0-15.cairn"), "").ok());
+  ASSERT_TRUE(storage::ReplaceFile(dir.Sub("full"), stage.File(0, 10)).ok());
+  ASSERT_TRUE(storage::ReplaceFile(dir.Sub("short"), stage.File(11, 14)).ok());
+  ASSERT_TRUE(storage::ReplaceFile(dir.Sub("long"), stage.File(11, 15)).ok());
+  const auto note = [&dir](const std::string& later) {
+    testing::internal::CaptureStderr();
+    EXPECT_TRUE(OpenBackupFiles({dir.path(), dir.Sub("full"), dir.Sub(later)}).ok());
+    return testing::internal::GetCapturedStderr();
+  };
+  EXPECT_NE(note("short").find("are left out"), std::string::npos);
+  EXPECT_EQ(note("long"), "");
+}
+
 TEST(BackupFilesTest, ReadsAFileOfUnknownSize) {
   const Result<BackupFiles> files = OpenBackupFiles({"/dev/zero"});
   ASSERT_TRUE(files.ok());
