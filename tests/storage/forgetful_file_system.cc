@@ -213,7 +213,33 @@ ForgetfulFileSystem::Image ForgetfulFileSystem::Moment::After(Bytes bytes, Names
   return image;
 }
 
+void ForgetfulFileSystem::BeforeSync(std::function<void()> observer) {
+  const std::lock_guard lock(observers_mutex_);
+  before_sync_ = std::move(observer);
+}
+
+void ForgetfulFileSystem::BeforeEach(std::function<void(const std::string& operation)> observer) {
+  const std::lock_guard lock(observers_mutex_);
+  before_each_ = std::move(observer);
+}
+
+void ForgetfulFileSystem::BeforeChange(std::function<void(const std::string& path)> observer) {
+  const std::lock_guard lock(observers_mutex_);
+  before_change_ = std::move(observer);
+}
+
+void ForgetfulFileSystem::FailSyncs(const std::string& ending) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  fail_syncs_ = ending;
+}
+
+void ForgetfulFileSystem::FailWrites(const std::string& ending) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  fail_writes_ = ending;
+}
+
 void ForgetfulFileSystem::Before(const std::string& operation, const std::string& path) const {
+  const std::shared_lock lock(observers_mutex_);
   if (before_each_) {
     before_each_(operation + " " + path.substr(path.rfind('/') + 1));
   }
@@ -328,15 +354,16 @@ IOStatus ForgetfulFileSystem::Put(const FilePtr& file, std::size_t at, const roc
 
 IOStatus ForgetfulFileSystem::BeginSync(const std::string& name) {
   Before("sync", name);
-  if (before_sync_) {
+  if (const std::shared_lock observing(observers_mutex_); before_sync_) {
     before_sync_();
   }
+  const std::lock_guard<std::mutex> lock(mutex_);
   return name.ends_with(fail_syncs_) ? IOStatus::IOError("injected: input/output error")
                                      : IOStatus::OK();
 }
 
 void ForgetfulFileSystem::BeginChange(const std::string& operation, const std::string& path) {
-  if (before_change_) {
+  if (const std::shared_lock observing(observers_mutex_); before_change_) {
     before_change_(path);
   }
   Before(operation, path);

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <shared_mutex>
 #include <string>
 #include <vector>
 
@@ -63,21 +64,18 @@ class ForgetfulFileSystem final : public rocksdb::FileSystemWrapper {
   /// The number of unsynced bytes in files whose names end with `ending`.
   [[nodiscard]] std::size_t UnsyncedBytes(const std::string& ending) const;
   [[nodiscard]] Moment Now() const;
-  /// Called before each sync of a file or a directory takes effect.
-  void BeforeSync(std::function<void()> observer) { before_sync_ = std::move(observer); }
+  /// Called before each sync of a file or a directory takes effect. This function and the next two wait
+  /// until no observer runs, so an observer must not call them.
+  void BeforeSync(std::function<void()> observer);
   /// Called with the name of each operation before it changes what is on the disk or what is
   /// durable. May be called on any thread of RocksDB.
-  void BeforeEach(std::function<void(const std::string& operation)> observer) {
-    before_each_ = std::move(observer);
-  }
+  void BeforeEach(std::function<void(const std::string& operation)> observer);
   /// Called with the path before each file is created, linked, renamed or deleted. May be called on
   /// any thread of RocksDB.
-  void BeforeChange(std::function<void(const std::string& path)> observer) {
-    before_change_ = std::move(observer);
-  }
+  void BeforeChange(std::function<void(const std::string& path)> observer);
   /// From now on, every sync or every write of files whose names end with `ending` fails.
-  void FailSyncs(const std::string& ending) { fail_syncs_ = ending; }
-  void FailWrites(const std::string& ending) { fail_writes_ = ending; }
+  void FailSyncs(const std::string& ending);
+  void FailWrites(const std::string& ending);
 
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
@@ -121,11 +119,12 @@ class ForgetfulFileSystem final : public rocksdb::FileSystemWrapper {
   std::map<std::string, FilePtr> names_;
   std::map<std::string, FilePtr> durable_names_;
   std::map<std::string, int> syncs_;
+  std::string fail_syncs_ = "(none)";
+  std::string fail_writes_ = "(none)";
+  mutable std::shared_mutex observers_mutex_;  // Shared while an observer runs.
   std::function<void()> before_sync_;
   std::function<void(const std::string&)> before_each_;
   std::function<void(const std::string&)> before_change_;
-  std::string fail_syncs_ = "(none)";
-  std::string fail_writes_ = "(none)";
 };
 
 /// Empties the directory and writes those files of the image that belong there.

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <thread>
 
 #include "tests/storage/state/state_life.h"
 
@@ -32,7 +34,10 @@ class Gate {
     open_ = true;
     moved_.notify_all();
   }
-  [[nodiscard]] int passed() const { return passed_; }
+  [[nodiscard]] int passed() {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    return passed_;
+  }
 
  private:
   int change_;
@@ -70,7 +75,8 @@ void Fill(State* state, std::size_t value_bytes) {
   }
 }
 
-/// Uses a state while its writer is blocked at that change. Returns the number of changes.
+/// Uses a state while its writer is blocked at that change. Returns the number of changes so far;
+/// if nobody is blocked, these are all changes of one overlay.
 int UseWhileHeldAt(int change, std::size_t value_bytes) {
   SCOPED_TRACE(change);
   const TempDirectory dir;
@@ -91,7 +97,12 @@ int UseWhileHeldAt(int change, std::size_t value_bytes) {
   life.state().EndBlock();
   if (change != Gate::kNobody) {
     gate.WaitForSomebody();
+  } else {
+    while (!life.state().WriteUpTo(life.state().generation())) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
   }
+  const int changes = gate.passed();
   for (int round = 0; round < 5; ++round) {
     UseAll(&life.state(), round);
   }
@@ -100,13 +111,12 @@ int UseWhileHeldAt(int change, std::size_t value_bytes) {
   EXPECT_TRUE(life.state().Flush().ok());
   UseAll(&life.state(), 5);
   life.disk().BeforeEach({});
-  return gate.passed();
+  return changes;
 }
 
 TEST(StateCrashTest, TheLoopReadsAndAppliesWhileTheWriterIsHeldAtAnyChangeOfTheDisk) {
   for (const std::size_t value_bytes : {1000, 100'000}) {
-    // The flush at the end writes a second overlay. Only the changes of the first one matter.
-    const int changes = UseWhileHeldAt(Gate::kNobody, value_bytes) / 2;
+    const int changes = UseWhileHeldAt(Gate::kNobody, value_bytes);
     ASSERT_GT(changes, 5);
     for (int change = 0; change < changes; ++change) {
       UseWhileHeldAt(change, value_bytes);
