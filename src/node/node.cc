@@ -206,7 +206,8 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   } while (driver_.HasWork() && ++turns < kTurnsInARow &&
            system::MonotonicNow() - now < kLongestDelay &&
            system::ThreadTime() - began < kTurnTime);
-  if (replica_.IsIdle() || service_.watches() > 0) {  // A watch that falls behind needs the index.
+  // A watch that falls behind needs the index, and the space of an index below the base must come back.
+  if (replica_.IsIdle() || service_.watches() > 0 || service_.past().seeds()) {
     service_.WorkAhead();
   }
   departure_.Look(now);

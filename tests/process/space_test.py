@@ -1,6 +1,7 @@
 """Nodes that prune: their space comes back by itself, their disks stay the same size, and full
 disks take writes again."""
 
+import itertools
 import random
 import re
 import unittest
@@ -8,7 +9,7 @@ import urllib.request
 
 from case import ProcessTest, report_of
 from cluster import PATIENCE, wait_until
-from load import Shell
+from load import Shell, Writer
 from pruned import Past
 from rot import flip
 from small_disk import MIB, RESERVE, Forbidden, SmallDisk, enter_namespace
@@ -119,6 +120,20 @@ class SpaceComesBack(Writes, ProcessTest):
         self.assertEqual(list(cluster[1].data.glob("versions*")), [])
         versions = cluster.cairn("history", "k", "--json", *TIMEOUT).lines
         self.assertEqual([each["value"] for each in versions], ["third", "second"])
+
+    def test_an_index_below_the_base_gives_back_its_space_while_writes_go_on(self):
+        self.cluster = cluster = self.make_cluster(3).form()
+        Past(cluster)
+        self.assertEqual(cluster.cairn("history", "k", "--node", "1", *TIMEOUT).code, 0)
+        writers = [Writer(cluster, 2, itertools.repeat("put steady 1"), 60) for _ in range(3)]
+        writers[0].wait_for(10)
+        self.ok("prune", "--yes")
+        cluster[1].says("has given back the space")
+        for writer in writers:
+            writer.wait_for(10)
+            writer.finish()
+        versions = cluster.cairn("history", "k", "--node", "1", "--json", *TIMEOUT).lines
+        self.assertEqual([each["value"] for each in versions], ["second"])
 
 
 class PendingCheckpoints(Writes, ProcessTest):

@@ -150,12 +150,19 @@ bool Past::sweeps() const {
   return index_ != nullptr && !index_->IsSwept(history_->base().slot) && blocked_by_.ok();
 }
 
+bool Past::seeds() const { return sweeps() && index_->slot() < history_->base().slot; }
+
 bool Past::shrinks() const {
   return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleting_.valid();
 }
 
+bool Past::ShrinkerIsDue() const {
+  return shrinker_ == nullptr && index_->floor() > shrunk_ && index_->IsSwept(index_->floor());
+}
+
 bool Past::SweepIndex() {
-  if (!sweeps() || index_->slot() < history_->base().slot || table_->MayWait()) {
+  // If the base moves during each pass, the next pass would always begin before the shrinker.
+  if (!sweeps() || seeds() || ShrinkerIsDue() || table_->MayWait()) {
     return false;
   }
   index_->Sweep(history_->base().slot);
@@ -169,9 +176,8 @@ void Past::PruneIndex(const TimeIsUp& time_is_up) {
   if (shrinker_ != nullptr && shrinker_->Poll()) {
     shrinker_.reset();
   }
-  const Slot floor = index_->floor();
-  if (shrinker_ == nullptr && floor > shrunk_ && index_->IsSwept(floor)) {
-    shrunk_ = floor;
+  if (ShrinkerIsDue()) {
+    shrunk_ = index_->floor();
     shrinker_ = std::make_unique<storage::StateShrinker>(
         table_.get(), durable_->base->get()->index()->file_bytes());
   }

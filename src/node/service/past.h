@@ -52,6 +52,8 @@ class Past {
   }
   /// Whether each turn seeds or sweeps some rows of the index, so that the loop should turn often.
   [[nodiscard]] bool sweeps() const;
+  /// Whether the index is below the base. It keeps its old rows until WorkAhead or a call has seeded it.
+  [[nodiscard]] bool seeds() const;
   /// Whether the index still has space to give back.
   [[nodiscard]] bool shrinks() const;
   [[nodiscard]] std::size_t watches() const { return watches_.size(); }
@@ -72,6 +74,8 @@ class Past {
   void FollowBase();
   /// One step of the sweep of the index. False if there is nothing to do now.
   bool SweepIndex();
+  /// Whether a pass of the sweep or a seeding has ended, and a shrinker can begin.
+  [[nodiscard]] bool ShrinkerIsDue() const;
   /// Sweeps faster than the index grows, and shrinks its files at the end of each pass.
   void PruneIndex(const TimeIsUp& time_is_up);
   void DeleteUnusedIndex();
