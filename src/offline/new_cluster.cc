@@ -149,7 +149,7 @@ class ChainCopy {
 
   void Apply(const std::vector<BlockPtr>& blocks) {
     for (auto block = blocks.begin(); block != blocks.end() && Wants(**block); ++block) {
-      revision_before_ = machine().revision();
+      revision_before_ = made_.cluster_key.empty() ? 0 : machine().revision();
       kept_ = *block;
       machine().Apply(*kept_);
       NoteSigners(*kept_);
@@ -187,10 +187,14 @@ class ChainCopy {
           read_->slot(), reached));
     }
     if (point.revision && *point.revision != reached) {
+      const std::string earlier =
+          revision_before_ == 0
+              ? ""
+              : fmt::format("--at {} for revision {}, or ", kept_->slot() - 1, revision_before_);
       return Status::Usage(fmt::format(
-          "no block ends at revision {}, and a restore keeps whole blocks. Use --at {} for "
-          "revision {}, or --at {} for revision {}.",
-          *point.revision, kept_->slot() - 1, revision_before_, kept_->slot(), reached));
+          "no block ends at revision {}, and a restore keeps whole blocks. Use {}--at {} for "
+          "revision {}.",
+          *point.revision, earlier, kept_->slot(), reached));
     }
     if (kept_->slot() < read_->slot() && made_.cluster_key.empty()) {
       return Status::Usage(
@@ -208,7 +212,7 @@ class ChainCopy {
   checkpoint::IndexPtr base_;
   BlockPtr kept_;  // the last block that is applied
   BlockPtr read_;
-  Revision revision_before_ = 0;  // before kept_
+  Revision revision_before_ = 0;  // before kept_; 0: no restore can end there
   NewCluster made_;
 };
 

@@ -199,10 +199,14 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
   const bool needs_effects = call.sequence == 0 && !call.key.empty() && call.slot > 0;
   if (block.status().code() == Code::kCompacted ||
       (needs_effects && call.slot <= durable_->ledger->base())) {
+    const kv::Retention& retention = durable_->machine->retention();
+    const bool has_hash = call.slot <= retention.gate || call.slot >= retention.hashes_from;
     return Status(Code::kCompacted,
                   "the request at slot " + std::to_string(call.slot) +
-                      " is pruned, so it gets no new receipt without --archive DIR; `cairn receipt "
-                      "refresh FILE` renews one that was made before");
+                      (has_hash ? " is pruned, so it gets no new receipt without --archive DIR; "
+                                  "`cairn receipt refresh FILE` renews one that was made before"
+                                : " is pruned with its hash, so it gets no new receipt; one that "
+                                  "was made before still verifies"));
   }
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
