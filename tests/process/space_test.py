@@ -196,7 +196,7 @@ class PruningOfFullDisks(Writes, ProcessTest):
             raise unittest.SkipTest(f"no small disks here: {reason}") from None
 
     def form(self, size):
-        self.cluster = self.make_cluster(size)
+        self.cluster = self.make_cluster(size, http=True)
         self.disks = [SmallDisk(node.data, 500) for node in self.cluster.nodes.values()]
         for disk in self.disks:
             self.addCleanup(disk.unmount)
@@ -237,6 +237,24 @@ class PruningOfFullDisks(Writes, ProcessTest):
         wait_until("it is weighed", lambda: report_of(self.cluster, 1)["live_bytes"] > 20e6)
         self.fill(RESERVE + 10 * MIB)
         self.assertIn("for its next checkpoint", str(report_of(self.cluster, 1)["notes"]))
+
+    def test_under_retain_all_a_node_keeps_that_room_only_if_a_prune_would_help(self):
+        self.form(3)
+        self.write(20, 1_000_000, keys=20)
+        for node_id in self.cluster.nodes:
+            wait_until("it is weighed",
+                       lambda n=node_id: report_of(self.cluster, n)["live_bytes"] > 20e6)
+        for disk in self.disks:
+            disk.fill(RESERVE + 10 * MIB)
+        wait_until("it has seen that",
+                   lambda: metric(self.cluster, 1, "cairn_disk_free_bytes") < RESERVE + 11 * MIB)
+        self.assertFalse(report_of(self.cluster, 1)["full"])
+        for disk in self.disks:
+            disk.empty()
+        self.write(100, 1_000_000, keys=20)
+        self.fill(RESERVE + 10 * MIB)
+        self.ok("prune", "--yes")
+        wait_until("writes go on", self.takes_writes)
 
     def test_a_checkpoint_that_has_no_room_is_given_up_and_deletes_nothing(self):
         self.form(1)

@@ -69,11 +69,14 @@ void Pruner::LookAtWait(Micros now) {
 }
 
 std::uint64_t Pruner::RoomToKeep() const {
-  if (durable_->machine->retention().policy.kind == RetentionPolicy::Kind::kAll) {
+  const kv::StateMachine& machine = *durable_->machine;
+  const api::DiskUse use = meter_.use();
+  // If the blocks are mostly live data, a checkpoint would take about the space that it frees.
+  const bool prune_would_help = machine.version() >= kThirdVersion && use.ledger > 2 * use.live;
+  if (machine.retention().policy.kind == RetentionPolicy::Kind::kAll && !prune_would_help) {
     return 0;
   }
-  const std::uint64_t live = meter_.use().live;
-  return live - std::min(live, files_.bytes() + checkpointer_.bytes());
+  return use.live - std::min(use.live, files_.bytes() + checkpointer_.bytes());
 }
 
 void Pruner::Describe(api::StatusReport* report) const {

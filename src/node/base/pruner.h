@@ -39,7 +39,8 @@ class Pruner {
   /// Whether the next ticks bring the end of a step.
   [[nodiscard]] bool AwaitsTicks() const { return checkpointer_.busy() || mover_.busy(); }
   /// The free bytes that the node keeps beside its reserve, so that it can still write a checkpoint when
-  /// its disk counts as full. 0 under the policy "all".
+  /// its disk counts as full. Under the policy "all" it keeps them only if its blocks take more than twice
+  /// its live data.
   [[nodiscard]] std::uint64_t RoomToKeep() const;
   /// Adds sizes, notes, and what the driver waits for. Requires: the report has the replica's part.
   void Describe(api::StatusReport* report) const;
