@@ -51,7 +51,12 @@ void World::MakeStand(NodeId id) {
 
 void World::KillFor(NodeId id, Micros duration) {
   Kill(id);
-  At(now_ + duration, [this, id] { Start(id); });
+  At(now_ + duration, [this, id, killed = life(id)] {
+    // After the faults, a check may keep a later life of the node down.
+    if (!healed_ || life(id) == killed) {
+      Start(id);
+    }
+  });
 }
 
 void World::JumpClock(NodeId id, Micros offset) {
