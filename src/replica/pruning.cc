@@ -104,8 +104,10 @@ void Pruning::DiscardUnneeded() {
     return goes;
   });
   // The driver writes one file at a time, and the pending checkpoint precedes all but the target.
+  // Without a pending one the agreed file is finished: a fetched copy would not test this state.
   const bool is_target = target_ && taking_ == target_->base.slot;
-  if (taking_ != 0 && taking_ != retention().pending.slot && !is_target) {
+  const Slot next = retention().pending.slot != 0 ? retention().pending.slot : Agreed().slot;
+  if (taking_ != 0 && taking_ != next && !is_target) {
     core_.effects.discard.push_back(std::exchange(taking_, 0));
   }
 }

@@ -171,6 +171,18 @@ TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
   EXPECT_EQ(Movable(), 2U);
 }
 
+TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
+  Follow();
+  TakeAndAgree();
+  const Slot slot = Decide(CheckpointRequest());
+  Decide(PruneRequest({slot, kRight, 1}));
+  EXPECT_TRUE(node().discards.empty());
+  EXPECT_TRUE(node().Said<FetchPart>().empty());
+  node()->OnCheckpointTaken({slot, kWrong, 100});
+  node().Turn();
+  EXPECT_EQ(node()->differs(), slot);
+}
+
 TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
   const Slot slot = Append(CheckpointRequest());
   const ServedFile file(*chain_[slot], 3);
