@@ -271,7 +271,8 @@ bool LeaseTimes::Follow() {
   const NodeId leader =
       admitted_ && !core_.machine->leases().all().empty() ? core_.LeaderHint() : 0;
   const paxos::Heartbeat* const beat = leader == 0 ? nullptr : core_.election.Last(leader);
-  if (beat == nullptr || beat->promised != core_.acceptor.promised()) {
+  if (beat == nullptr || beat->promised != core_.acceptor.promised() ||
+      beat->promised.node != leader) {
     source_.reset();
     question_.reset();
     return false;
