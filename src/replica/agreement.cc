@@ -229,13 +229,20 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
   // Send at least the tip: a follower that has learned the tip as decided needs this Accept to know
   // that the leader's log has it, too.
   const Slot next = std::min(std::max(behind.matched, behind.decided) + 1, log.tip());
+  std::vector<BlockPtr> blocks;
   std::size_t bytes = 0;
   for (Slot slot = std::max(next, log.first()); slot <= log.tip(); ++slot) {
-    BlockPtr block = log.At(slot);
-    bytes += block->encoded.size();
+    bytes += log.At(slot)->encoded.size();
     if (next < log.first() || bytes > kMaxCatchUpBytes + kMaxEncodedBlockBytes) {
       break;  // the follower fetches older blocks from any node
     }
+    blocks.push_back(log.At(slot));
+  }
+  // Small blocks travel in one message: the follower drops each Accept that overtakes another.
+  if (blocks.size() > 1 && bytes <= kSmallBlockBytes) {
+    return BringUp(from, next - 1);
+  }
+  for (BlockPtr& block : blocks) {
     core_.SendEarly(from, paxos::Accept{core_.leader->ballot(), log.decided(), std::move(block)});
   }
   sent_[from] = log.tip();

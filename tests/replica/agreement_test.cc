@@ -175,11 +175,30 @@ TEST(AgreementTest, ALostAcceptedIsSaidAgain) {
   EXPECT_EQ(node.Said<paxos::Accepted>(3).back().tip, 2U);
 }
 
-TEST(AgreementTest, ALeaderSendsAgainWhatAFollowerMissed) {
+TEST(AgreementTest, SmallBlocksThatAFollowerMissedTravelInOneMessage) {
   OneNode node;
   const Ballot ballot = node.Lead();
   for (Sequence i = 1; i <= 3; ++i) {
     node->Submit(i, PutOf(7, i));
+    node.Turns();
+  }
+  node.Forget();
+  node.Hear(2, paxos::Behind{ballot, ballot, 2, 1});
+  node.Turns();
+  const auto syncs = node.Said<paxos::AcceptSync>(2);
+  ASSERT_EQ(syncs.size(), 1U);
+  ASSERT_EQ(syncs[0].blocks.size(), 2U);
+  EXPECT_EQ(syncs[0].blocks[0]->slot(), 3U);
+  EXPECT_TRUE(node.Said<paxos::Accept>(2).empty());
+}
+
+TEST(AgreementTest, ALeaderSendsAgainWhatAFollowerMissed) {
+  OneNode node;
+  const Ballot ballot = node.Lead();
+  for (Sequence i = 1; i <= 3; ++i) {
+    Request put = PutOf(7, i);
+    put.value = std::string(40'000, 'v');
+    node->Submit(i, put);
     node.Turns();
   }
   node.Forget();
