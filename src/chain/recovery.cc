@@ -1,5 +1,6 @@
 #include "chain/recovery.h"
 
+#include <algorithm>
 #include <charconv>
 
 namespace cairn::chain {
@@ -26,12 +27,25 @@ bool IsRecovery(std::size_t named, std::size_t members) {
   return named > 0 && named + QuorumOf(members) > members;
 }
 
+bool IsRecovery(const SignerList& before, std::string_view value) {
+  const Result<SignerList> named = DecodeSigners(value);
+  if (!named.ok()) {
+    return false;
+  }
+  return before.regrouped || named->regrouped
+             ? named->recovery
+             : IsRecovery(named->signers.size(), before.signers.size());
+}
+
 Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,
                                         std::string_view value) {
   const Result<SignerList> named = DecodeSigners(value);
-  const bool skips =
-      named.ok() && named->signers.size() == before.signers.size() && named->last > before.last;
-  return SignersAfter({skips ? named->last : before.last, before.signers}, slot, value);
+  SignerList followed = before;
+  if (IsRecovery(before, value) &&
+      (named->regrouped || named->signers.size() == before.signers.size())) {
+    followed.last = std::max(before.last, named->last);
+  }
+  return SignersAfter(followed, slot, value);
 }
 
 }  // namespace cairn::chain

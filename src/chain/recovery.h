@@ -20,9 +20,12 @@ using Recovery = std::pair<Slot, Hash>;
 
 /// Whether a list that names so many of the members leaves no majority of them as it was.
 [[nodiscard]] bool IsRecovery(std::size_t named, std::size_t members);
+/// Whether the kIdentify request with this value is a recovery. `before`: the list that it follows. Once
+/// the signers have been other nodes, only its flag says so.
+[[nodiscard]] bool IsRecovery(const SignerList& before, std::string_view value);
 
-/// Like SignersAfter, for a list that the user has named. If it names all members, it may follow lists
-/// that `before` does not have: nobody could vouch for them, and nothing of them is left.
+/// Like SignersAfter, for a list that the user has named. A recovery that names all members may follow
+/// lists that `before` does not have: nobody could vouch for them, and nothing of them is left.
 [[nodiscard]] Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,
                                                       std::string_view value);
 

@@ -9,6 +9,8 @@ namespace cairn {
 namespace {
 
 constexpr std::uint8_t kVersion = 2;
+constexpr std::uint8_t kRegroupingVersion = 3;
+constexpr std::uint8_t kRecoveryFlag = 1;
 constexpr std::uint32_t kEntryBytes = 4 + 8 + 32;
 
 // The y coordinates, little-endian. The top bit is the sign of x: each of them stands for two keys.
@@ -36,6 +38,13 @@ Status CheckKeys(const Signers& signers) {
   return Status::Ok();
 }
 
+Request IdentifyRequestOf(const SignerList& list) {
+  Request request;
+  request.op = Op::kIdentify;
+  request.value = EncodeSigners(list);
+  return request;
+}
+
 }  // namespace
 
 bool SignerKey::IsWeak() const {
@@ -44,22 +53,38 @@ bool SignerKey::IsWeak() const {
   return std::ranges::find(kSmallOrder, y.Hex()) != kSmallOrder.end();
 }
 
-std::string EncodeSigners(Slot previous, const Signers& named) {
+std::string EncodeSigners(const SignerList& list) {
   Writer w;
-  w.U8(kVersion).U64(previous).U32(static_cast<std::uint32_t>(named.size()));
-  for (const auto& [node, signer] : named) {
+  if (list.regrouped) {
+    w.U8(kRegroupingVersion).U8(list.recovery ? kRecoveryFlag : std::uint8_t{0});
+  } else {
+    w.U8(kVersion);
+  }
+  w.U64(list.last).U32(static_cast<std::uint32_t>(list.signers.size()));
+  for (const auto& [node, signer] : list.signers) {
     w.U32(kEntryBytes).U32(node).U64(signer.incarnation).Raw(ViewOf(signer.key.bytes));
   }
   return w.Take();
 }
 
+std::string EncodeSigners(Slot previous, const Signers& named) {
+  return EncodeSigners(SignerList{previous, named});
+}
+
 Result<SignerList> DecodeSigners(std::string_view bytes) {
   Reader r(bytes);
-  if (const std::uint8_t version = r.U8(); r.ok() && version != kVersion) {
+  const std::uint8_t version = r.U8();
+  if (r.ok() && version != kVersion && version != kRegroupingVersion) {
     return Status::Integrity("a list of signers has version " + std::to_string(version) +
-                             ", and this program reads version " + std::to_string(kVersion));
+                             ", and this program reads versions 2 and 3: use a newer one");
   }
   SignerList list;
+  list.regrouped = version == kRegroupingVersion;
+  const std::uint8_t flags = list.regrouped ? r.U8() : std::uint8_t{0};
+  if (flags > kRecoveryFlag) {
+    return Status::Integrity("a list of signers has flags that this program does not know");
+  }
+  list.recovery = flags == kRecoveryFlag;
   list.last = r.U64();
   NodeId last = 0;
   for (std::uint32_t left = r.U32(); left > 0 && r.ok(); --left) {
@@ -79,14 +104,25 @@ Result<SignerList> DecodeSigners(std::string_view bytes) {
 }
 
 Request MakeIdentifyRequest(Slot previous, const Signers& named) {
-  Request request;
-  request.op = Op::kIdentify;
-  request.value = EncodeSigners(previous, named);
-  return request;
+  return IdentifyRequestOf({previous, named});
+}
+
+Request MakeRegroupRequest(Slot previous, const Signers& all) {
+  return IdentifyRequestOf({.last = previous, .signers = all, .regrouped = true});
+}
+
+Request MakeRecoveryRequest(const SignerList& before, const Signers& all) {
+  const bool regrouped = before.regrouped || !HaveSameNodes(before.signers, all);
+  return IdentifyRequestOf(
+      {.last = before.last, .signers = all, .regrouped = regrouped, .recovery = regrouped});
 }
 
 bool NamesSigners(const Request& request) {
   return request.client == 0 && request.op == Op::kIdentify;
+}
+
+bool RegroupsSigners(const Request& request) {
+  return NamesSigners(request) && request.value.starts_with(static_cast<char>(kRegroupingVersion));
 }
 
 Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string_view value) {
@@ -102,9 +138,13 @@ Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string
                              " follows the one at slot " + std::to_string(named->last) +
                              ", and the last one known is at slot " + std::to_string(before.last));
   }
-  SignerList after{slot, before.signers};
+  if (named->regrouped && before.last == 0) {
+    return Status::Integrity("the first list of signers does not have version 2");
+  }
+  SignerList after{slot, named->regrouped ? Signers() : before.signers,
+                   before.regrouped || named->regrouped};
   for (const auto& [node, signer] : named->signers) {
-    if (before.last != 0 && !before.signers.contains(node)) {
+    if (before.last != 0 && !named->regrouped && !before.signers.contains(node)) {
       return Status::Integrity("the list of signers at slot " + std::to_string(slot) +
                                " names node " + std::to_string(node) + ", which is no member");
     }
@@ -120,18 +160,18 @@ Status CheckIdentify(const SignerList& before, Slot slot, std::string_view value
   if (!after.ok()) {
     return after.status();
   }
-  const Signers named = DecodeSigners(value)->signers;
-  if (EncodeSigners(before.last, named) != value) {
+  const SignerList named = DecodeSigners(value).value();
+  if (EncodeSigners(named) != value) {
     return Status::Integrity("an entry of a list of signers has a length of another version");
   }
-  for (const auto& [node, signer] : named) {
+  for (const auto& [node, signer] : named.signers) {
     const auto member = who.find(node);
     if (member == who.end() || member->second != signer.incarnation) {
       return Status::Integrity("the list of signers names another incarnation of node " +
                                std::to_string(node) + " than the chain");
     }
   }
-  return after->signers.size() == who.size()
+  return before.last != 0 || after->signers.size() == who.size()
              ? Status::Ok()
              : Status::Integrity("the first list of signers does not name all members");
 }

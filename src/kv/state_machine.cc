@@ -372,7 +372,7 @@ Outcome StateMachine::ApplySigners(const Request& request, Slot slot) {
     return {Code::kUsage, slot};
   }
   signers_ = std::move(signers).value();
-  table_->Put(kSignersRow, EncodeSigners(signers_.last, signers_.signers));
+  table_->Put(kSignersRow, EncodeSigners(signers_));
   return {Code::kOk, slot};
 }
 
