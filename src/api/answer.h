@@ -1,12 +1,31 @@
 #pragma once
 // The answer to a client's operation.
 
+#include <cstdint>
 #include <string>
 
 #include "common/status.h"
 #include "common/types.h"
 
 namespace cairn::api {
+
+/// Why a leader refuses to change the members. Numbers are part of the protocol.
+enum class ChangeRefusal : std::uint8_t {
+  kNone = 0,
+  // With Code::kUsage.
+  kNoSuchMember = 1,
+  kIdInUse = 2,
+  kAddressInUse = 3,  ///< Or the key.
+  kBadAddress = 4,
+  kTooMany = 5,
+  kLastVoter = 6,
+  // With Code::kUnavailable.
+  kChangeOpen = 7,
+  kNoQuorumLeft = 8,
+  kReadmissionDue = 9,
+  kBehind = 10,
+  kLast = kBehind,
+};
 
 /// The answer to a request, whatever its outcome.
 struct Answer {
@@ -20,6 +39,8 @@ struct Answer {
   /// The store's: right after a write, or when a read was made. Of a read that is kCompacted: the first one
   /// that can be read. 0: unknown.
   Revision revision = 0;
+  /// Unless it is kNone, the answer is final: another node or another try at once gets the same.
+  ChangeRefusal refusal = ChangeRefusal::kNone;
 };
 
 /// The outcome of a request, as words for a person; empty for kOk. `code` comes from the state.

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "common/members.h"
 #include "common/retention.h"
 #include "common/types.h"
 #include "common/version.h"
@@ -19,18 +20,35 @@ struct ManageCall {
     /// A checkpoint above `slot` is agreed; the answer has its slot. Each node's status shows when its base
     /// is there. The order outlasts a call that times out.
     kPrune = 4,
-    kLast = kPrune,
+    /// `node` is a member at `address`: a learner, or else joining or a voter. The answer comes once the
+    /// table has it, and has the slot of its admission. The leader gives a joining node its vote by itself.
+    kAdd = 5,
+    /// `node` votes, and that change is done. The order outlasts a call that times out.
+    kPromote = 6,
+    kUpdate = 7,  ///< `node` has `address`.
+    /// `node` is no member, and may be switched off. The answer has the slot of its removal.
+    kRemove = 8,
+    kLast = kRemove,
   };
   Kind kind = Kind::kLead;
   NodeId node = 0;
   ClusterVersion version = 0;
   std::uint32_t without = 0;  ///< kUpgrade, bit i: node i need not be linked.
   RetentionPolicy policy = {};
-  Slot slot = 0;  ///< kPrune: a decided slot.
+  /// kPrune: a decided slot. kAdd and kRemove: one from before the first transmission, or 0. It tells the
+  /// node that the call means from an earlier or later one with the same id.
+  Slot slot = 0;
+  MemberAddress address = {};
+  bool learner = false;   ///< kAdd: the node is to get no vote.
+  bool if_ready = false;  ///< kPromote: refuse the call unless the node has caught up.
+
+  [[nodiscard]] bool changes_members() const { return kind >= Kind::kAdd; }
 
   /// The least cluster version that a program must speak to read this call.
   [[nodiscard]] ClusterVersion needs() const {
-    return kind > Kind::kUpgrade ? kThirdVersion : kSecondVersion;
+    return changes_members()       ? kFourthVersion
+           : kind > Kind::kUpgrade ? kThirdVersion
+                                   : kSecondVersion;
   }
 
   friend bool operator==(const ManageCall&, const ManageCall&) = default;

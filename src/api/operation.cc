@@ -11,7 +11,7 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::array<OperationRow, 16> kTable = {{
+constexpr std::array<OperationRow, 17> kTable = {{
     {Op::kPut, "put", true, true, true, 0, std::nullopt},
     {Op::kDel, "del", true, true, false, 0, std::nullopt},
     {Op::kTxn, "txn", true, false, true, 0, std::nullopt},
@@ -24,6 +24,7 @@ constexpr std::array<OperationRow, 16> kTable = {{
     {Op::kRecover, "recover", false, false, true, 2, std::nullopt},
     {Op::kIdentify, "identify", false, false, true, 2, std::nullopt},
     {Op::kVersion, "version", false, false, true, 1, std::nullopt},
+    {Op::kMembers, "members", false, false, true, 1, std::nullopt},
     {Op::kRetain, "retain", false, false, true, 2, std::nullopt},
     {Op::kCheckpoint, "checkpoint", false, false, true, 2, std::nullopt},
     {Op::kPrune, "prune", false, false, true, 3, std::nullopt},

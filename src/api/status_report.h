@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/ballot.h"
+#include "common/members.h"
 #include "common/retention.h"
 #include "common/signers.h"
 #include "common/types.h"
@@ -16,8 +17,9 @@ namespace cairn::api {
 
 struct ReplicaStatus {
   NodeId node = 0;
-  /// "leader", "candidate", "follower", "learner" (its incarnation is not in the chain: it has
-  /// no vote), "forming" (the cluster has no block 1 yet), "paused" (by a stop).
+  /// "leader", "candidate", "follower", "learner" (it has no vote: it is a learner, it joins, or its
+  /// incarnation is not in the chain), "removed", "forming" (the cluster has no block 1 yet), "paused" (by
+  /// a stop).
   std::string role;
   Ballot ballot;  ///< The ballot of the leader that it follows or is.
   Ballot promised;
@@ -26,11 +28,12 @@ struct ReplicaStatus {
   Slot applied = 0;
   Slot tip = 0;
   Hash tip_hash;
-  NodeId leader = 0;            ///< 0: none known.
-  bool quorum = false;          ///< It leads with a quorum behind it, or hears a leader that does.
-  std::size_t heard = 0;        ///< Nodes that it hears and that hear it, itself included.
-  std::vector<NodeId> missing;  ///< Nodes that it does not hear (while forming: it waits for them).
-  Slot goal = 0;                ///< The greatest slot that a node it hears knows as decided.
+  NodeId leader = 0;      ///< 0: none known.
+  bool quorum = false;    ///< It leads with a quorum behind it, or hears a leader that does.
+  std::size_t heard = 0;  ///< Voters that it hears and that hear it, itself included.
+  std::vector<NodeId>
+      missing;        ///< Voters that it does not hear (while forming: it waits for them).
+  Slot goal = 0;      ///< The greatest slot that a node it hears knows as decided.
   Slot lost = 0;      ///< Decided blocks that its disk has lost and that are fetched again.
   Micros ahead = 0;   ///< How far the newest block's time is ahead of this node's clock.
   bool full = false;  ///< Its disk is full: it takes no new blocks.
@@ -53,6 +56,31 @@ struct ReplicaStatus {
   std::uint64_t base_bytes = 0;     ///< Of the file of its base.
   /// What the next step of pruning waits for, such as "a compaction to revision 17"; empty: nothing.
   std::string pruning_waits = {};
+  std::size_t voters = 0;  ///< Of its table; 0: its program does not say.
+  Slot removed = 0;        ///< The slot at which it was removed from the cluster; 0: it was not.
+};
+
+/// What a node last heard of a peer that it is connected with.
+struct PeerProgress {
+  NodeId node = 0;
+  Incarnation incarnation = 0;
+  Slot decided = 0;
+  ClusterVersion speaks = kFirstVersion;
+
+  friend bool operator==(const PeerProgress&, const PeerProgress&) = default;
+};
+
+/// The members, as one node knows them.
+struct MembersStatus {
+  /// By its decided blocks. While `changed` is 0 the addresses are those of its own file. It has no entry
+  /// if the node's program does not report it. The node's own role is that of its entry.
+  Members table = {};
+  /// What the open change, or else a joining node, waits for, such as "node 4 to catch up"; empty:
+  /// nothing. The leader knows it best.
+  std::string waits = {};
+  std::vector<PeerProgress> linked = {};  ///< Ascending.
+
+  friend bool operator==(const MembersStatus&, const MembersStatus&) = default;
 };
 
 /// One waiting request, for printQueue.
@@ -83,6 +111,8 @@ struct DiskUse {
   friend bool operator==(const DiskUse&, const DiskUse&) = default;
 };
 
+inline constexpr std::size_t kMaxDifferences = 32;
+
 struct StatusReport {
   ReplicaStatus replica;
   Incarnation incarnation = 0;
@@ -104,5 +134,10 @@ struct StatusReport {
   DiskUse disk = {};
   /// The last checkpoint at which its digest was not the quorum's, so that it rebuilt its state; 0: none.
   Slot differed = 0;
+  MembersStatus members = {};
+  MemberAddress listens =
+      {};  ///< Its own entry in its cluster file, as it runs; no host: not reported.
+  /// Where its cluster file differs from the table, a sentence each; kMaxDifferences at most.
+  std::vector<std::string> differences = {};
 };
 }  // namespace cairn::api

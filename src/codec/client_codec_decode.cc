@@ -202,6 +202,34 @@ void TakePruning(wire::StatusReport* from, FieldCheck& check, api::StatusReport*
   report->differed = CheckedSlot(from->differed(), check);
 }
 
+void TakeMembers(wire::StatusReport* from, FieldCheck& check, api::StatusReport* report) {
+  check.Require(from->voters() <= kMaxNodes &&
+                    std::cmp_less_equal(from->linked_size(), kMaxNodes) &&
+                    std::cmp_less_equal(from->differences_size(), api::kMaxDifferences),
+                "it says more of the members than a cluster can have");
+  if (!check.ok()) {
+    return;
+  }
+  if (!from->members().empty()) {
+    std::optional<Members> table = DecodeMembers(from->members());
+    check.Require(table.has_value(), "it names members in another form");
+    report->members.table = std::move(table).value_or(Members{});
+  }
+  report->members.waits = CheckedText(from->mutable_change_waits(), check);
+  for (const wire::PeerProgress& peer : from->linked()) {
+    report->members.linked.push_back({.node = CheckedNodeNotNone(peer.node(), check),
+                                      .incarnation = peer.incarnation(),
+                                      .decided = CheckedSlot(peer.decided(), check),
+                                      .speaks = std::max(peer.speaks(), kFirstVersion)});
+  }
+  report->replica.voters = from->voters();
+  report->replica.removed = CheckedSlot(from->removed(), check);
+  report->listens = CheckedAddress(from->listens(), check);
+  for (std::string& difference : *from->mutable_differences()) {
+    report->differences.push_back(CheckedText(&difference, check));
+  }
+}
+
 api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   api::StatusReport report;
   api::ReplicaStatus& replica = report.replica;
@@ -243,6 +271,7 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.parts_here = from->parts_here();
   replica.lost_parts = from->lost_parts();
   TakePruning(from, check, &report);
+  TakeMembers(from, check, &report);
   replica.version = std::max(from->version(), kFirstVersion);
   replica.speaks = std::max(from->speaks(), kFirstVersion);
   replica.all_speak = from->all_speak();

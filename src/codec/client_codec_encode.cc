@@ -152,6 +152,28 @@ void FillPruning(const api::StatusReport& from, wire::StatusReport* to) {
   to->set_differed(from.differed);
 }
 
+void FillMembers(const api::StatusReport& from, wire::StatusReport* to) {
+  if (!from.members.table.all.empty()) {
+    to->set_members(EncodeMembers(from.members.table));
+  }
+  to->set_change_waits(from.members.waits);
+  for (const api::PeerProgress& peer : from.members.linked) {
+    wire::PeerProgress* added = to->add_linked();
+    added->set_node(peer.node);
+    added->set_incarnation(peer.incarnation);
+    added->set_decided(peer.decided);
+    added->set_speaks(peer.speaks);
+  }
+  to->set_voters(static_cast<std::uint32_t>(from.replica.voters));
+  to->set_removed(from.replica.removed);
+  if (from.listens != MemberAddress{}) {
+    Fill(from.listens, to->mutable_listens());
+  }
+  for (const std::string& difference : from.differences) {
+    to->add_differences(difference);
+  }
+}
+
 void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   wire::StatusReport* to = reply.mutable_status();
   const api::ReplicaStatus& replica = from.replica;
@@ -187,6 +209,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   to->set_parts_here(replica.parts_here);
   to->set_lost_parts(replica.lost_parts);
   FillPruning(from, to);
+  FillMembers(from, to);
   to->set_version(replica.version);
   to->set_speaks(replica.speaks);
   to->set_all_speak(replica.all_speak);

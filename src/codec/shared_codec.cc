@@ -248,6 +248,7 @@ void Fill(const api::Answer& from, wire::Answer* to) {
   to->set_value(from.value);
   to->set_leader(from.leader);
   to->set_revision(from.revision);
+  to->set_refusal(static_cast<std::uint32_t>(from.refusal));
 }
 
 std::string ToBytes(const Hash& hash) { return {hash.bytes.begin(), hash.bytes.end()}; }
@@ -354,6 +355,31 @@ RetentionPolicy CheckedPolicy(const wire::RetentionPolicy& from, FieldCheck& che
   return policy;
 }
 
+void Fill(const MemberAddress& from, wire::MemberAddress* to) {
+  to->set_host(from.host);
+  to->set_client_port(from.client_port);
+  to->set_peer_port(from.peer_port);
+  to->set_http_port(from.http_port);
+  to->set_etcd_port(from.etcd_port);
+  if (from.key != LinkKey{}) {
+    to->set_key(ToBytes(Hash{from.key}));
+  }
+}
+
+MemberAddress CheckedAddress(const wire::MemberAddress& from, FieldCheck& check) {
+  const auto port = [&check](std::uint32_t number) {
+    check.Require(number >> 16 == 0, "it names a port above 65,535");
+    return static_cast<std::uint16_t>(number);
+  };
+  check.Require(from.host().size() <= kMaxHostBytes, "it names a host of more than 255 bytes");
+  return {.host = from.host().substr(0, kMaxHostBytes),
+          .client_port = port(from.client_port()),
+          .peer_port = port(from.peer_port()),
+          .http_port = port(from.http_port()),
+          .etcd_port = port(from.etcd_port()),
+          .key = CheckedHashOrNone(from.key(), check).value_or(Hash{}).bytes};
+}
+
 void Fill(const api::ManageCall& from, wire::ManageCall* to) {
   to->set_kind(static_cast<wire::ManageCall::Kind>(from.kind));
   to->set_node(from.node);
@@ -363,6 +389,11 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to) {
     Fill(from.policy, to->mutable_policy());
   }
   to->set_slot(from.slot);
+  if (from.address != MemberAddress{}) {
+    Fill(from.address, to->mutable_address());
+  }
+  to->set_learner(from.learner);
+  to->set_if_ready(from.if_ready);
 }
 
 api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
@@ -371,12 +402,17 @@ api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
   check.Require(is_known, "it asks for what this version does not know");
   check.Require(from.without() % 2 == 0 && from.without() >> (kMaxNodes + 1) == 0,
                 "it leaves out a node that no cluster can have");
-  return {.kind = is_known ? static_cast<Kind>(from.kind()) : Kind::kLead,
-          .node = CheckedNode(from.node(), check),
-          .version = from.version(),
-          .without = from.without(),
-          .policy = CheckedPolicy(from.policy(), check),
-          .slot = CheckedSlot(from.slot(), check)};
+  return {
+      .kind = is_known ? static_cast<Kind>(from.kind()) : Kind::kLead,
+      // The leader tells an admin why it adds no tenth node.
+      .node = from.kind() == wire::ManageCall::ADD ? from.node() : CheckedNode(from.node(), check),
+      .version = from.version(),
+      .without = from.without(),
+      .policy = CheckedPolicy(from.policy(), check),
+      .slot = CheckedSlot(from.slot(), check),
+      .address = CheckedAddress(from.address(), check),
+      .learner = from.learner(),
+      .if_ready = from.if_ready()};
 }
 
 api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
@@ -391,6 +427,9 @@ api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
   answer.slot = CheckedSlot(from->slot(), check);
   answer.leader = CheckedNode(from->leader(), check);
   answer.revision = from->revision();
+  if (from->refusal() <= static_cast<std::uint32_t>(api::ChangeRefusal::kLast)) {
+    answer.refusal = static_cast<api::ChangeRefusal>(from->refusal());
+  }
   if (check.ok()) {
     answer.code = static_cast<Code>(code);
     if (!from->value().empty()) {

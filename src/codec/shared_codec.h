@@ -175,6 +175,7 @@ void Fill(const Ballot& from, wire::Ballot* to);
 void Fill(const Request& from, wire::Request* to);
 void Fill(const api::Answer& from, wire::Answer* to);
 void Fill(const RetentionPolicy& from, wire::RetentionPolicy* to);
+void Fill(const MemberAddress& from, wire::MemberAddress* to);
 void Fill(const api::ManageCall& from, wire::ManageCall* to);
 [[nodiscard]] std::string ToBytes(const Hash& hash);
 /// Empty if there is no author.
@@ -200,6 +201,7 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to);
 [[nodiscard]] Request CheckedRequest(wire::Request* from, FieldCheck& check);
 /// Moves message and value out.
 [[nodiscard]] api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check);
+[[nodiscard]] MemberAddress CheckedAddress(const wire::MemberAddress& from, FieldCheck& check);
 [[nodiscard]] api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check);
 [[nodiscard]] RetentionPolicy CheckedPolicy(const wire::RetentionPolicy& from, FieldCheck& check);
 /// As CheckedBlocks, for a field that must hold exactly one block. Null if it is refused.

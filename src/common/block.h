@@ -27,6 +27,7 @@ enum class Op : std::uint8_t {
   kRecover = 19,     ///< An operator's decision: the value names every node's new incarnation (R7).
   kIdentify = 20,    ///< The value names the keys that sign heads (common/signers.h).
   kVersion = 21,     ///< Raises the cluster version (common/version.h).
+  kMembers = 22,     ///< The value is the table of members (common/members.h).
   kRetain = 23,      ///< Sets which blocks the cluster keeps (common/retention.h).
   kCheckpoint = 24,  ///< Each node writes its state after this block to a file.
   kPrune = 25,  ///< Names the digest of that file, which takes the place of the blocks below it.

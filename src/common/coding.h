@@ -50,6 +50,7 @@ inline constexpr std::size_t kMaxVarintBytes = 10;
 class Writer {
  public:
   Writer& U8(std::uint8_t value) { return Number(value); }
+  Writer& U16(std::uint16_t value) { return Number(value); }
   Writer& U32(std::uint32_t value) { return Number(value); }
   Writer& U64(std::uint64_t value) { return Number(value); }
   Writer& Digest(const Hash& hash);
@@ -118,6 +119,7 @@ class Reader {
   explicit Reader(std::string_view bytes) : rest_(bytes) {}
 
   std::uint8_t U8() { return Number<std::uint8_t>(); }
+  std::uint16_t U16() { return Number<std::uint16_t>(); }
   std::uint32_t U32() { return Number<std::uint32_t>(); }
   std::uint64_t U64() { return Number<std::uint64_t>(); }
   Hash Digest();

@@ -6,6 +6,7 @@
 #include "common/coding.h"
 #include "common/limits.h"
 #include "common/retention.h"
+#include "common/signers.h"
 
 namespace cairn {
 namespace {
@@ -53,6 +54,9 @@ std::optional<Revision> SkipOf(const Request& request, Slot* doubted) {
 ClusterVersion VersionNeeded(const Request& request) {
   if (request.op == Op::kVersion) {
     return std::max(kSecondVersion, VersionOf(request).value_or(kSecondVersion));
+  }
+  if (request.op == Op::kMembers || RegroupsSigners(request)) {
+    return kFourthVersion;
   }
   if (IsOfRetention(request.op)) {
     return kThirdVersion;

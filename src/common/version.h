@@ -22,8 +22,10 @@ inline constexpr ClusterVersion kFirstVersion = 1;
 inline constexpr ClusterVersion kSecondVersion = 2;
 /// Checkpoints and pruning (common/retention.h). Only a cluster of this version has a base.
 inline constexpr ClusterVersion kThirdVersion = 3;
+/// Members that come and go (common/members.h), and lists of signers of version 3.
+inline constexpr ClusterVersion kFourthVersion = 4;
 /// The greatest version that this program runs.
-inline constexpr ClusterVersion kNewestVersion = kThirdVersion;
+inline constexpr ClusterVersion kNewestVersion = kFourthVersion;
 
 [[nodiscard]] Request VersionRequest(ClusterVersion version, const Author& author = {});
 /// Empty unless the request is a well-formed kVersion. The version may be above kNewestVersion.

@@ -66,11 +66,20 @@ Result<Position> PositionOf(const Table& table) {
   return position;
 }
 
+std::optional<Members> MembersIn(const Table& table) {
+  const std::optional<std::string> voters = table.Get(kIncarnationsKey);
+  const std::optional<Incarnations> lives = voters ? DecodeIncarnations(*voters) : Incarnations{};
+  if (!lives) {
+    return std::nullopt;
+  }
+  const std::optional<std::string> members = table.Get(kMembersRow);
+  return members ? DecodeMembers(*members) : VotersOf(*lives);
+}
+
 Status CheckFormat(const Table& table) {
   if (const Result<Position> position = PositionOf(table); !position.ok()) {
     return position.status();
   }
-  const std::optional<std::string> incarnations = table.Get(kIncarnationsKey);
   const std::optional<std::string> replaced = table.Get(kReplacedKey);
   const std::optional<std::string> signers = table.Get(kSignersRow);
   const std::optional<std::string> compacted = table.Get(kCompactedKey);
@@ -83,8 +92,7 @@ Status CheckFormat(const Table& table) {
   if (!RetentionOf(table)) {
     return Status::Integrity("the record of the key-value state of its checkpoints is damaged");
   }
-  return (!incarnations || DecodeIncarnations(*incarnations)) &&
-                 (!replaced || DecodeReplaced(*replaced)) &&
+  return MembersIn(table) && (!replaced || DecodeReplaced(*replaced)) &&
                  (!signers || DecodeSigners(*signers).ok())
              ? Status::Ok()
              : Status::Integrity(
@@ -109,11 +117,10 @@ void StateMachine::Load() {
   applied_ = position->applied;
   applied_hash_ = position->hash;
   revision_ = position->revision;
-  if (const std::optional<std::string> bytes = table_->Get(kIncarnationsKey)) {
-    const std::optional<Incarnations> incarnations = DecodeIncarnations(*bytes);
-    CAIRN_CHECK(incarnations.has_value(), "the incarnations in the state are whole");
-    incarnations_ = *incarnations;
-  }
+  std::optional<Members> members = MembersIn(*table_);
+  CAIRN_CHECK(members.has_value(), "the members and incarnations in the state are whole");
+  members_ = *std::move(members);
+  incarnations_ = members_.incarnations();
   if (const std::optional<std::string> bytes = table_->Get(kReplacedKey)) {
     std::optional<Replaced> replaced = DecodeReplaced(*bytes);
     CAIRN_CHECK(replaced.has_value(), "the replaced incarnations in the state are whole");
@@ -197,8 +204,8 @@ std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
 std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::size_t place,
                                                   const Block& block) {
   const Slot slot = block.slot();
-  if (NamesIncarnations(request)) {
-    return ApplyIncarnations(request, slot);
+  if (NamesMembers(request)) {
+    return ApplyMembers(block, place);
   }
   if (NamesSigners(request)) {
     return ApplySigners(request, slot);
@@ -343,18 +350,20 @@ Outcome StateMachine::ApplyCompaction(const Request& request, std::size_t place,
   return {Code::kOk, slot, revision_};
 }
 
-Outcome StateMachine::ApplyIncarnations(const Request& request, Slot slot) {
-  std::optional<Incarnations> incarnations = DecodeIncarnations(request.value);
-  if (!incarnations) {
+Outcome StateMachine::ApplyMembers(const Block& block, std::size_t place) {
+  const Slot slot = block.slot();
+  if (!ApplyToMembers(block, place, &members_).ok()) {
     return {Code::kUsage, slot};
   }
+  if (members_.changed != 0) {
+    table_->Put(kMembersRow, EncodeMembers(members_));
+  }
   const std::size_t before = replaced_.size();
-  for (const auto& [node, incarnation] : *incarnations) {
-    Incarnation& present = incarnations_[node];
-    if (present != 0 && present != incarnation) {
-      replaced_.emplace_back(node, present);
+  const Incarnations earlier = std::exchange(incarnations_, members_.incarnations());
+  for (const auto& [node, incarnation] : earlier) {
+    if (incarnations_.contains(node) && incarnations_.at(node) != incarnation) {
+      replaced_.emplace_back(node, incarnation);
     }
-    present = incarnation;
   }
   if (replaced_.size() > before) {
     while (replaced_.size() > kMaxReplaced) {
@@ -439,7 +448,7 @@ Outcome StateMachine::ApplyRetention(const Request& request, const Block& block)
 
 bool StateMachine::IsReplaced(NodeId node, Incarnation incarnation) const {
   const auto known = incarnations_.find(node);
-  return known != incarnations_.end() && known->second != incarnation &&
+  return (known == incarnations_.end() || known->second != incarnation) &&
          std::ranges::find(replaced_, std::pair(node, incarnation)) != replaced_.end();
 }
 

@@ -4,7 +4,7 @@
 //
 // Requests of clients (kPut, kDel, kTxn, kLease, kRevoke, kCompact) go through the sessions. Those of the cluster itself have
 // client 0: kRevoke ends a lease that nobody kept alive; kForm, kReadmit and kRecover record the nodes' incarnations,
-// kIdentify the keys that sign heads; kRetain, kCheckpoint and kPrune are in retention.h. Any other request changes
+// kMembers the members, kIdentify the keys that sign heads; kRetain, kCheckpoint and kPrune are in retention.h. Any other request changes
 // nothing and has the outcome kUsage, because all nodes must apply a decided block, and in the same
 // way.
 //
@@ -17,7 +17,7 @@
 // In the table:
 //   "a"                  u8 format version of the whole table=5, u64 applied slot, hash of its
 //                        block, u64 revision
-//   "c"                  which incarnation each node has, from the cluster's own requests (R7)
+//   "c"                  which incarnation each voter has, from the cluster's own requests (R7)
 //   "d"                  incarnations that were replaced, oldest first: u32 node and u64
 //                        incarnation each, the last kMaxReplaced
 //   "e" slot (8, BE)     the effects of the block (see changes.h), and their pieces (see piece.h)
@@ -27,6 +27,7 @@
 //   "i"                  the keys that sign heads, as EncodeSigners writes them (common/signers.h)
 //   "k" key              the entry of the key (see record.h)
 //   "l", "m"             leases and their keys (see leases.h)
+//   "n"                  the table of members, once the chain has one (common/members.h)
 //   "p"                  the retention policy and the checkpoints (see retention.h)
 //   "s" client (8, BE)   a session (see sessions.h)
 //   "v"                  u32 the cluster version, unless it is 1
@@ -42,6 +43,7 @@
 
 #include "common/block.h"
 #include "common/check.h"
+#include "common/members.h"
 #include "common/signers.h"
 #include "common/status.h"
 #include "common/version.h"
@@ -74,6 +76,9 @@ struct Position {
 /// versions), or if its records about itself can't be read. Call it before making a StateMachine of
 /// a table that outlives programs.
 [[nodiscard]] Status CheckFormat(const Table& table);
+
+/// The members by the table, like StateMachine::members. Nothing if their rows are damaged.
+[[nodiscard]] std::optional<Members> MembersIn(const Table& table);
 
 class StateMachine {
  public:
@@ -140,11 +145,13 @@ class StateMachine {
   [[nodiscard]] Slot applied() const { return applied_; }
   /// Hash of the block at applied(); zero while that is genesis.
   [[nodiscard]] const Hash& applied_hash() const { return applied_hash_; }
-  /// Node -> incarnation by the applied chain; empty before block 1.
+  /// By the applied chain. It has no entry before block 1, and no addresses below cluster version 4.
+  [[nodiscard]] const Members& members() const { return members_; }
+  /// Voter -> incarnation by the applied chain; empty before block 1.
   [[nodiscard]] const std::map<NodeId, Incarnation>& incarnations() const { return incarnations_; }
   /// Who signs heads by the applied chain; nobody before the first kIdentify request.
   [[nodiscard]] const SignerList& signers() const { return signers_; }
-  /// Whether the applied chain once named this incarnation of the node, and now names another (R7).
+  /// Whether the applied chain once named this incarnation of the node, and then another (R7).
   [[nodiscard]] bool IsReplaced(NodeId node, Incarnation incarnation) const;
   /// Whether all nodes were replaced in one step, with this incarnation or after it. The state does
   /// not tell that from readmissions of all nodes in the order of their ids, which count, too.
@@ -167,7 +174,7 @@ class StateMachine {
   /// Returns nothing if it has paused.
   std::optional<Outcome> Continue(const Request& request, Slot slot, KeyBudget* budget);
   Outcome ApplyCompaction(const Request& request, std::size_t place, Slot slot);
-  Outcome ApplyIncarnations(const Request& request, Slot slot);
+  Outcome ApplyMembers(const Block& block, std::size_t place);
   Outcome ApplySigners(const Request& request, Slot slot);
   Outcome ApplyVersion(const Request& request, Slot slot);
   Outcome ApplySkip(const Request& request, Slot slot);
@@ -196,7 +203,8 @@ class StateMachine {
   Revision applied_compacted_ = 0;
   Slot applied_ = 0;
   Hash applied_hash_;
-  std::map<NodeId, Incarnation> incarnations_;
+  Members members_;
+  std::map<NodeId, Incarnation> incarnations_;  // of its voters
   std::deque<std::pair<NodeId, Incarnation>> replaced_;
   SignerList signers_;
 };

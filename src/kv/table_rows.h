@@ -15,6 +15,7 @@ inline constexpr std::string_view kPositionRow = "a";
 inline constexpr std::string_view kEffectRows = "e";
 inline constexpr std::string_view kBehindEffectRows = "f";
 inline constexpr std::string_view kSignersRow = "i";
+inline constexpr std::string_view kMembersRow = "n";
 inline constexpr std::string_view kVersionRow = "v";
 
 }  // namespace cairn::kv

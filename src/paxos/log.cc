@@ -1,13 +1,14 @@
 #include "paxos/log.h"
 
+#include <iterator>
 #include <utility>
 
 #include "common/check.h"
 
 namespace cairn::paxos {
 
-Log::Log(const std::vector<BlockPtr>& blocks, Slot decided, Incarnations incarnations)
-    : decided_(decided), base_(std::move(incarnations)) {
+Log::Log(const std::vector<BlockPtr>& blocks, Slot decided, Members members)
+    : decided_(decided), members_(std::move(members)) {
   CAIRN_CHECK(!blocks.empty() && blocks.front()->slot() <= decided,
               "a log holds its decided block");
   blocks_.push_back(blocks.front());
@@ -16,9 +17,7 @@ Log::Log(const std::vector<BlockPtr>& blocks, Slot decided, Incarnations incarna
                 "a log has no gap and every block names its parent");
     blocks_.push_back(blocks[i]);
     if (blocks[i]->slot() > decided_) {
-      if (Incarnations said = IncarnationsIn(*blocks[i]); !said.empty()) {
-        statements_[blocks[i]->slot()] = std::move(said);
-      }
+      NoteMembers(*blocks[i]);
     } else {
       decided_bytes_ += blocks[i]->encoded.size();
     }
@@ -69,16 +68,14 @@ std::vector<BlockPtr> Log::Part(Slot slot, Slot last, std::size_t max_blocks,
 void Log::Append(BlockPtr block) {
   CAIRN_CHECK(block->slot() == tip() + 1 && block->header.parent == tip_hash(),
               "R4: a block is accepted only on top of its parent");
-  if (Incarnations said = IncarnationsIn(*block); !said.empty()) {
-    statements_[block->slot()] = std::move(said);
-  }
+  NoteMembers(*block);
   blocks_.push_back(std::move(block));
 }
 
 void Log::CutTo(Slot slot) {
   CAIRN_CHECK(slot >= decided_, "R5: a decided block never changes");
   while (tip() > slot) {
-    statements_.erase(tip());
+    undecided_.erase(tip());
     blocks_.pop_back();
   }
 }
@@ -91,14 +88,13 @@ bool Log::Decide(Slot slot) {
   for (; decided_ < slot; ++decided_) {
     decided_bytes_ += At(decided_ + 1)->encoded.size();
   }
-  const bool says_who = !statements_.empty() && statements_.begin()->first <= decided_;
-  while (!statements_.empty() && statements_.begin()->first <= decided_) {
-    for (const auto& [node, incarnation] : statements_.begin()->second) {
-      base_[node] = incarnation;
-    }
-    statements_.erase(statements_.begin());
+  const std::uint64_t before = changes_;
+  while (!undecided_.empty() && undecided_.begin()->first <= decided_) {
+    members_ = std::move(undecided_.begin()->second);
+    undecided_.erase(undecided_.begin());
+    ++changes_;
   }
-  return says_who;
+  return changes_ != before;
 }
 
 void Log::Trim(Slot keep, std::size_t max_blocks, std::size_t max_bytes) {
@@ -109,17 +105,15 @@ void Log::Trim(Slot keep, std::size_t max_blocks, std::size_t max_bytes) {
   }
 }
 
-Incarnations Log::IncarnationsAt(Slot slot) const {
-  Incarnations all = base_;
-  for (const auto& [at, said] : statements_) {
-    if (at > slot) {
-      break;
-    }
-    for (const auto& [node, incarnation] : said) {
-      all[node] = incarnation;
-    }
+const Members& Log::MembersAt(Slot slot) const {
+  const auto later = undecided_.upper_bound(slot);
+  return later == undecided_.begin() ? members_ : std::prev(later)->second;
+}
+
+void Log::NoteMembers(const Block& undecided) {
+  if (NamesMembers(undecided)) {
+    undecided_.emplace(undecided.slot(), MembersAfter(MembersAt(undecided.slot()), undecided));
   }
-  return all;
 }
 
 }  // namespace cairn::paxos

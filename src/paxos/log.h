@@ -6,21 +6,22 @@
 //    0 … | first … decided | decided+1 … tip
 //        | recent decided  | undecided: may be cut and replaced by a newer leader (R3)
 
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <vector>
 
 #include "common/block.h"
-#include "common/roster.h"
+#include "common/members.h"
 #include "common/types.h"
 
 namespace cairn::paxos {
 
 class Log {
  public:
-  /// `blocks`: contiguous, not empty, from at most `decided` up to the tip. `incarnations`: those
-  /// that the chain names up to `decided` (R7).
-  Log(const std::vector<BlockPtr>& blocks, Slot decided, Incarnations incarnations);
+  /// `blocks`: contiguous, not empty, from at most `decided` up to the tip. `members`: by the
+  /// chain up to `decided` (R12); before block 1, the Founders.
+  Log(const std::vector<BlockPtr>& blocks, Slot decided, Members members);
 
   [[nodiscard]] Slot first() const { return blocks_.front()->slot(); }
   [[nodiscard]] Slot tip() const { return blocks_.back()->slot(); }
@@ -45,22 +46,35 @@ class Log {
   /// Removes the blocks above `slot`. Requires: slot >= decided().
   void CutTo(Slot slot);
   /// Requires: slot <= tip(). Never goes back: a lower slot changes nothing. True if a newly
-  /// decided block names incarnations (R7).
+  /// decided block names members (R7, R12).
   bool Decide(Slot slot);
   /// Forgets old decided blocks (from memory only), beyond the limits for recent ones; keeps
   /// everything from `keep` on.
   void Trim(Slot keep, std::size_t max_blocks, std::size_t max_bytes);
 
-  /// The incarnations by the chain up to and including `slot` (R7). Requires: slot >= decided() or
-  /// no incarnation changed since.
-  [[nodiscard]] Incarnations IncarnationsAt(Slot slot) const;
+  /// By the decided blocks.
+  [[nodiscard]] const Members& members() const { return members_; }
+  /// By the chain up to and including `slot`. Requires: slot >= decided(), or no member changed since. The
+  /// reference is valid until the log changes.
+  [[nodiscard]] const Members& MembersAt(Slot slot) const;
+  /// Those of its voters.
+  [[nodiscard]] Incarnations IncarnationsAt(Slot slot) const {
+    return MembersAt(slot).incarnations();
+  }
+  /// Whether an undecided block names members.
+  [[nodiscard]] bool HasUndecidedChange() const { return !undecided_.empty(); }
+  /// Grows whenever members() changes.
+  [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:
+  void NoteMembers(const Block& undecided);
+
   std::deque<BlockPtr> blocks_;
   Slot decided_ = 0;
-  std::size_t decided_bytes_ = 0;            // encoded, from first() + 1 to decided()
-  Incarnations base_;                        // by the chain before the statements
-  std::map<Slot, Incarnations> statements_;  // what undecided blocks name, by slot
+  std::size_t decided_bytes_ = 0;  // encoded, from first() + 1 to decided()
+  Members members_;
+  std::map<Slot, Members> undecided_;  // after each undecided block that names members
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace cairn::paxos

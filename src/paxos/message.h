@@ -55,6 +55,7 @@ struct Heartbeat {
   Hash digest = {};      ///< Of the sender's durable file of that checkpoint; zeros: it has none.
   bool taking = false;   ///< The sender still writes that file.
   bool reserve = false;  ///< Its disk is full, but the reserve has room (replica/room.h).
+  Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
 };
 
 struct Prepare {

@@ -12,6 +12,8 @@
 #include "paxos/acceptor.h"
 #include "paxos/election.h"
 #include "paxos/leader.h"
+#include "paxos/quorum.h"
+#include "replica/contacts.h"
 #include "replica/effects.h"
 #include "replica/options.h"
 
@@ -33,6 +35,42 @@ struct Core {
   /// The node that leads, as far as this one knows; 0 if none does.
   [[nodiscard]] NodeId LeaderHint() const;
 
+  /// By the decided blocks; before block 1, the genesis' nodes.
+  [[nodiscard]] const Members& members() const { return log().members(); }
+  /// This node's incarnation, or the one in which the other node was last heard; 0: never.
+  [[nodiscard]] Incarnation LifeOf(NodeId node) const {
+    return node == options.self ? options.incarnation : election.IncarnationOf(node);
+  }
+  /// Whether the node is a voter, in that life.
+  [[nodiscard]] bool Votes(NodeId node) const { return members().Votes(node, LifeOf(node)); }
+  /// Whether the node is this one, or is connected with it.
+  [[nodiscard]] bool IsThere(NodeId node) const {
+    return node == options.self || election.Linked(node, now);
+  }
+  /// Whether `counts(NodeId)` is true for a quorum of the table's voters. It is asked only about those that
+  /// are there in the life that counts, this node included.
+  template <typename Counts>
+  [[nodiscard]] bool HasQuorum(const Members& table, const Counts& counts) const {
+    return paxos::HasQuorum(table, [&](const Member& voter) {
+      return IsThere(voter.id) && voter.VotesAs(LifeOf(voter.id)) && counts(voter.id);
+    });
+  }
+  [[nodiscard]] bool HasLinkedQuorum() const {
+    return HasQuorum(members(), [](NodeId /*node*/) { return true; });
+  }
+
+  [[nodiscard]] const Contacts& contacts() const { return contacts_; }
+  /// Options::listed, as it was last set.
+  [[nodiscard]] const std::vector<Member>& listed() const { return listed_; }
+  void SetListed(std::vector<Member> listed);
+  /// Makes the node a guest (contacts.h), for as long as it is heard and ahead.
+  void Welcome(NodeId guest);
+  /// Lets contacts() and the election's peers follow the log. No loop over those may be under way.
+  void FollowMembers();
+  void NoteRemoved(Slot slot);
+  /// See Replica::removed.
+  [[nodiscard]] Slot RemovedAt() const;
+
   /// The time that a quorum needs to answer, but at least `floor`.
   [[nodiscard]] Micros AtLeast(Micros floor) const {
     return std::max(floor, election.ToAQuorum(now));
@@ -49,12 +87,10 @@ struct Core {
   [[nodiscard]] Slot GoalSlot() const;
   /// The greatest base of a connected peer.
   [[nodiscard]] Slot GreatestBase() const;
-  /// Nodes that this node does not hear, or that do not hear it.
+  /// Voters that this node does not hear, or that do not hear it.
   [[nodiscard]] std::vector<NodeId> Missing() const;
-  /// Connected nodes whose incarnation differs from the one that the chain names (R7).
+  /// Connected voters whose incarnation differs from the one that the chain names (R7).
   [[nodiscard]] std::vector<NodeId> Forgetful() const;
-  /// Number of connected nodes that are not Forgetful, this node included.
-  [[nodiscard]] std::size_t LinkedVoters() const;
 
   /// Sends a message that depends on this turn's write: it leaves after the sync.
   void Send(NodeId to, Message message);
@@ -74,7 +110,15 @@ struct Core {
   Base base;            ///< Of the ledger. The log may still have older blocks in memory.
 
  private:
+  void ListContacts();
+
   std::uint64_t random_;
+  std::vector<Member> listed_;
+  std::vector<NodeId> guests_;
+  Contacts contacts_;
+  std::uint64_t followed_ = 0;  // Log::changes() of the contacts
+  Slot told_removed_ = 0;
+  Micros told_removed_until_ = 0;
 };
 
 }  // namespace cairn::replica

@@ -93,7 +93,7 @@ void Heads::Watch() {
     return holders.same.size() >= quorum;
   });
   // A node that is cut off or far behind can't tell.
-  if (enough || holders.other.empty() || core_.LeaderHint() == 0 || core_.LinkedVoters() < quorum ||
+  if (enough || holders.other.empty() || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
       applied + core_.options.recent_blocks < core_.GoalSlot()) {
     short_since_ = 0;
     lost_.reset();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/block.h"
+#include "common/members.h"
 #include "common/signers.h"
 #include "common/version.h"
 #include "paxos/election.h"
@@ -17,7 +18,9 @@ namespace cairn::replica {
 struct Options {
   NodeId self = 0;
   Incarnation incarnation = 0;
-  std::vector<NodeId> nodes;  ///< All, this one included.
+  std::vector<NodeId> nodes;  ///< Those of the genesis block. This node need not be one of them.
+  /// Ids and addresses by this node's cluster file, ascending. A leader makes the first table of them.
+  std::vector<Member> listed = {};
   paxos::Timing timing;
   std::uint64_t seed = 0;               ///< For the jitter of elections.
   std::uint64_t life = 0;               ///< Names this life of the process; not 0.
@@ -26,8 +29,8 @@ struct Options {
   std::size_t max_block_bytes = 0;
   std::size_t recent_blocks = 0;
   std::size_t catch_up_blocks = 0;
-  /// This node's directory belonged to a formed cluster: whatever it has lost since, it never takes
-  /// part in forming another one.
+  /// This node's directory belonged to a formed cluster, or is to join one: whatever it has lost
+  /// since, it never takes part in forming another one.
   bool was_member = false;
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.

@@ -119,6 +119,17 @@ class Replica {
   /// may be wrong, so for a while the node only tells people, and asks back.
   void NoteReplaced() { replaced_until_ = core_.now + kToldReplaced; }
 
+  /// A peer says that this node was removed at that slot. This is advice: it changes no durable state, and
+  /// counts only while the node hears no leader and no quorum.
+  void NoteRemoved(Slot slot) { core_.NoteRemoved(slot); }
+  /// The slot at which this node was removed, by its chain or by such advice; 0: it was not.
+  [[nodiscard]] Slot removed() const { return core_.RemovedAt(); }
+  /// The members, and whom to dial. Compare the number after each turn, and before the first one.
+  [[nodiscard]] const Contacts& contacts() const { return core_.contacts(); }
+  [[nodiscard]] const Members& members() const { return contacts().members; }
+  /// The cluster file was read again (Options::listed).
+  void SetListed(std::vector<Member> listed) { core_.SetListed(std::move(listed)); }
+
   /// The last commit took that long.
   void NoteSync(Micros took) { core_.election.NoteSync(took); }
 
@@ -188,6 +199,8 @@ class Replica {
   [[nodiscard]] bool IsBatching() const;
 
   [[nodiscard]] api::ReplicaStatus Report() const;
+  /// It copies the table: call it for a status, not in each turn.
+  [[nodiscard]] api::MembersStatus ReportMembers() const;
   [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return requests_.Queue(); }
   /// Whether this node has heard the other one lately.
   [[nodiscard]] bool Hears(NodeId node) const { return core_.election.Heard(node, core_.now); }

@@ -20,6 +20,7 @@ struct Stranger {
     kForked,       ///< It knows other blocks as decided than this node.
     kSaysForked,   ///< It says the same of this node, and does not heed it.
     kOtherEra,     ///< It is of `era`, and this node is not (era.h).
+    kRemoved,      ///< The chain has removed it, at the slot `removed`.
   };
   Kind kind = Kind::kReplaced;
   NodeId node = 0;
@@ -27,6 +28,7 @@ struct Stranger {
   std::uint64_t life = 0;
   std::uint64_t heard = 0;  ///< The life that is heeded; 0: none.
   Hash era = {};
+  Slot removed = 0;
 };
 
 class Strangers {

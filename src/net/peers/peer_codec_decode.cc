@@ -52,7 +52,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .checkpoint = CheckedSlot(from.checkpoint(), check),
           .digest = CheckedHashOrNone(from.digest(), check).value_or(Hash{}),
           .taking = from.taking(),
-          .reserve = from.reserve()};
+          .reserve = from.reserve(),
+          .kept = CheckedSlot(from.kept(), check)};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
