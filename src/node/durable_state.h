@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "chain/block_format.h"
 #include "chain/ed25519.h"
 #include "kv/state_machine.h"
 #include "replica/replica.h"
@@ -35,6 +36,8 @@ struct DurableState {
   /// Once the base reaches this slot, the node restarts to load its state from it
   /// (storage/directory/wrong_state.h). 0: it need not.
   Slot reloads_at = 0;
+  /// Of the block at slot 0. Its nodes formed the cluster, and need not be the members.
+  chain::GenesisParameters genesis = {};
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

@@ -374,6 +374,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   }
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
   memory.restart = talk.restart;
+  memory.genesis = parameters;
   const auto& inform = talk.inform ? talk.inform : talk.say;
   inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
                      ShortHash(genesis->hash), memory.directory.path(),

@@ -1,0 +1,162 @@
+#include "config/members_file.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+#include <utility>
+
+#include "config/host.h"
+
+namespace cairn::config {
+namespace {
+
+/// A basic string of TOML.
+std::string TomlString(std::string_view text) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::string quoted = "\"";
+  for (const char letter : text) {
+    const auto byte = static_cast<unsigned char>(letter);
+    if (byte < ' ' || byte == 0x7f) {
+      quoted += "\\u00";
+      quoted += kHexDigits[byte >> 4];
+      quoted += kHexDigits[byte & 15];
+      continue;
+    }
+    if (letter == '"' || letter == '\\') {
+      quoted += '\\';
+    }
+    quoted += letter;
+  }
+  return quoted + "\"";
+}
+
+std::string TextLine(const std::string& name, std::string_view text) {
+  return name + " = " + TomlString(text) + "\n";
+}
+
+std::string PortLine(const std::string& name, std::uint16_t port) {
+  return name + " = " + std::to_string(port) + "\n";
+}
+
+std::string ListLine(const std::string& name, const std::vector<std::string>& texts) {
+  std::string list;
+  for (const std::string& text : texts) {
+    list += (list.empty() ? "" : ", ") + TomlString(text);
+  }
+  return list.empty() ? "" : name + " = [" + list + "]\n";
+}
+
+/// Paths below the folder of the cluster file are relative, so that they fit on other machines.
+std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
+  const std::string folder = std::filesystem::path(file.path).parent_path().string() + "/";
+  const auto beside = [&folder](const std::string& path) {
+    return path.starts_with(folder) ? path.substr(folder.size()) : path;
+  };
+  return tls.any() ? TextLine("http_cert", beside(tls.certificate)) +
+                         TextLine("http_key", beside(tls.key))
+                   : "";
+}
+
+/// The certificate that all nodes of the file have; none if they differ.
+keys::TlsFiles SharedTls(const Cluster& file) {
+  const keys::TlsFiles& first = file.nodes.front().tls;
+  const bool is_shared = std::ranges::all_of(file.nodes, [&first](const NodeAddress& node) {
+    return node.tls.certificate == first.certificate && node.tls.key == first.key;
+  });
+  return is_shared ? first : keys::TlsFiles{};
+}
+
+std::string NodeSection(const NodeAddress& node, const Cluster& file, bool shares_tls) {
+  std::string text = "\n[[node]]\nid = " + std::to_string(node.id) + "\n" +
+                     TextLine("host", node.host) + PortLine("client_port", node.client_port) +
+                     PortLine("peer_port", node.peer_port);
+  // LoadCluster refuses a file that serves HTTP over a network without a key and a certificate.
+  const bool may_serve = IsLoopback(node.host) || (node.key && (shares_tls || node.tls.any()));
+  for (const auto& [name, port] :
+       {std::pair("http_port", node.http_port), std::pair("etcd_port", node.etcd_port)}) {
+    if (port != 0) {
+      text += (may_serve ? "" : "# needs http_cert and http_key: ") + PortLine(name, port);
+    }
+  }
+  if (may_serve && node.http_port != 0) {
+    text += ListLine("http_urls", node.http_urls);
+  }
+  if (node.key) {
+    text += TextLine("key", node.key->Text());
+  }
+  return shares_tls ? text : text + TlsLines(node.tls, file);
+}
+
+std::string ClientSection(const Client& client) {
+  const api::Caller& caller = client.caller;
+  return "\n[[client]]\n" + TextLine("name", caller.name) + TextLine("key", client.key.Text()) +
+         TextLine("role", api::NameOf(caller.role)) + ListLine("prefixes", caller.prefixes) +
+         (caller.token.IsZero() ? "" : TextLine("token_sha256", caller.token.Hex()));
+}
+
+}  // namespace
+
+Member MemberOf(const NodeAddress& node) {
+  return {.id = node.id,
+          .address = {.host = node.host,
+                      .client_port = node.client_port,
+                      .peer_port = node.peer_port,
+                      .http_port = node.http_port,
+                      .etcd_port = node.etcd_port,
+                      .key = node.key ? node.key->bytes : LinkKey{}}};
+}
+
+NodeAddress AddressOf(const Member& member) {
+  const MemberAddress& address = member.address;
+  NodeAddress node{.id = member.id,
+                   .host = address.host,
+                   .client_port = address.client_port,
+                   .peer_port = address.peer_port,
+                   .http_port = address.http_port,
+                   .etcd_port = address.etcd_port};
+  if (address.key != LinkKey{}) {
+    node.key = keys::PublicKey{address.key};
+  }
+  return node;
+}
+
+std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file) {
+  std::vector<NodeAddress> nodes;
+  for (const Member& member : members.all) {
+    NodeAddress node = AddressOf(member);
+    const NodeAddress* const listed = file.Find(member.id);
+    if (listed != nullptr && node.host.empty()) {
+      node = *listed;
+    } else if (listed != nullptr) {
+      node.key = node.key ? node.key : listed->key;
+      node.tls = listed->tls;
+      node.http_urls = listed->http_urls;
+    }
+    if (!node.host.empty()) {
+      nodes.push_back(std::move(node));
+    }
+  }
+  return nodes;
+}
+
+std::string FormatCluster(const Cluster& file, const Members& members,
+                          const std::string& cluster_key) {
+  std::string text = "[cluster]\n" + TextLine("name", file.name);
+  if (!cluster_key.empty()) {
+    text += TextLine("key", cluster_key);
+  }
+  text += file.allow_faults ? "allow_faults = true\n" : "";
+  text += file.insecure ? "insecure = true\n" : "";
+  text += file.plain_links ? "plain_links = true\n" : "";
+  const keys::TlsFiles shared = SharedTls(file);
+  text += TlsLines(shared, file);
+  for (const NodeAddress& node : NodesOf(members, file)) {
+    text += NodeSection(node, file, shared.any());
+  }
+  for (const Client& client : file.clients) {
+    text += ClientSection(client);
+  }
+  return text;
+}
+
+}  // namespace cairn::config

@@ -1,0 +1,25 @@
+#pragma once
+// Translates between the nodes of a cluster file and the members of the chain's table.
+
+#include <string>
+#include <vector>
+
+#include "common/members.h"
+#include "config/cluster.h"
+
+namespace cairn::config {
+
+/// The node as a voter of any incarnation.
+[[nodiscard]] Member MemberOf(const NodeAddress& node);
+[[nodiscard]] NodeAddress AddressOf(const Member& member);
+
+/// The members, ascending. The file adds what the table lacks: certificates, URLs, and keys that were
+/// given later. A member whose address neither of them has is left out.
+[[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);
+
+/// The text of a cluster file that names these members and has the settings and clients of `file`. Programs
+/// that know no table read it, too. `cluster_key` may be empty.
+[[nodiscard]] std::string FormatCluster(const Cluster& file, const Members& members,
+                                        const std::string& cluster_key);
+
+}  // namespace cairn::config
