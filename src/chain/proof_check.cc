@@ -49,12 +49,10 @@ Status CheckBlock(const Hash& hash, Slot slot, const MerklePath& path, const Hea
                                  std::to_string(head.size) + " blocks");
 }
 
-/// How many signers a step claims to name; 0 if it is malformed.
-std::size_t NamedBy(const ProofStep& step) {
-  const Result<Request> request = DecodeRecord(step.request.record);
-  const Result<SignerList> named =
-      request.ok() ? DecodeSigners(request->value) : Result<SignerList>(request.status());
-  return named.ok() && DecodeHeader(step.header).ok() ? named->signers.size() : 0;
+/// The value of the request that a step claims to show; empty if the step is malformed.
+std::string ValueOf(const ProofStep& step) {
+  Result<Request> request = DecodeRecord(step.request.record);
+  return request.ok() && DecodeHeader(step.header).ok() ? std::move(request).value().value : "";
 }
 
 /// Of the lists that are recoveries, only that of a closing block (chain/closing.h) is not alone in its block.
@@ -154,7 +152,7 @@ class Walk {
 
   /// Nobody vouches for the list of signers of a recovery.
   [[nodiscard]] Status WithAdvice(const Status& status, const ProofStep& step) const {
-    if (!IsRecovery(NamedBy(step), signers_.signers.size())) {
+    if (!IsRecovery(signers_, ValueOf(step))) {
       return status;
     }
     const std::string& header = step.header;
@@ -197,15 +195,34 @@ Trusted ClaimedBy(const Proof& proof) {
   }
   const ProofStep& first = proof.legs.front().steps.front();
   Trusted claimed{OriginOf(Sha256(first.header)), {}};
+  Result<SignerList> founders = DecodeSigners(ValueOf(first));
+  if (!founders.ok()) {
+    return claimed;
+  }
+  // The number of signers matters only until a list regroups them, and so far it is the first one.
+  SignerList before = std::move(founders).value();
   for (const ProofLeg& leg : proof.legs) {
     const std::size_t place = &leg == &proof.legs.front() ? 1 : 0;
-    if (place < leg.steps.size() && NamedBy(first) > 0 &&
-        IsRecovery(NamedBy(leg.steps[place]), NamedBy(first))) {
-      const std::string& header = leg.steps[place].header;
-      claimed.recoveries.insert({DecodeHeader(header)->slot, Sha256(header)});
+    for (std::size_t i = place; i < leg.steps.size(); ++i) {
+      const std::string& header = leg.steps[i].header;
+      const std::string value = ValueOf(leg.steps[i]);
+      if (i == place && IsRecovery(before, value)) {
+        claimed.recoveries.insert({DecodeHeader(header)->slot, Sha256(header)});
+      }
+      const Result<SignerList> named = DecodeSigners(value);
+      before.regrouped = before.regrouped || (named.ok() && named->regrouped);
     }
   }
   return claimed;
+}
+
+bool HasRegrouping(const Proof& proof) {
+  return std::ranges::any_of(proof.legs, [](const ProofLeg& leg) {
+    return std::ranges::any_of(leg.steps, [](const ProofStep& step) {
+      const Result<Request> request = DecodeRecord(step.request.record);
+      return request.ok() && RegroupsSigners(request.value());
+    });
+  });
 }
 
 std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,

@@ -38,7 +38,7 @@ struct ProvenRequest {
 
 struct Proven {
   SignedHead head;
-  Signers signers;  ///< All who could have signed it.
+  Signers signers;  ///< All who could have signed it, as far as the proof says.
   BlockHeader block;
   Hash hash;
   std::optional<ProvenRequest> request;
@@ -48,6 +48,8 @@ struct Proven {
 /// The key that the proof itself names, and all recoveries in it: what a person compares with the
 /// key that he knows.
 [[nodiscard]] Trusted ClaimedBy(const Proof& proof);
+/// Whether the proof has a list of signers that programs below cluster version 4 refuse.
+[[nodiscard]] bool HasRegrouping(const Proof& proof);
 /// Integrity with a sentence about the first thing that is wrong.
 [[nodiscard]] Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted);
 /// The slot to which the cluster was restored, if `later` has an accepted closing block that cuts off a

@@ -1,6 +1,7 @@
 #include "chain/proof_maker.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "chain/block_format.h"
@@ -78,7 +79,7 @@ class LegMaker {
           return status;
         }
       }
-      const KnownHead* next = Farthest(list_);
+      const KnownHead* next = Farthest(list_, NextIfFlagged());
       if (next == nullptr && Recover()) {
         given.push_back(archive_.changes[known_ - 1].get());
         next = Farthest(list_);
@@ -99,29 +100,45 @@ class LegMaker {
   }
 
  private:
-  /// The largest head behind the present place that a majority of these signers signed.
-  [[nodiscard]] const KnownHead* Farthest(const SignerList& list) const {
+  /// The largest head behind the present place that a majority of these signers signed, and also one
+  /// of the list `too` if the head covers that.
+  [[nodiscard]] const KnownHead* Farthest(const SignerList& list,
+                                          const std::optional<SignerList>& too = {}) const {
     const std::uint64_t behind = std::max(size_, list.last);
     for (auto head = heads_.rbegin(); head != heads_.rend() && head->head.size > behind; ++head) {
-      if (HasQuorum(*head, list.signers)) {
+      if (HasQuorum(*head, list.signers) &&
+          (!too || head->head.size <= too->last || HasQuorum(*head, too->signers))) {
         return &*head;
       }
     }
     return nullptr;
   }
 
+  /// The next list, if it is marked as a recovery. The lost keys may be back, and vouch for it. But a
+  /// verifier who has accepted it judges the head of its leg by that list.
+  [[nodiscard]] std::optional<SignerList> NextIfFlagged() const {
+    if (known_ == archive_.changes.size()) {
+      return std::nullopt;
+    }
+    const Block& block = *archive_.changes[known_];
+    const Result<SignerList> named = DecodeSigners(block.requests[IndexIn(block)].value);
+    return named.ok() && named->recovery ? std::optional(SignerList{block.slot(), named->signers})
+                                         : std::nullopt;
+  }
+
   /// Goes on to the first recovery whose keys have signed a head. False if there is none.
   bool Recover() {
+    SignerList before = list_;
     for (std::size_t i = known_; i < archive_.changes.size(); ++i) {
       const Block& block = *archive_.changes[i];
-      const std::string& value = block.requests[IndexIn(block)].value;
-      Result<SignerList> after = SignersAfterRecovery(list_, block.slot(), value);
-      if (after.ok() && IsRecovery(DecodeSigners(value)->signers.size(), list_.signers.size()) &&
-          Farthest(after.value()) != nullptr) {
+      const Request& request = block.requests[IndexIn(block)];
+      Result<SignerList> after = SignersAfterRecovery(before, block.slot(), request.value);
+      if (after.ok() && IsRecovery(before, request.value) && Farthest(after.value()) != nullptr) {
         list_ = std::move(after).value();
         known_ = i + 1;
         return true;
       }
+      before.regrouped = before.regrouped || RegroupsSigners(request);
     }
     return false;
   }
@@ -211,6 +228,14 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Proof* proof) {
 }
 
 }  // namespace
+
+Archive BeforeRegrouping(Archive archive) {
+  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
+    return std::ranges::any_of(block->requests, RegroupsSigners);
+  });
+  archive.changes.erase(first, archive.changes.end());
+  return archive;
+}
 
 Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head) {
   const Result<KnownHead> known = Read(head);

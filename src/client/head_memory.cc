@@ -18,6 +18,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// Older programs of the same user go on with the file `head`, and fail if they can't read that.
+constexpr const char* kRegroupedHead = "/head-v4";
+
 class File {
  public:
   File(const std::string& path, int flags)
@@ -104,6 +107,12 @@ std::string HeadMemory::FolderOf(const std::string& cluster_key) const {
   return directory_ + "/" + cluster_key.substr(cluster_key.find('/') + 1);
 }
 
+std::string HeadMemory::PathOf(const std::string& cluster_key) const {
+  const std::string folder = FolderOf(cluster_key);
+  std::error_code ignored;
+  return folder + (fs::exists(folder + kRegroupedHead, ignored) ? kRegroupedHead : "/head");
+}
+
 Result<std::string> HeadMemory::KeyOf(const std::optional<Hash>& formed) const {
   if (directory_.empty() || !formed) {
     return std::string();
@@ -148,11 +157,7 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   if (!proven.ok()) {
     return proven.status();
   }
-  Result<std::string> news = std::string();
-  if (const std::optional<Known>& head = known.value()) {
-    const auto restored = chain::RestoredBelow(proof.value(), trusted, head->proof, head->proven);
-    news = restored ? SetAside(*head, *restored) : news;
-  }
+  const Result<std::string> news = SetAsideWhatIsCut(proof.value(), trusted, known.value());
   const Result<Comparison> compared =
       news.ok() ? Compare(proof.value(), proven.value()) : news.status();
   if (!compared.ok()) {
@@ -167,6 +172,27 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   return Met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
 }
 
+Result<std::string> HeadMemory::SetAsideWhatIsCut(const chain::Proof& proof,
+                                                  const chain::Trusted& trusted,
+                                                  std::optional<Known> known) const {
+  std::string news;
+  // When `head-v4` is gone, `head` is the remembered one.
+  for (int file = 0; file < 2 && known; ++file) {
+    const auto restored = chain::RestoredBelow(proof, trusted, known->proof, known->proven);
+    if (!restored) {
+      break;
+    }
+    const Result<std::string> words = SetAside(*known, *restored);
+    Result<std::optional<Known>> next = words.ok() ? Recall(trusted.cluster_key) : words.status();
+    if (!next.ok()) {
+      return next.status();
+    }
+    news = news.empty() ? words.value() : news;
+    known = std::move(next).value();
+  }
+  return news;
+}
+
 Result<std::string> HeadMemory::SetAside(const Known& known, Slot restored) const {
   const chain::Head& head = known.proven.head.head;
   const std::string folder = FolderOf(head.origin);
@@ -178,11 +204,12 @@ Result<std::string> HeadMemory::SetAside(const Known& known, Slot restored) cons
   }
   // Another client may have done this a moment ago.
   std::error_code failed;
+  const std::string path = PathOf(head.origin);
   if (!fs::exists(evidence, failed) || SizeOf(head.origin) == head.size) {
-    fs::rename(folder + "/head", evidence, failed);
+    fs::rename(path, evidence, failed);
   }
   if (failed) {
-    return Unusable(folder + "/head", "it can't be renamed: " + failed.message());
+    return Unusable(path, "it can't be renamed: " + failed.message());
   }
   return RestoredText(restored) + ", and you have seen a history of " + std::to_string(head.size) +
          " blocks; the evidence of what was lost is in " + evidence;
@@ -283,7 +310,9 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven) 
   if (known.kinship != chain::Kinship::kSame) {
     chain::Proof head = proof;
     head.request.reset();
-    (void)Write(folder + "/head", FormatProof(head));
+    (void)Write(
+        chain::HasRegrouping(proof) ? folder + kRegroupedHead : PathOf(proven.head.head.origin),
+        FormatProof(head));
   }
   return Status::Ok();
 }

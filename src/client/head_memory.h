@@ -4,6 +4,7 @@
 //
 //   $XDG_STATE_HOME/cairn/heads/<hash in the cluster key>/       (else ~/.local/state/…)
 //     head                  a proof file, replaced by proofs that continue it only
+//     head-v4               takes its place once a proof has signers that older programs can't read
 //     fork-<size>-<size>    evidence of a fork (chain/fork.h)
 //     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on
@@ -47,9 +48,7 @@ class HeadMemory {
   [[nodiscard]] std::uint64_t SizeOf(const std::string& cluster_key) const;
 
   /// The file of the remembered head.
-  [[nodiscard]] std::string PathOf(const std::string& cluster_key) const {
-    return FolderOf(cluster_key) + "/head";
-  }
+  [[nodiscard]] std::string PathOf(const std::string& cluster_key) const;
 
   struct Comparison {
     std::uint64_t size = 0;  ///< Of the head that is remembered; 0: there is none.
@@ -73,6 +72,10 @@ class HeadMemory {
   /// Nothing if there is none. Other if it can't be read, or does not verify.
   struct Known;
   [[nodiscard]] Result<std::optional<Known>> Recall(const std::string& cluster_key) const;
+  /// Sets aside each remembered head that a restore in the proof has cut. Returns the news of Met.
+  [[nodiscard]] Result<std::string> SetAsideWhatIsCut(const chain::Proof& proof,
+                                                      const chain::Trusted& trusted,
+                                                      std::optional<Known> known) const;
   /// Returns the news of Met.
   [[nodiscard]] Result<std::string> SetAside(const Known& known, Slot restored) const;
   [[nodiscard]] std::string FolderOf(const std::string& cluster_key) const;

@@ -138,7 +138,8 @@ std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
   const SignerList& vouched = behind == lists_.begin() ? *behind : *std::prev(behind);
   std::vector<NodeId> changed;
   for (const auto& [node, signer] : lists_.back().signers) {
-    if (vouched.signers.at(node).key != signer.key) {
+    const auto before = vouched.signers.find(node);
+    if (before != vouched.signers.end() && before->second.key != signer.key) {
       changed.push_back(node);
     }
   }

@@ -204,12 +204,14 @@ class Signers:
     """Who signs heads: the keys by node, and the slot of the last block that changed them."""
 
     def __init__(self):
-        self.last, self.keys = 0, {}
+        self.last, self.keys, self.regrouped = 0, {}, False
 
     def change(self, block, request, recovery=False):
         need((request.client, request.op) == (0, IDENTIFY) and request.shown, "a step names no keys")
         r = Reader(request.value)
-        need(r.num("B") == 2, "an unknown list")
+        version = r.num("B")
+        need(version == 2 or (version == 3 and self.last), "an unknown list")
+        flagged = version == 3 and r.flag()
         previous = r.num("Q")
         need(block.slot > previous >= self.last, "lists of signers in another order")
         named, before = {}, 0
@@ -220,10 +222,12 @@ class Signers:
             named[node] = key
             before = node
         r.end()
-        anew = recovery and set(named) == set(self.keys)
+        self.regrouped = self.regrouped or version == 3
+        anew = recovery and (flagged if self.regrouped else set(named) == set(self.keys))
         need(previous == self.last or anew, "a list is left out")
-        need(named and (not self.last or set(named) <= set(self.keys)), "a list with a new member")
-        self.last, self.keys = block.slot, {**self.keys, **named}
+        stay = {} if version == 3 else self.keys
+        need(named and (not stay or set(named) <= set(stay)), "a list with a new member")
+        self.last, self.keys = block.slot, {**stay, **named}
         need(len(set(self.keys.values())) == len(self.keys), "two nodes have one key")
         top = (1 << 255) - 1
         need(
