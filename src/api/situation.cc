@@ -122,9 +122,13 @@ std::string Describe(const Situation& situation) {
 std::string Describe(const LostProofs& lost) {
   const std::size_t all = lost.same.size() + lost.other.size() + lost.silent.size();
   std::string words = std::string(kNoProofs) + "a receipt needs " + std::to_string(QuorumOf(all)) +
-                      " of the " + std::to_string(all) + " keys that verifiers know, and " +
-                      Names(lost.other) +
-                      (lost.other.size() == 1 ? " has another key" : " have other keys") + " now. ";
+                      " of the " + std::to_string(all) + " keys that verifiers know, and ";
+  if (lost.other.empty()) {
+    words += Names(lost.silent) + (lost.silent.size() == 1 ? " is silent. " : " are silent. ");
+  } else {
+    words += Names(lost.other) +
+             (lost.other.size() == 1 ? " has another key" : " have other keys") + " now. ";
+  }
   if (lost.same.size() + lost.silent.size() >= QuorumOf(all)) {
     words += "Start " + Names(lost.silent) + ", if the disk is still there. If not, ";
   } else {

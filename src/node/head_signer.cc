@@ -15,6 +15,8 @@ std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects)
   for (const replica::HeadToKeep& head : effects.keep) {
     if (const Status kept = history.KeepHead(head.size, head.note); !kept.ok()) {
       spdlog::warn("a signed head is kept in memory only: {}", kept.message());
+      unstored_.push_back(head);
+      replica_->heads().SetUnstored(true);
     }
   }
   std::vector<replica::Outbound> signatures;
@@ -35,7 +37,21 @@ std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects)
   return signatures;
 }
 
+void HeadSigner::StoreAgain() {
+  const Micros now = system::MonotonicNow();
+  if (unstored_.empty() || now < store_at_) {
+    return;
+  }
+  if (memory_->history->KeepHead(unstored_.back().size, unstored_.back().note).ok()) {
+    unstored_.pop_back();
+    replica_->heads().SetUnstored(!unstored_.empty());
+  } else {
+    store_at_ = now + kSecond;
+  }
+}
+
 void HeadSigner::SayWhoIsTheCluster() {
+  StoreAgain();
   replica::Heads& heads = replica_->heads();
   storage::Ledger& ledger = *memory_->ledger;
   if (heads.missing() != 0 && storage::HoleAt(ledger.holes(), heads.missing()) == nullptr) {

@@ -19,15 +19,20 @@ class HeadSigner {
 
   /// Adds the blocks that were applied, keeps and signs heads; returns the signatures for others.
   std::vector<replica::Outbound> Work(const replica::Effects& effects);
-  /// Logs the cluster key once it is known, and each fork of the history.
+  /// Logs the cluster key once it is known, and each fork of the history. Call it in each tick: it also
+  /// makes up for blocks that could not be read, and heads that could not be written.
   void SayWhoIsTheCluster();
 
  private:
+  void StoreAgain();
+
   replica::Replica* replica_;
   DurableState* memory_;
   std::string cluster_key_;                     // as logged
   std::size_t forks_ = 0;                       // as logged
   std::optional<api::LostProofs> lost_proofs_;  // as logged
+  std::vector<replica::HeadToKeep> unstored_;
+  Micros store_at_ = 0;
 };
 
 }  // namespace cairn::node

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "text/text.h"
+
 namespace cairn::replica {
 namespace {
 
@@ -11,6 +13,8 @@ constexpr Micros kHeadInterval = 100'000;
 constexpr Micros kLongestHeadPause = 2 * kSecond;
 /// Known keys are too few for this time before proofs count as lost: kept heads may be on their way.
 constexpr Micros kLostAfter = 2 * kSecond;
+/// A whole head waits at least so long for the signatures that older clients need. Then a new one is begun.
+constexpr Micros kHeadLingers = 400'000;
 
 }  // namespace
 
@@ -30,12 +34,65 @@ void Heads::KnowSigners(KnownHeads known) {
   }
 }
 
-void Heads::Want() {
-  if (core_.now - newest_began_ > kHeadInterval) {
-    newest_ = {};  // it may be old, though nothing has happened since
+void Heads::Want(ClusterVersion speaks) {
+  Renew(&wish_);
+  if (speaks < kFourthVersion) {
+    Renew(&older_);
   }
-  wanted_ = core_.machine->applied() + 1;
-  wanted_until_ = core_.now + core_.options.timing.expire;
+}
+
+void Heads::Renew(Wish* wish) const {
+  if (core_.now - wish->began > kHeadInterval) {
+    wish->head = {};  // it may be old, though nothing has happened since
+  }
+  wish->size = core_.machine->applied() + 1;
+  wish->until = core_.now + core_.options.timing.expire;
+}
+
+bool Heads::CanConvince(ClusterVersion speaks) const {
+  if (!IsTooOldForLists(speaks)) {
+    return true;
+  }
+  const Signers& known = succession_.ListBeforeRegrouping().signers;
+  const auto left = std::ranges::count_if(lists().back().signers, [&known](const auto& each) {
+    const auto signer = known.find(each.first);
+    return signer != known.end() && signer->second.key == each.second.key;
+  });
+  return static_cast<std::size_t>(left) >= QuorumOf(known.size());
+}
+
+std::string Heads::Awaited() const {
+  if (missing_ != 0) {
+    return "the repair of block " + std::to_string(missing_) + ", which names signing keys";
+  }
+  if (IsNamingSigners(core_) || RequestToRegroup(core_)) {
+    return "the block that names the signing keys of the voters";
+  }
+  const Slot list = succession_.regrouped_at();
+  const auto stores = [&](NodeId node) {
+    return (node == core_.options.self ? stored_ : core_.election.Last(node)->kept) > list;
+  };
+  if (list == 0 || core_.HasQuorum(core_.members(), stores)) {
+    return "";
+  }
+  if (succession_.KeptSize() > list) {
+    return "a quorum to store the signed head that leads verifiers to the new voters";
+  }
+  const std::vector<NodeId> nodes = YetToSign();
+  return (nodes.empty() ? "the voters" : text::NodesText(nodes)) +
+         " to sign the head that leads verifiers to the new voters" +
+         (lost_ ? "; if the keys are gone, run `cairn key recover`" : "");
+}
+
+std::vector<NodeId> Heads::YetToSign() const {
+  std::vector<NodeId> nodes;
+  for (NodeId node = 1; collection_ && node <= kMaxNodes; ++node) {
+    if (succession_.KeyAt(node, collection_->size) != nullptr &&
+        !collection_->signed_by.contains(node)) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
 }
 
 void Heads::OnApplied(const Block& block) {
@@ -49,6 +106,13 @@ void Heads::OnApplied(const Block& block) {
   watch_at_ = 0;
 }
 
+void Heads::Tick() {
+  if (core_.effects.keep.empty() && !unstored_) {
+    stored_ = succession_.KeptSize();
+  }
+  Run();
+}
+
 void Heads::Run() {
   Serve();
   newcomers_.Run();
@@ -56,8 +120,10 @@ void Heads::Run() {
     return;
   }
   Watch();
-  const bool wanted = newest_.size < wanted_ && core_.now < wanted_until_;
-  if (!wanted && !succession_.MustKeep()) {
+  if (core_.now >= lingers_until_) {
+    lingering_.reset();
+  }
+  if (!IsOpen(wish_) && !OlderClientWaits() && !succession_.MustKeep()) {
     collection_.reset();
   } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
     Begin();
@@ -86,14 +152,18 @@ void Heads::Watch() {
   }
   watch_at_ = core_.now + kHeadInterval;
   const Slot applied = core_.machine->applied();
-  const std::size_t quorum = QuorumOf(core_.options.nodes.size());
   api::LostProofs holders;
-  const bool enough = std::ranges::any_of(succession_.Vouchers(applied + 1), [&](const auto* list) {
-    holders = HoldersOf(*list);
-    return holders.same.size() >= quorum;
-  });
+  const auto can_sign = [&](const SignerList& list) {
+    holders = HoldersOf(list);
+    return holders.same.size() >= QuorumOf(list.signers.size());
+  };
+  const bool enough =
+      std::ranges::any_of(succession_.Vouchers(applied + 1),
+                          [&](Succession::Way way) { return std::ranges::all_of(way, can_sign); });
+  // A quorum of the voters is a majority of the signers, unless these have been other nodes.
+  const bool only_silent = holders.other.empty() && !lists().back().regrouped;
   // A node that is cut off or far behind can't tell.
-  if (enough || holders.other.empty() || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
+  if (enough || only_silent || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
       applied + core_.options.recent_blocks < core_.GoalSlot()) {
     short_since_ = 0;
     lost_.reset();
@@ -126,8 +196,9 @@ void Heads::Serve() {
 void Heads::Begin() {
   began_ = core_.now;
   const Slot last = succession_.MustKeep() ? lists().back().last : core_.machine->applied();
-  collection_ =
-      Collection{.size = last + 1, .pause = core_.AtLeast(2 * core_.options.timing.heartbeat)};
+  collection_ = Collection{.size = last + 1,
+                           .began = began_,
+                           .pause = core_.AtLeast(2 * core_.options.timing.heartbeat)};
   Ask();
 }
 
@@ -136,9 +207,10 @@ void Heads::Ask() {
   collection_->pause = std::min(2 * collection_->pause, kLongestHeadPause);
   const AskHead ask{collection_->size, succession_.KeptSize()};
   for (const NodeId node : core_.election.peers()) {
-    // Who has signed already may have a kept head that this node lacks.
-    if (core_.election.Heard(node, core_.now) &&
-        (succession_.MustKeep() || !collection_->signed_by.contains(node))) {
+    const bool signs =
+        succession_.KeyAt(node, ask.size) != nullptr && !collection_->signed_by.contains(node);
+    // Any other node may have a kept head that this node lacks.
+    if (core_.election.Heard(node, core_.now) && (signs || succession_.MustKeep())) {
       core_.Send(node, ask);
     }
   }
@@ -157,19 +229,25 @@ void Heads::TakeSignature(const Cosigned& own, chain::NoteSignature log) {
 }
 
 void Heads::OnCosigned(NodeId from, const Cosigned& cosigned) {
+  if (lingering_ && cosigned.size == lingering_->size && cosigned.root == lingering_->root) {
+    Take(from, cosigned, &*lingering_);
+    WeighLingering();
+  }
   if (!collection_ || cosigned.size != collection_->size) {
     return;
   }
-  const Signers& signers = succession_.ListAt(cosigned.size).signers;
-  const auto signer = signers.find(from);
-  if (signer != signers.end() &&
-      chain::IsCosignedBy(signer->second.key, {origin(), cosigned.size, cosigned.root},
-                          cosigned.cosignature)) {
-    collection_->signed_by[from] = {signer->second.key, cosigned};
-  }  // else the chain does not name its key, for example because its disk was lost
+  Take(from, cosigned, &*collection_);
   if (collection_->root) {
     Weigh();
   }
+}
+
+void Heads::Take(NodeId from, const Cosigned& cosigned, Collection* collection) const {
+  const SignerKey* const key = succession_.KeyAt(from, cosigned.size);
+  if (key != nullptr &&
+      chain::IsCosignedBy(*key, {origin(), cosigned.size, cosigned.root}, cosigned.cosignature)) {
+    collection->signed_by[from] = {*key, cosigned};
+  }  // else the chain does not name its key, for example because its disk was lost
 }
 
 void Heads::Weigh() {
@@ -184,32 +262,56 @@ void Heads::Weigh() {
                    " has: run `cairn verify` on the directories of both";
     return true;
   });
-  const auto has_signed = [this](const SignerList* list) { return IsSignedByMajority(*list); };
-  if (has_signed(&succession_.ListAt(collection_->size)) &&
-      std::ranges::any_of(succession_.Vouchers(collection_->size), has_signed)) {
+  const auto has_signed = [this](const SignerList& list) {
+    return IsSignedByMajority(*collection_, list);
+  };
+  const auto vouches = [&](Succession::Way way) { return std::ranges::all_of(way, has_signed); };
+  if (has_signed(succession_.ListAt(collection_->size)) &&
+      std::ranges::any_of(succession_.Vouchers(collection_->size), vouches)) {
     Finish();
   }
 }
 
-bool Heads::IsSignedByMajority(const SignerList& list) const {
-  const auto count = std::ranges::count_if(collection_->signed_by, [&](const auto& entry) {
+bool Heads::IsSignedByMajority(const Collection& collection, const SignerList& list) {
+  const auto count = std::ranges::count_if(collection.signed_by, [&](const auto& entry) {
     const auto signer = list.signers.find(entry.first);
     return signer != list.signers.end() && signer->second.key == entry.second.key;
   });
   return static_cast<std::size_t>(count) >= QuorumOf(list.signers.size());
 }
 
-void Heads::Finish() {
-  const Collection done = *std::exchange(collection_, std::nullopt);
-  chain::Note note{chain::FormatHead({origin(), done.size, *done.root}), {done.log}};
-  for (const auto& [node, each] : done.signed_by) {
+GatheredHead Heads::HeadOf(const Collection& whole) const {
+  chain::Note note{chain::FormatHead({origin(), whole.size, *whole.root}), {}};
+  // A note has lines only of keys that the chain names, and it names none of a learner.
+  if (whole.signed_by.contains(core_.options.self)) {
+    note.signatures.push_back(whole.log);
+  }
+  for (const auto& [node, each] : whole.signed_by) {
     note.signatures.push_back(
         chain::LineOf(chain::VerifierOf(origin(), node, each.key), each.by.cosignature));
   }
-  newest_ = {done.size, chain::FormatNote(note)};
-  newest_began_ = began_;
-  if (succession_.MustKeep() && Keep(newest_.note) && done.size < wanted_) {
+  return {whole.size, chain::FormatNote(note)};
+}
+
+void Heads::Finish() {
+  Collection done = *std::exchange(collection_, std::nullopt);
+  wish_.head = HeadOf(done);
+  wish_.began = done.began;
+  if (succession_.MustKeep() && Keep(wish_.head.note) && done.size < wish_.size) {
     began_ = 0;  // a client waits for a larger head
+  }
+  if (OlderClientWaits()) {
+    lingering_ = std::move(done);
+    lingers_until_ = core_.now + 2 * core_.AtLeast(kHeadLingers / 2);
+    WeighLingering();
+  }
+}
+
+void Heads::WeighLingering() {
+  if (lingering_ && IsSignedByMajority(*lingering_, succession_.ListBeforeRegrouping())) {
+    older_.head = HeadOf(*lingering_);
+    older_.began = lingering_->began;
+    lingering_.reset();
   }
 }
 

@@ -16,6 +16,12 @@
 // only after that head is kept (newcomers.h). If a majority of the keys is gone all the same, nobody can
 // lead there: the node says so, and an operator asks for a recovery (chain/recovery.h).
 //
+// M3: after a change of voters the leader seals a list of version 3. The change is settled when a quorum of
+// the new voters has stored a head that covers this list. A removed voter may have to sign that head.
+//
+// M4: a client below cluster version 4 refuses such lists. It takes a head that a majority of the last list
+// before them has signed, so a whole head goes on to gather signatures while such a client waits.
+//
 // The replica signs nothing itself: it tells the driver what to sign (SignHead).
 
 #include <map>
@@ -43,8 +49,13 @@ class Heads {
   Heads(Core& core, KnownHeads known);
 
   /// A client wants a head that covers all that is applied now. newest() has one after a while.
-  void Want();
-  [[nodiscard]] const GatheredHead& newest() const { return newest_; }
+  /// `speaks`: the cluster version that the client reads.
+  void Want(ClusterVersion speaks = kNewestVersion);
+  [[nodiscard]] const GatheredHead& newest(ClusterVersion speaks = kNewestVersion) const {
+    return IsTooOldForLists(speaks) ? older_.head : wish_.head;
+  }
+  /// False if the signers no longer have a majority of the last keys that such a client can know.
+  [[nodiscard]] bool CanConvince(ClusterVersion speaks) const;
   /// The cluster key; empty: the chain names no signers yet.
   [[nodiscard]] const std::string& origin() const { return succession_.origin(); }
   /// After each kIdentify request.
@@ -58,6 +69,15 @@ class Heads {
   /// An operator wants proofs again. It has an effect only at a leader, and only if they are lost.
   void WantRecovery() { recover_ = lost_.has_value() && core_.leader.has_value(); }
   [[nodiscard]] bool recovery_wanted() const { return recover_; }
+
+  /// The size of the last kept head that is on the disk with all before it, for heartbeats; 0: none.
+  [[nodiscard]] Slot stored() const { return stored_; }
+  /// The driver says whether it has failed to write a kept head, and still tries.
+  void SetUnstored(bool unstored) { unstored_ = unstored; }
+  /// Whether the last change of voters needs nothing more for proofs (M3). Requires: it is applied.
+  [[nodiscard]] bool IsSettled() const { return Awaited().empty(); }
+  /// What it still needs, as the words behind "waits for"; empty: nothing.
+  [[nodiscard]] std::string Awaited() const;
 
   /// A block that names signers and could not be read; 0: none. Until it is repaired and the driver has
   /// called KnowSigners, this node signs and proves nothing.
@@ -77,8 +97,10 @@ class Heads {
   void TakeSignature(const Cosigned& own, chain::NoteSignature log);
   void OnCosigned(NodeId from, const Cosigned& cosigned);
   void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);
-  /// Does what is due. Call it after blocks were applied, and in each tick.
+  /// Does what is due. Call it after blocks were applied.
   void Run();
+  /// The same between two turns, when the driver has written the heads of earlier effects.
+  void Tick();
 
  private:
   struct Signed {
@@ -87,6 +109,7 @@ class Heads {
   };
   struct Collection {
     Slot size = 0;
+    Micros began = 0;
     Micros asked_at = 0;
     Micros pause = 0;  // until the next question
     std::optional<Hash> root = {};
@@ -94,15 +117,42 @@ class Heads {
     std::map<NodeId, Signed> signed_by = {};
   };
 
+  /// What clients of one kind want, and the newest head for them.
+  struct Wish {
+    GatheredHead head;
+    Micros began = 0;  // the gathering of that head
+    Slot size = 0;     // the least one that is wanted
+    Micros until = 0;
+  };
+
+  [[nodiscard]] bool IsTooOldForLists(ClusterVersion speaks) const {
+    return speaks < kFourthVersion && !lists().empty() && lists().back().regrouped;
+  }
+  void Renew(Wish* wish) const;
+  [[nodiscard]] bool IsOpen(const Wish& wish) const {
+    return wish.head.size < wish.size && core_.now < wish.until;
+  }
+  /// Whether an older client waits, and no whole head gathers signatures for it.
+  [[nodiscard]] bool OlderClientWaits() const {
+    return IsTooOldForLists(kFirstVersion) && IsOpen(older_) && !lingering_;
+  }
   void Serve();
   void Begin();
   void Ask();
+  /// Adds the signature if it is right, and the chain names its key.
+  void Take(NodeId from, const Cosigned& cosigned, Collection* collection) const;
   /// Checks what has come, and ends the gathering if the head is whole.
   void Weigh();
   void Finish();
+  /// Gives the lingering head to older clients if it convinces them.
+  void WeighLingering();
+  [[nodiscard]] GatheredHead HeadOf(const Collection& whole) const;
   /// Keeps the head if those whom a verifier knows so far have signed it.
   bool Keep(const std::string& note);
-  [[nodiscard]] bool IsSignedByMajority(const SignerList& list) const;
+  [[nodiscard]] static bool IsSignedByMajority(const Collection& collection,
+                                               const SignerList& list);
+  /// Those who can sign the head that is to be kept, and have not.
+  [[nodiscard]] std::vector<NodeId> YetToSign() const;
   /// Finds out whether proofs are lost.
   void Watch();
   [[nodiscard]] api::LostProofs HoldersOf(const SignerList& list) const;
@@ -114,16 +164,18 @@ class Heads {
   std::vector<std::string> unread_;  // the notes of the kept heads, while a block is missing
   std::map<NodeId, AskHead> asked_;
   std::optional<Collection> collection_;
-  GatheredHead newest_;
-  Micros newest_began_ = 0;
-  Slot wanted_ = 0;  // the least size that a client wants
-  Micros wanted_until_ = 0;
+  Wish wish_;
+  Wish older_;                           // of clients that can't read lists of version 3
+  std::optional<Collection> lingering_;  // a whole head that does not convince them yet
+  Micros lingers_until_ = 0;
   Micros began_ = 0;  // the last gathering
   std::map<NodeId, std::string> forks_;
   Micros watch_at_ = 0;
   Micros short_since_ = 0;  // of known keys; 0: there are enough
   std::optional<api::LostProofs> lost_;
   bool recover_ = false;
+  Slot stored_ = 0;
+  bool unstored_ = false;
 };
 
 }  // namespace cairn::replica

@@ -17,9 +17,10 @@ bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Inca
   for (std::size_t i = lists.size(); i-- > 0;) {
     std::size_t changed = 0;
     for (const auto& [id, signer] : lists[i].signers) {
-      changed += std::exchange(present[id], signer.incarnation) == signer.incarnation ? 0U : 1U;
+      const Incarnation later = std::exchange(present[id], signer.incarnation);
+      changed += later == signer.incarnation || later == 0 ? 0U : 1U;  // 0: it was removed since
     }
-    if (changed >= QuorumOf(present.size())) {
+    if (changed >= QuorumOf(lists[i].signers.size())) {
       return false;
     }
     if (present[node] == incarnation) {

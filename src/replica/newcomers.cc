@@ -5,6 +5,7 @@
 
 #include "chain/head.h"
 #include "chain/recovery.h"
+#include "paxos/quorum.h"
 
 namespace cairn::replica {
 namespace {
@@ -13,15 +14,22 @@ namespace {
 /// the chain would name their keys in turn, and never readmit one.
 constexpr Micros kHoldsItsPlace = kSecond;
 
+/// Like KeyOf, but the node may be silent now. Zeros are a weak key, which no list may have.
+SignerKey LastKeyOf(const Core& core, NodeId node, Incarnation incarnation) {
+  if (core.LifeOf(node) != incarnation) {
+    return {};
+  }
+  if (node == core.options.self) {
+    return core.options.key;
+  }
+  const paxos::Heartbeat* const last = core.election.Last(node);
+  return last != nullptr ? last->signer_key : SignerKey{};
+}
+
 }  // namespace
 
 SignerKey KeyOf(const Core& core, NodeId node, Incarnation incarnation) {
-  if (node == core.options.self) {
-    return incarnation == core.options.incarnation ? core.options.key : SignerKey{};
-  }
-  return core.election.Linked(node, core.now) && core.election.IncarnationOf(node) == incarnation
-             ? core.election.Last(node)->signer_key
-             : SignerKey{};
+  return core.IsThere(node) ? LastKeyOf(core, node, incarnation) : SignerKey{};
 }
 
 bool IsNamingSigners(const Core& core) {
@@ -33,13 +41,43 @@ bool IsNamingSigners(const Core& core) {
   return false;
 }
 
-std::optional<Request> RequestToName(const Core& core, const Signers& named) {
-  const SignerList& known = core.machine->signers();
+std::optional<Request> IfAcceptable(const Core& core, Request request) {
   const Slot tip = core.log().tip();
-  Request request = MakeIdentifyRequest(known.last, named);
-  return CheckIdentify(known, tip + 1, request.value, core.log().IncarnationsAt(tip)).ok()
+  const Incarnations who = core.log().IncarnationsAt(tip);
+  return CheckIdentify(core.machine->signers(), tip + 1, request.value, who).ok()
              ? std::optional(std::move(request))
              : std::nullopt;
+}
+
+std::optional<Request> RequestToName(const Core& core, const Signers& named) {
+  return IfAcceptable(core, MakeIdentifyRequest(core.machine->signers().last, named));
+}
+
+std::optional<Request> RequestToRegroup(const Core& core) {
+  const SignerList& known = core.machine->signers();
+  const Incarnations who = core.log().IncarnationsAt(core.log().tip());
+  if (known.last == 0 || HaveSameNodes(known.signers, who)) {
+    return std::nullopt;
+  }
+  Signers all;
+  for (const auto& [node, incarnation] : who) {
+    if (const auto signer = known.signers.find(node); signer != known.signers.end()) {
+      all[node] = {incarnation, signer->second.key};
+    }
+  }
+  for (const auto& [node, incarnation] : who) {
+    if (all.contains(node)) {
+      continue;
+    }
+    // A voter that is silent for good, or has an unusable key, must not keep its change open.
+    all[node] = {incarnation, LastKeyOf(core, node, incarnation)};
+    if (!IfAcceptable(core, MakeRegroupRequest(known.last, all))) {
+      all.erase(node);
+    }
+  }
+  return HaveSameNodes(known.signers, all)
+             ? std::nullopt
+             : IfAcceptable(core, MakeRegroupRequest(known.last, all));
 }
 
 std::optional<Incarnation> Newcomers::Of(NodeId node) const {
@@ -64,7 +102,7 @@ bool Newcomers::MayReadmit(NodeId node, Incarnation incarnation, Slot kept) {
   waiting.fit_at = core_.now;
   const SignerList& named = core_.machine->signers();
   const SignerKey key = KeyOf(core_, node, incarnation);
-  Incarnations who = core_.log().IncarnationsAt(core_.log().tip());
+  const Members& members = core_.log().MembersAt(core_.log().tip());
   bool may = false;
   if (waiting.until != 0 && core_.now >= waiting.until) {
     may = true;
@@ -72,15 +110,16 @@ bool Newcomers::MayReadmit(NodeId node, Incarnation incarnation, Slot kept) {
     may = false;
   } else if (!named.signers.contains(node) || named.signers.at(node).key != key) {
     // It waits only if Replica::ProposeSigners will name the key.
-    may = named.last == 0 || key == SignerKey{} || chain::IsRecovery(1, who.size()) ||
-          !RequestToName(core_, {{node, {who.at(node), key}}});
+    may = !named.signers.contains(node) || key == SignerKey{} ||
+          chain::IsRecovery(1, named.signers.size()) ||
+          !RequestToName(core_, {{node, {members.incarnations().at(node), key}}});
   } else {
     waiting.until = waiting.until == 0 ? core_.now + kLongestWait : waiting.until;
-    who[node] = incarnation;
-    const auto keepers = std::ranges::count_if(who, [&](const auto& each) {
-      return each.first == core_.options.self ? kept > named.last : Keeps(each.first, each.second);
+    may = paxos::HasQuorum(members, [&](const Member& voter) {
+      return voter.id == core_.options.self
+                 ? kept > named.last
+                 : Keeps(voter.id, voter.id == node ? incarnation : voter.incarnation);
     });
-    may = static_cast<std::size_t>(keepers) >= QuorumOf(who.size());
   }
   if (may) {
     waiting_.erase(node);

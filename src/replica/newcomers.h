@@ -19,8 +19,13 @@ namespace cairn::replica {
 [[nodiscard]] SignerKey KeyOf(const Core& core, NodeId node, Incarnation incarnation);
 /// Whether the log has a list of signers that is not applied yet.
 [[nodiscard]] bool IsNamingSigners(const Core& core);
-/// The request that names these signers in the leader's next block; nothing if acceptors would refuse it.
+/// The kIdentify request, unless acceptors would refuse it in the leader's next block.
+[[nodiscard]] std::optional<Request> IfAcceptable(const Core& core, Request request);
+/// The same for the list of version 2 that names these signers.
 [[nodiscard]] std::optional<Request> RequestToName(const Core& core, const Signers& named);
+/// The list of version 3 that is due (M3): all voters of the log whose keys this node knows. Nothing if
+/// those are the nodes of the applied list, or if the chain names no signers.
+[[nodiscard]] std::optional<Request> RequestToRegroup(const Core& core);
 
 class Newcomers {
  public:

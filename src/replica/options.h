@@ -51,7 +51,7 @@ struct KnownHeads {
   std::string origin = {};             ///< The cluster key; empty: the chain names no signers yet.
   std::vector<SignerList> lists = {};  ///< After each kIdentify request that is applied.
   std::vector<std::string> kept = {};  ///< The notes of the kept heads, the smallest first.
-  std::set<Slot> complete = {};        ///< The slots of the lists that name all members.
+  std::set<Slot> complete = {};  ///< The slots of recoveries that name all, and of the first list.
   Slot missing = 0;  ///< A block that names signers and can't be read; then no list is known.
 };
 

@@ -83,7 +83,7 @@ void Replica::Tick(Micros now, Micros wall) {
   learner_.AskForRepair();
   RunPruning();
   install_->Run();
-  heads_.Run();
+  heads_.Tick();
 }
 
 void Replica::Step(const Inbound& inbound) {

@@ -137,7 +137,7 @@ class Replica {
   void NoteWatched() { watched_until_ = core_.now + kSecond; }
 
   /// A client wants a signed head of all that is applied now (heads.h).
-  void WantHead() { heads_.Want(); }
+  void WantHead(ClusterVersion speaks = kNewestVersion) { heads_.Want(speaks); }
   /// This node's own signature, for which Effects::sign has asked.
   void TakeSignature(const Cosigned& own, chain::NoteSignature log) {
     heads_.TakeSignature(own, std::move(log));

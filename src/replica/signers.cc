@@ -1,10 +1,11 @@
-// Who signs heads of the history: the leader has the chain name the keys of the members, which it
+// Who signs heads of the history: the leader has the chain name the keys of the voters, which it
 // knows from their heartbeats, and acceptors check what it says (common/signers.h).
 
 #include <algorithm>
 #include <utility>
 
 #include "chain/recovery.h"
+#include "paxos/quorum.h"
 #include "replica/replica.h"
 
 namespace cairn::replica {
@@ -26,29 +27,33 @@ Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& ne
 
 /// Whether `cairn recover` of an older program has given all nodes new directories since the last list.
 bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& heard) {
-  return std::ranges::none_of(known, [&](const auto& each) {
-    const auto& [node, signer] = each;
-    return who.at(node) == signer.incarnation ||
-           (heard.contains(node) && heard.at(node).key == signer.key);
-  });
+  return HaveSameNodes(known, who) && std::ranges::none_of(known, [&](const auto& each) {
+           const auto& [node, signer] = each;
+           return who.at(node) == signer.incarnation ||
+                  (heard.contains(node) && heard.at(node).key == signer.key);
+         });
 }
 
-/// A recovery names all members. Who is silent keeps its last key, until it is heard.
+/// A recovery names all voters. Who is silent keeps its last key, if it has one, until it is heard.
 std::optional<Request> NameAll(const Core& core, const Incarnations& who, Signers heard) {
-  if (heard.size() < QuorumOf(who.size())) {
+  if (!paxos::HasQuorum(core.log().MembersAt(core.log().tip()),
+                        [&heard](const Member& voter) { return heard.contains(voter.id); })) {
     return std::nullopt;
   }
-  for (const auto& [node, signer] : core.machine->signers().signers) {
-    heard.try_emplace(node, Signer{who.at(node), signer.key});
+  const SignerList& known = core.machine->signers();
+  for (const auto& [node, signer] : known.signers) {
+    if (who.contains(node)) {
+      heard.try_emplace(node, Signer{who.at(node), signer.key});
+    }
   }
-  return RequestToName(core, heard);
+  return IfAcceptable(core, MakeRecoveryRequest(known, heard));
 }
 
 /// One node at a time, so that no list is a recovery unless an operator wants one.
 std::optional<Request> NameOne(const Core& core, const Signers& heard) {
   const Signers& known = core.machine->signers().signers;
   for (const auto& [node, signer] : heard) {
-    if (known.at(node) != signer && !chain::IsRecovery(1, known.size())) {
+    if (known.contains(node) && known.at(node) != signer && !chain::IsRecovery(1, known.size())) {
       if (std::optional<Request> request = RequestToName(core, {{node, signer}})) {
         return request;
       }
@@ -74,6 +79,10 @@ void Replica::ProposeSigners() {
   } else {
     request = NameOne(core_, heard);
   }
+  // Changed keys come first: the shorter list may have no majority without them.
+  if (!request && HaveSameNodes(who, core_.machine->incarnations())) {
+    request = RequestToRegroup(core_);
+  }
   if (request && !IsNamingSigners(core_)) {  // one list at a time
     ExtendForCluster(*std::move(request));
   }
@@ -85,19 +94,17 @@ bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
     return true;  // nearly always; or these blocks do not fit, which the acceptor finds out
   }
   SignerList known = core_.machine->signers();
-  Incarnations who = core_.machine->incarnations();
+  Members members = core_.machine->members();
   const Slot first = blocks.front()->slot();
   for (Slot slot = core_.machine->applied() + 1; slot < first + blocks.size(); ++slot) {
     const BlockPtr block = slot < first ? core_.log().At(slot) : blocks[slot - first];
     // A closing block names the keys of the incarnations that it brings itself.
-    for (const auto& [node, incarnation] : IncarnationsIn(*block)) {
-      who[node] = incarnation;
-    }
+    members = MembersAfter(std::move(members), *block);
     for (const Request& request : block->requests) {
       if (!NamesSigners(request)) {
         continue;
       }
-      if (!CheckIdentify(known, slot, request.value, who).ok()) {
+      if (!CheckIdentify(known, slot, request.value, members.incarnations()).ok()) {
         return false;
       }
       known = SignersAfter(known, slot, request.value).value();

@@ -1,6 +1,8 @@
 #include "replica/succession.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "chain/head.h"
@@ -16,8 +18,10 @@ const std::string& ListIn(const Block& block) {
   return request->value;
 }
 
+/// Whether the request with this value, which has made the list `after`, is a recovery that names all.
 bool NamesAll(std::string_view value, const SignerList& after) {
-  return DecodeSigners(value).value().signers.size() == after.signers.size();
+  const SignerList named = DecodeSigners(value).value();
+  return after.regrouped ? named.recovery : named.signers.size() == after.signers.size();
 }
 
 std::size_t KeysChanged(const SignerList& before, const SignerList& after) {
@@ -25,6 +29,36 @@ std::size_t KeysChanged(const SignerList& before, const SignerList& after) {
     return after.signers.at(signer.first).key != signer.second.key;
   }));
 }
+
+/// Checks the signatures of one note against many lists, each signature once.
+class SignatureCheck {
+ public:
+  SignatureCheck(std::string_view note, std::string_view origin) : note_(note), origin_(origin) {}
+
+  /// How many of the list have signed. Nothing if the line of one is wrong, for which a verifier refuses
+  /// the head.
+  std::optional<std::size_t> Count(const SignerList& list) {
+    std::size_t count = 0;
+    for (const auto& [node, signer] : list.signers) {
+      const auto [known, is_new] = lines_.try_emplace({node, signer.key});
+      if (is_new) {
+        const Result<chain::SignedHead> head = chain::OpenHead(note_, origin_, {{node, signer}});
+        known->second = head.ok() ? std::optional(head->signed_at.size()) : std::nullopt;
+      }
+      const std::optional<std::size_t>& lines = known->second;
+      if (!lines) {
+        return std::nullopt;
+      }
+      count += *lines;
+    }
+    return count;
+  }
+
+ private:
+  std::string_view note_;
+  std::string_view origin_;
+  std::map<std::pair<NodeId, SignerKey>, std::optional<std::size_t>> lines_;
+};
 
 }  // namespace
 
@@ -56,6 +90,9 @@ Succession::Succession(KnownHeads known, Slot applied)
     : origin_(std::move(known.origin)),
       lists_(std::move(known.lists)),
       complete_(std::move(known.complete)) {
+  for (std::size_t i = 0; i < lists_.size(); ++i) {
+    NoteRegrouping(i);
+  }
   for (std::size_t i = 0; i < known.kept.size() && !lists_.empty(); ++i) {
     Keep(known.kept[i], applied);
   }
@@ -66,8 +103,15 @@ void Succession::Add(const Block& block, const SignerList& list) {
     origin_ = chain::OriginOf(block.hash);
   }
   lists_.push_back(list);
+  NoteRegrouping(lists_.size() - 1);
   if (NamesAll(ListIn(block), list)) {
     complete_.insert(list.last);
+  }
+}
+
+void Succession::NoteRegrouping(std::size_t place) {
+  if (place > 0 && !HaveSameNodes(lists_[place - 1].signers, lists_[place].signers)) {
+    regrouped_at_ = lists_[place].last;
   }
 }
 
@@ -77,19 +121,45 @@ const SignerList& Succession::ListAt(Slot size) const {
   return *std::prev(after);
 }
 
-std::vector<const SignerList*> Succession::Vouchers(Slot size) const {
-  const SignerList& trusted = kept_.empty() ? lists_.front() : ListAt(KeptSize());
+const SignerList& Succession::TrustedList() const {
+  return kept_.empty() ? lists_.front() : ListAt(KeptSize());
+}
+
+const SignerList& Succession::ListBeforeRegrouping() const {
+  // The first list has version 2.
+  return *std::prev(
+      std::ranges::partition_point(lists_, [](const SignerList& list) { return !list.regrouped; }));
+}
+
+const SignerKey* Succession::KeyAt(NodeId node, Slot size) const {
+  const Slot trusted = TrustedList().last;
+  for (const SignerList* list = &ListAt(size);; list = &ListAt(list->last)) {
+    if (const auto signer = list->signers.find(node); signer != list->signers.end()) {
+      return &signer->second.key;
+    }
+    if (list->last <= trusted) {
+      return nullptr;
+    }
+  }
+}
+
+std::vector<Succession::Way> Succession::Vouchers(Slot size) const {
+  const SignerList& trusted = TrustedList();
+  const SignerList& last = ListAt(size);
+  const auto from = [&last](const SignerList& first) {
+    return last.regrouped && first.last < last.last ? Way(&first, &last + 1) : Way(&first, 1);
+  };
   const auto behind = complete_.lower_bound(size);
   if (behind != complete_.begin() && *std::prev(behind) > trusted.last) {
-    return {&trusted, &ListAt(*std::prev(behind) + 1)};
+    return {from(trusted), from(ListAt(*std::prev(behind) + 1))};
   }
   // A leader of release 3b89c5c names only the changed keys that it hears of.
   const auto next = std::ranges::upper_bound(lists_, trusted.last, {}, &SignerList::last);
-  if (next != lists_.end() && next->last < size &&
+  if (next != lists_.end() && next->last < size && !next->regrouped &&
       chain::IsRecovery(KeysChanged(trusted, *next), trusted.signers.size())) {
-    return {&trusted, &*next};
+    return {from(trusted), from(*next)};
   }
-  return {&trusted};
+  return {from(trusted)};
 }
 
 bool Succession::Keep(const std::string& note, Slot applied) {
@@ -98,13 +168,12 @@ bool Succession::Keep(const std::string& note, Slot applied) {
   if (size <= std::max(KeptSize(), lists_.front().last) || size > applied + 1) {
     return false;
   }
-  const auto vouches = [&](const SignerList* list) {
-    const Result<chain::SignedHead> head = chain::OpenHead(note, origin_, list->signers);
-    return head.ok() && chain::CheckQuorum(head.value(), list->signers).ok();
+  SignatureCheck check(note, origin_);
+  const auto has_signed = [&check](const SignerList& list) {
+    return check.Count(list).value_or(0) >= QuorumOf(list.signers.size());
   };
-  // A verifier refuses a head for one wrong line of a key that he knows.
-  if (!std::ranges::any_of(Vouchers(size), vouches) ||
-      !chain::OpenHead(note, origin_, ListAt(size).signers).ok()) {
+  const auto vouches = [&has_signed](Way way) { return std::ranges::all_of(way, has_signed); };
+  if (!std::ranges::any_of(Vouchers(size), vouches) || !check.Count(ListAt(size))) {
     return false;
   }
   kept_.push_back({size, note});

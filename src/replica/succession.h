@@ -2,9 +2,15 @@
 // The way that a verifier goes from the first signers to the present ones: the lists of signers in the
 // chain, and the kept heads, in each of which a majority of the keys known so far vouches for later
 // lists. Only a recovery (chain/recovery.h) needs nobody to vouch for it.
+//
+// Nodes keep different heads: one that catches up may gather a single head for several lists. Each node
+// must still be able to go on with the heads of any other, for the signers may be gone by then. So a head
+// is kept only if a majority of every list that it passes has signed it. While the signers are the same
+// nodes, that follows from the majority of the first of these lists.
 
 #include <functional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,6 +37,9 @@ class Succession {
   /// The size of the last kept head; 0: there is none.
   [[nodiscard]] Slot KeptSize() const { return kept_.empty() ? 0 : kept_.back().size; }
 
+  /// The slot of the last list that has other nodes than the one before it; 0: there is none.
+  [[nodiscard]] Slot regrouped_at() const { return regrouped_at_; }
+
   /// The block has made this list.
   void Add(const Block& block, const SignerList& list);
 
@@ -40,17 +49,30 @@ class Succession {
   [[nodiscard]] bool MustKeep() const { return KeptSize() <= lists_.back().last; }
   /// The signers as of the first `size` blocks.
   [[nodiscard]] const SignerList& ListAt(Slot size) const;
-  /// A verifier takes a head of this size if a majority of one of these lists has signed it: the last
-  /// one that the kept heads vouch for, and a recovery after it, if there is one.
-  [[nodiscard]] std::vector<const SignerList*> Vouchers(Slot size) const;
+  /// The last list that verifiers below cluster version 4 can read.
+  [[nodiscard]] const SignerList& ListBeforeRegrouping() const;
+  /// The key with which the node signs a head of this size: that of ListAt, or its last one if it was
+  /// removed and no kept head covers that yet. Null if its signature is of no use.
+  [[nodiscard]] const SignerKey* KeyAt(NodeId node, Slot size) const;
+
+  /// Lists of which a majority each must sign.
+  using Way = std::span<const SignerList>;
+  /// A head of this size is vouched for in one of these ways. One begins with the last list that the kept
+  /// heads vouch for, and one with a recovery after it, if there is one.
+  [[nodiscard]] std::vector<Way> Vouchers(Slot size) const;
   /// Keeps the head if a verifier takes it, and it is larger than the last one.
   bool Keep(const std::string& note, Slot applied);
 
  private:
+  /// The last list that the kept heads vouch for.
+  [[nodiscard]] const SignerList& TrustedList() const;
+  void NoteRegrouping(std::size_t place);
+
   std::string origin_;
   std::vector<SignerList> lists_;
-  std::set<Slot> complete_;  // the slots of the lists that name all members
+  std::set<Slot> complete_;  // see KnownHeads
   std::vector<HeadToKeep> kept_;
+  Slot regrouped_at_ = 0;
 };
 
 }  // namespace cairn::replica

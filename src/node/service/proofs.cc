@@ -13,6 +13,10 @@ namespace {
 /// After this time the client asks another node.
 constexpr Micros kHeadPatience = 1 * kSecond;
 
+constexpr const char* kTooOldForProofs =
+    "this client is too old for the cluster's proofs: it can't follow a change of members, and a "
+    "majority of the keys before that change is gone. Use the program that the nodes run";
+
 /// The place of the request that the call means. Requires: the block is applied.
 Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
                               const kv::StateMachine& machine) {
@@ -122,6 +126,11 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (const auto* head = std::get_if<api::HeadCall>(&waiting.call); head && head->recover) {
     heads.WantRecovery();
   }
+  const ClusterVersion speaks = waiting.from.speaks;
+  if (!heads.CanConvince(speaks)) {
+    door_->Reply(waiting.from, api::Answer{Code::kUsage, kTooOldForProofs, 0, {}, 0});
+    return true;
+  }
   if (heads.lost() && !heads.recovery_wanted()) {
     door_->Reply(waiting.from,
                  api::Answer{Code::kUnavailable, api::Describe(*heads.lost()), 0, {}, 0});
@@ -130,7 +139,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   const Slot slot = SlotOf(waiting.call);
   const Slot applied = durable_->machine->applied();
   if (!waiting.asked && applied >= slot) {
-    replica_->WantHead();
+    replica_->WantHead(speaks);
     waiting.asked = true;
   }
   Result<std::string> file = Status::Unavailable(
@@ -140,8 +149,11 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
       : heads.origin().empty()
           ? "the chain does not name the keys of the members yet: all nodes must be up once with a "
             "program that can prove things"
+      : heads.newest().size > slot
+          ? "too few of the members that this client knows have signed a head in time: start "
+            "them, or use the program that the nodes run"
           : "no majority of the members has signed a head in time");
-  if (waiting.asked && heads.newest().size > slot) {
+  if (waiting.asked && heads.newest(speaks).size > slot) {
     file = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);
   } else if (now - waiting.since < kHeadPatience) {
     return false;
@@ -155,7 +167,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   return true;
 }
 
-Result<chain::Archive> Proofs::ReadArchive() {
+Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
   const std::vector<SignerList>& lists = replica_->heads().lists();
   while (changes_.size() < lists.size()) {
     const Result<BlockPtr> block = durable_->ledger->Read(lists[changes_.size()].last);
@@ -168,12 +180,12 @@ Result<chain::Archive> Proofs::ReadArchive() {
   for (const replica::HeadToKeep& head : replica_->heads().kept()) {
     archive.heads.push_back(head.note);
   }
-  return archive;
+  return speaks < kFourthVersion ? chain::BeforeRegrouping(std::move(archive)) : std::move(archive);
 }
 
-Result<std::string> Proofs::Prove(const api::HeadCall& call, const Waiting& /*waiting*/) {
-  const replica::GatheredHead& head = replica_->heads().newest();
-  const Result<chain::Archive> archive = ReadArchive();
+Result<std::string> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
+  const replica::GatheredHead& head = replica_->heads().newest(waiting.from.speaks);
+  const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
@@ -185,13 +197,13 @@ Result<std::string> Proofs::Prove(const api::HeadCall& call, const Waiting& /*wa
 
 Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& waiting) {
   const api::Caller* const caller = waiting.caller.get();
-  const Result<chain::Archive> archive = ReadArchive();
+  const std::string& head = replica_->heads().newest(waiting.from.speaks).note;
+  const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
   if (archive.ok() && !call.header.empty()) {
     chain::Proof block;
     block.header = call.header;
     block.slot = call.slot;
-    const Result<chain::Proof> proof =
-        chain::Refresh(archive.value(), std::move(block), replica_->heads().newest().note);
+    const Result<chain::Proof> proof = chain::Refresh(archive.value(), std::move(block), head);
     return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
   }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
@@ -228,8 +240,7 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
     }
   }
   const Result<chain::Proof> proof =
-      chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only,
-                          replica_->heads().newest().note);
+      chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only, head);
   return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
 }
 

@@ -50,8 +50,8 @@ class Proofs {
   bool Answer(Waiting& waiting, Micros now);
   [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const Waiting& waiting);
   [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, const Waiting& waiting);
-  /// What this node keeps for proofs. Unavailable if a block is missing.
-  [[nodiscard]] Result<chain::Archive> ReadArchive();
+  /// What this node keeps for the proofs of such a client. Unavailable if a block is missing.
+  [[nodiscard]] Result<chain::Archive> ReadArchive(ClusterVersion speaks);
 
   door::Door* door_;
   replica::Replica* replica_;
