@@ -181,6 +181,8 @@ struct ClientReply {
   ReplyBody body;
   NodeId node = 0;             ///< The node that answers, by its frame; 0: not named.
   std::optional<Hash> formed;  ///< Hash of the cluster's block 1, if the node knows it as decided.
+  Hash genesis = {};           ///< Hash of its block 0.
+  Slot members_at = 0;         ///< The slot of the node's table of members; 0: it has none.
 };
 
 }  // namespace cairn::api

@@ -43,7 +43,15 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
   }
 }
 
+/// Whether the node runs at another address than the table has for it. Its successor may run there.
+bool RunsElsewhere(const api::StatusReport& report, const Member& member) {
+  const MemberAddress& runs = report.listens;
+  return !runs.host.empty() &&
+         (runs.host != member.address.host || runs.client_port != member.address.client_port);
+}
+
 }  // namespace
+
 Client::Client(config::Cluster cluster, Options options, Environment environment)
     : cluster_(std::move(cluster)),
       options_(options),
@@ -55,6 +63,13 @@ Client::Client(config::Cluster cluster, Options options, Environment environment
   }
   view_.formed = environment_.formed;
   view_.kept_at = environment_.kept_at;
+  view_.earlier = environment_.earlier;
+  view_.file = &cluster_;
+  if (environment_.recall_members) {
+    view_.members = environment_.recall_members();
+    view_.has_new_members = true;
+    FollowMembers(&environment_, &view_, &links_);
+  }
   CAIRN_CHECK(options_.preferred == 0 || links_.count(options_.preferred) > 0,
               "the preferred node is one of the cluster");
   view_.good = cluster_.nodes[environment_.random() % cluster_.nodes.size()].id;
@@ -189,18 +204,46 @@ Status Client::CheckNode(NodeId node) const {
     return Status::Ok();
   }
   std::vector<NodeId> known;
-  for (const auto& [id, link] : links_) {
-    known.push_back(id);
+  for (const config::NodeAddress& member : nodes()) {
+    known.push_back(member.id);
   }
-  return Status::Usage("there is no node " + std::to_string(node) + "; " + cluster_.path + " has " +
+  return Status::Usage("there is no node " + std::to_string(node) + "; " +
+                       (view_.members ? "the cluster" : cluster_.path) + " has " +
                        text::NodesText(known));
 }
 
+Status Client::FindNode(NodeId node) {
+  if (!links_.contains(node) && node >= 1 && node <= kMaxNodes) {
+    LearnMembers();
+  }
+  return CheckNode(node);
+}
+
+std::vector<config::NodeAddress> Client::nodes() const {
+  std::vector<config::NodeAddress> addresses;
+  for (const auto& [node, link] : links_) {
+    if (link.is_member()) {
+      addresses.push_back(link.address());
+    }
+  }
+  return addresses;
+}
+
 Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool repeat) {
+  FollowMembers(&environment_, &view_, &links_);
   if (Status status = CheckNode(node); !status.ok()) {
     return status;
   }
   Link& link = links_.at(node);
+  link.LeaveFailedAddress();
+  Result<api::ReplyBody> reply = AskAt(link, body, repeat);
+  if (!reply.ok() && repeat && link.LeaveFailedAddress()) {
+    return AskAt(link, body, repeat);
+  }
+  return reply;
+}
+
+Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool repeat) {
   const Micros began = environment_.now();
   const Micros deadline = began + options_.timeout;
   const Micros connect_timeout = began + std::min(kConnectTime, options_.timeout);
@@ -230,7 +273,7 @@ Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool 
   return Status::Unavailable(config::NodeText(link.address()) +
                              (connected ? " is connected and does not answer"
                                         : " does not answer; is `cairn server " +
-                                              std::to_string(node) + "` running there?"));
+                                              std::to_string(link.node()) + "` running there?"));
 }
 
 bool IsNotReady(const Result<api::ReplyBody>& reply) {
@@ -257,24 +300,79 @@ Result<api::ReplyBody> Client::AskUntilReady(const std::function<Result<api::Rep
   return reply;
 }
 
-std::vector<NodeReport> Client::StatusOfAll() {
-  std::vector<NodeReport> reports;
-  reports.reserve(links_.size());
+std::vector<NodeReport> Client::StatusOfAll(bool with_others) {
+  FollowMembers(&environment_, &view_, &links_);
+  std::vector<NodeId> ids;
   for (const auto& [node, link] : links_) {
-    reports.push_back({node, std::nullopt, "no answer"});
+    // The known table may be old, so the nodes of the file are always asked.
+    if (link.is_member() || cluster_.Find(node) != nullptr) {
+      ids.push_back(node);
+    }
   }
-  CollectStatus(&reports, environment_.now() + std::min(options_.timeout, kStatusTime));
+  std::map<NodeId, NodeReport> by_node;
+  for (NodeReport& report : CollectStatus(ids, with_others)) {
+    const NodeId node = report.node;
+    by_node[node] = std::move(report);
+  }
+  CompleteStatus(&by_node);
+  std::vector<NodeReport> reports;
+  for (const auto& [node, link] : links_) {
+    if (link.is_member() || (with_others && cluster_.Find(node) != nullptr)) {
+      const auto found = by_node.find(node);
+      reports.push_back(found != by_node.end() ? std::move(found->second)
+                                               : NodeReport{node, std::nullopt, "not asked yet"});
+    }
+  }
   return reports;
 }
 
-void Client::CollectStatus(std::vector<NodeReport>* reports, Micros until) {
+void Client::CompleteStatus(std::map<NodeId, NodeReport>* reports) {
+  std::map<NodeId, std::string> asked_at;
+  for (const auto& [node, report] : *reports) {
+    asked_at[node] = config::NodeText(links_.at(node).address());
+  }
+  FollowMembers(&environment_, &view_, &links_);
+  std::vector<NodeId> ids;
+  std::set<NodeId> turned;
+  for (auto& [node, link] : links_) {
+    const Member* const member = view_.members ? view_.members->table.Find(node) : nullptr;
+    if (member == nullptr) {
+      continue;
+    }
+    if (asked_at[node] != config::NodeText(link.address())) {
+      ids.push_back(node);
+    } else if (const std::optional<api::StatusReport>& first = reports->at(node).report;
+               (!first || RunsElsewhere(*first, *member)) && link.TryOtherAddress()) {
+      ids.push_back(node);
+      turned.insert(node);
+    }
+  }
+  for (NodeReport& report : CollectStatus(ids, true)) {
+    const NodeId node = report.node;
+    if (report.report || !turned.contains(node)) {
+      (*reports)[node] = std::move(report);
+    } else {
+      links_.at(node).TryOtherAddress();
+    }
+  }
+  FollowMembers(&environment_, &view_, &links_);
+}
+
+std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bool awaits_others) {
+  std::vector<NodeReport> reports;
+  reports.reserve(ids.size());
+  for (const NodeId node : ids) {
+    reports.push_back({node, std::nullopt, "no answer"});
+  }
+  const Micros until = environment_.now() + std::min(options_.timeout, kStatusTime);
   const Micros connect_until = environment_.now() + kStatusConnectTime;
   std::map<NodeId, std::uint64_t> sent;
   std::set<NodeId> answered;
+  bool has_report = false;
   bool worth_waiting = true;
   while (worth_waiting && environment_.now() < until) {
     worth_waiting = false;
-    for (NodeReport& report : *reports) {
+    for (NodeReport& report : reports) {
       Link& link = links_.at(report.node);
       if (answered.count(report.node) > 0) {
         continue;
@@ -290,11 +388,14 @@ void Client::CollectStatus(std::vector<NodeReport>* reports, Micros until) {
       if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
         TakeReport(*reply, link.CheckSender(*reply), &report);
         answered.insert(report.node);
-      } else {
+        has_report = has_report || report.report.has_value();
+      } else if (awaits_others || !has_report || !view_.members ||
+                 view_.members->table.Find(report.node) != nullptr) {
         worth_waiting = worth_waiting || link.Connected() || environment_.now() < connect_until;
       }
     }
   }
+  return reports;
 }
 
 OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {

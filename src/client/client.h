@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -149,9 +150,20 @@ class Client {
   /// A watch of the range from its revision and place on, for Drive.
   [[nodiscard]] ops::WatchQuery WatchOf(const api::RangeCall& range) const;
 
-  /// The status reports of all nodes, ascending by id. All nodes are asked at once. It takes a
-  /// second at most, however long the timeout is.
-  std::vector<NodeReport> StatusOfAll();
+  /// The status reports of all members, ascending by id. `with_others`: also of the file's nodes that are
+  /// no members. All nodes are asked at once. However long the timeout is, it takes a second at most, and
+  /// another one if the reports name nodes or addresses that were not asked yet.
+  std::vector<NodeReport> StatusOfAll(bool with_others = false);
+  /// Asks the nodes for their table of members.
+  void LearnMembers() { (void)StatusOfAll(); }
+  /// The newest table of the chain that a node has reported; null if there is none. It is valid until the
+  /// next call of a node.
+  [[nodiscard]] const Members* members() const {
+    return view_.members ? &view_.members->table : nullptr;
+  }
+  /// The members, ascending, at the addresses that this client uses. Until it knows a table, these are the
+  /// nodes of its file. Never empty.
+  [[nodiscard]] std::vector<config::NodeAddress> nodes() const;
 
   /// Asks this node only, until the timeout expires. `repeat` false: the call is sent at most once.
   Result<api::ReplyBody> Ask(NodeId node, const api::CallBody& body, bool repeat);
@@ -178,8 +190,11 @@ class Client {
   /// From now on asks `node` first, over a new connection. Unavailable if it does not answer.
   Status Reconnect(NodeId node);
 
-  /// Usage, with the list of nodes, if the cluster has no such node.
+  /// Usage, with the list of nodes, if neither the file nor a known table has had such a node.
   [[nodiscard]] Status CheckNode(NodeId node) const;
+  /// Like CheckNode, but asks for the table before it refuses.
+  [[nodiscard]] Status FindNode(NodeId node);
+  /// The cluster file, whose nodes need not be the members.
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
 
  private:
@@ -189,7 +204,11 @@ class Client {
   OperationResult Execute(api::CallBody* call, NodeId node);
   Status Scan(const api::RangeCall& range, bool descending, NodeId node,
               const std::function<void(const api::Entry& entry)>& visit, RangeRead* read);
-  void CollectStatus(std::vector<NodeReport>* reports, Micros until);
+  Result<api::ReplyBody> AskAt(Link& link, const api::CallBody& body, bool repeat);
+  /// `awaits_others` false: once a node has reported, only members are waited for.
+  std::vector<NodeReport> CollectStatus(const std::vector<NodeId>& ids, bool awaits_others);
+  /// Asks the members that have no report yet, and others at their second address if that may be better.
+  void CompleteStatus(std::map<NodeId, NodeReport>* reports);
 
   config::Cluster cluster_;
   Options options_;

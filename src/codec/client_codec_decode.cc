@@ -34,6 +34,7 @@ Result<ClientHeader> TakeHeader(const Envelope& envelope) {
   header.cluster.formed = CheckedHashOrNone(envelope.formed(), check);
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     header.node = CheckedNodeNotNone(envelope.node(), check);
+    header.members_at = CheckedSlot(envelope.members_at(), check);
   } else {
     header.speaks = std::max(envelope.speaks(), kFirstVersion);
   }
@@ -498,7 +499,9 @@ Result<api::ClientReply> ReplyDecoder::Next() {
   return api::ClientReply{.id = from.id(),
                           .body = std::move(body),
                           .node = impl_->header.node,
-                          .formed = impl_->header.cluster.formed};
+                          .formed = impl_->header.cluster.formed,
+                          .genesis = impl_->header.cluster.genesis,
+                          .members_at = impl_->header.members_at};
 }
 
 }  // namespace cairn::net

@@ -25,6 +25,7 @@ Envelope WithHeader(const ClientHeader& header) {
   }
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     envelope.set_node(header.node);
+    envelope.set_members_at(header.members_at);
   } else {
     envelope.set_speaks(header.speaks);
   }

@@ -23,7 +23,10 @@ Status OtherCluster(const std::string& who, const ClusterTag& theirs,
                       std::to_string(membership.self) + " to " + Describe(membership.cluster) +
                       ": compare the cluster files";
   if (theirs.name == membership.cluster.name) {
-    words += ", for they have the same name but not the same nodes or parameters";
+    words +=
+        ", for they have the same name but not the same nodes or parameters; a new node of a "
+        "running cluster needs an empty directory, and the line of `cairn key` as `key` in "
+        "[cluster]";
   }
   return Status::Usage(words);
 }
@@ -87,7 +90,9 @@ Status ClientAllowed(const ClientHeader& header, const Membership& membership) {
   if (!ServesClientsOf(header.version)) {
     return OtherVersion("the client", header.version, membership.self);
   }
-  if (header.cluster.genesis != membership.cluster.genesis) {
+  // A client derives the genesis block from the nodes of its file, which need not be the founders.
+  if (header.cluster.genesis != membership.cluster.genesis &&
+      header.cluster.name != membership.cluster.name) {
     return OtherCluster("the client", header.cluster, membership);
   }
   if (!SameLife(header.cluster, membership.cluster)) {

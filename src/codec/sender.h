@@ -33,7 +33,7 @@ inline constexpr std::uint32_t kOldClientVersion = 2;
 }
 
 /// Ok if a client's frame is for this node's cluster, in a version that it serves; else Usage, naming
-/// both sides.
+/// both sides. It must have the cluster's name or genesis block, and no other block 1.
 [[nodiscard]] Status ClientAllowed(const ClientHeader& header, const Membership& membership);
 
 }  // namespace cairn::net

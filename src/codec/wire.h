@@ -71,7 +71,8 @@ struct ClientHeader {
   ClusterTag cluster;
   NodeId node = 0;  ///< Replies only: the node that answers.
   ClusterVersion speaks =
-      kNewestVersion;  ///< Calls only: the greatest version that the client reads.
+      kNewestVersion;   ///< Calls only: the greatest version that the client reads.
+  Slot members_at = 0;  ///< Replies only: the slot of the node's table of members; 0: none.
 };
 
 /// Returns memory for a frame of that many bytes, or null. So a message is written directly into

@@ -6,7 +6,8 @@
 //   allow_faults = true     # failLink, fixLink, failProcess and `cairn fault` work
 //   insecure = false        # true: allow addresses other than loopback, without keys
 //   plain_links = false     # true: accept links without keys, too, while a cluster is given keys
-//   key = "cairn/…"         # what `cairn key` prints: proofs are checked against it
+//   key = "cairn/…"         # what `cairn key` prints: proofs are checked against it, and a node with an
+//                           # empty directory joins that cluster and never forms one
 //   http_cert = "http.pem"  # optional: HTTP with TLS; files beside this one, or absolute paths. A node's
 //   http_key = "http.key"   # table can have its own
 //
@@ -98,8 +99,10 @@ struct Cluster {
 /// The default data directory of node `id`: node<ID> beside the cluster file.
 [[nodiscard]] std::string DefaultDataDirectory(const Cluster& cluster, NodeId id);
 
-/// The settings that the cluster file fixes for ever (name, node ids, kMaxSessions). Addresses are
-/// not among them, so a node can move to another machine.
+/// The genesis of a cluster that forms with this file (name, node ids, kMaxSessions). Once members have
+/// come or gone, the file's nodes are no longer those of the genesis.
 [[nodiscard]] chain::GenesisParameters ParametersOf(const Cluster& cluster);
+/// The genesis blocks that a cluster of this name can have: one for each set of node ids.
+[[nodiscard]] std::vector<BlockPtr> PossibleGenesisBlocks(const Cluster& cluster);
 
 }  // namespace cairn::config

@@ -27,4 +27,19 @@ chain::GenesisParameters ParametersOf(const Cluster& cluster) {
   return parameters;
 }
 
+std::vector<BlockPtr> PossibleGenesisBlocks(const Cluster& cluster) {
+  chain::GenesisParameters parameters = ParametersOf(cluster);
+  std::vector<BlockPtr> blocks;
+  for (std::uint32_t set = 1; set < (1U << kMaxNodes); ++set) {
+    parameters.nodes.clear();
+    for (NodeId id = 1; id <= kMaxNodes; ++id) {
+      if ((set & (1U << (id - 1))) != 0) {
+        parameters.nodes.push_back(id);
+      }
+    }
+    blocks.push_back(chain::MakeGenesis(parameters));
+  }
+  return blocks;
+}
+
 }  // namespace cairn::config

@@ -61,6 +61,7 @@ struct NodeFacts {
   bool leaving = false;
   bool retains_all = false;  ///< The cluster's policy prunes nothing.
   Revision pruned = 0;       ///< Of the store at the newest agreed checkpoint; 0: there is none.
+  Slot members_at = 0;       ///< The slot of the applied table of members; 0: there is none.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

@@ -76,7 +76,7 @@ bool Worker::Read(const std::function<void(Client&)>& task) {
     if (!spread_ranges_) {
       return task(client);
     }
-    const std::vector<config::NodeAddress>& nodes = client.cluster().nodes;
+    const std::vector<config::NodeAddress> nodes = client.nodes();
     client.Prefer(nodes[reads_++ % nodes.size()].id);
     task(client);
     client.Prefer(options_.preferred);

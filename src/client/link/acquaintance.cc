@@ -25,6 +25,16 @@ std::string Variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+std::optional<Hash> HashKeptIn(const std::string& path) {
+  const int file = path.empty() ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) {
+    return std::nullopt;
+  }
+  const Result<std::string> text = system::ReadAll(file, kMostBytes);
+  ::close(file);
+  return text.ok() ? ParseHash(text->substr(0, kHashDigits)) : std::nullopt;
+}
+
 }  // namespace
 
 std::string StateDirectory(const std::string& name) {
@@ -38,23 +48,37 @@ std::string StateDirectory(const std::string& name) {
 }
 
 Acquaintance::Acquaintance(const config::Cluster& cluster, const std::string& directory)
-    : directory_(directory), cluster_file_(cluster.path) {
-  if (!directory.empty()) {
-    // A file with another name or other nodes describes another cluster.
-    const Hash genesis = chain::MakeGenesis(config::ParametersOf(cluster))->hash;
-    const Hash name = chain::Sha256({cluster.path, "\n", genesis.Hex()});
-    path_ = directory + "/" + name.Hex().substr(0, kNameDigits);
-  }
+    : directory_(directory),
+      cluster_(cluster),
+      genesis_(chain::MakeGenesis(config::ParametersOf(cluster))->hash),
+      path_(directory.empty() ? "" : PathOf(genesis_)) {}
+
+std::string Acquaintance::PathOf(const Hash& genesis) const {
+  const Hash name = chain::Sha256({cluster_.path, "\n", genesis.Hex()});
+  return directory_ + "/" + name.Hex().substr(0, kNameDigits);
 }
 
-std::optional<Hash> Acquaintance::Recall() const {
-  const int file = path_.empty() ? -1 : ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) {
+std::optional<Hash> Acquaintance::Recall() const { return HashKeptIn(path_); }
+
+std::optional<EarlierCluster> Acquaintance::RecallEarlier() const {
+  std::error_code error;
+  if (directory_.empty() || !fs::is_directory(directory_, error)) {
     return std::nullopt;
   }
-  const Result<std::string> text = system::ReadAll(file, kMostBytes);
-  ::close(file);
-  return text.ok() ? ParseHash(text->substr(0, kHashDigits)) : std::nullopt;
+  std::optional<EarlierCluster> earlier;
+  fs::file_time_type newest = fs::file_time_type::min();
+  for (const BlockPtr& genesis : config::PossibleGenesisBlocks(cluster_)) {
+    const std::string other = PathOf(genesis->hash);
+    const fs::file_time_type written = fs::last_write_time(other, error);
+    if (error || other == path_ || written < newest) {
+      continue;
+    }
+    if (const std::optional<Hash> formed = HashKeptIn(other)) {
+      earlier = EarlierCluster{*formed, other, genesis_};
+      newest = written;
+    }
+  }
+  return earlier;
 }
 
 void Acquaintance::Keep(const Hash& formed) const {
@@ -68,7 +92,7 @@ void Acquaintance::Keep(const Hash& formed) const {
   if (file < 0) {
     return;
   }
-  const std::string text = formed.Hex() + "\nblock 1 of the cluster that " + cluster_file_ +
+  const std::string text = formed.Hex() + "\nblock 1 of the cluster that " + cluster_.path +
                            " leads to; remove this file if that cluster was recreated\n";
   const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   ::close(file);
@@ -83,6 +107,9 @@ Environment RememberingEnvironment(const config::Cluster& cluster) {
   Environment environment = RealEnvironment(cluster);
   const Acquaintance acquaintance(cluster, StateDirectory("clusters"));
   environment.formed = acquaintance.Recall();
+  if (!environment.formed) {
+    environment.earlier = acquaintance.RecallEarlier();
+  }
   environment.kept_at = acquaintance.path();
   environment.heads_at = StateDirectory("heads");
   environment.keep = [acquaintance](const Hash& formed) { acquaintance.Keep(formed); };

@@ -8,6 +8,9 @@
 // small file for each cluster file, and is trusted from its first use on. If it can't be kept, the
 // client works without it. Each file is created in one step and never changed, so concurrent
 // clients can't disturb each other.
+//
+// There is one such file for each list of node ids that the cluster file has had. After a change of the list
+// a client accepts the cluster that it knew before, or one that has formed with exactly the new list.
 
 #include <optional>
 #include <string>
@@ -29,15 +32,20 @@ class Acquaintance {
 
   /// The hash that was kept; nothing if there is none or it can't be read.
   [[nodiscard]] std::optional<Hash> Recall() const;
+  /// The hash that was kept last while the cluster file named other nodes; nothing if there is none.
+  [[nodiscard]] std::optional<EarlierCluster> RecallEarlier() const;
   /// Keeps the hash. Has no effect if one is kept already.
   void Keep(const Hash& formed) const;
   /// The file that holds the hash, which a person may remove; empty if it is kept nowhere.
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
+  [[nodiscard]] std::string PathOf(const Hash& genesis) const;
+
   std::string directory_;
+  config::Cluster cluster_;
+  Hash genesis_;  // of a cluster that forms with the file
   std::string path_;
-  std::string cluster_file_;
 };
 
 /// The real environment, for clients that remember the cluster's block 1 across processes.

@@ -48,10 +48,17 @@ std::vector<OperationResult> Batch::Run(const std::vector<Operation>& operations
     }
   }
   progress_at_ = Now();
+  FollowMembers(environment_, view_, links_);
   NodeId node = route_.First();
+  links_->at(node).AskForMembers();
   while (!Over() && Now() < Deadline() && AnyToSend() && !Hopeless()) {
     Link& link = links_->at(node);
     Ask(link);
+    if (!Over()) {
+      link.AwaitMembers(std::min(Deadline(), Now() + HelloTime(options_)),
+                        [&](const api::ClientReply& reply) { return Take(link, reply); });
+      FollowMembers(environment_, view_, links_);
+    }
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
     if (!Over() && !follow && !(route_.Usable(node) && link.IsBroken())) {

@@ -38,8 +38,8 @@ class ClientContext {
 class ClientLink {
  public:
   /// Starts to connect to tcp://host:port in the background, and retries until it succeeds.
-  /// `cluster` is the hash of the genesis block; a node of another cluster answers with an Answer
-  /// that names both. Without a context the link creates its own. `keys`: nothing if the links of the
+  /// `cluster` is the hash of the genesis block; a node that has neither that nor the name answers with
+  /// an Answer that names both clusters. Without a context the link creates its own. `keys`: nothing if the links of the
   /// cluster have none.
   static Result<std::unique_ptr<ClientLink>> Open(
       const std::string& host, std::uint16_t port, const Hash& cluster,

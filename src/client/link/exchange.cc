@@ -24,12 +24,19 @@ OperationResult Exchange::Run(const api::CallBody& call, const std::function<voi
   const auto* const command = std::get_if<api::ManageCall>(&call);
   command_needs_ = command == nullptr ? 0 : command->needs();
   Micros pause = 0;
+  FollowMembers(environment_, view_, links_);
   NodeId node = route_.First();
+  links_->at(node).AskForMembers();
   while (!settled_ && Now() < deadline_ && !TooLateToSend() && Hopeless() == nullptr) {
     Link& link = links_->at(node);
     const Micros began = Now();
     hint_ = 0;
     Try(link, call, prepare);
+    if (!settled_) {
+      link.AwaitMembers(std::min(deadline_, Now() + HelloTime(options_)),
+                        [&](const api::ClientReply& reply) { return Take(link, reply); });
+      FollowMembers(environment_, view_, links_);
+    }
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
     // A broken connection says nothing about the other nodes, so the next one is asked at once.
@@ -129,7 +136,7 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
 }
 
 void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
-  if (tracker_.Settles(answer)) {
+  if (tracker_.Settles(answer) || answer.refusal != api::ChangeRefusal::kNone) {
     view_->Learn(node, answer);
     settled_ = ResultOf(answer);
     settled_->node = node;

@@ -17,6 +17,12 @@ constexpr Micros kFirstConnectionLook = 5'000;
 constexpr Micros kLongestConnectionLook = 80'000;
 /// For this long a Welcome tells which program a node runs.
 constexpr Micros kWelcomeHolds = 100'000;
+/// One of two addresses has this long to connect. A distant node with keys needs several round trips.
+constexpr Micros kTurnOfAnAddress = 900'000;
+
+bool IsSameWay(const config::NodeAddress& a, const config::NodeAddress& b) {
+  return a.host == b.host && a.client_port == b.client_port && a.key == b.key;
+}
 
 }  // namespace
 
@@ -31,6 +37,7 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
     }
     transport_ = std::move(transport).value();
     told_ = false;
+    opened_at_ = environment_->now();
   }
   if (!told_ && view_->formed) {
     transport_->MeantFor(*view_->formed);
@@ -91,6 +98,14 @@ void Link::Note(const api::ClientReply& reply) {
   if (view_->Learn(reply.formed) && environment_->keep) {
     environment_->keep(*reply.formed);
   }
+  members_at_ = reply.members_at;
+  if (reply.id == members_call_) {
+    members_call_.reset();
+  }
+  if (const auto* report = std::get_if<api::StatusReport>(&reply.body);
+      report != nullptr && view_->LearnMembers(*report) && environment_->keep_members) {
+    environment_->keep_members({report->members.table, report->era});
+  }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (answer != nullptr && reply.id == hello_) {
     refusal_ = RefusalOf(*answer);
@@ -135,9 +150,13 @@ void Link::Close() {
   was_greeted_ = false;
   greeted_ = false;
   quiet_until_ = 0;
+  members_at_ = 0;
+  asked_at_ = 0;
+  members_call_.reset();
 }
 
 void Link::Greet(const Options& options, Micros until, const Take& take) {
+  LeaveFailedAddress();
   const Micros began = environment_->now();
   until = std::min(until, began + HelloTime(options));
   bool sent = false;
@@ -164,8 +183,75 @@ void Link::Greet(const Options& options, Micros until, const Take& take) {
 void Link::Silent() {
   greeted_ = false;
   quiet_until_ = environment_->now() + kQuietTime;
+  if (std::exchange(members_call_, std::nullopt)) {
+    asked_at_ = 0;  // That call may be lost.
+  }
 }
 
 bool Link::IsQuiet() const { return environment_->now() < quiet_until_; }
+
+void Link::AskForMembers() {
+  const Slot known = view_->members ? view_->members->table.changed : 0;
+  if (members_at_ == 0 || members_at_ == known || members_at_ == asked_at_) {
+    return;
+  }
+  if (const Result<std::uint64_t> id = Send(api::StatusCall{}); id.ok()) {
+    members_call_ = id.value();
+    asked_at_ = members_at_;
+  }
+}
+
+void Link::AwaitMembers(Micros until, const Take& take) {
+  // A node that is about to stop refuses the Hello, and still gives its status.
+  if (!greeted_ && refusal_.code() != Code::kUnavailable) {
+    return;
+  }
+  AskForMembers();
+  if (members_call_) {
+    Await(until, [&](const api::ClientReply& reply) { return take(reply) || !members_call_; });
+    members_call_.reset();  // Nobody waits for it again.
+  }
+}
+
+void Link::Follow(const config::NodeAddress& in_table, const config::NodeAddress* listed) {
+  if (in_table_ && IsSameWay(*in_table_, in_table)) {
+    return;
+  }
+  const bool has_moved = in_table_.has_value();
+  in_table_ = in_table;
+  if (!IsSameWay(address_, in_table) && (has_moved || IsQuiet() || !refusal_.ok())) {
+    MoveTo(in_table);
+  }
+  other_.reset();
+  if (!IsSameWay(address_, in_table)) {
+    other_ = in_table;
+  } else if (listed != nullptr && !IsSameWay(address_, *listed)) {
+    other_ = *listed;
+  }
+}
+
+bool Link::TryOtherAddress() {
+  if (!other_) {
+    return false;
+  }
+  const config::NodeAddress next = std::exchange(*other_, address_);
+  MoveTo(next);
+  return true;
+}
+
+bool Link::LeaveFailedAddress() {
+  if (!other_ || transport_ == nullptr) {
+    return false;
+  }
+  const bool has_failed =
+      IsLasting(refusal_) || (environment_->now() >= opened_at_ + kTurnOfAnAddress && !Connected());
+  return has_failed && TryOtherAddress();
+}
+
+void Link::MoveTo(const config::NodeAddress& address) {
+  Close();
+  address_ = address;
+  refusal_ = Status::Ok();
+}
 
 }  // namespace cairn::client

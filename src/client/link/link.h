@@ -4,6 +4,9 @@
 // before any request, so that a dead node never gets a request. A node that refuses the Hello, or
 // another node that answers in its place, is as useless as a silent one. The link keeps the reason,
 // so that the client can report why no node served it.
+//
+// The cluster file and the chain's table of members may have different addresses for a node: it has moved,
+// or this client reaches it through a proxy. The link then uses them in turns until one works.
 
 #include <cstdint>
 #include <deque>
@@ -62,7 +65,23 @@ class Link {
   /// The next request is preceded by a Hello.
   void GreetAgain() { greeted_ = false; }
 
+  /// Asks for the node's table of members if its replies have named one that the client lacks. Receive
+  /// gives the table to the view.
+  void AskForMembers();
+  /// If the node answers, asks likewise and waits for the table as Await does.
+  void AwaitMembers(Micros until, const Take& take);
+  /// True unless the known table lacks the node.
+  [[nodiscard]] bool is_member() const { return is_member_; }
+  void SetMember(bool is_member) { is_member_ = is_member; }
+  /// The table has the node at `in_table`. `listed`: its entry in the cluster file; null if there is none.
+  void Follow(const config::NodeAddress& in_table, const config::NodeAddress* listed);
+  /// Closes the connection and changes to the node's other address. False if it has none.
+  bool TryOtherAddress();
+  /// The same, but only if the present address refuses this client, or has had its time to connect.
+  bool LeaveFailedAddress();
+
  private:
+  void MoveTo(const config::NodeAddress& address);
   void Note(const api::ClientReply& reply);
   void RefuseAsTooNew(std::uint64_t id, ClusterVersion needed);
 
@@ -80,6 +99,13 @@ class Link {
   std::deque<api::ClientReply> unsent_;  // refusals of writes that the node could not read
   Status refusal_;
   Micros quiet_until_ = 0;
+  Micros opened_at_ = 0;  // the transport
+  bool is_member_ = true;
+  std::optional<config::NodeAddress> in_table_;
+  std::optional<config::NodeAddress> other_;   // the address that is not in use
+  Slot members_at_ = 0;                        // of the node's table, by its last reply
+  Slot asked_at_ = 0;                          // members_at_ when the table was last asked for
+  std::optional<std::uint64_t> members_call_;  // id of that call, until it is answered
 };
 
 }  // namespace cairn::client

@@ -26,6 +26,17 @@ Status CheckNode(const config::NodeAddress& asked, NodeId answers) {
                              " and " + id + " in the cluster file with those of the nodes");
 }
 
+Status OfAnotherCluster(const config::NodeAddress& asked, const Hash& formed, const Hash& known,
+                        const std::string& kept_at) {
+  return Status::Integrity(
+      config::NodeText(asked) +
+      " belongs to another cluster than the one that this cluster file has led to: its block 1 "
+      "is " +
+      formed.Hex().substr(0, kShortHash) + ", and " + known.Hex().substr(0, kShortHash) +
+      " is known; compare the addresses in the cluster file with those of the nodes" +
+      (kept_at.empty() ? "" : ", or, if the cluster was recreated, remove " + kept_at));
+}
+
 }  // namespace
 
 Status CheckSender(const config::NodeAddress& asked, const ClusterView& view,
@@ -34,14 +45,12 @@ Status CheckSender(const config::NodeAddress& asked, const ClusterView& view,
     return CheckNode(asked, reply.node);
   }
   if (view.formed && reply.formed && *view.formed != *reply.formed) {
-    return Status::Integrity(
-        config::NodeText(asked) +
-        " belongs to another cluster than the one that this cluster file has led to: its block 1 "
-        "is " +
-        reply.formed->Hex().substr(0, kShortHash) + ", and " +
-        view.formed->Hex().substr(0, kShortHash) +
-        " is known; compare the addresses in the cluster file with those of the nodes" +
-        (view.kept_at.empty() ? "" : ", or, if the cluster was recreated, remove " + view.kept_at));
+    return OfAnotherCluster(asked, *reply.formed, *view.formed, view.kept_at);
+  }
+  if (const std::optional<EarlierCluster>& earlier = view.earlier;
+      !view.formed && earlier && reply.formed && *reply.formed != earlier->formed &&
+      reply.genesis != earlier->new_genesis) {
+    return OfAnotherCluster(asked, *reply.formed, earlier->formed, earlier->kept_at);
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (reply.id == 0 && answer != nullptr && !answer->message.empty()) {

@@ -1,9 +1,46 @@
 #include "client/link/route.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "client/link/outcome_tracker.h"
+#include "config/host.h"
+#include "config/members_file.h"
 #include "text/text.h"
 
 namespace cairn::client {
+namespace {
+
+/// A table must not lead a client to a link that its cluster file would not allow.
+bool MayDial(const config::Cluster& file, const config::NodeAddress& node) {
+  return file.has_keys() ? node.key.has_value() : file.insecure || config::IsLoopback(node.host);
+}
+
+bool IsWorthAsking(const Link& link) { return link.is_member() && !link.IsQuiet(); }
+
+}  // namespace
+
+void FollowMembers(const Environment* environment, ClusterView* view, Links* links) {
+  if (!std::exchange(view->has_new_members, false) || !view->members) {
+    return;
+  }
+  const config::Cluster& file = *view->file;
+  const Members& table = view->members->table;
+  for (config::NodeAddress& node : config::NodesOf(table, file)) {
+    if (!file.has_keys()) {
+      node.key.reset();
+    }
+    if (MayDial(file, node)) {
+      Link& link = links->try_emplace(node.id, node, environment, view).first->second;
+      link.Follow(node, file.Find(node.id));
+    }
+  }
+  const bool reaches_one = std::ranges::any_of(
+      table.all, [links](const Member& member) { return links->contains(member.id); });
+  for (auto& [node, link] : *links) {
+    link.SetMember(!reaches_one || table.Find(node) != nullptr);
+  }
+}
 
 void DropWaitingCalls(Links* links) {
   for (auto& [node, link] : *links) {
@@ -24,12 +61,11 @@ NodeId Route::First() const {
     return only_;
   }
   for (const NodeId node : {preferred_, view_->leader, view_->good}) {
-    if (Usable(node)) {
+    if (Usable(node) && links_->at(node).is_member()) {
       return node;
     }
   }
-  return InTurn(preferred_ != 0 ? preferred_ : view_->good,
-                [](const Link& link) { return !link.IsQuiet(); });
+  return InTurn(preferred_ != 0 ? preferred_ : view_->good, IsWorthAsking);
 }
 
 NodeId Route::Next(NodeId last, NodeId hint) {
@@ -39,12 +75,13 @@ NodeId Route::Next(NodeId last, NodeId hint) {
   if (Usable(hint)) {
     return hint;
   }
-  const NodeId next = InTurn(last, [this](const Link& link) { return Usable(link.node()); });
-  if (Usable(next)) {
+  const auto is_due = [this](const Link& link) { return link.is_member() && Usable(link.node()); };
+  const NodeId next = InTurn(last, is_due);
+  if (is_due(links_->at(next))) {
     return next;
   }
   round_.clear();
-  return InTurn(last, [](const Link& link) { return !link.IsQuiet(); });
+  return InTurn(last, IsWorthAsking);
 }
 
 /// Returns the first usable node after `last`, with `last` itself as the final candidate; if none
@@ -67,7 +104,7 @@ NodeId Route::InTurn(NodeId last, const std::function<bool(const Link&)>& usable
 const Status* Route::Hopeless() const {
   const Status* reason = nullptr;
   for (const auto& [node, link] : *links_) {
-    if (only_ != 0 && node != only_) {
+    if (only_ != 0 ? node != only_ : !link.is_member()) {
       continue;
     }
     if (asked_.count(node) == 0 || !IsLasting(link.refusal())) {

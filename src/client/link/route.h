@@ -1,8 +1,8 @@
 #pragma once
 // Chooses the next node to ask. The first is the preferred node, else the last known leader, else
 // the node that answered last. Next comes the leader that the last answer named, then the others in
-// turn. Nodes that were silent lately or refused this client come last. Also explains why no node
-// is left to ask, or why none answered.
+// turn. Nodes that were silent lately or refused this client come last, and so do those that the table of
+// members lacks. Also explains why no node is left to ask, or why none answered.
 
 #include <functional>
 #include <map>
@@ -20,6 +20,10 @@ using Links = std::map<NodeId, Link>;
 /// Discards the calls that wait for a connection. R10 needs this before a session's base falls: a copy of a
 /// write with the old base could arrive after the session's eviction, and would be applied again.
 void DropWaitingCalls(Links* links);
+
+/// Makes the links follow the view's table of members, if that is new. No link is ever erased, so references
+/// to them stay valid. Requires: the view has a file.
+void FollowMembers(const Environment* environment, ClusterView* view, Links* links);
 
 class Route {
  public:

@@ -1,6 +1,7 @@
 #include "client/link/transport.h"
 
 #include <chrono>
+#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -28,6 +29,26 @@ class LinkTransport final : public Transport {
  private:
   std::unique_ptr<ClientLink> link_;
 };
+
+struct SharedMembers {
+  std::mutex mutex;
+  std::optional<KnownMembers> known;
+};
+
+void ShareMembers(Environment* environment) {
+  const auto shared = std::make_shared<SharedMembers>();
+  environment->keep_members = [shared](const KnownMembers& members) {
+    const std::lock_guard lock(shared->mutex);
+    const std::optional<KnownMembers>& known = shared->known;
+    if (!known || known->era != members.era || known->table.changed < members.table.changed) {
+      shared->known = members;
+    }
+  };
+  environment->recall_members = [shared] {
+    const std::lock_guard lock(shared->mutex);
+    return shared->known;
+  };
+}
 
 void WaitForAny(const std::vector<Transport*>& transports, Micros until) {
   std::vector<ClientLink*> links;
@@ -70,6 +91,7 @@ Environment RealEnvironment(const config::Cluster& cluster) {
   };
   environment.random = system::RandomBits;
   environment.wait = WaitForAny;
+  ShareMembers(&environment);
   return environment;
 }
 

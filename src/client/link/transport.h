@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "api/call.h"
+#include "client/link/cluster_view.h"
 #include "common/status.h"
 #include "common/types.h"
 #include "config/cluster.h"
@@ -46,6 +47,11 @@ struct Environment {
   std::function<void(const Hash& formed)> keep = {};
   /// Where heads of clusters are remembered (client/head_memory.h); empty: nowhere.
   std::string heads_at = {};
+  std::optional<EarlierCluster> earlier = std::nullopt;  ///< Only while `formed` is not known.
+  /// Clients with copies of one environment pass the table of members on to later ones, which may find
+  /// no member in the cluster file. Any thread may call these. Not set: each client learns by itself.
+  std::function<void(const KnownMembers& members)> keep_members = {};
+  std::function<std::optional<KnownMembers>()> recall_members = {};
 };
 
 /// The real environment, for clients of this cluster.

@@ -106,6 +106,13 @@ void ClientDoor::SetFormed(const Hash& block_1) {
   replies_.SetFormed(block_1);
 }
 
+void ClientDoor::SetFacts(const NodeFacts& facts) {
+  if (facts.members_at != facts_.members_at) {
+    replies_.SetMembersAt(facts.members_at);
+  }
+  facts_ = facts;
+}
+
 void ClientDoor::Look() {
   port_->Look();
   TakeNews();

@@ -50,7 +50,7 @@ class ClientDoor final : public Door {
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void SetCallers(Callers callers, bool plain_links) override;
   void SetFormed(const Hash& block_1) override;
-  void SetFacts(const NodeFacts& facts) override { facts_ = facts; }
+  void SetFacts(const NodeFacts& facts) override;
   [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
   void Await(ReturnAddress* to, std::size_t bytes) override;
   void Owe(InboundCall call) override;

@@ -63,6 +63,12 @@ void ReplyQueue::SetFormed(const Hash& block_1) {
   connections_.clear();  // their frames have the old header
 }
 
+void ReplyQueue::SetMembersAt(Slot slot) {
+  Flush();
+  header_.members_at = slot;
+  connections_.clear();
+}
+
 void ReplyQueue::Flush() {
   for (std::size_t i = 0; i < used_; ++i) {
     Send(connections_[i]);

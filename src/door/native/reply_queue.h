@@ -22,6 +22,8 @@ class ReplyQueue {
   void Add(const ReturnAddress& to, const api::ReplyBody& body);
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1);
+  /// Later frames say that the table of members is of this slot.
+  void SetMembersAt(Slot slot);
   /// Passes all queued replies to the port.
   void Flush();
   /// Replies that were lost: the connection is closed, or the reply is too large.

@@ -131,7 +131,8 @@ void Service::TellFacts() {
       .compacted = machine().compacted(),
       .leaving = leaves_,
       .retains_all = machine().retention().policy.kind == RetentionPolicy::Kind::kAll,
-      .pruned = machine().retention().agreed.revision};
+      .pruned = machine().retention().agreed.revision,
+      .members_at = machine().members().changed};
   if (facts != facts_) {
     facts_ = facts;
     door_->SetFacts(facts);
