@@ -7,6 +7,7 @@
 #include "backup/frame_reader.h"
 #include "common/version.h"
 #include "tests/backup/backup_stage.h"
+#include "tests/chain/regroup_stage.h"
 
 namespace cairn::backup {
 namespace {
@@ -197,6 +198,29 @@ TEST_F(SeriesReaderTest, FindsTheEndOfAWholeFileOnly) {
 TEST_F(SeriesReaderTest, TheWriterReportsTheErrorOfItsSink) {
   FileWriter writer([](std::string_view) { return Status::Other("full"); }, stage_.StartOf(0, 3));
   EXPECT_EQ(writer.Finish(stage_.ProofOf(3)).message(), "full");
+}
+
+TEST_F(SeriesReaderTest, TheFirstKeyVerifiesABackupAfterAllNodesAreReplaced) {
+  chain::RegroupStage stage;
+  stage.ReplaceAll();
+  std::string file;
+  const Sink sink = [&file](std::string_view bytes) {
+    file += bytes;
+    return Status::Ok();
+  };
+  FileWriter writer(sink, {"stage", stage.At(1)->hash, 0, Hash{}, stage.size() - 1});
+  for (Slot slot = 0; slot < stage.size(); ++slot) {
+    ASSERT_TRUE(writer.AddBlock(stage.At(slot)->encoded).ok());
+    if (slot >= 3 && slot <= 8) {
+      ASSERT_TRUE(writer.AddHead(stage.archive().heads.at(slot - 3)).ok());
+    }
+  }
+  ASSERT_TRUE(writer.Finish(chain::FormatProof(stage.HeadProof({"4", "5"}))).ok());
+  const Status read = Read({file}, stage.trusted());
+  ASSERT_TRUE(read.ok()) << read.message();
+  EXPECT_EQ(heads_.size(), 6U);
+  ASSERT_TRUE(Read({file}).ok());
+  EXPECT_TRUE(summary_.trusted.recoveries.empty());
 }
 
 }  // namespace

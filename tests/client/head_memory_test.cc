@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "tests/chain/proof_stage.h"
+#include "tests/chain/regroup_stage.h"
 #include "tests/common/contains.h"
 #include "tests/storage/temp_directory.h"
 
@@ -96,6 +97,22 @@ TEST_F(HeadMemoryTest, ARecoveryIsAcceptedOnce) {
   ASSERT_TRUE(memory_.Take(accepted->proof, accepted->proven).ok());
   EXPECT_EQ(memory_.SizeOf(stage.trusted().cluster_key), 100U);
   EXPECT_TRUE(memory_.Check({}, stage.trusted(), file).ok());
+}
+
+TEST_F(HeadMemoryTest, AHeadOfOtherMembersContinuesTheOldOneAndLeavesItsFileToOlderPrograms) {
+  chain::RegroupStage stage;
+  const auto take = [&](const chain::Proof& proof) {
+    return memory_.Take(proof, CheckProof(proof, stage.trusted()).value());
+  };
+  const chain::Proof first = stage.HeadProof({"1", "2"});
+  ASSERT_TRUE(take(first).ok());
+  const std::string path = memory_.PathOf(stage.origin());
+  stage.ReplaceAll();
+  ASSERT_TRUE(take(stage.HeadProof({"4", "5"}, 3)).ok());
+  EXPECT_EQ(memory_.SizeOf(stage.origin()), stage.size());
+  EXPECT_EQ(take(first).code(), Code::kUnavailable);
+  std::ifstream file(path, std::ios::binary);
+  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), FormatProof(first));
 }
 
 TEST_F(HeadMemoryTest, WithoutADirectoryEveryHeadIsTaken) {

@@ -58,6 +58,30 @@ TEST(SignersTest, AnAcceptorTakesKeysOfTheIncarnationsInTheChainOnly) {
   EXPECT_FALSE(CheckIdentify({}, 2, EncodeSigners(0, {{1, SignerWith(1)}}), kWho).ok());
 }
 
+TEST(SignersTest, AListOfVersion3ReplacesTheWholeList) {
+  const Signers others{{2, kAll.at(2)}, {4, SignerWith(14)}};
+  const Request request = MakeRegroupRequest(2, others);
+  EXPECT_TRUE(RegroupsSigners(request));
+  EXPECT_FALSE(RegroupsSigners(MakeIdentifyRequest(2, others)));
+  const SignerList after = SignersAfter({2, kAll}, 9, request.value).value();
+  EXPECT_EQ(after, (SignerList{9, others, true}));
+  EXPECT_EQ(DecodeSigners(EncodeSigners(after)).value(), after);
+  EXPECT_TRUE(SignersAfter(after, 10, EncodeSigners(9, {{4, SignerWith(24)}}))->regrouped);
+  EXPECT_TRUE(CheckIdentify({2, kAll}, 9, request.value, {{2, 7}, {4, 7}, {5, 7}}).ok());
+  EXPECT_FALSE(CheckIdentify({2, kAll}, 9, request.value, kWho).ok()) << "node 4 is no voter";
+  EXPECT_FALSE(SignersAfter({}, 2, MakeRegroupRequest(0, kAll).value).ok());
+  EXPECT_FALSE(SignersAfter({2, kAll}, 9, MakeRegroupRequest(2, {}).value).ok());
+  std::string flagged = request.value;
+  flagged[1] = 2;
+  EXPECT_FALSE(DecodeSigners(flagged).ok());
+}
+
+TEST(SignersTest, ARecoveryHasVersion2WhileTheSignersHaveBeenTheSameNodes) {
+  EXPECT_EQ(MakeRecoveryRequest({2, kAll}, kAll).value, EncodeSigners(2, kAll));
+  EXPECT_TRUE(DecodeSigners(MakeRecoveryRequest({2, kAll, true}, kAll).value)->recovery);
+  EXPECT_TRUE(DecodeSigners(MakeRecoveryRequest({2, kAll}, {{1, SignerWith(21)}}).value)->recovery);
+}
+
 // Addresses of members may follow the key one day.
 TEST(SignersTest, AReaderSkipsTheEndOfALongerEntryAndAnAcceptorRefusesIt) {
   Writer w;
@@ -82,7 +106,7 @@ TEST(SignersTest, AListIsRefusedWhenCutLongerOrOutOfOrder) {
   swapped.replace(kHead + kEntry, kEntry, value.substr(kHead, kEntry));
   EXPECT_FALSE(DecodeSigners(swapped).ok());
   std::string newer = value;
-  newer[0] = 3;
+  newer[0] = 4;
   EXPECT_FALSE(DecodeSigners(newer).ok());
 }
 

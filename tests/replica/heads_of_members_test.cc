@@ -1,0 +1,151 @@
+// M3 and M4: the list of signers and the kept head after a change of voters.
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+
+#include "chain/head.h"
+#include "replica/heads.h"
+#include "replica/one_node.h"
+#include "tests/chain/signing.h"
+
+namespace cairn::replica {
+namespace {
+
+/// Node 1 leads, and a change of voters at slot 3 is open.
+class HeadsOfMembersTest : public ::testing::Test {
+ protected:
+  static chain::SignerSeed SecretOf(NodeId node) { return chain::SeedOf(std::to_string(node)); }
+
+  /// The voters were the nodes up to `before`, and are those up to `after`. `keyless` tells no key.
+  void Begin(NodeId before, NodeId after, NodeId keyless = 0) {
+    Signers signers;
+    for (NodeId id = 1; id <= before; ++id) {
+      signers[id] = {LifeOf(id), chain::PublicHalf(SecretOf(id))};
+    }
+    std::vector<BlockPtr> blocks{paxos::Genesis()};
+    const auto append = [&blocks](std::vector<Request> requests) {
+      blocks.push_back(chain::Seal(blocks.size(), blocks.back()->hash, 1000, std::move(requests)));
+    };
+    append({MakeFormRequest(paxos::Roster(before)), VersionRequest(kFourthVersion),
+            MembersRequest({0, VotersOf(paxos::Roster(before)).all})});
+    append({MakeIdentifyRequest(0, signers)});
+    append({MembersRequest({1, VotersOf(paxos::Roster(after)).all})});
+    node_ = std::make_unique<OneNode>(OneNode::Made{
+        .chain = blocks, .decided = 3, .nodes = 4, .key = chain::PublicHalf(SecretOf(1))});
+    heads().KnowSigners(ReadSigners(2, [&blocks](Slot slot) { return blocks.at(slot); }));
+    for (NodeId id = 2; id <= 4; ++id) {
+      node_->Peer(id).speaks = node_->Peer(id).version = kFourthVersion;
+      node_->Peer(id).signer_key = id == keyless ? SignerKey{} : chain::PublicHalf(SecretOf(id));
+    }
+    ASSERT_TRUE(node_->machine().members().open);
+    ballot_ = node_->Lead();
+    Decide();
+  }
+  Heads& heads() { return (*node_)->heads(); }
+  /// Nodes 2 and 3 accept whatever the leader seals.
+  void Decide() {
+    for (int i = 0; i < 10; ++i) {
+      AcceptAll(*node_, ballot_);
+      node_->Pass(20'000);
+    }
+  }
+  /// The nodes sign the head of all that is applied.
+  void Sign(const std::vector<NodeId>& nodes) {
+    const chain::Head head{heads().origin(), node_->machine().applied() + 1, chain::Sha256("root")};
+    for (const NodeId id : nodes) {
+      const Cosigned cosigned{head.size, head.root, chain::Cosign(head, SecretOf(id), 100)};
+      if (id == 1) {
+        (*node_)->TakeSignature(cosigned, chain::LogLineOf(head, SecretOf(id)));
+      } else {
+        node_->Hear(id, cosigned);
+      }
+    }
+    node_->Turns();
+  }
+  [[nodiscard]] bool IsDone() const { return !node_->machine().members().open; }
+
+  std::unique_ptr<OneNode> node_;
+  Ballot ballot_;
+};
+
+TEST_F(HeadsOfMembersTest, ARemovalIsDoneWhenAQuorumStoresAHeadThatTheOldListSigned) {
+  Begin(4, 3);
+  ASSERT_EQ(node_->machine().signers().last, 4U);
+  EXPECT_TRUE(HaveSameNodes(node_->machine().signers().signers, paxos::Roster(3)));
+  Sign({1, 2});
+  EXPECT_TRUE(heads().kept().empty()) << "two are no majority of the four before";
+  EXPECT_TRUE(heads().Awaited().starts_with("nodes 3 and 4 to sign")) << heads().Awaited();
+  Sign({4});
+  ASSERT_EQ(heads().kept().size(), 1U);
+  EXPECT_EQ(heads().stored(), 0U) << "the driver writes it at the end of the turn";
+  node_->Peer(4).kept = 5;
+  Decide();
+  EXPECT_EQ(node_->Said<paxos::Heartbeat>(2).back().kept, 5U);
+  EXPECT_FALSE(IsDone()) << "the removed node is no part of the quorum";
+  node_->Peer(2).kept = 5;
+  Decide();
+  EXPECT_TRUE(IsDone()) << heads().Awaited();
+}
+
+TEST_F(HeadsOfMembersTest, AHeadThatCouldNotBeWrittenDoesNotCount) {
+  Begin(4, 3);
+  heads().SetUnstored(true);
+  Sign({1, 2, 3});
+  node_->Peer(2).kept = 5;
+  Decide();
+  EXPECT_FALSE(heads().IsSettled());
+  heads().SetUnstored(false);
+  Decide();
+  EXPECT_TRUE(IsDone()) << heads().Awaited();
+}
+
+TEST_F(HeadsOfMembersTest, AVoterWhoseKeyIsNotKnownIsNamedLater) {
+  Begin(3, 4, 4);
+  EXPECT_TRUE(IsDone()) << heads().Awaited();
+  EXPECT_EQ(node_->machine().signers().last, 2U);
+  node_->Peer(4).signer_key = chain::PublicHalf(SecretOf(4));
+  Decide();
+  EXPECT_TRUE(HaveSameNodes(node_->machine().signers().signers, paxos::Roster(4)));
+}
+
+TEST_F(HeadsOfMembersTest, ARecoveryEndsAChangeWhoseOldSignersAreGone) {
+  Begin(4, 3);
+  node_->Lose(3);
+  node_->Lose(4);
+  node_->Pass(5'000'000);
+  ASSERT_EQ(heads().lost(), (api::LostProofs{{1, 2}, {}, {3, 4}}));
+  EXPECT_NE(api::Describe(*heads().lost()).find("nodes 3 and 4 are silent"), std::string::npos);
+  heads().WantRecovery();
+  node_->Pass(20'000);
+  Decide();
+  ASSERT_EQ(node_->machine().signers().last, 5U);
+  Sign({1, 2});
+  node_->Peer(2).kept = 6;
+  Decide();
+  EXPECT_EQ(heads().lost(), std::nullopt);
+  EXPECT_TRUE(IsDone()) << heads().Awaited();
+}
+
+TEST_F(HeadsOfMembersTest, AnOlderClientWaitsForAMajorityOfTheLastListThatItKnows) {
+  Begin(4, 3);
+  Sign({1, 2, 3});
+  Decide();
+  ASSERT_TRUE(heads().CanConvince(kThirdVersion));
+  (*node_)->WantHead(kThirdVersion);
+  node_->Pass(20'000);
+  Sign({1, 2});
+  EXPECT_EQ(heads().newest().size, 5U);
+  EXPECT_EQ(heads().newest(kThirdVersion).size, 0U);
+  Sign({3});
+  EXPECT_EQ(heads().newest(kThirdVersion).size, 5U);
+
+  node_->Peer(3).signer_key = chain::PublicHalf(SecretOf(30));
+  Decide();
+  EXPECT_FALSE(heads().CanConvince(kThirdVersion));
+  EXPECT_TRUE(heads().CanConvince(kFourthVersion));
+}
+
+}  // namespace
+}  // namespace cairn::replica
