@@ -168,12 +168,13 @@ class ChainCopy {
     if (list == block.requests.end()) {
       return;
     }
-    const Result<SignerList> named = DecodeSigners(list->value);
     if (made_.cluster_key.empty()) {
       made_.cluster_key = chain::OriginOf(block.hash);
-    } else if (named.ok() &&
-               chain::IsRecovery(named->signers.size(), machine().signers().signers.size())) {
+    } else if (chain::IsRecovery(signers_, list->value)) {
       made_.recoveries.emplace_back(block.slot(), block.hash);
+    }
+    if (const auto after = SignersAfter(signers_, block.slot(), list->value); after.ok()) {
+      signers_ = after.value();
     }
   }
 
@@ -213,6 +214,7 @@ class ChainCopy {
   BlockPtr kept_;  // the last block that is applied
   BlockPtr read_;
   Revision revision_before_ = 0;  // before kept_; 0: no restore can end there
+  SignerList signers_;            // by the blocks that NoteList has seen
   NewCluster made_;
 };
 
