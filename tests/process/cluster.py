@@ -190,11 +190,12 @@ class Node:
 
 
 class Cluster:
-    """Nodes 1..size with their cluster file. `close` ends all that runs and deletes all."""
+    """Nodes 1..size with their cluster file; others may come and go. `close` ends all that runs and
+    deletes all."""
 
     def __init__(self, size=5, name="cairn-test", allow_faults=True, http=False, etcd=False,
-                 prefix="cairn-test-"):
-        self.size = size
+                 prefix="cairn-test-", host="127.0.0.1"):
+        self.host = host
         self.name = name
         self.allow_faults = allow_faults
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
@@ -205,7 +206,9 @@ class Cluster:
         self.nodes = {node_id: Node(self, node_id) for node_id in range(1, size + 1)}
         self.http = http
         self.etcd = etcd
-        self.ports = Ports((2 + http + etcd) * size)
+        self._held = []  # also the ports that nodes have left, which old files still name
+        self._ports = {node_id: self._hold_ports() for node_id in self.nodes}
+        self._gone = []  # nodes that `delist` took out
         self._children = []
         self._last_words = None
         self.config.write_text(self.file_text(), encoding="utf-8")
@@ -213,32 +216,130 @@ class Cluster:
     def __getitem__(self, node_id):
         return self.nodes[node_id]
 
+    @property
+    def size(self):
+        """The number of nodes in the cluster file."""
+        return len(self.nodes)
+
+    def _hold_ports(self):
+        names = ["client_port", "peer_port"] + ["http_port"] * self.http + ["etcd_port"] * self.etcd
+        self._held.append(Ports(len(names)))
+        return dict(zip(names, self._held[-1]))
+
     def client_port(self, node_id):
-        return self.ports[node_id - 1]
+        return self._ports[node_id]["client_port"]
 
     def peer_port(self, node_id):
-        return self.ports[self.size + node_id - 1]
+        return self._ports[node_id]["peer_port"]
 
     def http_port(self, node_id):
-        return self.ports[2 * self.size + node_id - 1]
+        return self._ports[node_id]["http_port"]
 
     def etcd_port(self, node_id):
-        return self.ports[(2 + self.http) * self.size + node_id - 1]
+        return self._ports[node_id]["etcd_port"]
 
     def file_text(self, **changes):
         """The cluster file, with other values for name, host or allow_faults."""
         name = changes.get("name", self.name)
         faults = str(changes.get("allow_faults", self.allow_faults)).lower()
         text = f'[cluster]\nname = "{name}"\nallow_faults = {faults}\n'
-        for node_id in self.nodes:
-            text += (
-                f'\n[[node]]\nid = {node_id}\nhost = "{changes.get("host", "127.0.0.1")}"\n'
-                f"client_port = {self.client_port(node_id)}\n"
-                f"peer_port = {self.peer_port(node_id)}\n"
-            )
-            text += f"http_port = {self.http_port(node_id)}\n" if self.http else ""
-            text += f"etcd_port = {self.etcd_port(node_id)}\n" if self.etcd else ""
-        return text
+        host = changes.get("host", self.host)
+        return text + "".join(self._node_table(node_id, host) for node_id in self.nodes)
+
+    def _node_table(self, node_id, host):
+        ports = "".join(f"{name} = {port}\n" for name, port in self._ports[node_id].items())
+        return f'\n[[node]]\nid = {node_id}\nhost = "{host}"\n{ports}'
+
+    # --- the cluster file, when members change. The rest of its text stays.
+
+    def copy_of_file(self, name="old.toml"):
+        """The cluster file as it is now, beside it, so that it finds the same keys."""
+        return pathlib.Path(shutil.copy(self.config, self.directory / name))
+
+    def pin_key(self):
+        """Writes the key of the running cluster into the file: from now on an empty directory joins
+        that cluster, and forms none."""
+        text = self.config.read_text("utf-8")
+        if not re.search(r"(?m)^key = ", _tables(text)["cluster"]):
+            done = self.cairn("key", "--timeout", str(PATIENCE // 2))
+            assert done.code == 0, done
+            self._rewrite(text.replace("[cluster]\n", f'[cluster]\nkey = "{done.text.strip()}"\n', 1))
+
+    def enlist(self, node_id=None):
+        """Puts a new machine into the file, and pins the key. The node has new ports, an empty
+        directory and, if the nodes have keys, a new key. It is not started, and no member. If the
+        file has that id, the node takes its place. Without an id it gets the lowest free one."""
+        self.pin_key()
+        node_id = node_id or min(set(range(1, 10)) - set(self.nodes))
+        node = self.nodes.get(node_id) or Node(self, node_id)
+        assert not node.running, f"node {node_id} still runs"
+        shutil.rmtree(node.data, ignore_errors=True)
+        self._ports[node_id] = self._hold_ports()
+        table = self._node_table(node_id, self.host)
+        text = self.config.read_text("utf-8")
+        if any(re.search(r"(?m)^key = ", each) for name, each in _tables(text).items()
+               if name != "cluster"):
+            path = self.directory / f"keys/node{node_id}.key"
+            path.unlink(missing_ok=True)
+            done = run_cairn("keys", "new", f"node{node_id}", "--out", path, "--json")
+            assert done.code == 0, done
+            table += f'key = "{done.json["key"]}"\n'
+        self._rewrite(text.replace(_tables(text).get(node_id, ""), "") + table)
+        self.nodes = dict(sorted({**self.nodes, node_id: node}.items()))
+        return node
+
+    def move(self, node_id):
+        """Gives the node other ports in the file. It keeps its directory and its key."""
+        text = self.config.read_text("utf-8")
+        table = moved = _tables(text)[node_id]
+        self._ports[node_id] = self._hold_ports()
+        for name, port in self._ports[node_id].items():
+            moved = re.sub(rf"(?m)^{name} = \d+", f"{name} = {port}", moved)
+        self._rewrite(text.replace(table, moved))
+
+    def delist(self, node_id):
+        """Switches the node off, and takes it out of the file. Its directory stays."""
+        if self.nodes[node_id].running:
+            self.kill(node_id)
+        self._gone.append(self.nodes[node_id])
+        self.nodes = {other: node for other, node in self.nodes.items() if other != node_id}
+        text = self.config.read_text("utf-8")
+        self._rewrite(text.replace(_tables(text)[node_id], ""))
+
+    def _rewrite(self, text):
+        """In one step: a client may read the file meanwhile."""
+        draft = self.config.with_suffix(".new")
+        draft.write_text(text, encoding="utf-8")
+        draft.replace(self.config)
+
+    # --- members
+
+    def member(self, *words):
+        """Runs `cairn member …` to its end, which must be good. On a busy machine it may lose the
+        majority for a moment, and is run again."""
+
+        def finished():
+            done = self.cairn("member", *map(str, words), "--timeout", str(PATIENCE // 3))
+            assert done.code in (0, 5), done
+            return done.code == 0 and done
+
+        return wait_until(f"cairn member {words} ends well", finished)
+
+    def members(self):
+        """id -> "voter", "learner" or "joining"."""
+        return {each["id"]: each["role"] for each in self.member("list", "--json").json["members"]}
+
+    def add(self, node_id=None, learner=False):
+        """Enlists and starts a node; returns it once it votes, or once the learner has caught up."""
+        node = self.enlist(node_id)
+        node.start()
+        self.member("add", node.id, *["--learner"] * learner)
+        return node
+
+    def remove(self, node_id):
+        """Removes the member, and delists it once it may be switched off."""
+        self.member("remove", node_id)
+        self.delist(node_id)
 
     # --- processes
 
@@ -297,13 +398,15 @@ class Cluster:
 
     def close(self):
         self._last_words = self.tails()
-        for process in [node.process for node in self.nodes.values()] + self._children:
+        nodes = [*self.nodes.values(), *self._gone]
+        for process in [node.process for node in nodes] + self._children:
             if process is not None:
                 process.kill()
                 process.wait()
                 _close(process.stdin)
                 _close(process.stdout)
-        self.ports.release()
+        for ports in self._held:
+            ports.release()
         if not self.keep:
             shutil.rmtree(self.directory, ignore_errors=True)
 
@@ -312,7 +415,7 @@ class Cluster:
         if self._last_words is not None:
             return self._last_words
         text = ""
-        for node in self.nodes.values():
+        for node in {each.id: each for each in [*self._gone, *self.nodes.values()]}.values():
             if node.log_path.exists():
                 lines = node.log_path.read_text("utf-8", "replace").splitlines()
                 code = None if node.process is None else node.process.poll()
@@ -409,6 +512,17 @@ class Cluster:
             assert done.code == 0 and done.json["ok"], done
             reports.append(done.json)
         return reports
+
+
+def _tables(text):
+    """The text of [cluster] under "cluster", and that of each [[node]] under its id."""
+    tables = {}
+    for table in re.split(r"(?m)^(?=\[)", text):
+        if table.startswith("[cluster]"):
+            tables["cluster"] = table
+        elif table.startswith("[[node]]"):
+            tables[int(re.search(r"(?m)^id = (\d+)", table)[1])] = table
+    return tables
 
 
 def _close(pipe):
