@@ -22,6 +22,22 @@ std::string DescribeForming(const Situation& situation) {
          AndFull(situation);
 }
 
+std::string DescribeRemoved(const Situation& situation) {
+  return "node " + std::to_string(situation.node) + " was removed from the cluster at slot " +
+         std::to_string(situation.removed) +
+         ": ask another node. It may be switched off once `cairn member list` shows no open "
+         "change. To bring it back, add it again and start it with an empty data directory";
+}
+
+std::string DescribeNotHeeded(const std::string& node) {
+  return "the chain has replaced " + node +
+         " as it is in this data directory (by `cairn recover`, or because it had lost its "
+         "disk): the other nodes say so, and do not heed it. Unless the cluster was recovered, "
+         "it begins anew as soon as the directory that replaced it is silent. Otherwise stop "
+         "it, move its data directory away, and start it with the one that the chain knows, "
+         "or with an empty one";
+}
+
 std::string DescribeMajorityForgot(const Situation& situation) {
   const bool one = situation.forgetful.size() == 1;
   return "no majority that knows the chain: " + Names(situation.forgetful) +
@@ -62,6 +78,11 @@ std::string Describe(const Situation& situation) {
              std::to_string(situation.needed) + ", and it runs versions up to " +
              std::to_string(situation.speaks) +
              ". It takes no further block, and its data is unharmed. Start it with a newer program";
+    case Kind::kRemoved:
+      return DescribeRemoved(situation);
+    case Kind::kJoining:
+      return node +
+             " joins the cluster: it learns the chain, and has no vote before it has caught up";
     case Kind::kInstalling:
       return node +
              " lacks blocks that the other nodes have pruned: it fetches their checkpoint, and "
@@ -78,12 +99,7 @@ std::string Describe(const Situation& situation) {
              "directory away, and start it with the one that the command made, or with an empty "
              "one";
     case Kind::kNotHeeded:
-      return "the chain has replaced " + node +
-             " as it is in this data directory (by `cairn recover`, or because it had lost its "
-             "disk): the other nodes say so, and do not heed it. Unless the cluster was recovered, "
-             "it begins anew as soon as the directory that replaced it is silent. Otherwise stop "
-             "it, move its data directory away, and start it with the one that the chain knows, "
-             "or with an empty one";
+      return DescribeNotHeeded(node);
     case Kind::kDoubted:
       return other + " says that it remembers more of " + node +
              " than there is in its data directory: it asks back, and does not vote until it knows";

@@ -27,6 +27,8 @@ struct FullDisks {
 struct Situation {
   enum class Kind : std::uint8_t {
     kTooOld,            ///< Its program does not run the cluster version.
+    kRemoved,           ///< It is no member any more, since the slot `removed`.
+    kJoining,           ///< It has no vote yet, or its blocks do not name it yet.
     kInstalling,        ///< It fetches a checkpoint, because the blocks that it lacks are pruned.
     kLostChain,         ///< It was a member of a formed cluster and has no chain.
     kOtherEra,          ///< It has no majority, and `other` is of another era.
@@ -45,13 +47,14 @@ struct Situation {
   Kind kind = Kind::kNoLeader;
   NodeId node = 0;
   NodeId other = 0;
-  std::size_t nodes = 0;          ///< Of the cluster.
-  std::size_t connected = 0;      ///< The node itself included.
+  std::size_t nodes = 0;          ///< The voters of the cluster.
+  std::size_t connected = 0;      ///< Of those, the node itself included.
   std::vector<NodeId> missing;    ///< Not connected.
   std::vector<NodeId> forgetful;  ///< Connected nodes that have lost what they knew.
   FullDisks full;                 ///< Empty if writes can go on nevertheless.
   ClusterVersion speaks = 0;      ///< kTooOld: the greatest version that its program runs,
   ClusterVersion needed = 0;      ///< and the one that it has met.
+  Slot removed = 0;
 };
 
 /// A cluster that serves and can't prove (replica/heads.h): its members, by what

@@ -21,6 +21,9 @@ class ByNode {
     return elements_[id].emplace(std::move(element));
   }
 
+  /// Requires: id <= kLast.
+  void Erase(NodeId id) { elements_.at(id).reset(); }
+
   [[nodiscard]] bool contains(NodeId id) const { return id <= kLast && elements_[id].has_value(); }
   /// Null if the node has nothing.
   [[nodiscard]] const T* Find(NodeId id) const { return contains(id) ? &*elements_[id] : nullptr; }

@@ -72,19 +72,21 @@ std::size_t CountOtherVoters(const Members& one, const Members& other) {
 
 Status NameIncarnations(const Request& request, Members* members) {
   const std::optional<Incarnations> named = DecodeIncarnations(request.value);
-  if (!named) {
+  const auto is_sound = [](const auto& life) {
+    return life.first != 0 && life.first <= kMaxNodes && life.second != 0;
+  };
+  if (!named || !std::ranges::all_of(*named, is_sound)) {
     return Status::Integrity("a list of incarnations is malformed");
   }
-  if (members->changed == 0) {
+  if (members->changed == 0 && request.op != Op::kReadmit) {
     Incarnations all = *named;
     all.merge(members->incarnations());
     *members = VotersOf(all);
     return Status::Ok();
   }
-  // Only kMembers makes a node a voter.
   for (Member& member : members->all) {
     const auto life = named->find(member.id);
-    if (member.votes() && life != named->end() && life->second != 0) {
+    if (member.votes() && life != named->end()) {
       member.incarnation = life->second;
     }
   }
@@ -153,6 +155,11 @@ std::string_view NameOfRole(MemberRole role) {
 const Member* Members::Find(NodeId id) const {
   const auto found = std::ranges::find(all, id, &Member::id);
   return found == all.end() ? nullptr : &*found;
+}
+
+bool Members::HasVoter(NodeId id) const {
+  const Member* const member = Find(id);
+  return member != nullptr && member->votes();
 }
 
 bool Members::Votes(NodeId id, Incarnation life) const {

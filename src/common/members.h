@@ -92,6 +92,8 @@ struct Members {
 
   /// Null if there is no such member.
   [[nodiscard]] const Member* Find(NodeId id) const;
+  /// Whether a voter has this id, in whichever life.
+  [[nodiscard]] bool HasVoter(NodeId id) const;
   /// Whether that life of the node is a voter.
   [[nodiscard]] bool Votes(NodeId id, Incarnation life) const;
   [[nodiscard]] std::size_t CountVoters() const;

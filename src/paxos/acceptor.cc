@@ -28,12 +28,7 @@ Acceptor::Acceptor(Ballot promised, Ballot accepted, Log log)
 
 bool Acceptor::IsVoter(NodeId self, Incarnation incarnation) const {
   const Slot known = std::max(log_.decided(), std::min<Slot>(1, log_.tip()));
-  if (known == 0) {
-    return true;
-  }
-  const Incarnations who = log_.IncarnationsAt(known);
-  const auto me = who.find(self);
-  return me != who.end() && me->second == incarnation;
+  return log_.MembersAt(known).Votes(self, incarnation);
 }
 
 std::variant<std::monostate, Promise, Refuse> Acceptor::OnPrepare(const Prepare& prepare) {
@@ -230,8 +225,8 @@ Acceptor::Changes Acceptor::TakeChanges() {
 }
 
 void Acceptor::SetDecided(Slot slot) {
-  // The decided slot becomes durable with the next block, but decided incarnations at once: after a
-  // crash of all nodes, a majority must know by itself who may vote (R7).
+  // The decided slot becomes durable with the next block, but decided members at once: after a
+  // crash of all nodes, a majority must know by itself who may vote (R7, R12).
   changed_ = log_.Decide(slot) || changed_;
 }
 

@@ -38,11 +38,11 @@ class Acceptor {
   [[nodiscard]] const Ballot& accepted() const { return accepted_; }
   [[nodiscard]] const Log& log() const { return log_; }
   [[nodiscard]] Slot matched() const { return matched_; }
-  /// R7: whether the chain names this incarnation, as far as this node knows it as decided (or by
-  /// block 1, while there is no more). Before block 1 every node is a voter.
+  /// R7: whether the chain names this incarnation as a voter, as far as this node knows it as decided (or by
+  /// block 1, while there is no more). Before block 1 every founder is one.
   [[nodiscard]] bool IsVoter(NodeId self, Incarnation incarnation) const;
 
-  /// R2. Requires: IsVoter.
+  /// R2. The candidate judges whether the promise counts (R12).
   std::variant<std::monostate, Promise, Refuse> OnPrepare(const Prepare& prepare);
   /// R3: takes over the leader's whole log in one step, replacing only undecided blocks.
   Verdict OnAcceptSync(const AcceptSync& sync);
@@ -78,7 +78,7 @@ class Acceptor {
 
   /// What changed since the last call: it must be durable before an answer is sent.
   struct Changes {
-    /// A promise, a ballot or a block changed, or a block that names incarnations was decided: this
+    /// A promise, a ballot or a block changed, or a block that names members was decided: this
     /// must be written now.
     bool any = false;
     bool promise = false;  ///< `promised` went up.

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <limits>
-#include <tuple>
 #include <utility>
+
+#include "paxos/quorum.h"
 
 namespace cairn::paxos {
 namespace {
@@ -34,26 +35,27 @@ void Complete(Promise* promise, const Log& own) {
   }
 }
 
-/// Whether `who` names this incarnation of the node, or does not name the node.
-bool Matches(const Incarnations& who, NodeId node, Incarnation incarnation) {
-  const auto known = who.find(node);
-  return known == who.end() || known->second == incarnation;
+/// Whether the promise shows all of its log above the slot that `own` knows as decided.
+bool ReachesDown(const Promise& promise, const Log& own) {
+  return promise.blocks.empty() ? promise.tip <= own.decided()
+                                : promise.blocks.front()->slot() <= own.decided() + 1;
 }
 
-/// The incarnations by the log that `best` describes, up to `slot`.
-Incarnations IncarnationsOf(const Acceptor& own, const Promise& best, bool is_own, Slot slot) {
-  if (is_own) {
-    return own.log().IncarnationsAt(slot);
+/// Whether the promise shows that its log lacks the last block that `own` knows as decided.
+bool LacksDecided(const Promise& promise, const Log& own) {
+  const Slot decided = own.decided();
+  if (promise.tip < decided) {
+    return true;
   }
-  Incarnations who = own.log().IncarnationsAt(own.log().decided());
-  for (const BlockPtr& block : best.blocks) {
-    if (block->slot() > own.log().decided() && block->slot() <= slot) {
-      for (const auto& [node, incarnation] : IncarnationsIn(*block)) {
-        who[node] = incarnation;
-      }
-    }
+  if (!ReachesDown(promise, own)) {
+    return false;
   }
-  return who;
+  if (promise.blocks.empty()) {
+    return !promise.tip_hash.IsZero() && !own.Has(decided, promise.tip_hash);
+  }
+  const Slot first = promise.blocks.front()->slot();
+  return !own.Has(decided, first == decided + 1 ? promise.blocks.front()->header.parent
+                                                : promise.blocks[decided - first]->hash);
 }
 
 }  // namespace
@@ -66,70 +68,74 @@ void Candidate::OnPromise(NodeId from, Incarnation incarnation, Promise promise,
   }
 }
 
-NodeId Candidate::Best(NodeId self) const {
-  NodeId best = self;
+std::span<const BlockPtr> Candidate::DecidedBy(NodeId node) const {
+  const Promise& promise = promises_.at(node);
+  const auto is_decided = [&](const BlockPtr& block) { return block->slot() <= promise.decided; };
+  return {promise.blocks.begin(), std::ranges::partition_point(promise.blocks, is_decided)};
+}
+
+Candidate::Decision Candidate::WhatToLearn(const Log& own) const {
+  Decision decision;
+  Slot most = own.decided();
   for (const auto& [node, promise] : promises_) {
-    const Promise& other = promises_.at(best);
-    if (std::tie(promise.accepted, promise.tip) > std::tie(other.accepted, other.tip)) {
+    if (promise.decided > own.decided() && ReachesDown(promise, own)) {
+      return {Decision::Kind::kLearn, node};
+    }
+    if (promise.decided > most) {
+      most = promise.decided;
+      decision = {Decision::Kind::kFetch, node};
+    }
+  }
+  return decision;
+}
+
+NodeId Candidate::Best(const Acceptor& own) const {
+  // The candidate's log may have changed since its own promise, by what it has learned.
+  NodeId best = ballot_.node;
+  std::pair<Ballot, Slot> greatest(own.accepted(), own.log().tip());
+  for (const auto& [node, promise] : promises_) {
+    const std::pair<Ballot, Slot> its(promise.accepted, promise.tip);
+    if (node != ballot_.node && its > greatest && !LacksDecided(promise, own.log())) {
       best = node;
+      greatest = its;
     }
   }
   return best;
 }
 
-bool Candidate::HoldsDecided(const Log& log, const Promise& best) {
-  const Slot decided = log.decided();
-  if (best.tip < decided) {
-    return false;
+bool Candidate::HasQuorums(const Log& own, std::span<const BlockPtr> blocks) const {
+  const auto has_promised = [this](const Member& voter) {
+    const auto life = incarnations_.find(voter.id);
+    return life != incarnations_.end() && voter.VotesAs(life->second);
+  };
+  Members members = own.members();
+  bool enough = HasQuorum(members, has_promised);
+  for (const BlockPtr& block : blocks) {
+    if (block->slot() > own.decided() && NamesMembers(*block)) {
+      members = MembersAfter(std::move(members), *block);
+      enough = enough && HasQuorum(members, has_promised);
+    }
   }
-  if (best.blocks.empty()) {
-    return true;  // it ends at the decided slot, and nothing contradicts that block
-  }
-  const Slot first = best.blocks.front()->slot();
-  const Hash& there = first == decided + 1 ? best.blocks.front()->header.parent
-                                           : best.blocks[decided - first]->hash;
-  return log.Has(decided, there);
-}
-
-std::size_t Candidate::CountGood(const Acceptor& own, const Promise& best) const {
-  // R7: a readmission in the adopted log, even an undecided one, voids the old incarnation's
-  // promise; only a decided one makes the new incarnation's promise count.
-  Slot decided = 0;
-  for (const auto& [node, promise] : promises_) {
-    decided = std::max(decided, promise.decided);
-  }
-  const bool is_own = &best == &promises_.at(ballot_.node);
-  const Incarnations now = IncarnationsOf(own, best, is_own, best.tip);
-  const Incarnations then = IncarnationsOf(own, best, is_own, std::min(decided, best.tip));
-  std::size_t good = 0;
-  for (const auto& [node, incarnation] : incarnations_) {
-    good += Matches(now, node, incarnation) && Matches(then, node, incarnation) ? 1U : 0U;
-  }
-  return good;
+  return enough;
 }
 
 Candidate::Decision Candidate::Decide(const Acceptor& own) const {
   using Kind = Decision::Kind;
-  if (!promises_.contains(ballot_.node) || promises_.size() < QuorumOf(cluster_size_)) {
+  const Log& log = own.log();
+  if (!promises_.contains(ballot_.node)) {
     return {Kind::kWait, 0};
   }
-  const NodeId node = Best(ballot_.node);
+  if (const Decision first = WhatToLearn(log); first.kind != Kind::kWait) {
+    return first;
+  }
+  const NodeId node = Best(own);
   const Promise& best = promises_.at(node);
-  if (node != ballot_.node) {
-    const Slot known = own.log().decided();
-    const bool reaches =
-        best.blocks.empty() ? best.tip <= known : best.blocks.front()->slot() <= known + 1;
-    if (!reaches) {
-      return {Kind::kFetch, node};
-    }
-    if (!HoldsDecided(own.log(), best)) {
-      return {Kind::kGiveUp, 0};
-    }
+  if (node != ballot_.node && !ReachesDown(best, log)) {
+    return {Kind::kFetch, node};
   }
-  if (CountGood(own, best) < QuorumOf(cluster_size_)) {
-    return {Kind::kWait, 0};
-  }
-  return {Kind::kAdopt, node};
+  const bool enough =
+      HasQuorums(log, node == ballot_.node ? log.From(log.decided() + 1) : best.blocks);
+  return enough ? Decision{Kind::kAdopt, node} : Decision{Kind::kWait, 0};
 }
 
 }  // namespace cairn::paxos

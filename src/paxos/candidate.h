@@ -1,11 +1,11 @@
 #pragma once
-// The candidate: phase 1 of one ballot. It collects promises, and says when it has a quorum of
-// valid ones and which log to adopt (R2, R3, R7).
+// The candidate: phase 1 of one ballot. It collects promises, and says what to learn first, which log
+// to adopt, and when it has a quorum of each table of members in that log (R2, R3, R7, R12).
 
 #include <map>
-#include <optional>
+#include <span>
 
-#include "common/roster.h"
+#include "common/members.h"
 #include "paxos/acceptor.h"
 #include "paxos/message.h"
 
@@ -13,8 +13,7 @@ namespace cairn::paxos {
 
 class Candidate {
  public:
-  Candidate(Ballot ballot, std::size_t cluster_size)
-      : ballot_(ballot), cluster_size_(cluster_size) {}
+  explicit Candidate(Ballot ballot) : ballot_(ballot) {}
 
   [[nodiscard]] const Ballot& ballot() const { return ballot_; }
   [[nodiscard]] bool HasPromised(NodeId node) const { return promises_.contains(node); }
@@ -27,28 +26,28 @@ class Candidate {
   /// What to do now.
   struct Decision {
     enum class Kind {
-      kWait,    ///< No quorum yet.
-      kFetch,   ///< A quorum, but the best log begins beyond what this node has: learn the
-                ///< decided blocks before it from `node`, then ask again.
-      kAdopt,   ///< Adopt the promise of `node` (which may be this node).
-      kGiveUp,  ///< This node has learned a decided block that the best log does not hold. That log
-                ///< holds all that was decided below this ballot (R3), so a greater ballot decided
-                ///< the block: this one is out of date.
+      kWait,  ///< No quorum yet.
+      kLearn,  ///< The promise of `node` shows decided blocks: learn DecidedBy(node), then ask again.
+      kFetch,  ///< `node` has decided blocks that its promise does not show: fetch them, then ask again.
+      kAdopt,  ///< Adopt the promise of `node` (which may be this node).
     };
     Kind kind = Kind::kWait;
     NodeId node = 0;
   };
   /// `own` is this candidate's acceptor, whose own promise was given to OnPromise.
   [[nodiscard]] Decision Decide(const Acceptor& own) const;
+  /// The blocks in the node's promise that it knows as decided. Requires: it has promised.
+  [[nodiscard]] std::span<const BlockPtr> DecidedBy(NodeId node) const;
 
  private:
-  [[nodiscard]] NodeId Best(NodeId self) const;
-  /// Whether `best` holds all that this node knows as decided. Requires: it reaches down to that.
-  [[nodiscard]] static bool HoldsDecided(const Log& log, const Promise& best);
-  [[nodiscard]] std::size_t CountGood(const Acceptor& own, const Promise& best) const;
+  /// kWait if no promise knows more as decided than the log.
+  [[nodiscard]] Decision WhatToLearn(const Log& own) const;
+  /// The node with the greatest (accepted, tip), among those whose logs may hold the decided block.
+  [[nodiscard]] NodeId Best(const Acceptor& own) const;
+  /// Whether a quorum has promised, of the decided table and of each one in the blocks above it.
+  [[nodiscard]] bool HasQuorums(const Log& own, std::span<const BlockPtr> blocks) const;
 
   Ballot ballot_;
-  std::size_t cluster_size_;
   std::map<NodeId, Promise> promises_;
   std::map<NodeId, Incarnation> incarnations_;  // of the nodes that promised
 };

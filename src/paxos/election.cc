@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "paxos/quorum.h"
 
 namespace cairn::paxos {
 namespace {
@@ -15,11 +16,24 @@ constexpr Micros kSlowerDisk = 3;
 }  // namespace
 
 Election::Election(NodeId self, std::vector<NodeId> peers, Timing timing, Micros began)
-    : self_(self), peers_(std::move(peers)), timing_(timing), began_(began) {
+    : self_(self), timing_(timing), began_(began) {
+  std::vector<NodeId> all = peers;
+  all.push_back(self);
+  SetPeers(std::move(peers), Founders(all));
+}
+
+void Election::SetPeers(std::vector<NodeId> peers, Members members) {
+  peers_ = std::move(peers);
+  members_ = std::move(members);
   CAIRN_CHECK(
       std::ranges::all_of(
           peers_, [&](NodeId node) { return node != 0 && node != self_ && node <= kMaxNodes; }),
       "peers are the other nodes of a cluster");
+  for (const NodeId node : known_.ids()) {
+    if (std::ranges::find(peers_, node) == peers_.end()) {
+      known_.Erase(node);
+    }
+  }
 }
 
 void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat& heartbeat,
@@ -68,7 +82,7 @@ Micros Election::ToAQuorum(Micros now) const {
   std::vector<Micros> bounds;
   bounds.reserve(peers_.size());
   for (const NodeId node : peers_) {
-    if (Heard(node, now)) {
+    if (members_.HasVoter(node) && Heard(node, now)) {
       bounds.push_back(known_.at(node).round_trip.Bound());
     }
   }
@@ -76,7 +90,7 @@ Micros Election::ToAQuorum(Micros now) const {
     return 0;
   }
   std::ranges::sort(bounds);
-  const std::size_t others = QuorumOf(peers_.size() + 1) - 1;  // this node is one
+  const std::size_t others = QuorumSize(members_) - (members_.HasVoter(self_) ? 1U : 0U);
   return std::min(bounds[std::min(others, bounds.size()) - 1], timing_.patience);
 }
 
@@ -107,9 +121,11 @@ bool Election::Linked(NodeId node, Micros now) const {
   if (!HearsEachOther(node, now)) {
     return false;
   }
-  const auto works = [&](NodeId other) { return HearsEachOther(other, now) && !Stalled(other); };
-  return !Stalled(node) || 1 + static_cast<std::size_t>(std::ranges::count_if(peers_, works)) <
-                               QuorumOf(peers_.size() + 1);
+  const auto works = [&](const Member& voter) {
+    return voter.id == self_ || (HearsEachOther(voter.id, now) && !Stalled(voter.id) &&
+                                 voter.VotesAs(IncarnationOf(voter.id)));
+  };
+  return !Stalled(node) || !HasQuorum(members_, works);
 }
 
 std::uint32_t Election::HeardMask(Micros now) const {
@@ -121,8 +137,8 @@ std::uint32_t Election::HeardMask(Micros now) const {
 }
 
 std::size_t Election::LinkedCount(Micros now) const {
-  return 1 + static_cast<std::size_t>(
-                 std::ranges::count_if(peers_, [&](NodeId node) { return Linked(node, now); }));
+  return CountVoters(
+      members_, [&](const Member& voter) { return voter.id == self_ || Linked(voter.id, now); });
 }
 
 const Heartbeat* Election::Last(NodeId node) const {
@@ -151,14 +167,6 @@ NodeId Election::Leader(const Ballot& promised, Micros now) const {
   return leader;
 }
 
-std::size_t Election::Supporters(const Ballot& ballot, const Incarnations& who, Micros now) const {
-  return 1 + static_cast<std::size_t>(std::ranges::count_if(peers_, [&](NodeId node) {
-           const auto known = who.find(node);
-           return Linked(node, now) && known_.at(node).last.promised <= ballot &&
-                  (known == who.end() || known->second == known_.at(node).incarnation);
-         }));
-}
-
 bool Election::SomeoneIsStuckAbove(const Ballot& ballot, std::uint64_t reach, Micros now) const {
   return std::ranges::any_of(peers_, [&](NodeId node) {
     return Linked(node, now) && known_.at(node).last.promised > ballot &&
@@ -173,7 +181,7 @@ bool Election::NeighbourContent(Micros now) const {
 
 bool Election::BetterNeighbour(const Ballot& accepted, Slot tip, Micros now) const {
   return std::ranges::any_of(peers_, [&](NodeId node) {
-    if (!Linked(node, now)) {
+    if (!Linked(node, now) || !members_.HasVoter(node)) {
       return false;
     }
     const Heartbeat& last = known_.at(node).last;

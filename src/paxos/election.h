@@ -12,7 +12,7 @@
 //
 // A node that waits for its disk repeats its last heartbeat (node/heartbeat_during_sync.h). It is
 // stalled once it has done so for much longer than this node's own last sync took. If the other
-// nodes are a quorum, a stalled node counts as gone. So a leader with a bad disk is replaced, and one
+// voters are a quorum, a stalled node counts as gone. So a leader with a bad disk is replaced, and one
 // whose disk is as slow as the others' stays.
 //
 // This class only keeps the records; the replica acts.
@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "common/by_node.h"
-#include "common/roster.h"
+#include "common/members.h"
 #include "paxos/message.h"
 #include "paxos/patience.h"
 
@@ -43,8 +43,11 @@ struct Timing {
 class Election {
  public:
   /// `began`: when this life of the process began, by the same clock as `now`. Requires: `peers`
-  /// are the other nodes of a cluster, 1 .. kMaxNodes.
+  /// are the other nodes of a cluster, 1 .. kMaxNodes. All of them are voters until SetPeers.
   Election(NodeId self, std::vector<NodeId> peers, Timing timing, Micros began = 0);
+
+  /// From now on this node talks to `peers`, and forgets the others. `members` says who counts (R12).
+  void SetPeers(std::vector<NodeId> peers, Members members);
 
   void OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat& heartbeat, Micros now);
   /// Every message shows that its sender is alive. `life` is that of its process.
@@ -66,7 +69,7 @@ class Election {
   [[nodiscard]] bool Linked(NodeId node, Micros now) const;
   /// Bit i: node i is heard.
   [[nodiscard]] std::uint32_t HeardMask(Micros now) const;
-  /// Number of linked nodes, this one included.
+  /// Number of linked voters, in whichever life, this node included if it is one.
   [[nodiscard]] std::size_t LinkedCount(Micros now) const;
   /// The time in which the node mostly answers; 0 if that was not measured.
   [[nodiscard]] Micros ToAndFrom(NodeId node) const;
@@ -76,10 +79,6 @@ class Election {
 
   /// The linked, content leader with the greatest ballot, if it is at least `promised`; else 0.
   [[nodiscard]] NodeId Leader(const Ballot& promised, Micros now) const;
-  /// Number of linked nodes, this one included, that have promised no ballot above `ballot` and
-  /// have the incarnation that the chain names (`who`, R7).
-  [[nodiscard]] std::size_t Supporters(const Ballot& ballot, const Incarnations& who,
-                                       Micros now) const;
   /// Whether a linked node has promised more than `ballot` and has no leader: it can't follow this
   /// leader again until the leader takes a greater ballot. A node whose round is above `reach` is
   /// left alone, because this leader could not exceed that round (kMaxRoundLeap).
@@ -87,7 +86,7 @@ class Election {
                                          Micros now) const;
   /// Whether some linked node is content.
   [[nodiscard]] bool NeighbourContent(Micros now) const;
-  /// Whether a linked node would be a better leader: its log is ahead, or equal with a greater id.
+  /// Whether a linked voter would be a better leader: its log is ahead, or equal with a greater id.
   [[nodiscard]] bool BetterNeighbour(const Ballot& accepted, Slot tip, Micros now) const;
 
   /// Whether some linked node has a log that is ahead.
@@ -112,6 +111,7 @@ class Election {
 
   NodeId self_;
   std::vector<NodeId> peers_;
+  Members members_;
   Timing timing_;
   Micros began_;
   Micros own_sync_ = 0;

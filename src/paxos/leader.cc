@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "paxos/quorum.h"
 
 namespace cairn::paxos {
 
@@ -29,15 +30,14 @@ Slot Leader::Tally(const Log& log) const {
   const Slot own = std::min(AcceptedBy(ballot_.node, ballot_.incarnation), log.tip());
   Slot decided = log.decided();
   for (Slot slot = decided + 1; slot <= own; ++slot) {
-    const Incarnations who = log.IncarnationsAt(slot - 1);
-    const auto has_it = [&](const auto& node) {
-      return std::ranges::any_of(node.second, [&](const auto& life) {
-        const auto known = who.find(node.first);
-        return life.second >= slot && (known == who.end() || known->second == life.first);
-      });
+    const Members& members = log.MembersAt(slot - 1);
+    const auto has_it = [&](const Member& voter) {
+      const auto lives = accepted_.find(voter.id);
+      return lives != accepted_.end() && std::ranges::any_of(lives->second, [&](const auto& life) {
+               return life.second >= slot && voter.VotesAs(life.first);
+             });
     };
-    const auto votes = static_cast<std::size_t>(std::ranges::count_if(accepted_, has_it));
-    if (votes < (slot == 1 ? cluster_size_ : QuorumOf(cluster_size_))) {
+    if (!HasQuorum(members, has_it) || (slot == 1 && !std::ranges::all_of(members.all, has_it))) {
       break;
     }
     decided = slot;
@@ -47,7 +47,7 @@ Slot Leader::Tally(const Log& log) const {
 
 std::uint64_t Leader::StartProbe() {
   CAIRN_CHECK(!ProbeUnderWay(), "one round of confirmation at a time");
-  probe_acks_.insert(ballot_.node);
+  probe_acks_.emplace(ballot_.node, ballot_.incarnation);
   return ++probe_;
 }
 
@@ -56,12 +56,11 @@ bool Leader::OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t numb
   if (!ProbeUnderWay() || number != probe_) {
     return false;
   }
-  const Incarnations who = log.IncarnationsAt(log.decided());
-  const auto known = who.find(node);
-  if (known == who.end() || known->second == incarnation) {
-    probe_acks_.insert(node);
-  }
-  if (probe_acks_.size() < QuorumOf(cluster_size_)) {
+  probe_acks_.emplace(node, incarnation);
+  const auto confirms = [this](const Member& voter) {
+    return probe_acks_.contains({voter.id, voter.incarnation});
+  };
+  if (!HasQuorum(log.members(), confirms)) {
     return false;
   }
   probe_acks_.clear();

@@ -4,9 +4,9 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "common/ballot.h"
-#include "common/roster.h"
 #include "paxos/log.h"
 
 namespace cairn::paxos {
@@ -14,8 +14,7 @@ namespace cairn::paxos {
 class Leader {
  public:
   /// `adopted_tip`: the tip of the log that the ballot began with.
-  Leader(Ballot ballot, std::size_t cluster_size, Slot adopted_tip)
-      : ballot_(ballot), cluster_size_(cluster_size), adopted_tip_(adopted_tip) {}
+  Leader(Ballot ballot, Slot adopted_tip) : ballot_(ballot), adopted_tip_(adopted_tip) {}
 
   [[nodiscard]] const Ballot& ballot() const { return ballot_; }
 
@@ -25,9 +24,9 @@ class Leader {
   [[nodiscard]] bool HasAnswered(NodeId node, Incarnation incarnation) const;
   /// How far the node is known to have accepted the log; 0 if nothing is known.
   [[nodiscard]] Slot AcceptedBy(NodeId node, Incarnation incarnation) const;
-  /// The newest slot that is decided. For each block, only the incarnations that the log before it
-  /// names count; block 1, which forms the cluster, needs all nodes (R7). This node's own, durable
-  /// copy is always part of the quorum.
+  /// The newest slot that is decided. For each block, only the voters by the log before it count
+  /// (R12); block 1, which forms the cluster, needs all of them (R7). This node must have the block
+  /// durably, whether it counts or not.
   [[nodiscard]] Slot Tally(const Log& log) const;
 
   /// Whether all that it adopted is decided: then every answered write is decided, too (R9).
@@ -43,17 +42,16 @@ class Leader {
   std::uint64_t StartProbe();
   [[nodiscard]] bool ProbeUnderWay() const { return !probe_acks_.empty(); }
   [[nodiscard]] std::uint64_t probe() const { return probe_; }
-  /// True if this answer completes the round that is under way.
+  /// True if this answer completes the round that is under way, by the voters that are decided now.
   bool OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t number, const Log& log);
 
  private:
   Ballot ballot_;
-  std::size_t cluster_size_;
   Slot adopted_tip_;
   // For the old and the new incarnation of a node: the log says which one counts.
   std::map<NodeId, std::map<Incarnation, Slot>> accepted_;
   std::uint64_t probe_ = 0;
-  std::set<NodeId> probe_acks_;  // empty: no round under way
+  std::set<std::pair<NodeId, Incarnation>> probe_acks_;  // empty: no round under way
 };
 
 }  // namespace cairn::paxos

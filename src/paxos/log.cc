@@ -1,5 +1,6 @@
 #include "paxos/log.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -108,6 +109,28 @@ void Log::Trim(Slot keep, std::size_t max_blocks, std::size_t max_bytes) {
 const Members& Log::MembersAt(Slot slot) const {
   const auto later = undecided_.upper_bound(slot);
   return later == undecided_.begin() ? members_ : std::prev(later)->second;
+}
+
+bool Log::AllowsTablesIn(std::span<const BlockPtr> blocks) const {
+  if (std::ranges::none_of(blocks, [](const BlockPtr& block) { return NamesMembers(*block); })) {
+    return true;
+  }
+  const Slot before = blocks.front()->slot() - 1;
+  if (before > decided_ && !Has(before, blocks.front()->header.parent)) {
+    return true;
+  }
+  Members table = MembersAt(before);
+  for (const BlockPtr& block : blocks) {
+    for (std::size_t place = 0; block->slot() > decided_ && place < block->requests.size();
+         ++place) {
+      const Request& request = block->requests[place];
+      if (NamesMembers(request) && !ApplyToMembers(*block, place, &table).ok() &&
+          request.op == Op::kMembers) {
+        return false;
+      }
+    }
+  }
+  return true;
 }
 
 void Log::NoteMembers(const Block& undecided) {

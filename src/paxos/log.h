@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "common/block.h"
@@ -63,6 +64,9 @@ class Log {
   }
   /// Whether an undecided block names members.
   [[nodiscard]] bool HasUndecidedChange() const { return !undecided_.empty(); }
+  /// Whether the tables in these blocks keep the rules of common/members.h. True if the blocks do not
+  /// continue this log, which the acceptor finds out.
+  [[nodiscard]] bool AllowsTablesIn(std::span<const BlockPtr> blocks) const;
   /// Grows whenever members() changes.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 

@@ -36,6 +36,20 @@
 //     ballot is the greatest that they have promised, and all that the leader adopted is decided
 //     (leader.h).
 // R10 Requests are applied once (kv/sessions.h).  R11 Time enters through blocks only.
+// R12 The chain says who the members are (common/members.h). C(s) is the set of voters, each as (node,
+//     incarnation), by the chain up to and with block s; C(0) is the genesis' nodes in any life. D is
+//     a node's decided slot. Whom a set does not know counts nowhere (quorum.h).
+//     - Block s is decided by a quorum of C(s-1). Reads are confirmed by a quorum of C(D).
+//     - A candidate first learns what any promiser knows as decided. It passes over logs that lack its
+//       block D. It leads only with promises of a quorum of each set from C(D) to C(tip) of the log
+//       that it adopts.
+//     - From cluster version 4 on every node promises, with or without a vote. Only a voter by C(D)
+//       stands or leads.
+//     - A leader proposes a change only if its log holds no undecided one, and if the node that it
+//       adds or readmits, and a quorum of the new set, have durably accepted its log up to D.
+//     - D is written with every block, so no log holds two changes above its durable D.
+//     - A change is done when a block is decided that was sealed after the change was known as decided.
+//       Only then may a removed voter be switched off (replica/member_changes.h).
 //
 // Why a decided block stays. Let block s be decided in ballot b, so a quorum Q has accepted it in
 // b. Claim: the log that any leader of a ballot c > b adopts holds it. The proof is by induction
@@ -49,11 +63,17 @@
 // tip alone (a longer log of an older ballot) proves nothing. Blocks learned as decided replace
 // only undecided blocks, and never raise the accepted ballot.
 //
+// Why that holds while members change. Let t be the lowest decided slot that the adopted log lacks. t
+// is above the candidate's D, and the log holds t-1. So C(t-1) is one of the sets of which the
+// candidate has a quorum, and that quorum shares a life with the one that decided t. The argument above
+// applies to that life. Nothing in it asks that two sets overlap. Likewise, the first leader of a later
+// ballot has a quorum of the C(D) with which an older leader confirms reads.
+//
 // Why a node that has forgotten does no harm. What a lost directory had promised and accepted is
-// void, so the node's new incarnation must not count where the old one may be needed. A candidate
-// judges each promise by the log that it adopts: once a readmission is in that log, even undecided,
-// the old incarnation's promises no longer count, and the new one's count only when the readmission
-// is decided. A readmission is proposed only for a node that has durably accepted the leader's log,
+// void, so the node's new incarnation must not count where the old one may be needed. A readmission
+// is a change like any other (R12): while it is undecided, a candidate needs a quorum that counts only
+// the old incarnation, and one that counts only the new one.
+// A readmission is proposed only for a node that has durably accepted the leader's log,
 // in its ballot, up to the decided slot: so whatever the old incarnation had voted for is in that
 // log or was never decided. The readmission is decided without the vote of the readmitted node,
 // because votes are counted by the log before the block. The incarnation within the ballot

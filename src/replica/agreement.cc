@@ -57,7 +57,7 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
     SayBehind(from, heartbeat.promised);
   }
   // An Accepted may have been lost. It is sent again while it matters: for undecided blocks,
-  // and for the readmission of this node.
+  // and for the readmission or promotion of this node.
   if (core_.acceptor.accepted() == heartbeat.promised &&
       (heartbeat.decided < core_.acceptor.matched() || !IsVoter()) &&
       accepted_.IsDue({heartbeat.promised, core_.acceptor.matched()}, RepeatAfter(), core_.now)) {
@@ -67,11 +67,17 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
 
 // --- phase 1
 
+bool Replica::MayPromise() const {
+  // R12: this node may have a vote that it does not know of yet. Programs below the gate expect silence.
+  const bool has_table = core_.log().MembersAt(core_.log().tip()).changed != 0;
+  return IsVoter() || (has_table && !Doubted());
+}
+
 void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepare& prepare) {
   if (!Owns(from, incarnation, prepare.ballot) || !NoteRound(prepare.ballot)) {
     return;
   }
-  if (!IsVoter()) {
+  if (!MayPromise()) {
     core_.refusal = api::Refusal::kNoVote;
     return;
   }
@@ -105,22 +111,36 @@ void Replica::OnRefuse(NodeId /*from*/, Incarnation /*incarnation*/, const paxos
 
 void Replica::WeighPromises() {
   using Kind = paxos::Candidate::Decision::Kind;
-  const auto decision = candidate_->Decide(core_.acceptor);
-  if (decision.kind == Kind::kAdopt) {
+  paxos::Candidate::Decision decision = candidate_->Decide(core_.acceptor);
+  while (decision.kind == Kind::kLearn && LearnFromPromise(decision.node)) {
+    decision = candidate_->Decide(core_.acceptor);
+  }
+  if (decision.kind == Kind::kLearn || !IsVoter()) {
+    candidate_.reset();  // R12: a candidate that has learned of its removal gives way
+  } else if (decision.kind == Kind::kAdopt) {
     const std::vector<BlockPtr>& blocks = candidate_->promises().at(decision.node).blocks;
     if (blocks.empty() || disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
       BecomeLeader(decision.node);
     } else {
       candidate_.reset();  // the log would not fit on this node's disk
     }
-  } else if (decision.kind == Kind::kGiveUp) {
-    candidate_.reset();
   } else if (decision.kind == Kind::kFetch) {
     learner_.FetchForCandidate(decision.node);
     if (candidate_->promises().at(decision.node).base > core_.log().decided() + 1) {
       candidate_.reset();  // it must install first, which takes too long for an election
     }
   }
+}
+
+bool Replica::LearnFromPromise(NodeId node) {
+  const std::span<const BlockPtr> blocks = candidate_->DecidedBy(node);
+  if (core_.acceptor.Contradicts(blocks) ||
+      !disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
+    return false;
+  }
+  core_.acceptor.Learn(blocks);
+  core_.FollowMembers();
+  return true;
 }
 
 void Replica::BecomeLeader(NodeId best) {
@@ -130,7 +150,7 @@ void Replica::BecomeLeader(NodeId best) {
   } else {
     core_.acceptor.Adopt(candidate.promises().at(best));
   }
-  core_.leader.emplace(candidate.ballot(), core_.options.nodes.size(), core_.log().tip());
+  core_.leader.emplace(candidate.ballot(), core_.log().tip());
   leadership_ = {candidate.ballot(), {}, best, core_.log().decided(), core_.log().tip()};
   leads_since_ = core_.paced_at = core_.now;
   for (const NodeId node : core_.election.peers()) {
@@ -154,7 +174,8 @@ void Replica::OnAcceptSync(NodeId from, Incarnation incarnation, const paxos::Ac
     return;
   }
   if (Owns(from, incarnation, sync.ballot) && NoteRound(sync.ballot) && !Doubted() &&
-      disks_.MayTake(sync.tip, sync.tip_hash) && MayIdentify(sync.blocks)) {
+      disks_.MayTake(sync.tip, sync.tip_hash) && core_.log().AllowsTablesIn(sync.blocks) &&
+      MayIdentify(sync.blocks)) {
     AnswerLeader(from, sync.ballot, core_.acceptor.OnAcceptSync(sync));
   }
 }
@@ -164,7 +185,8 @@ void Replica::OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept
     return;
   }
   if (Owns(from, incarnation, accept.ballot) && NoteRound(accept.ballot) && !Doubted() &&
-      disks_.MayTake(accept.block->slot(), accept.block->hash) && MayIdentify({&accept.block, 1})) {
+      disks_.MayTake(accept.block->slot(), accept.block->hash) &&
+      core_.log().AllowsTablesIn({&accept.block, 1}) && MayIdentify({&accept.block, 1})) {
     AnswerLeader(from, accept.ballot, core_.acceptor.OnAccept(accept));
   }
 }
@@ -207,7 +229,7 @@ void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
 void Replica::OnAccepted(NodeId from, Incarnation incarnation, const paxos::Accepted& accepted) {
   if (core_.leader && accepted.ballot == core_.leader->ballot() &&
       accepted.tip <= core_.log().tip()) {
-    if (accepted.tip > core_.log().decided()) {
+    if (accepted.tip > core_.log().decided() && core_.members().Votes(from, incarnation)) {
       block_quorum_.Answered(from);
     }
     core_.leader->OnAccepted(from, incarnation, accepted.tip);
@@ -270,18 +292,18 @@ void Replica::ProposeForming() {
       core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
-  Incarnations all{{core_.options.self, core_.options.incarnation}};
-  for (const NodeId node : core_.election.peers()) {
-    if (!core_.election.Linked(node, core_.now)) {
+  Incarnations all;
+  for (const Member& founder : core_.members().all) {
+    if (!core_.IsThere(founder.id)) {
       return;
     }
-    all[node] = core_.election.IncarnationOf(node);
+    all[founder.id] = core_.LifeOf(founder.id);
   }
   // Two messages must agree on who each node is: its heartbeat, and its answer to this ballot. A block
   // that names somebody else would cost the node its vote, and two nodes their cluster.
   bool sure = true;
-  for (const NodeId node : core_.election.peers()) {
-    if (!core_.leader->HasAnswered(node, all.at(node))) {
+  for (const auto& [node, incarnation] : all) {
+    if (node != core_.options.self && !core_.leader->HasAnswered(node, incarnation)) {
       BringUp(node, 0);  // asks for an answer
       sure = false;
     }
@@ -297,17 +319,15 @@ void Replica::ProposeReadmission() {
   if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
-  const Incarnations decided = log.IncarnationsAt(log.decided());
-  if (decided != log.IncarnationsAt(log.tip())) {
-    return;  // one readmission at a time
+  if (log.HasUndecidedChange()) {
+    return;  // R12: one change at a time
   }
-  for (const NodeId node : core_.election.peers()) {
+  for (const NodeId node : core_.Forgetful()) {
     const Incarnation now = core_.election.IncarnationOf(node);
     // R7: readmit only a node that has durably accepted this leader's log, in its ballot, up to the
     // decided slot: a block that its old incarnation voted for is in that log or was never decided.
-    const auto known = decided.find(node);
-    if (core_.election.Linked(node, core_.now) && known != decided.end() && known->second != now &&
-        core_.leader->AcceptedBy(node, now) >= log.decided() && heads_.MayReadmit(node, now)) {
+    if (core_.leader->AcceptedBy(node, now) >= log.decided() && changes_.HasQuorumToReadmit(node) &&
+        heads_.MayReadmit(node, now)) {
       ExtendForCluster(MakeReadmitRequest(node, now));
       return;
     }
@@ -321,13 +341,17 @@ void Replica::ExtendForCluster(Request request) {
 
 void Replica::AskAll() {
   // A node that is to be readmitted needs all decided blocks (R7), so all nodes are asked at once.
-  const std::size_t enough = core_.Forgetful().empty() ? QuorumOf(core_.options.nodes.size()) - 1
-                                                       : core_.options.nodes.size();
+  // A lone voter waits for no answer, and so asks its learners at once.
+  const std::size_t others = std::max<std::size_t>(paxos::QuorumSize(core_.members()) - 1, 1);
+  const std::size_t enough = core_.Forgetful().empty() ? others : std::size_t{kMaxNodes};
   block_quorum_.Begin(enough);
   probe_quorum_.Begin(enough);
   SpreadBlocks();
   if (core_.leader->ProbeUnderWay() && core_.leader->probe() == probe_at_tick_) {
     SpreadProbe();  // retransmission: the last one may have been lost
+    // The answers so far may be a quorum now, because a voter has gone.
+    OnProbeAck(core_.options.self, core_.options.incarnation,
+               {core_.leader->ballot(), probe_at_tick_});
   }
   probe_at_tick_ = core_.leader->probe();
 }
@@ -395,7 +419,9 @@ void Replica::OnProbeAck(NodeId from, Incarnation incarnation, const paxos::Prob
       ack.number != core_.leader->probe()) {
     return;
   }
-  probe_quorum_.Answered(from);
+  if (from != core_.options.self && core_.members().Votes(from, incarnation)) {
+    probe_quorum_.Answered(from);
+  }
   if (core_.leader->OnProbeAck(from, incarnation, ack.number, core_.log())) {
     requests_.reads().EndRound();
   }

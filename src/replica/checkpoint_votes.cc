@@ -7,7 +7,7 @@ namespace cairn::replica {
 
 CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool taking) {
   const Slot slot = core.machine->retention().pending.slot;
-  CheckpointVotes votes{.quorum = QuorumOf(core.options.nodes.size())};
+  CheckpointVotes votes{.quorum = paxos::QuorumSize(core.members())};
   std::vector<Hash> digests;
   const auto count = [&](const Hash& its_digest, bool is_taking) {
     if (its_digest.IsZero()) {
@@ -21,16 +21,15 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
       votes.digest = its_digest;
     }
   };
-  if (core.acceptor.IsVoter(core.options.self, core.options.incarnation)) {
-    count(digest, taking);
-  } else {
-    ++votes.absent;
-  }
-  const std::vector<NodeId> forgetful = core.Forgetful();
-  for (const NodeId node : core.election.peers()) {
-    const paxos::Heartbeat* const last = core.election.Last(node);
-    if (!core.election.Linked(node, core.now) || last->speaks < kThirdVersion ||
-        std::ranges::find(forgetful, node) != forgetful.end() || (last->full && last->tip < slot)) {
+  for (const Member& member : core.members().all) {
+    if (!member.votes()) {
+      continue;
+    }
+    const paxos::Heartbeat* const last = core.election.Last(member.id);
+    const bool counts = core.IsThere(member.id) && core.Votes(member.id);
+    if (counts && member.id == core.options.self) {
+      count(digest, taking);
+    } else if (!counts || last->speaks < kThirdVersion || (last->full && last->tip < slot)) {
       ++votes.absent;
     } else if (last->checkpoint == slot) {
       count(last->digest, last->taking);

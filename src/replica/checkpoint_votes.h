@@ -7,7 +7,7 @@
 
 namespace cairn::replica {
 
-/// Each node counts in one of the numbers at most: one with a rarer digest counts in none.
+/// Each voter counts in one of the numbers at most: one with a rarer digest counts in none.
 struct CheckpointVotes {
   Hash digest = {};        ///< The one that most voters name.
   std::size_t named = 0;   ///< Voters that have a file with that digest.

@@ -57,7 +57,9 @@ void ClientRequests::Manage(Token token, const api::ManageCall& call, const Auth
 
 void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request) {
   if (status.ok()) {
-    status = CheckRoom(waiting_.load(), request.request.author);
+    // A client that gets this from a removed node tries another one.
+    status = core_.RemovedAt() != 0 ? Status::Unavailable(api::Describe(situation_()))
+                                    : CheckRoom(waiting_.load(), request.request.author);
   }
   waiting_.Add(token, std::move(request));
   if (!status.ok()) {
@@ -173,8 +175,18 @@ void ClientRequests::AnswerLocal(Token token, api::Answer answer) {
 }
 
 void ClientRequests::GiveUpWaiting() {
-  for (const Token token : waiting_.Overdue(core_.now, core_.options.timing.park,
-                                            core_.options.timing.expire, kMostATick)) {
+  const bool removed = core_.RemovedAt() != 0;
+  std::vector<Token> tokens = waiting_.Overdue(core_.now, removed ? 0 : core_.options.timing.park,
+                                               core_.options.timing.expire, kMostATick);
+  if (removed && tokens.empty()) {
+    // The answer to this node's own removal would come when nobody talks to it any more.
+    for (const auto& [token, waiting] : waiting_.all()) {
+      if (waiting.manage && tokens.size() < kMostATick) {
+        tokens.push_back(token);
+      }
+    }
+  }
+  for (const Token token : tokens) {
     const WaitingRequest& waiting = *waiting_.Find(token);
     AnswerLocal(token, Refusal(waiting.is_write && waiting.in_play > 0));
   }

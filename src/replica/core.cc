@@ -1,6 +1,6 @@
 #include "replica/core.h"
 
-#include <iterator>
+#include <map>
 #include <utility>
 
 #include "common/check.h"
@@ -9,11 +9,8 @@
 namespace cairn::replica {
 namespace {
 
-std::vector<NodeId> Others(const std::vector<NodeId>& nodes, NodeId self) {
-  std::vector<NodeId> others;
-  std::ranges::copy_if(nodes, std::back_inserter(others), [&](NodeId id) { return id != self; });
-  return others;
-}
+/// The notice of a removal counts for this time, unless it is repeated.
+constexpr Micros kToldRemoved = 5 * kSecond;
 
 }  // namespace
 
@@ -36,23 +33,107 @@ Options DefaultOptions(NodeId self, Incarnation incarnation, std::vector<NodeId>
 Core::Core(Options given, const Recovered& recovered, kv::StateMachine* state, Micros at)
     : options(std::move(given)),
       machine(state),
-      acceptor(recovered.head.promised, recovered.head.accepted,
-               paxos::Log(recovered.blocks, recovered.head.decided, state->incarnations())),
-      election(options.self, Others(options.nodes, options.self), options.timing, at),
+      acceptor(
+          recovered.head.promised, recovered.head.accepted,
+          paxos::Log(recovered.blocks, recovered.head.decided,
+                     state->members().all.empty() ? Founders(options.nodes) : state->members())),
+      election(options.self, {}, options.timing, at),
       now(at),
       base(recovered.base),
-      random_(options.seed) {
+      random_(options.seed),
+      listed_(options.listed) {
   CAIRN_CHECK(machine->applied() == recovered.head.decided,
               "the state is the chain up to what is known as decided");
   CAIRN_CHECK(log().tip() == recovered.head.tip, "the blocks of a ledger end at its tip");
   CAIRN_CHECK(base.slot <= recovered.head.decided, "the block of a base is decided");
-  CAIRN_CHECK(std::ranges::find(options.nodes, options.self) != options.nodes.end(),
-              "a replica is one of its cluster's nodes");
+  CAIRN_CHECK(options.self != 0 && options.self <= kMaxNodes, "a replica has the id of a node");
   CAIRN_CHECK(options.life != 0, "0 is no life");
   CAIRN_CHECK(options.max_slots_in_flight > 0 && options.max_block_requests > 0 &&
                   options.catch_up_blocks > 0,
               "a limit of 0 is none");
+  ListContacts();
 }
+
+// --- whom this node talks to
+
+void Core::SetListed(std::vector<Member> listed) {
+  listed_ = std::move(listed);
+  ListContacts();
+}
+
+void Core::Welcome(NodeId guest) {
+  guests_.push_back(guest);
+  ListContacts();
+}
+
+void Core::FollowMembers() {
+  const auto is_no_guest = [this](NodeId node) {
+    const paxos::Heartbeat* const last = election.Last(node);
+    return last == nullptr || last->decided <= log().decided() ||
+           now - election.HeardAt(node) > options.timing.patience;
+  };
+  if (std::erase_if(guests_, is_no_guest) > 0 || followed_ != log().changes()) {
+    ListContacts();
+  }
+}
+
+void Core::ListContacts() {
+  followed_ = log().changes();
+  Members table = members();
+  std::map<NodeId, MemberAddress> addresses;
+  for (const NodeId guest : guests_) {
+    addresses[guest] = {};
+  }
+  for (const Member& node : listed_) {
+    const bool may_be_member = !Votes(options.self) && table.RemovalOf(node.id) == nullptr;
+    if (may_be_member || table.Find(node.id) != nullptr || addresses.contains(node.id)) {
+      addresses[node.id] = node.address;
+    }
+  }
+  for (Member& member : table.all) {
+    MemberAddress& address = addresses[member.id];
+    if (table.changed == 0) {
+      member.address = address;
+    } else if (!member.address.host.empty()) {
+      address = member.address;
+    }
+  }
+  if (const FormerMember* const leaving = table.Leaving()) {
+    addresses[leaving->member.id] = leaving->member.address;
+  }
+  addresses.erase(options.self);
+  std::vector<Member> peers;
+  std::vector<NodeId> ids;
+  for (const auto& [id, address] : addresses) {
+    peers.push_back({.id = id, .address = address});
+    ids.push_back(id);
+  }
+  election.SetPeers(std::move(ids), table);
+  if (contacts_.number == 0 || table != contacts_.members || peers != contacts_.peers) {
+    contacts_ = {contacts_.number + 1, std::move(table), std::move(peers)};
+  }
+}
+
+void Core::NoteRemoved(Slot slot) {
+  told_removed_ = slot;
+  told_removed_until_ = now + kToldRemoved;
+}
+
+Slot Core::RemovedAt() const {
+  // A table that lacks this node, or has removed its id, may be one of the past. One that has removed
+  // this incarnation is final.
+  if (const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation)) {
+    return removal->until;
+  }
+  if (now >= told_removed_until_) {
+    return 0;
+  }
+  const Member* const own = members().Find(options.self);
+  const bool is_outdated = own != nullptr && own->admitted > told_removed_;
+  return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : told_removed_;
+}
+
+// --- what this node knows
 
 NodeId Core::LeaderHint() const {
   return leader ? options.self : election.Leader(acceptor.promised(), now);
@@ -94,23 +175,23 @@ Slot Core::GreatestBase() const {
 
 std::vector<NodeId> Core::Missing() const {
   std::vector<NodeId> missing;
-  std::ranges::copy_if(election.peers(), std::back_inserter(missing),
-                       [&](NodeId node) { return !election.Linked(node, now); });
+  for (const Member& member : members().all) {
+    if (member.votes() && !IsThere(member.id)) {
+      missing.push_back(member.id);
+    }
+  }
   return missing;
 }
 
 std::vector<NodeId> Core::Forgetful() const {
-  const Incarnations who = log().IncarnationsAt(log().decided());
   std::vector<NodeId> forgetful;
-  std::ranges::copy_if(election.peers(), std::back_inserter(forgetful), [&](NodeId node) {
-    const auto known = who.find(node);
-    return election.Linked(node, now) && known != who.end() &&
-           known->second != election.IncarnationOf(node);
-  });
+  for (const Member& member : members().all) {
+    if (member.votes() && election.Linked(member.id, now) && !member.VotesAs(LifeOf(member.id))) {
+      forgetful.push_back(member.id);
+    }
+  }
   return forgetful;
 }
-
-std::size_t Core::LinkedVoters() const { return election.LinkedCount(now) - Forgetful().size(); }
 
 void Core::Send(NodeId to, Message message) {
   effects.after_sync.push_back({to, std::move(message)});

@@ -43,6 +43,9 @@ struct Core {
   }
   /// Whether the node is a voter, in that life.
   [[nodiscard]] bool Votes(NodeId node) const { return members().Votes(node, LifeOf(node)); }
+  [[nodiscard]] bool IsPeer(NodeId node) const {
+    return std::ranges::find(election.peers(), node) != election.peers().end();
+  }
   /// Whether the node is this one, or is connected with it.
   [[nodiscard]] bool IsThere(NodeId node) const {
     return node == options.self || election.Linked(node, now);

@@ -14,7 +14,8 @@ api::Situation Replica::Assess() const {
   using Kind = api::Situation::Kind;
   api::Situation there;
   there.node = core_.options.self;
-  there.nodes = core_.options.nodes.size();
+  there.nodes = core_.members().CountVoters();
+  there.removed = core_.RemovedAt();
   there.connected = core_.election.LinkedCount(core_.now);
   there.missing = core_.Missing();
   there.forgetful = core_.Forgetful();
@@ -23,13 +24,13 @@ api::Situation Replica::Assess() const {
                                  : core_.leader     ? api::FullDisks::Effect::kReadsOnly
                                                     : api::FullDisks::Effect::kNoWrites};
   }
-  const std::size_t quorum = QuorumOf(there.nodes);
+  const std::size_t quorum = paxos::QuorumSize(core_.members());
   const NodeId doubter = doubts_.Peer(core_.now);
   const NodeId leader = core_.LeaderHint();
   const auto foreign = std::ranges::find_if(there.missing, [this](NodeId node) {
     return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
   });
-  if (foreign != there.missing.end() && there.connected < quorum) {
+  if (foreign != there.missing.end() && there.connected < quorum && there.removed == 0) {
     there.kind = Kind::kOtherEra;
     there.other = *foreign;
     return there;
@@ -37,12 +38,16 @@ api::Situation Replica::Assess() const {
   there.other = doubter != 0 ? doubter : leader;
   there.speaks = core_.options.speaks;
   there.needed = UnspokenVersion(core_).value_or(0);
-  there.kind = there.needed != 0                                   ? Kind::kTooOld
+  const Member* const own = core_.members().Find(there.node);
+  const bool joins = own == nullptr || own->role == MemberRole::kJoining;
+  there.kind = there.removed != 0                                  ? Kind::kRemoved
+               : there.needed != 0                                 ? Kind::kTooOld
                : install_->replaces_log()                          ? Kind::kInstalling
+               : joins                                             ? Kind::kJoining
                : core_.MustNotForm()                               ? Kind::kLostChain
                : core_.now < replaced_until_                       ? Kind::kNotHeeded
                : doubter != 0                                      ? Kind::kDoubted
-               : !IsVoter()                                        ? Kind::kReplaced
+               : own->votes() && !IsVoter()                        ? Kind::kReplaced
                : !core_.Formed() && core_.log().tip() > 0          ? Kind::kBlockOneOpen
                : !core_.Formed()                                   ? Kind::kForming
                : there.connected < quorum                          ? Kind::kNoMajority
@@ -72,15 +77,12 @@ const char* Replica::LinkTo(NodeId node) const {
 
 std::uint32_t Replica::AcceptedBy(Slot slot) const {
   std::uint32_t nodes = 0;
-  const Incarnations who = core_.log().IncarnationsAt(slot - 1);  // R7: these vote on this block
-  for (const NodeId node : core_.options.nodes) {
-    const auto known = who.find(node);
-    const Incarnation incarnation = known != who.end() ? known->second
-                                    : node == core_.options.self
-                                        ? core_.options.incarnation
-                                        : core_.election.IncarnationOf(node);
-    const bool has_it = core_.leader && core_.leader->AcceptedBy(node, incarnation) >= slot;
-    nodes |= has_it ? 1U << node : 0U;
+  // R12: these vote on this block.
+  for (const Member& member : core_.log().MembersAt(slot - 1).all) {
+    const Incarnation life = member.incarnation != 0 ? member.incarnation : core_.LifeOf(member.id);
+    const bool has_it =
+        core_.leader && member.votes() && core_.leader->AcceptedBy(member.id, life) >= slot;
+    nodes |= has_it ? 1U << member.id : 0U;
   }
   return nodes;
 }
@@ -88,11 +90,14 @@ std::uint32_t Replica::AcceptedBy(Slot slot) const {
 api::ReplicaStatus Replica::Report() const {
   api::ReplicaStatus status;
   status.node = core_.options.self;
-  status.role = !IsVoter() || (!core_.Formed() && install_->replaces_log()) ? "learner"
-                : !core_.Formed() && core_.log().tip() == 0                 ? "forming"
-                : core_.leader                                              ? "leader"
-                : candidate_                                                ? "candidate"
-                                                                            : "follower";
+  status.removed = core_.RemovedAt();
+  status.voters = core_.members().CountVoters();
+  status.role = status.removed != 0                                           ? "removed"
+                : !IsVoter() || (!core_.Formed() && install_->replaces_log()) ? "learner"
+                : !core_.Formed() && core_.log().tip() == 0                   ? "forming"
+                : core_.leader                                                ? "leader"
+                : candidate_                                                  ? "candidate"
+                                                                              : "follower";
   const NodeId leader = core_.LeaderHint();
   status.leader = leader;
   status.promised = core_.acceptor.promised();
@@ -122,6 +127,17 @@ api::ReplicaStatus Replica::Report() const {
   status.leaving = handover_.leaving();
   status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
                                 : api::Describe(Assess());
+  return status;
+}
+
+api::MembersStatus Replica::ReportMembers() const {
+  api::MembersStatus status{.table = members(), .waits = changes_.Waits()};
+  for (const NodeId node : core_.election.peers()) {
+    if (core_.election.Linked(node, core_.now)) {
+      const paxos::Heartbeat& last = *core_.election.Last(node);
+      status.linked.push_back({node, core_.LifeOf(node), last.decided, last.speaks});
+    }
+  }
   return status;
 }
 

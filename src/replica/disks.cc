@@ -21,16 +21,13 @@ bool Disks::MayTake(Slot slot, const Hash& hash) const {
 }
 
 bool Disks::IsMajority(bool with_reserves) const {
-  const std::vector<NodeId> forgetful = core_.Forgetful();
-  const auto others = std::ranges::count_if(core_.election.peers(), [&](NodeId node) {
-    const paxos::Heartbeat* const last = core_.election.Last(node);
-    return core_.election.Linked(node, core_.now) &&
-           (!last->full || (with_reserves && last->reserve)) &&
-           std::ranges::find(forgetful, node) == forgetful.end();
+  return core_.HasQuorum(core_.members(), [&](NodeId node) {
+    if (node == core_.options.self) {
+      return HasRoom() || (with_reserves && !HasNone());
+    }
+    const paxos::Heartbeat& last = *core_.election.Last(node);
+    return !last.full || (with_reserves && last.reserve);
   });
-  return (HasRoom() || (with_reserves && !HasNone()) ? 1U : 0U) +
-             static_cast<std::size_t>(others) >=
-         QuorumOf(core_.options.nodes.size());
 }
 
 bool Disks::RoomForWrites() const { return Full().empty() || MajorityHasRoom(); }
@@ -41,7 +38,8 @@ std::vector<NodeId> Disks::Full() const {
     full.push_back(core_.options.self);
   }
   std::ranges::copy_if(core_.election.peers(), std::back_inserter(full), [&](NodeId node) {
-    return core_.election.Linked(node, core_.now) && core_.election.Last(node)->full;
+    return core_.election.Linked(node, core_.now) && core_.election.Last(node)->full &&
+           core_.members().HasVoter(node);
   });
   std::ranges::sort(full);
   return full;

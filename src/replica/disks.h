@@ -31,7 +31,7 @@ class Disks {
   /// Whether a majority has room, be it only in its reserves.
   [[nodiscard]] bool MajorityHasReserve() const { return IsMajority(true); }
   [[nodiscard]] bool RoomForWrites() const;
-  /// The nodes whose disks are full, ascending.
+  /// Those of this node and the voters whose disks are full, ascending.
   [[nodiscard]] std::vector<NodeId> Full() const;
 
  private:

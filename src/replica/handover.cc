@@ -20,8 +20,12 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     return api::Answer{why.code(), why.message(), 0, {}, 0};
   };
   const std::string name = NodeNamed(node);
-  if (std::ranges::find(core_.options.nodes, node) == core_.options.nodes.end()) {
+  if (core_.members().Find(node) == nullptr) {
     return refuse(Status::Usage("the cluster has no " + name + "; `cairn status` shows the nodes"));
+  }
+  if (!core_.members().HasVoter(node)) {
+    return refuse(Status::Usage(name + " has no vote, so it can't lead; `cairn member promote " +
+                                std::to_string(node) + "` gives it one"));
   }
   if (node == core_.options.self) {
     if (leaving_) {
@@ -49,6 +53,11 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     Begin(node);
   }
   return std::nullopt;
+}
+
+std::optional<api::Answer> Handover::PursueAny(Micros since) {
+  const NodeId successor = active() ? 0 : Successor();
+  return successor == 0 ? std::nullopt : Pursue(successor, since);
 }
 
 void Handover::Begin(NodeId to) {
@@ -88,9 +97,9 @@ bool Handover::Run() {
 }
 
 bool Handover::OthersCanGoOn() const {
-  const auto fit = std::ranges::count_if(core_.election.peers(),
-                                         [this](NodeId node) { return CheckFit(node).ok(); });
-  return static_cast<std::size_t>(fit) >= QuorumOf(core_.options.nodes.size());
+  return core_.HasQuorum(core_.members(), [this](NodeId node) {
+    return node != core_.options.self && CheckFit(node).ok();
+  });
 }
 
 Status Handover::CheckFit(NodeId node) const {
@@ -98,8 +107,7 @@ Status Handover::CheckFit(NodeId node) const {
   if (!core_.election.Linked(node, core_.now)) {
     return unfit(" is not connected to the leader");
   }
-  const std::vector<NodeId> forgetful = core_.Forgetful();
-  if (std::ranges::find(forgetful, node) != forgetful.end()) {
+  if (!core_.Votes(node)) {
     return unfit(" has no vote until a block readmits it");
   }
   const paxos::Heartbeat& last = *core_.election.Last(node);

@@ -24,6 +24,8 @@ class Handover {
   /// Works towards "`node` leads", for a call that came at `since`. Returns the answer once there is
   /// one. Requires: this node leads.
   [[nodiscard]] std::optional<api::Answer> Pursue(NodeId node, Micros since);
+  /// The same for "another voter leads". It answers only if that has failed.
+  [[nodiscard]] std::optional<api::Answer> PursueAny(Micros since);
   /// This node is about to stop.
   void Leave() { leaving_ = true; }
   /// Takes the next step. True if this node must resign now. Requires: it leads.

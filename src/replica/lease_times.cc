@@ -21,7 +21,10 @@ Micros AgeIn(const AgePage& page, api::LeaseId id, Slot granted) {
 
 }  // namespace
 
-LeaseTimes::LeaseTimes(Core& core) : core_(core), advanced_at_(core.now) { CheckAdmission(); }
+LeaseTimes::LeaseTimes(Core& core)
+    : core_(core), advanced_at_(core.now), voters_changed_(core.members().voters_changed) {
+  CheckAdmission();
+}
 
 void LeaseTimes::CheckAdmission() {
   if (admitted_) {
@@ -33,6 +36,18 @@ void LeaseTimes::CheckAdmission() {
   vouched_ = core_.acceptor.promised();
   admitted_ =
       core_.Formed() && core_.acceptor.IsVoter(core_.options.self, core_.options.incarnation);
+}
+
+void LeaseTimes::CheckVoters() {
+  const Slot changed = core_.members().voters_changed;
+  if (std::exchange(voters_changed_, changed) == changed || Serves()) {
+    return;
+  }
+  // L7.
+  clock_.Forget();
+  covers_ = {};
+  question_.reset();
+  source_.reset();
 }
 
 // --- the lease time
@@ -73,13 +88,14 @@ void LeaseTimes::Tick(bool supported) {
 
 void LeaseTimes::Run() {
   CheckAdmission();
+  CheckVoters();
   if (asked_ && asked_->ballot == core_.acceptor.accepted() && admitted_) {
     if (asked_->ballot == core_.acceptor.promised()) {
       core_.Send(asked_->ballot.node, Tell(*asked_));
     }
     asked_.reset();
   }
-  if (!core_.leader || serves_ || !core_.Formed() ||
+  if (!core_.leader || serves_ || !core_.Formed() || !core_.Votes(core_.options.self) ||
       !core_.leader->HasApplied(core_.log(), core_.machine->applied())) {
     return;
   }
@@ -162,8 +178,7 @@ void LeaseTimes::OnTellAges(NodeId from, Incarnation incarnation, const TellAges
     }
     return;
   }
-  const Incarnations who = core_.log().IncarnationsAt(core_.log().decided());
-  if (const auto known = who.find(from); known != who.end() && known->second == incarnation) {
+  if (core_.members().Votes(from, incarnation)) {
     question_->answers.try_emplace(from, told);
   }
 }
@@ -209,7 +224,11 @@ void LeaseTimes::Gather() {
   const Ballot& ballot = core_.leader->ballot();
   if (!question_ || question_->ask.ballot != ballot) {
     Ask(ballot, 0);
-    question_->awaited.insert(core_.election.peers().begin(), core_.election.peers().end());
+    for (const NodeId node : core_.election.peers()) {
+      if (core_.members().HasVoter(node)) {
+        question_->awaited.insert(node);
+      }
+    }
   }
   if (HasEnough()) {
     const api::LeaseId next = Merge();
@@ -237,7 +256,10 @@ void LeaseTimes::Gather() {
 }
 
 bool LeaseTimes::HasEnough() {
-  if (question_->answers.size() + 1 < QuorumOf(core_.options.nodes.size())) {
+  const auto has_answered = [this](const Member& voter) {
+    return voter.id == core_.options.self || question_->answers.contains(voter.id);
+  };
+  if (!paxos::HasQuorum(core_.members(), has_answered)) {
     return false;
   }
   // More answers can only make the ages more exact. A node may answer before its heartbeats say that it
@@ -262,7 +284,7 @@ api::LeaseId LeaseTimes::Merge() {
     const bool excused = answer->covers < best.covers && answer->vouched < best.covers;  // L5
     pages.push_back(excused ? &best.page : &answer->page);
   }
-  return TakeAges(pages, QuorumOf(core_.options.nodes.size()));
+  return TakeAges(pages, paxos::QuorumSize(core_.members()));
 }
 
 // --- a follower

@@ -14,6 +14,8 @@
 //   L5  A node with all ages of the leader of ballot b covers b. In L3, if a node has vouched for
 //       keep-alives only below b, the answer of a node that covers b stands for its own.
 //   L6  A node knows no age when it starts, and none until the chain has admitted its incarnation (R7).
+//   L7  A node that learns that a voter has come or gone forgets all ages, unless it serves them. A leader
+//       changes the voters only while it serves.
 //
 // No lease ends early. Call an age safe for a keep-alive if it is at most the real time since the client
 // sent it. A safe age stays safe: no lease time runs faster than real time, a message only makes the
@@ -22,6 +24,10 @@
 // is in the quorum from which a later leader takes the age (L3). So a leader's ages are safe for all
 // that its own and lower ballots confirm. They are then safe wherever they replace others (L4, L5).
 // A node's age is safe for the grant, too, because the node has first applied it.
+//
+// Quorums before and after one change of the voters share a node, as above. If more changes lie between a
+// keep-alive and the new leader, each node that has accepted that leader's log knows the first of them as
+// decided (R12), and has forgotten its older ages (L7).
 //
 // An end that an older leader has sealed either stands in the adopted log, and the lease is gone
 // before a keep-alive is answered, or it can never be decided: a quorum has accepted a newer log (L3).
@@ -91,6 +97,7 @@ class LeaseTimes {
 
   [[nodiscard]] bool IsShared() const { return core_.machine->version() >= kSecondVersion; }
   void CheckAdmission();
+  void CheckVoters();
   [[nodiscard]] TellAges Tell(const AskAges& ask) const;
   void Ask(const Ballot& ballot, api::LeaseId from);
   /// Gives each lease of the open question the greatest age that `enough` of the pages reach. Returns
@@ -114,6 +121,7 @@ class LeaseTimes {
   Micros time_ = kGreatestAge;       // the lease time; no age reaches back beyond its 0
   Micros led_until_ = kGreatestAge;  // the lease time at the last sign of a working leader
   Micros advanced_at_;
+  Slot voters_changed_;  // as L7 last saw it
   bool runs_ = true;
   bool serves_ = false;
   bool admitted_ = false;

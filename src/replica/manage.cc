@@ -1,6 +1,8 @@
 // What a leader does for the calls of admins (api/manage.h), and the replica's part in handing over
 // (handover.h).
 
+#include <utility>
+
 #include "replica/pruning.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
@@ -15,17 +17,23 @@ std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
       return PursueUpgrade(call);
     case api::ManageCall::Kind::kRetain:
     case api::ManageCall::Kind::kPrune:
+      return PursueRetention(call);
+    case api::ManageCall::Kind::kAdd:
+    case api::ManageCall::Kind::kPromote:
+    case api::ManageCall::Kind::kUpdate:
+    case api::ManageCall::Kind::kRemove:
       break;
   }
-  return PursueRetention(call);
+  return PursueMembers(call);
 }
 
 std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   const ClusterVersion version = call.manage->version;
-  if (core_.machine->version() >= version) {
+  const bool lacks_table = LacksTable(core_, version);
+  if (core_.machine->version() >= version && !lacks_table) {
     return UpgradedAnswer(core_);
   }
-  if (NextBlockHas(core_, version) || handover_.active()) {
+  if ((lacks_table ? changes_.InFlight() : NextBlockHas(core_, version)) || handover_.active()) {
     return std::nullopt;
   }
   const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)
@@ -33,7 +41,8 @@ std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   if (!allowed.ok()) {
     return api::Answer{allowed.code(), allowed.message(), 0, {}, 0};
   }
-  ExtendForCluster(VersionRequest(version, call.author));
+  core_.acceptor.Extend(Seal(UpgradingRequests(core_, version, call.author)));
+  AskAll();
   return std::nullopt;
 }
 
@@ -79,6 +88,33 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   ExtendForCluster(prunes ? CheckpointRequest({.ordered = true}, call.author)
                           : RetainRequest(wanted.policy, call.author));
   return std::nullopt;
+}
+
+std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
+  MemberChanges::Step step = changes_.Pursue(*call.manage, call.author);
+  if (step.hands_over) {
+    return handover_.PursueAny(call.since);
+  }
+  if (!step.record || handover_.active()) {
+    return step.answer;
+  }
+  if (!disks_.MayUseReserve()) {
+    const Status full = Status::Full(api::Describe(Assess().full));
+    return disks_.MajorityHasReserve()
+               ? std::nullopt
+               : std::optional(api::Answer{full.code(), full.message(), 0, {}, 0});
+  }
+  ExtendForCluster(*std::move(step.record));
+  return std::nullopt;
+}
+
+void Replica::ProposeMembers() {
+  if (!core_.leader || !changes_.HasWork() || handover_.active() || !disks_.MayUseReserve()) {
+    return;
+  }
+  if (std::optional<Request> record = changes_.NextRecord()) {
+    ExtendForCluster(*std::move(record));
+  }
 }
 
 void Replica::RunHandover() {

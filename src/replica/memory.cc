@@ -32,6 +32,30 @@ bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Inca
 
 }  // namespace
 
+bool Replica::Admits(const Inbound& inbound) {
+  const Members& table = core_.members();
+  const FormerMember* removal = table.RemovalOf(inbound.from, inbound.incarnation);
+  if (removal == nullptr || removal == table.Leaving()) {
+    const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+    const bool is_ahead = beat != nullptr && !beat->behind_blocks &&
+                          beat->version >= kFourthVersion && beat->decided > core_.log().decided();
+    if (core_.IsPeer(inbound.from) ||
+        (is_ahead && inbound.from != 0 && inbound.from <= kMaxNodes)) {
+      return true;
+    }
+    removal = table.RemovalOf(inbound.from);
+  }
+  if (removal != nullptr) {
+    strangers_.Note({.kind = Stranger::Kind::kRemoved,
+                     .node = inbound.from,
+                     .incarnation = inbound.incarnation,
+                     .life = inbound.stamp.life,
+                     .removed = removal->until},
+                    core_.now);
+  }
+  return false;
+}
+
 bool Replica::Heeds(const Inbound& inbound) {
   const auto [node, incarnation] = std::pair(inbound.from, inbound.incarnation);
   if (!SharesEra(inbound)) {

@@ -84,23 +84,27 @@ void Replica::Tick(Micros now, Micros wall) {
   RunPruning();
   install_->Run();
   heads_.Tick();
+  FollowMembers();
 }
 
 void Replica::Step(const Inbound& inbound) {
-  if (Ended() || inbound.from == core_.options.self ||
-      std::ranges::find(core_.options.nodes, inbound.from) == core_.options.nodes.end()) {
+  if (Ended() || inbound.from == core_.options.self) {
     return;
   }
   core_.refusal = api::Refusal::kNone;
   if (VersionToRead(inbound.message) > core_.options.speaks) {
     return;  // like a message that this program can't decode
   }
-  if (!Heeds(inbound)) {
+  if (!Admits(inbound) || !Heeds(inbound)) {
     core_.refusal = api::Refusal::kReplaced;
     return;
   }
+  if (!core_.IsPeer(inbound.from)) {
+    core_.Welcome(inbound.from);
+  }
   core_.election.OnWord(inbound.from, inbound.incarnation, inbound.stamp.life, core_.now);
   Dispatch(inbound);
+  FollowMembers();
   // R1: a node that has promised a higher ballot than its own no longer leads or stands.
   if (core_.leader && core_.leader->ballot() != core_.acceptor.promised()) {
     StopLeading();
@@ -160,6 +164,7 @@ void Replica::OnDurable(Effects* effects) {
         {candidate_->ballot(), core_.acceptor.accepted(), log.tip(), log.decided(), {}}, log);
     WeighPromises();
   }
+  FollowMembers();
   HandOver(effects, &effects->after_sync);
 }
 
@@ -176,6 +181,7 @@ void Replica::Apply(Effects* effects) {
   requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
   RunHandover();
   heads_.Run();
+  ProposeMembers();
   core_.acceptor.Trim(core_.machine->applied(), core_.options.recent_blocks, kRecentBytes);
   HandOver(effects, &effects->after_apply);
 }
@@ -222,10 +228,13 @@ bool Replica::IsIdle() const {
   const NodeId leader = core_.leader ? 0 : core_.LeaderHint();
   const bool hears = leader == 0 || core_.now <= core_.election.HeardAt(leader) +
                                                      3 * core_.options.timing.heartbeat;
+  const Member* const own = core_.members().Find(core_.options.self);
+  const bool has_its_role =
+      !core_.members().open && (IsVoter() || (own != nullptr && own->role == MemberRole::kLearner));
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
          core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
-         requests_.empty() && !learner_.busy() && !install_->busy() && IsVoter() && !HasWork();
+         requests_.empty() && !learner_.busy() && !install_->busy() && has_its_role && !HasWork();
 }
 
 bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
@@ -245,6 +254,17 @@ void Replica::HandOnRequests() {
   }
 }
 
+void Replica::FollowMembers() {
+  core_.FollowMembers();
+  if (std::exchange(contacts_number_, contacts().number) == contacts().number) {
+    return;
+  }
+  std::erase_if(sent_, [this](const auto& sent) { return !core_.IsPeer(sent.first); });
+  for (const NodeId node : core_.election.peers()) {
+    sent_.try_emplace(node, core_.log().tip());  // a new peer says what it lacks
+  }
+}
+
 void Replica::SetRoom(Room room) {
   if (disks_.SetRoom(room)) {
     beat_at_ = 0;  // heartbeats go out at once: the leader must know
@@ -260,16 +280,18 @@ bool Replica::IsVoter() const {
 
 bool Replica::IsSatisfied() const {
   if (core_.leader) {
-    const paxos::Log& log = core_.log();
-    return core_.election.Supporters(core_.leader->ballot(), log.IncarnationsAt(log.decided()),
-                                     core_.now) >= QuorumOf(core_.options.nodes.size());
+    return core_.HasQuorum(core_.members(), [this](NodeId node) {
+      return node == core_.options.self ||
+             core_.election.Last(node)->promised <= core_.leader->ballot();
+    });
   }
   return !candidate_ && (core_.LeaderHint() != 0 || core_.now < hopeful_until_);
 }
 
 void Replica::KeepLeading() {
   if (!IsVoter() || core_.BesideACluster()) {
-    StopLeading();  // R7: it led as a newcomer, and now knows that a chain exists
+    // R7: it led as a newcomer, and now knows that a chain exists. Or R12: its removal is decided.
+    StopLeading();
     return;
   }
   if (!IsSatisfied()) {
@@ -310,8 +332,7 @@ void Replica::ConsiderElection() {
                                                                          log.tip(), core_.now));
   const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
                          !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
-                         core_.LinkedVoters() >= QuorumOf(core_.options.nodes.size()) &&
-                         core_.GreatestBase() <= log.decided();
+                         core_.HasLinkedQuorum() && core_.GreatestBase() <= log.decided();
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
     next_stand_ = 0;
@@ -349,7 +370,7 @@ void Replica::BeginElection() {
   const Ballot ballot{round, core_.options.self, core_.options.incarnation};
   greatest_round_ = round;
   core_.acceptor.StartBallot(ballot);
-  candidate_.emplace(ballot, core_.options.nodes.size());
+  candidate_.emplace(ballot);
   // Each failed election leaves more time for the next one, whichever node begins it: the messages
   // of an abandoned election delay those of the next.
   const Micros time = core_.ElectionTime() << std::min(tries_, kMostDoublings);
@@ -401,7 +422,8 @@ paxos::Heartbeat Replica::Beat() const {
                         .version = VersionToTell(core_),
                         .leaving = handover_.leaving(),
                         .base = core_.base.slot,
-                        .reserve = !disks_.HasRoom() && !disks_.HasNone()};
+                        .reserve = !disks_.HasRoom() && !disks_.HasNone(),
+                        .kept = heads_.stored()};
   pruning_->Tell(&beat);
   return beat;
 }

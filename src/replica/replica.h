@@ -22,10 +22,11 @@
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), memory.cc (which senders are
 // heeded), describe.cc (what people are told), manage.cc (calls of admins), bases.cc (checkpoints).
-// Six objects do the rest:
+// Seven objects do the rest:
 // ClientRequests takes a client's request to its answer, Learner fetches decided blocks from peers,
 // Install fetches a checkpoint in place of pruned ones, Pruning takes and agrees on checkpoints, Heads gathers
-// signatures of the history, Handover finds a successor. They share Core and Disks (which disks are full).
+// signatures of the history, Handover finds a successor, MemberChanges adds and removes members.
+// They share Core and Disks (which disks are full).
 
 #include <map>
 #include <memory>
@@ -47,6 +48,7 @@
 #include "replica/heads.h"
 #include "replica/leadership.h"
 #include "replica/learner.h"
+#include "replica/member_changes.h"
 #include "replica/repetition.h"
 #include "replica/strangers.h"
 #include "replica/thrifty_quorum.h"
@@ -124,7 +126,8 @@ class Replica {
   void NoteRemoved(Slot slot) { core_.NoteRemoved(slot); }
   /// The slot at which this node was removed, by its chain or by such advice; 0: it was not.
   [[nodiscard]] Slot removed() const { return core_.RemovedAt(); }
-  /// The members, and whom to dial. Compare the number after each turn, and before the first one.
+  /// The members, and whom to dial. Compare the number before the first turn, and before messages are sent.
+  /// A message may be for a node that is no peer any more: drop it.
   [[nodiscard]] const Contacts& contacts() const { return core_.contacts(); }
   [[nodiscard]] const Members& members() const { return contacts().members; }
   /// The cluster file was read again (Options::listed).
@@ -250,6 +253,7 @@ class Replica {
   void Dispatch(const Inbound& inbound);
   void HandOver(Effects* effects, std::vector<Outbound>* messages);
   void HandOnRequests();
+  void FollowMembers();
   /// Whether this life is over: the replica sends and does nothing.
   [[nodiscard]] bool Ended() const { return forgotten_ || installed_ || differs_ != 0; }
 
@@ -264,6 +268,8 @@ class Replica {
   [[nodiscard]] bool IsSatisfied() const;
 
   // Memory (memory.cc).
+  /// Whether the sender is a peer, or may become one as a guest (contacts.h).
+  [[nodiscard]] bool Admits(const Inbound& inbound);
   [[nodiscard]] bool Heeds(const Inbound& inbound);
   [[nodiscard]] bool SharesEra(const Inbound& inbound);
   [[nodiscard]] bool IsForked(const Inbound& inbound);
@@ -290,7 +296,10 @@ class Replica {
   void AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict verdict);
   [[nodiscard]] Micros RepeatAfter() const;
   void SayBehind(NodeId leader, const Ballot& ballot);
+  [[nodiscard]] bool MayPromise() const;
   void WeighPromises();
+  /// False if the blocks do not fit this node's chain or disk.
+  [[nodiscard]] bool LearnFromPromise(NodeId node);
   void BecomeLeader(NodeId best);
   void BringUp(NodeId follower, const paxos::Promise& promise);
   /// Sends the blocks after slot `known`, which the follower has.
@@ -310,6 +319,8 @@ class Replica {
   [[nodiscard]] std::optional<api::Answer> Pursue(const Reads::Pending& call);
   [[nodiscard]] std::optional<api::Answer> PursueUpgrade(const Reads::Pending& call);
   [[nodiscard]] std::optional<api::Answer> PursueRetention(const Reads::Pending& call);
+  [[nodiscard]] std::optional<api::Answer> PursueMembers(const Reads::Pending& call);
+  void ProposeMembers();
   void RunHandover();
   void OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer);
 
@@ -349,6 +360,7 @@ class Replica {
   std::unique_ptr<Pruning> pruning_;
   Heads heads_;
   Handover handover_{core_};
+  MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;
@@ -358,6 +370,7 @@ class Replica {
   std::uint64_t greatest_round_;
   NodeId ack_to_ = 0;  // the leader that gets an Accepted once the write is durable
   Leadership leadership_;
+  std::uint64_t contacts_number_ = 0;  // that `sent_` follows
   Micros leads_since_ = 0;
   Micros beat_at_ = 0;     // when the last heartbeats were sent
   Slot beat_decided_ = 0;  // the decided slot that they named

@@ -21,8 +21,9 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
-  return core_.leader && !handover_.active() && core_.Formed() && requests_.queued() &&
-         disks_.MayLead() && log.tip() - log.decided() < core_.options.max_slots_in_flight &&
+  return core_.leader && !handover_.active() && !changes_.HoldsBlocks() && core_.Formed() &&
+         requests_.queued() && disks_.MayLead() &&
+         log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          !core_.machine->paused() &&
          log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <type_traits>
+#include <utility>
 
 #include "api/operation.h"
 #include "common/roster.h"
@@ -27,19 +28,47 @@ ClusterVersion SpokenBy(const Core& core, NodeId node) {
   return core.election.Linked(node, core.now) ? core.election.Last(node)->speaks : 0;
 }
 
+Request FirstTable(const Core& core, Members voters, const Author& author) {
+  for (Member& voter : voters.all) {
+    const auto listed = std::ranges::find(core.listed(), voter.id, &Member::id);
+    // No host has a longer name, and acceptors would refuse the table.
+    if (listed != core.listed().end() && listed->address.host.size() <= kMaxHostBytes) {
+      voter.address = listed->address;
+    }
+  }
+  return MembersRequest({.all = std::move(voters.all)}, author);
+}
+
 }  // namespace
 
 std::vector<Request> FormingRequests(const Core& core, const Incarnations& all) {
   ClusterVersion version = VersionToTell(core);
-  for (const NodeId node : core.election.peers()) {
-    const paxos::Heartbeat& last = *core.election.Last(node);
-    version = std::min({version, last.speaks, last.version});
+  for (const auto& [node, incarnation] : all) {
+    if (const paxos::Heartbeat* const last = core.election.Last(node)) {
+      version = std::min({version, last->speaks, last->version});
+    }
   }
   std::vector<Request> requests = {MakeFormRequest(all)};
   if (version > kFirstVersion) {
     requests.push_back(VersionRequest(version));
   }
+  if (version >= kFourthVersion) {
+    requests.push_back(FirstTable(core, VotersOf(all), {}));
+  }
   return requests;
+}
+
+std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
+                                       const Author& author) {
+  std::vector<Request> requests = {VersionRequest(version, author)};
+  if (LacksTable(core, version)) {
+    requests.push_back(FirstTable(core, core.members(), author));
+  }
+  return requests;
+}
+
+bool LacksTable(const Core& core, ClusterVersion version) {
+  return version >= kFourthVersion && core.machine->members().changed == 0;
 }
 
 ClusterVersion VersionToTell(const Core& core) {
@@ -70,17 +99,25 @@ Status CheckVersion(const Request& request, ClusterVersion version) {
 
 ClusterVersion SpokenByAll(const Core& core) {
   ClusterVersion version = core.options.speaks;
-  for (const NodeId node : core.election.peers()) {
-    version = std::min(version, SpokenBy(core, node));
+  for (const Member& member : core.members().all) {
+    version = std::min(version, SpokenBy(core, member.id));
   }
   return version;
 }
 
 Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
   Status absent;
-  for (const NodeId node : core.options.nodes) {
+  for (const Member& member : core.members().all) {
+    const NodeId node = member.id;
     const ClusterVersion speaks = SpokenBy(core, node);
     const std::string id = std::to_string(node);
+    if (LacksTable(core, call.version) && !core.listed().empty() &&
+        std::ranges::find(core.listed(), node, &Member::id) == core.listed().end()) {
+      return Status::Usage("the chain takes the members' addresses from the cluster file of node " +
+                           std::to_string(core.options.self) +
+                           ", which leads, and that file lacks node " + id +
+                           ": add it there and run `cairn keys reload`; nothing was changed");
+    }
     if (speaks != 0 && speaks < call.version) {
       return Status::Usage("node " + id + " runs a program that is too old for cluster version " +
                            std::to_string(call.version) +

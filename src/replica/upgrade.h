@@ -12,9 +12,15 @@
 
 namespace cairn::replica {
 
-/// The requests of block 1: kForm, and kVersion unless a node forms at version 1. Requires: all nodes are
-/// linked.
+/// The requests of block 1: kForm, kVersion unless a node forms at version 1, and from version 4 on the
+/// first table of members. Requires: all nodes are linked.
 [[nodiscard]] std::vector<Request> FormingRequests(const Core& core, const Incarnations& all);
+/// The requests that raise the version: kVersion, and the first table if that version LacksTable. Requires:
+/// no block that names members waits to be decided or applied.
+[[nodiscard]] std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
+                                                     const Author& author);
+/// Whether that version has a table of members, and the applied chain has none.
+[[nodiscard]] bool LacksTable(const Core& core, ClusterVersion version);
 /// What this node's heartbeats say as `version`.
 [[nodiscard]] ClusterVersion VersionToTell(const Core& core);
 
@@ -23,7 +29,7 @@ namespace cairn::replica {
 /// Usage if the request needs more than `version`.
 [[nodiscard]] Status CheckVersion(const Request& request, ClusterVersion version);
 
-/// The greatest version that all nodes speak; 0 unless all are linked.
+/// The greatest version that all members speak; 0 unless all are linked.
 [[nodiscard]] ClusterVersion SpokenByAll(const Core& core);
 /// Whether the leader may seal the kVersion of the call. Usage if a program is too old, Unavailable if a
 /// node is not linked.

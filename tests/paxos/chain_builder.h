@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "chain/block_format.h"
-#include "common/roster.h"
+#include "common/members.h"
+#include "common/version.h"
 #include "paxos/acceptor.h"
 
 namespace cairn::paxos {
@@ -51,6 +52,48 @@ inline BlockPtr Readmitting(const BlockPtr& parent, NodeId node, Incarnation inc
                      {MakeReadmitRequest(node, incarnation)});
 }
 
+/// A node at an address of its own. A voter has the incarnation LifeOf(id).
+inline Member EntryAs(NodeId id, MemberRole role = MemberRole::kVoter) {
+  return {.id = id,
+          .role = role,
+          .incarnation = role == MemberRole::kVoter ? LifeOf(id) : 0,
+          .address = {.host = "db" + std::to_string(id), .client_port = 5001, .peer_port = 5101}};
+}
+
+inline std::vector<Member> VotersAs(const std::vector<NodeId>& ids) {
+  std::vector<Member> all;
+  all.reserve(ids.size());
+  for (const NodeId id : ids) {
+    all.push_back(EntryAs(id));
+  }
+  return all;
+}
+
+/// Genesis, and a block 1 that forms a cluster of these voters at version 4.
+inline std::vector<BlockPtr> ChainWithTable(const std::vector<NodeId>& ids = {1, 2, 3}) {
+  const Members first{.all = VotersAs(ids)};
+  const BlockPtr genesis = Genesis();
+  return {genesis, chain::Seal(1, genesis->hash, 1000,
+                               {MakeFormRequest(first.incarnations()),
+                                VersionRequest(kFourthVersion), MembersRequest({0, first.all})})};
+}
+
+inline Members TableAfter(const std::vector<BlockPtr>& chain) {
+  Members table;
+  for (const BlockPtr& block : chain) {
+    table = MembersAfter(table, *block);
+  }
+  return table;
+}
+
+/// `base` and one more block, with this table of members (R12).
+inline std::vector<BlockPtr> Regroup(std::vector<BlockPtr> base, std::vector<Member> all) {
+  const Slot slot = base.back()->slot() + 1;
+  base.push_back(chain::Seal(slot, base.back()->hash, 1000 + slot,
+                             {MembersRequest({TableAfter(base).changed, std::move(all)})}));
+  return base;
+}
+
 /// `base` and `count` more blocks on it, each with a put of `word`.
 inline std::vector<BlockPtr> Grow(std::vector<BlockPtr> base, Slot count,
                                   std::string_view word = "word") {
@@ -78,7 +121,7 @@ inline std::vector<BlockPtr> Part(const std::vector<BlockPtr>& chain, Slot first
 
 /// A log of the whole chain of which everything up to `decided` is decided.
 inline Log LogOf(const std::vector<BlockPtr>& chain, Slot decided) {
-  Log log({chain.front()}, 0, {});
+  Log log({chain.front()}, 0, Founders({1, 2, 3}));
   for (std::size_t i = 1; i < chain.size(); ++i) {
     log.Append(chain[i]);
   }
@@ -88,7 +131,7 @@ inline Log LogOf(const std::vector<BlockPtr>& chain, Slot decided) {
 
 /// A log that no longer has the blocks before `first` in memory.
 inline Log LogFrom(const std::vector<BlockPtr>& chain, Slot first, Slot decided) {
-  return {Part(chain, first, chain.back()->slot()), decided, Roster(3)};
+  return {Part(chain, first, chain.back()->slot()), decided, VotersOf(Roster(3))};
 }
 
 /// The leader's whole log, for a follower that has decided `known`.

@@ -90,22 +90,19 @@ TEST_F(ElectionTest, AContentNeighbourIsSeen) {
   EXPECT_FALSE(election.NeighbourContent(now + timing.silence + 1));
 }
 
-// R8: a node with a higher promise can't be counted on.
-TEST_F(ElectionTest, ASupporterHasPromisedNothingAbove) {
-  Hear(2, Follower(5));
-  Hear(3, Follower(6));
-  Hear(4, Follower(7));
-  EXPECT_EQ(election.Supporters(BallotOf(6), Roster(5), now), 3U);  // 2, 3 and itself
-}
-
-// R7
-TEST_F(ElectionTest, ANodeThatTheChainDoesNotKnowIsNoSupporter) {
-  Incarnations who = Roster(5);
-  who[2] = 777;
-  Hear(2, Follower(5));
-  Hear(3, Follower(5));
-  EXPECT_EQ(election.Supporters(BallotOf(6), who, now), 2U);
-  EXPECT_EQ(election.Supporters(BallotOf(6), {}, now), 3U);  // before block 1 every node is one
+// R12
+TEST_F(ElectionTest, OnlyVotersCountAndAreDeferredTo) {
+  Members table{.all = VotersAs({1, 2, 3})};
+  table.all.push_back(EntryAs(4, MemberRole::kLearner));
+  Hear(4, Follower(5));
+  Hear(5, Follower(5));
+  EXPECT_EQ(election.LinkedCount(now), 3U);
+  EXPECT_TRUE(election.BetterNeighbour({}, 0, now));
+  election.SetPeers({2, 3, 4}, table);
+  EXPECT_TRUE(election.Linked(4, now));
+  EXPECT_EQ(election.Last(5), nullptr);
+  EXPECT_EQ(election.LinkedCount(now), 1U);
+  EXPECT_FALSE(election.BetterNeighbour({}, 0, now));
 }
 
 // R8: a node that promised more and has no leader can't rejoin by itself.

@@ -106,6 +106,28 @@ TEST(LogTest, WhoIsWhoIsReadBlockByBlock) {
   EXPECT_EQ(log.IncarnationsAt(4).at(2), LifeOf(2));
 }
 
+// R12
+TEST(LogTest, TheTableFollowsTheDecidedSlot) {
+  const auto chain = Regroup(ChainWithTable(), VotersAs({1, 2}));
+  Log log = LogOf(chain, 1);
+  const std::uint64_t before = log.changes();
+  EXPECT_TRUE(log.HasUndecidedChange());
+  EXPECT_EQ(log.members().all, VotersAs({1, 2, 3}));
+  EXPECT_EQ(log.MembersAt(2).all, VotersAs({1, 2}));
+  EXPECT_TRUE(log.Decide(2)) << "it must be durable at once";
+  EXPECT_EQ(log.members(), TableAfter(chain));
+  EXPECT_GT(log.changes(), before);
+  EXPECT_FALSE(log.HasUndecidedChange());
+}
+
+TEST(LogTest, ATableThatBreaksTheRulesIsNotAllowed) {
+  const auto one = Regroup(ChainWithTable(), VotersAs({1, 2}));
+  const Log log = LogOf(Part(one, 0, 1), 1);
+  EXPECT_TRUE(log.AllowsTablesIn(Part(one, 1, 2)));
+  EXPECT_FALSE(log.AllowsTablesIn(Part(Regroup(ChainWithTable(), VotersAs({1})), 2, 2)));
+  EXPECT_FALSE(log.AllowsTablesIn(Part(Regroup(one, VotersAs({1})), 2, 3)));
+}
+
 // R7: cutting a block also removes its changes of incarnations.
 TEST(LogTest, ACutBlockSaysNothingAnyMore) {
   auto chain = Chain(2);

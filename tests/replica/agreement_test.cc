@@ -7,12 +7,16 @@ namespace {
 
 constexpr Micros kHeartbeat = paxos::Timing{}.heartbeat;
 
+std::vector<BlockPtr> ChainOfFiveTo(Slot tip) {
+  return paxos::Grow({paxos::Genesis(), paxos::Forming(paxos::Roster(5))}, tip - 1);
+}
+
 // --- phase 1
 
-// R3, R5: while a candidate fetches the blocks that it lacks, a newer leader may decide more. Then
-// the candidate loses its ballot, but the node continues.
-TEST(AgreementTest, ACandidateThatLearnsMoreThanItWasPromisedStandsDown) {
-  const auto chain = paxos::Chain(12);
+// R5, R12: while a candidate fetches the blocks that it lacks, a newer leader may decide more. Then
+// it passes over the promised log, and loses nothing that is decided.
+TEST(AgreementTest, ACandidateThatLearnsMoreThanItWasPromisedKeepsIt) {
+  const auto chain = ChainOfFiveTo(12);
   OneNode node({.chain = paxos::Part(chain, 0, 2), .decided = 2, .nodes = 5});
   const Ballot ballot = node.Campaign();
   node.Hear(2, paxos::Promise{ballot, BallotOf(5, 4), 9, 7, paxos::Part(chain, 8, 9)});
@@ -22,11 +26,12 @@ TEST(AgreementTest, ACandidateThatLearnsMoreThanItWasPromisedStandsDown) {
   node.Hear(2, paxos::Blocks{paxos::Part(chain, 3, 12), 12});
   node.Turns();
   EXPECT_EQ(node.Decided(), 12U);
-  EXPECT_FALSE(node->leading());
+  EXPECT_EQ(node.Tip(), 12U);
+  EXPECT_EQ(node->leadership().adopted_from, 1U);
 }
 
-TEST(AgreementTest, ACandidateThatLearnsOtherBlocksThanItWasPromisedStandsDown) {
-  const auto chain = paxos::Chain(7);
+TEST(AgreementTest, ACandidateThatLearnsOtherBlocksThanItWasPromisedKeepsThem) {
+  const auto chain = ChainOfFiveTo(7);
   const auto decided = paxos::Grow(chain, 2, "decided");
   const auto promised = paxos::Grow(chain, 4, "promised");
   OneNode node({.chain = paxos::Part(chain, 0, 2), .decided = 2, .nodes = 5});
@@ -37,12 +42,13 @@ TEST(AgreementTest, ACandidateThatLearnsOtherBlocksThanItWasPromisedStandsDown) 
   node.Hear(2, paxos::Blocks{paxos::Part(decided, 3, 9), 9});
   node.Turns();
   EXPECT_EQ(node.Decided(), 9U);
-  EXPECT_FALSE(node->leading());
+  EXPECT_EQ(node->acceptor().log().tip_hash(), decided[9]->hash);
+  EXPECT_EQ(node->leadership().adopted_from, 1U);
 }
 
 // The same if the promise arrives last.
-TEST(AgreementTest, APromiseOlderThanWhatIsKnownAsDecidedMakesNoLeader) {
-  const auto chain = paxos::Chain(12);
+TEST(AgreementTest, APromiseOlderThanWhatIsKnownAsDecidedIsPassedOver) {
+  const auto chain = ChainOfFiveTo(12);
   OneNode node({.chain = paxos::Part(chain, 0, 2), .decided = 2, .nodes = 5});
   const Ballot ballot = node.Campaign();
   node.HearPromise(3, ballot);
@@ -51,7 +57,20 @@ TEST(AgreementTest, APromiseOlderThanWhatIsKnownAsDecidedMakesNoLeader) {
   node.Hear(2, paxos::Promise{ballot, BallotOf(5, 4), 9, 7, paxos::Part(chain, 3, 9)});
   node.Turns();
   EXPECT_EQ(node.Decided(), 12U);
-  EXPECT_FALSE(node->leading());
+  EXPECT_EQ(node.Tip(), 12U);
+  EXPECT_EQ(node->leadership().adopted_from, 1U);
+}
+
+// R8: a node with a higher promise can't be counted on. R7: nor can one that the chain does not know.
+TEST(AgreementTest, ALeaderWithoutAQuorumOfSupportersIsNotContent) {
+  OneNode node;
+  const Ballot ballot = node.Lead();
+  node.Peer(2).promised = BallotOf(ballot.round + 1, 2);
+  node.Pass(10'000);
+  EXPECT_TRUE(node->Report().quorum);
+  node.lives[3] = 777;
+  node.Pass(10'000);
+  EXPECT_FALSE(node->Report().quorum);
 }
 
 // R7: a candidate or leader sends only for its own ballot, and only in its present life.

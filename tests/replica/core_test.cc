@@ -11,13 +11,13 @@ using Nodes = std::vector<NodeId>;
 
 TEST(CoreTest, WhoIsNotHeardIsMissingAndWhoForgotHasNoVote) {
   OneCore node;
-  node.Hear(2);
-  EXPECT_EQ(node->Missing(), Nodes{3});
-  EXPECT_EQ(node->LinkedVoters(), 2U);
   node.HearLife(3, 77);
+  EXPECT_EQ(node->Missing(), Nodes{2});
+  EXPECT_FALSE(node->HasLinkedQuorum());
+  node.Hear(2);
   EXPECT_EQ(node->Missing(), Nodes{});
   EXPECT_EQ(node->Forgetful(), Nodes{3});
-  EXPECT_EQ(node->LinkedVoters(), 2U);
+  EXPECT_TRUE(node->HasLinkedQuorum());
 }
 
 TEST(CoreTest, ItsGoalIsWhatTheNodesKnowThatAreLinkedWithIt) {
@@ -92,14 +92,14 @@ TEST(CoreDeathTest, StateAndLedgerStandWhereTheHeadSays) {
   EXPECT_DEATH(core_of(recovered), "the blocks of a ledger end at its tip");
 }
 
-TEST(CoreDeathTest, ItIsANodeOfItsClusterAndItsLimitsAreNotZero) {
+TEST(CoreDeathTest, ItHasTheIdOfANodeAndItsLimitsAreNotZero) {
   OneCore node;
   const auto core_of = [&](const Options& options) {
     return Core(options, node.recovered, &node.machine, 0).now;
   };
   Options options = node->options;
-  options.nodes = {2, 3};
-  EXPECT_DEATH(core_of(options), "one of its cluster's nodes");
+  options.self = 0;
+  EXPECT_DEATH(core_of(options), "the id of a node");
   options = node->options;
   options.catch_up_blocks = 0;
   EXPECT_DEATH(core_of(options), "a limit of 0 is none");

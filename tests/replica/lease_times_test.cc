@@ -39,7 +39,7 @@ class Ager {
     beat.promised = BallotOf(round);
     node->acceptor.StartBallot(beat.promised);
     node->acceptor.AdoptOwn();
-    node->leader.emplace(beat.promised, 3, beat.tip);
+    node->leader.emplace(beat.promised, beat.tip);
     (void)node.TakeSaid<AskAges>(3);
     Pass(10'000);
   }

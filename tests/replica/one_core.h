@@ -48,7 +48,7 @@ class OneCore {
     core.election.OnHeartbeat(from, life, words, core.now);
   }
   /// This node leads from now on.
-  void Lead() { core.leader.emplace(BallotOf(6), core.options.nodes.size(), core.log().tip()); }
+  void Lead() { core.leader.emplace(BallotOf(6), core.log().tip()); }
 
   /// Returns the messages of type T that were sent to that node, and removes them.
   template <typename T>

@@ -63,6 +63,8 @@ class OneNode {
   }
   /// The content of a peer's heartbeats from now on.
   paxos::Heartbeat& Peer(NodeId id) { return peers_.at(id); }
+  /// A node beyond the founders begins to send heartbeats, like those of `like`.
+  void Start(NodeId id, NodeId like) { peers_[id] = peers_.at(like); }
   void Lose(NodeId id) { peers_.erase(id); }
   /// Lets time pass in ticks; the peers' heartbeats arrive, and the node takes its turns.
   void Pass(Micros duration) {

@@ -1,0 +1,89 @@
+#include "replica/contacts.h"
+
+#include <gtest/gtest.h>
+
+#include "replica/one_node.h"
+
+namespace cairn::replica {
+namespace {
+
+std::vector<NodeId> IdsToDial(OneNode& node) {
+  std::vector<NodeId> ids;
+  for (const Member& peer : node->contacts().peers) {
+    ids.push_back(peer.id);
+  }
+  return ids;
+}
+
+TEST(ContactsTest, AVoterTalksToItsTableAndToWhoeverIsAheadOfIt) {
+  OneNode node({.chain = paxos::ChainWithTable()});
+  node->SetListed(paxos::VotersAs({1, 2, 3, 4}));
+  const std::uint64_t number = node->contacts().number;
+  node.Follow(2);
+  node.Start(4, 3);
+  node.Peer(4).version = kFourthVersion;
+  node.Pass(100'000);
+  EXPECT_EQ(node->contacts().number, number);
+  node.Peer(4).tip = node.Peer(4).decided = 900;
+  node.Pass(20'000);
+  EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{2, 3, 4}));
+  EXPECT_EQ(node->contacts().peers.back().address.host, "db4");
+  EXPECT_FALSE(node.Said<paxos::Fetch>(4).empty());
+  EXPECT_EQ(node->Report().heard, 3U);
+  node.Lose(4);
+  node.Pass(11 * kSecond);
+  EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{2, 3}));
+}
+
+TEST(ContactsTest, ANodeThatItsTableLacksTalksToItsFileAndIsNotRemoved) {
+  OneNode node({.chain = paxos::ChainWithTable(), .self = 5});
+  node->SetListed(paxos::VotersAs({4, 5}));
+  EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{1, 2, 3, 4}));
+  node.Pass(2 * kSecond);
+  EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
+  EXPECT_EQ(node->Report().role, "learner");
+  // R12: it may have a vote that it does not know of.
+  node.Hear(2, paxos::Prepare{BallotOf(9, 2), 1, BallotOf(5, 3), 1});
+  node.Turns();
+  EXPECT_EQ(node.Said<paxos::Promise>(2).size(), 1U);
+}
+
+TEST(ContactsTest, ARemovedNodeSaysSoSendsClientsOnAndNeverStands) {
+  OneNode node(
+      {.chain = paxos::Regroup(paxos::ChainWithTable(), paxos::VotersAs({2, 3})), .decided = 2});
+  node->Submit(1, PutOf(7, 1));
+  node.Turns();
+  ASSERT_EQ(node.answers.size(), 1U);
+  EXPECT_EQ(node.answers[0].answer.code, Code::kUnavailable);
+  EXPECT_NE(node.answers[0].answer.message.find("removed from the cluster at slot 2"),
+            std::string::npos);
+  node.Pass(2 * kSecond);
+  EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
+  EXPECT_EQ(node->Report().role, "removed");
+}
+
+TEST(ContactsTest, TheNoticeOfARemovalIsOnlyAdvice) {
+  OneNode node({.chain = paxos::ChainWithTable()});
+  node->NoteRemoved(9);
+  EXPECT_EQ(node->removed(), 9U);
+  node.Turns();
+  EXPECT_TRUE(node.writes.empty());
+  node.Follow(2);
+  EXPECT_EQ(node->removed(), 0U);
+  node.Lose(2);
+  node.Lose(3);
+  node.Pass(6 * kSecond);
+  EXPECT_EQ(node->removed(), 0U);
+}
+
+TEST(ContactsTest, AnAcceptorTakesNoTableThatChangesTwoVoters) {
+  OneNode node({.chain = paxos::ChainWithTable()});
+  const Ballot ballot = node.Follow(2);
+  node.Hear(2, paxos::Accept{ballot, 1,
+                             paxos::Regroup(paxos::ChainWithTable(), paxos::VotersAs({2})).back()});
+  node.Turns();
+  EXPECT_EQ(node.Tip(), 1U);
+}
+
+}  // namespace
+}  // namespace cairn::replica
