@@ -191,8 +191,9 @@ bool Election::BetterNeighbour(const Ballot& accepted, Slot tip, Micros now) con
 
 bool Election::LongerNeighbour(const Ballot& accepted, Slot tip, Micros now) const {
   return std::ranges::any_of(peers_, [&](NodeId node) {
-    return Linked(node, now) && std::tie(known_.at(node).last.accepted, known_.at(node).last.tip) >
-                                    std::tie(accepted, tip);
+    return Linked(node, now) && members_.HasVoter(node) &&
+           std::tie(known_.at(node).last.accepted, known_.at(node).last.tip) >
+               std::tie(accepted, tip);
   });
 }
 

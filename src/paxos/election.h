@@ -89,7 +89,7 @@ class Election {
   /// Whether a linked voter would be a better leader: its log is ahead, or equal with a greater id.
   [[nodiscard]] bool BetterNeighbour(const Ballot& accepted, Slot tip, Micros now) const;
 
-  /// Whether some linked node has a log that is ahead.
+  /// Whether some linked voter has a log that is ahead.
   [[nodiscard]] bool LongerNeighbour(const Ballot& accepted, Slot tip, Micros now) const;
 
   [[nodiscard]] const std::vector<NodeId>& peers() const { return peers_; }

@@ -72,12 +72,12 @@
 // Why a node that has forgotten does no harm. What a lost directory had promised and accepted is
 // void, so the node's new incarnation must not count where the old one may be needed. A readmission
 // is a change like any other (R12): while it is undecided, a candidate needs a quorum that counts only
-// the old incarnation, and one that counts only the new one.
-// A readmission is proposed only for a node that has durably accepted the leader's log,
-// in its ballot, up to the decided slot: so whatever the old incarnation had voted for is in that
-// log or was never decided. The readmission is decided without the vote of the readmitted node,
-// because votes are counted by the log before the block. The incarnation within the ballot
-// distinguishes what the old incarnation began from what the new one begins.
+// the old incarnation, and one that counts only the new one. A readmission is proposed only for a
+// node that has durably accepted the leader's log, in its ballot, up to the decided slot: so
+// whatever the old incarnation had voted for is in that log or was never decided. The readmission
+// is decided without the vote of the readmitted node, because votes are counted by the log before
+// the block. The incarnation within the ballot distinguishes what the old incarnation began from
+// what the new one begins.
 //
 // A node that has lost a block, but not the head that names it by its hash, has not forgotten. If the
 // block is undecided, the node takes no part until it has that very block again, so each of its

@@ -17,7 +17,7 @@ struct Contacts {
   Members members = {};
   /// Whom to dial, ascending and without this node. Only id and address have a meaning. The address is
   /// the table's, or else the file's; a guest may have none. Admit their keys, and those of the file
-  /// unless members.IsRetired.
+  /// unless members.IsRetired. Pass on the messages of other admitted nodes, too: they may be guests.
   std::vector<Member> peers = {};
 };
 

@@ -85,7 +85,8 @@ void Core::ListContacts() {
     addresses[guest] = {};
   }
   for (const Member& node : listed_) {
-    const bool may_be_member = !Votes(options.self) && table.RemovalOf(node.id) == nullptr;
+    const bool may_be_member =
+        (MustNotForm() || !Votes(options.self)) && table.RemovalOf(node.id) == nullptr;
     if (may_be_member || table.Find(node.id) != nullptr || addresses.contains(node.id)) {
       addresses[node.id] = node.address;
     }

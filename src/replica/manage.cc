@@ -95,7 +95,9 @@ std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
   if (step.hands_over) {
     return handover_.PursueAny(call.since);
   }
-  if (!step.record || handover_.active()) {
+  // A removal does not wait for a handover, or two nodes that are both to go could pass the office back and forth.
+  const bool removes = call.manage->kind == api::ManageCall::Kind::kRemove;
+  if (!step.record || (handover_.active() && (!removes || handover_.leaving()))) {
     return step.answer;
   }
   if (!disks_.MayUseReserve()) {

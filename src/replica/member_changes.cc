@@ -299,7 +299,12 @@ std::string MemberChanges::Waits() const {
   const Member& joining = *std::ranges::find(table.all, MemberRole::kJoining, &Member::role);
   const std::string name = "node " + std::to_string(joining.id);
   if (!core_.IsThere(joining.id)) {
-    return name + " to run at " + ClientAddressOf(joining.address);
+    // Nobody heeds the directory of a removed voter.
+    const bool is_reused = std::ranges::any_of(table.former, [&](const FormerMember& each) {
+      return each.removed && each.member.id == joining.id && each.member.votes();
+    });
+    return name + " to run at " + ClientAddressOf(joining.address) +
+           (is_reused ? ", begun with an empty data directory" : "");
   }
   const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
   if (last != nullptr && last->full) {

@@ -78,6 +78,13 @@ std::optional<api::Answer> RefuseToAdd(const Members& table, const api::ManageCa
                              (member->votes() ? "voter" : "learner") + " at " +
                              ClientAddressOf(member->address) + "; " + next);
   }
+  if (const FormerMember* const removal = table.RemovalOf(call.node);
+      removal != nullptr && call.slot != 0 && removal->until > call.slot) {
+    return RefusedChange(
+        ChangeRefusal::kNoSuchMember,
+        MemberNamed(call.node) + " was removed at slot " + std::to_string(removal->until) +
+            ", after this command began: repeat the command if it is to come back");
+  }
   if (call.node == 0 || call.node > kMaxNodes) {
     return RefusedChange(
         ChangeRefusal::kTooMany,

@@ -259,6 +259,7 @@ void Replica::FollowMembers() {
   if (std::exchange(contacts_number_, contacts().number) == contacts().number) {
     return;
   }
+  next_prepare_ = core_.now;  // a candidate asks its new peers at once
   std::erase_if(sent_, [this](const auto& sent) { return !core_.IsPeer(sent.first); });
   for (const NodeId node : core_.election.peers()) {
     sent_.try_emplace(node, core_.log().tip());  // a new peer says what it lacks

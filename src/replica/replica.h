@@ -370,7 +370,7 @@ class Replica {
   std::uint64_t greatest_round_;
   NodeId ack_to_ = 0;  // the leader that gets an Accepted once the write is durable
   Leadership leadership_;
-  std::uint64_t contacts_number_ = 0;  // that `sent_` follows
+  std::uint64_t contacts_number_ = core_.contacts().number;  // that `sent_` follows
   Micros leads_since_ = 0;
   Micros beat_at_ = 0;     // when the last heartbeats were sent
   Slot beat_decided_ = 0;  // the decided slot that they named

@@ -52,6 +52,11 @@ TEST_F(MemberRefusalsTest, ACallThatIsSentTwiceFindsItsOwnEntry) {
   EXPECT_EQ(Refused(call), Why::kNone);
   call.slot = 7;
   EXPECT_EQ(Refused(call), Why::kIdInUse);
+  table_.former = {{table_.all[2], 9, true}};
+  table_.all.pop_back();
+  EXPECT_EQ(Refused(call), Why::kNoSuchMember) << "a late call brings no removed node back";
+  call.slot = 9;
+  EXPECT_EQ(Refused(call), Why::kNone);
 }
 
 }  // namespace
