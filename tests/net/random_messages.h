@@ -65,6 +65,7 @@ class RandomMessages {
     answer.slot = AnySlot();
     answer.value = Bytes(50);
     answer.leader = Node();
+    answer.refusal = api::ChangeRefusal::kLast;
     return answer;
   }
   /// A chain of blocks, as in adopted logs and in catch-up.
@@ -111,7 +112,8 @@ class RandomMessages {
                          AnySlot(),
                          AnyHash(),
                          true,
-                         true},
+                         true,
+                         900},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -184,7 +186,10 @@ class RandomMessages {
                             2,
                             8,
                             {RetentionPolicy::Kind::kPeriod, 90, true},
-                            AnySlot()},
+                            AnySlot(),
+                            {"db4", 5001, 5101, 8001, 65'535, {7}},
+                            true,
+                            true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
   }
@@ -225,6 +230,11 @@ class RandomMessages {
     report.replica.pruning_waits = Bytes(40);
     report.disk = {Wide(), Wide(), Wide(), Wide(), Wide(), Wide(), Wide()};
     report.differed = AnySlot();
+    report.replica.voters = 2;
+    report.replica.removed = 17;
+    report.listens = {"db4", 5001, 5101, 8001, 2379, {7}};
+    report.members = {VotersOf({{1, 11}, {3, 13}}), "node 4 to catch up", {{3, 13, 900, 4}}};
+    report.differences = {"one", "two"};
     report.verified = AnySlot();
     report.sessions = Wide();
     report.longest_turn = Wide();
@@ -348,12 +358,12 @@ inline std::vector<std::string> Fields(const std::vector<BlockPtr>& blocks) {
   return encoded;
 }
 inline auto Fields(const api::Answer& m) {
-  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision);
+  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision, m.refusal);
 }
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
-                  m.base, m.checkpoint, m.digest, m.taking, m.reserve);
+                  m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -439,7 +449,8 @@ inline auto Fields(const api::StatusReport& m) {
                          m.backup_age, m.backup_slot, m.incarnation, links, m.dropped, m.verified,
                          m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
                          r.parts_here, r.lost_parts, r.policy, r.pending, r.agreed, r.pending_bytes,
-                         r.base_bytes, r.pruning_waits, m.disk, m.differed);
+                         r.base_bytes, r.pruning_waits, m.disk, m.differed, r.voters, r.removed,
+                         m.listens, m.members, m.differences);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
