@@ -1,8 +1,12 @@
 #include "net/peers/links.h"
 
+#include <algorithm>
+
 namespace cairn::net {
 
-Links::Links(const std::vector<NodeId>& peers) {
+void Links::SetPeers(const std::vector<NodeId>& peers) {
+  std::erase_if(links_,
+                [&](const auto& link) { return std::ranges::count(peers, link.first) == 0; });
   for (const NodeId peer : peers) {
     links_.emplace(peer, Link{});
   }

@@ -18,7 +18,10 @@ namespace cairn::net {
 
 class Links {
  public:
-  explicit Links(const std::vector<NodeId>& peers);
+  explicit Links(const std::vector<NodeId>& peers) { SetPeers(peers); }
+
+  /// The links to these peers stay as they are, or begin whole. All others are forgotten.
+  void SetPeers(const std::vector<NodeId>& peers);
 
   /// This end cuts or mends the link, and must tell the other end. No effect if `peer` is no peer.
   void Set(NodeId peer, bool cut);

@@ -28,7 +28,34 @@ constexpr std::size_t kMostWaiting = kMaxPeerQueueBytes + kMaxQueuedBytes;
 
 std::size_t Index(replica::Lane lane) { return static_cast<std::size_t>(lane); }
 
+std::string HostAndPort(const PeerAddress& address) {
+  return address.host + ":" + std::to_string(address.peer_port);
+}
+
 }  // namespace
+
+void Outbox::Way::Close() {
+  for (Connection& connection : lanes) {
+    connection = Connection{};
+  }
+  answerer = Answerer::kNobody;
+}
+
+const Outbox::Way* Outbox::Peer::Best() const {
+  const Way* misleading = nullptr;  // It is better than none: who answers there may be corrected.
+  for (const Way& way : ways) {
+    if (way.IsOpen() && way.answerer != Answerer::kAnother) {
+      return &way;
+    }
+    misleading = misleading == nullptr && way.IsOpen() ? &way : misleading;
+  }
+  return misleading;
+}
+
+Dealer* Outbox::Peer::DealerOf(replica::Lane lane) const {
+  const Way* const way = Best();
+  return way == nullptr ? nullptr : way->lanes[Index(lane)].open();
+}
 
 Outbox::Outbox(PeerHeader header, SocketSet* sockets, const Membership* membership, Links* links,
                WarnLimiter* limiter)
@@ -43,19 +70,56 @@ void Outbox::SetKeys(std::optional<keys::LinkKeys> own, bool plain) {
   plain_ = plain;
 }
 
-void Outbox::Connect(const std::vector<PeerAddress>& peers) {
-  const std::map<NodeId, Peer> before = std::exchange(peers_, {});
-  for (const PeerAddress& peer : peers) {
+void Outbox::Connect(const std::vector<PeerAddress>& ways) {
+  std::map<NodeId, Peer> before = std::exchange(peers_, {});
+  for (const PeerAddress& address : ways) {
+    Peer& old = before[address.id];
+    Peer& peer = peers_[address.id];
+    peer.id = address.id;
+    peer.echoes = old.echoes;
+    if (address.host.empty() || std::ranges::count(peer.ways, address, &Way::address) > 0) {
+      continue;
+    }
     // What is known of a host stays known: its name server may be away now.
-    const auto known = before.find(peer.id);
-    const bool same = known != before.end() && known->second.address.host == peer.host;
-    peers_.emplace(peer.id, Peer{peer,
-                                 same ? known->second.host : HostLookup(peer.host),
-                                 {},
-                                 same && known->second.echoes});
+    const auto known = std::ranges::find_if(
+        old.ways, [&](const Way& way) { return way.address.host == address.host; });
+    peer.ways.push_back(
+        {address, known == old.ways.end() ? HostLookup(address.host) : known->host});
+    if (const auto same = std::ranges::find(old.ways, address, &Way::address);
+        same != old.ways.end()) {
+      peer.ways.back().lanes = std::move(same->lanes);
+      peer.ways.back().answerer = same->answerer;
+    }
   }
-  tended_at_ = {};
-  Tend();
+  for (auto& [id, peer] : peers_) {
+    Tend(&peer);
+  }
+}
+
+void Outbox::Close() {
+  for (auto& [id, peer] : peers_) {
+    for (Way& way : peer.ways) {
+      way.Close();
+    }
+  }
+}
+
+bool Outbox::Reaches(NodeId id) const {
+  const auto peer = peers_.find(id);
+  const Way* const way = peer == peers_.end() ? nullptr : peer->second.Best();
+  return way != nullptr && way->answerer != Answerer::kAnother;
+}
+
+std::string Outbox::AddressesOf(NodeId id) const {
+  std::string text;
+  if (const auto peer = peers_.find(id); peer != peers_.end()) {
+    for (const Way& way : peer->second.ways) {
+      if (const std::string at = HostAndPort(way.address); at != text) {
+        text += (text.empty() ? "" : " or ") + at;
+      }
+    }
+  }
+  return text;
 }
 
 void Outbox::Heard(NodeId id, bool echoes) {
@@ -64,10 +128,15 @@ void Outbox::Heard(NodeId id, bool echoes) {
     return;
   }
   const bool echoed = std::exchange(peer->second.echoes, echoes);
-  for (Connection& connection : peer->second.lanes) {
-    connection.open_at = 0;
-    if (connection.dealer && echoed && !echoes) {
-      connection.dealer->credit() = {};
+  const Way* const best = peer->second.Best();
+  for (Way& way : peer->second.ways) {
+    for (Connection& connection : way.lanes) {
+      if (best == nullptr || best == &way) {
+        connection.open_at = 0;
+      }
+      if (connection.dealer && echoed && !echoes) {
+        connection.dealer->credit() = {};
+      }
     }
   }
 }
@@ -80,37 +149,59 @@ void Outbox::Tend() {
   const auto step = std::min<Time::duration>(now - std::exchange(tended_at_, now), kLongestStep);
   clock_ += std::chrono::duration_cast<std::chrono::microseconds>(step).count();
   for (auto& [id, peer] : peers_) {
-    for (Connection& connection : peer.lanes) {
-      Tend(&peer, &connection);
-    }
+    Tend(&peer);
   }
 }
 
-void Outbox::Tend(Peer* peer, Connection* connection) {
+void Outbox::Tend(Peer* peer) {
+  bool found = false;
+  for (Way& way : peer->ways) {
+    if (found) {
+      way.Close();
+      continue;
+    }
+    for (Connection& connection : way.lanes) {
+      Tend(&way, &connection);
+    }
+    found = way.answerer == Answerer::kThePeer && way.IsOpen();
+  }
+}
+
+void Outbox::Tend(Way* way, Connection* connection) {
   if (Dealer* const dealer = connection->open()) {
     connection->rest = 0;
     if (!dealer->credit().IsLost(clock_)) {
       return;
     }
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kRefused) {
-    connection->other_way = !connection->other_way;
+    connection->with_keys = !connection->with_keys;
     connection->open_at = clock_ + connection->rest;
     connection->rest = std::min(connection->rest + kMoreRest, kLongestRest);
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting) {
-    const Result<std::string> address = peer->host.Address();
+    const Result<std::string> address = way->host.Address();
     if (!address.ok() || address.value() == connection->dealer->address()) {
       return;
     }
   }
+  // Another process may listen there next. One that misleads is remembered until it ends a connection.
+  if (way->answerer == Answerer::kThePeer ||
+      (connection->dealer && connection->dealer->state() == Dealer::State::kEnded)) {
+    way->answerer = Answerer::kNobody;
+  }
   connection->dealer.reset();
   if (clock_ >= connection->open_at) {
-    Open(peer, connection);
+    Open(way, connection);
   }
 }
 
-void Outbox::Open(Peer* peer, Connection* connection) {
-  const PeerAddress& to = peer->address;
-  const Result<std::string> address = peer->host.Address();
+void Outbox::Open(Way* way, Connection* connection) {
+  const PeerAddress& to = way->address;
+  if (keys_ && !plain_ && !to.key) {
+    limiter_->Warn("no link to node " + std::to_string(to.id) +
+                   ": neither the chain nor the cluster file has its key");
+    return;
+  }
+  const Result<std::string> address = way->host.Address();
   if (!address.ok()) {
     if (address.status().code() != Code::kUnavailable) {
       limiter_->Warn("no link to node " + std::to_string(to.id) + ": " +
@@ -119,7 +210,7 @@ void Outbox::Open(Peer* peer, Connection* connection) {
     return;
   }
   std::optional<DialKeys> keys;
-  if (keys_ && to.key && (!plain_ || connection->other_way)) {
+  if (keys_ && to.key && (!plain_ || connection->with_keys)) {
     keys = DialKeys{*keys_, *to.key};
   }
   auto dealer = Dealer::Open(sockets_, address.value(), to.peer_port, keys);
@@ -136,34 +227,41 @@ void Outbox::Look() {
   const bool all = now - read_all_at_ >= kReadAllEvery;
   read_all_at_ = all ? now : read_all_at_;
   for (auto& [id, peer] : peers_) {
-    for (Connection& connection : peer.lanes) {
-      Dealer* const dealer = connection.dealer.get();
-      if (dealer == nullptr) {
-        continue;
-      }
-      dealer->Look();
-      if ((all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
-          !ReadAnswers(peer.address, dealer)) {
-        limiter_->Warn("what answers at the address of node " + std::to_string(id) +
-                       " is no peer port of cairn: compare the addresses in the cluster files");
-        connection.dealer.reset();
-      }
+    for (Way& way : peer.ways) {
+      Look(&way, all);
     }
   }
 }
 
-bool Outbox::ReadAnswers(const PeerAddress& peer, Dealer* dealer) {
+void Outbox::Look(Way* way, bool all) {
+  for (Connection& connection : way->lanes) {
+    Dealer* const dealer = connection.dealer.get();
+    if (dealer == nullptr) {
+      continue;
+    }
+    dealer->Look();
+    if ((all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
+        !ReadAnswers(way, dealer)) {
+      limiter_->Warn("what answers at the address of node " + std::to_string(way->address.id) +
+                     " is no peer port of cairn: compare the addresses in the cluster files");
+      way->answerer = Answerer::kAnother;
+      connection.dealer.reset();
+    }
+  }
+}
+
+bool Outbox::ReadAnswers(Way* way, Dealer* dealer) {
   zmq::message_t frame;
   for (int count = 0; dealer->socket().Receive(frame); ++count) {
     traffic_.received += frame.size();
-    if (count == kMostAnswers || !ReadAnswer(peer, dealer, View(frame))) {
+    if (count == kMostAnswers || !ReadAnswer(way, dealer, View(frame))) {
       return false;
     }
   }
   return true;
 }
 
-bool Outbox::ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_view frame) {
+bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
   const Result<PeerHeader> header = decoder_.Open(frame);
   if (!header.ok()) {
     return false;
@@ -172,6 +270,7 @@ bool Outbox::ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_vie
     const Result<PeerBody> body = decoder_.Next();
     if (const auto* echo = body.ok() ? std::get_if<Echo>(&body.value()) : nullptr) {
       dealer->credit().Hear(echo->offset, clock_);
+      way->answerer = Answerer::kThePeer;
       return true;
     }
     // A socket that has connected to its own port, by the kernel's chance, gets its own frames.
@@ -180,8 +279,12 @@ bool Outbox::ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_vie
     }
   }
   // The other side ignores this node, and its header shows why.
-  const std::string at = peer.host + ":" + std::to_string(peer.peer_port);
+  const PeerAddress& peer = way->address;
+  const std::string at = HostAndPort(peer);
   const Result<NodeId> sender = SenderOf(header.value(), at, *membership_);
+  if (!sender.ok() || sender.value() != peer.id) {
+    way->answerer = Answerer::kAnother;
+  }
   if (!sender.ok()) {
     limiter_->Warn(sender.status().message());
   } else if (sender.value() != peer.id) {
@@ -212,7 +315,7 @@ bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) 
 
 template <typename Body>
 bool Outbox::SendNow(const Peer& peer, Dealer* dealer, const Body& body) {
-  header_.to = peer.address.id;
+  header_.to = peer.id;
   zmq::message_t frame;
   return dealer != nullptr && dealer->waiting() < kMostWaiting &&
          encoder_.Encode(header_, body, dealer->queued().InFrame(frame)).ok() &&
@@ -222,19 +325,19 @@ bool Outbox::SendNow(const Peer& peer, Dealer* dealer, const Body& body) {
 void Outbox::Tell(NodeId id, const Unheeded& why) {
   const auto peer = peers_.find(id);
   if (peer != peers_.end() && !links_->IsCut(id)) {
-    (void)SendNow(peer->second, peer->second.lanes[Index(replica::Lane::kQuick)].open(), why);
+    (void)SendNow(peer->second, peer->second.DealerOf(replica::Lane::kQuick), why);
   }
 }
 
 void Outbox::Announce(NodeId id) {
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    Announce(peer->second, peer->second.lanes[Index(replica::Lane::kQuick)].open());
+    Announce(peer->second, peer->second.DealerOf(replica::Lane::kQuick));
   }
 }
 
 // Retried with every frame to the peer until it could be sent.
 void Outbox::Announce(const Peer& peer, Dealer* dealer) {
-  const NodeId id = peer.address.id;
+  const NodeId id = peer.id;
   const std::optional<bool> cut = links_->Untold(id);
   if (cut && SendNow(peer, dealer, LinkFault{.cut = *cut, .reminder = links_->IsReminder(id)})) {
     links_->Told(id);
@@ -243,8 +346,9 @@ void Outbox::Announce(const Peer& peer, Dealer* dealer) {
 
 std::size_t Outbox::AnswerRoom(NodeId id) const {
   std::size_t waiting = 0;
-  if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    for (const Connection& connection : peer->second.lanes) {
+  const auto peer = peers_.find(id);
+  if (const Way* const way = peer == peers_.end() ? nullptr : peer->second.Best()) {
+    for (const Connection& connection : way->lanes) {
       waiting += connection.open() == nullptr ? 0 : connection.open()->waiting();
     }
   }
@@ -263,10 +367,10 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
         batches_[Index(replica::LaneOf(message.message))].push_back(&message.message);
       }
     }
-    for (std::size_t lane = 0; lane < peer.lanes.size(); ++lane) {
-      if (!batches_[lane].empty()) {
+    for (const replica::Lane lane : {replica::Lane::kQuick, replica::Lane::kLarge}) {
+      if (!batches_[Index(lane)].empty()) {
         header_.seen = seen_of(id);
-        SendBatch(peer, peer.lanes[lane].open(), batches_[lane]);
+        SendBatch(peer, peer.DealerOf(lane), batches_[Index(lane)]);
       }
     }
   }
@@ -274,7 +378,7 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
 
 void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
                        std::span<const replica::Message* const> batch) {
-  const NodeId id = peer.address.id;
+  const NodeId id = peer.id;
   Announce(peer, dealer);
   if (links_->IsCut(id)) {
     return;

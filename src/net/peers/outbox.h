@@ -2,6 +2,10 @@
 // Sends messages to peers, through two DEALER sockets for each peer, one for each lane
 // (replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
 // blocks; messages that could not be sent are counted.
+//
+// A peer may have several ways, each an address with a key: the chain's, and the cluster file's.
+// Messages take the first way that is connected and does not lead to somebody else. The ways before it
+// are still dialled. Those behind it are closed once the peer has answered on it.
 
 #include <array>
 #include <chrono>
@@ -11,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "codec/sender.h"
@@ -35,11 +40,13 @@ class Outbox {
          WarnLimiter* limiter);
 
   /// The keys of later connections. Nothing: they are not encrypted. `plain`: a peer may still be
-  /// without keys, so both ways are tried in turn.
+  /// without keys, so it is dialled with and without them in turn.
   void SetKeys(std::optional<keys::LinkKeys> own, bool plain);
 
-  /// Opens the connections to these peers, and closes all connections that were open before.
-  void Connect(const std::vector<PeerAddress>& peers);
+  /// From now on the peers have these ways, in this order. A way that stays keeps its connections.
+  void Connect(const std::vector<PeerAddress>& ways);
+  /// Closes all connections. Connect and Tend open them again.
+  void Close();
   /// Follows the connections, and reads the echoes and refusals that come back over them. Call it
   /// before and after each wait.
   void Look();
@@ -53,6 +60,10 @@ class Outbox {
   void SetEra(const Hash& era) { header_.era = era; }
   /// Whether the last Connect named the peer.
   [[nodiscard]] bool Knows(NodeId id) const { return peers_.contains(id); }
+  /// Whether there is a connection to the peer, as far as this end can tell.
+  [[nodiscard]] bool Reaches(NodeId id) const;
+  /// The addresses at which the peer is dialled, "host:port or host:port"; empty: there is none.
+  [[nodiscard]] std::string AddressesOf(NodeId id) const;
 
   /// As PeerNetwork::Send. Sends nothing over a cut link, and nothing to an unknown node.
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
@@ -72,7 +83,7 @@ class Outbox {
   using Time = std::chrono::steady_clock::time_point;
   struct Connection {
     std::unique_ptr<Dealer> dealer;  // null between two attempts
-    bool other_way = false;          // with keys, although the peer may be without
+    bool with_keys = false;          // although the peer may be without
     Micros rest = 0;                 // after the last refusal; it grows with each
     Micros open_at = 0;              // by clock_
 
@@ -81,19 +92,39 @@ class Outbox {
       return dealer && dealer->state() == Dealer::State::kOpen ? dealer.get() : nullptr;
     }
   };
-  struct Peer {
+  /// Who has answered on a way.
+  enum class Answerer : std::uint8_t { kNobody, kThePeer, kAnother };
+  struct Way {
     PeerAddress address;
     HostLookup host;
-    std::array<Connection, 2> lanes;
+    std::array<Connection, 2> lanes = {};
+    Answerer answerer = Answerer::kNobody;
+
+    [[nodiscard]] bool IsOpen() const {
+      return lanes[0].open() != nullptr || lanes[1].open() != nullptr;
+    }
+    void Close();
+  };
+  struct Peer {
+    NodeId id = 0;
+    std::vector<Way> ways = {};
     bool echoes = false;
+
+    /// The way that messages take; null if none is open.
+    [[nodiscard]] const Way* Best() const;
+    /// Null unless that lane of the best way is open.
+    [[nodiscard]] Dealer* DealerOf(replica::Lane lane) const;
   };
   using Batch = std::vector<const replica::Message*>;
 
-  void Tend(Peer* peer, Connection* connection);
-  void Open(Peer* peer, Connection* connection);
+  void Tend(Peer* peer);
+  void Tend(Way* way, Connection* connection);
+  void Open(Way* way, Connection* connection);
+  /// `all`: also reads the sockets that have not signalled.
+  void Look(Way* way, bool all);
   /// Both are false if the connection does not lead to a peer port.
-  bool ReadAnswers(const PeerAddress& peer, Dealer* dealer);
-  bool ReadAnswer(const PeerAddress& peer, Dealer* dealer, std::string_view frame);
+  bool ReadAnswers(Way* way, Dealer* dealer);
+  bool ReadAnswer(Way* way, Dealer* dealer, std::string_view frame);
   void Announce(const Peer& peer, Dealer* dealer);
   void SendBatch(const Peer& peer, Dealer* dealer, std::span<const replica::Message* const> batch);
   /// False if `dealer` is null or does not take the frame.

@@ -26,6 +26,7 @@ struct LinkFault {
 /// Tells a node why its frames are ignored, so that its own log can say so.
 struct Unheeded {
   Incarnation replaced = 0;  ///< Its incarnation, replaced by the chain; 0: headers don't fit.
+  Slot removed_at = 0;  ///< The slot at which the chain has removed it; 0: that is not the reason.
 };
 
 /// Flow control (credit.h): asks for an Echo as soon as all earlier frames of the connection are taken.

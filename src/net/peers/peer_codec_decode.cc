@@ -311,7 +311,8 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return LinkFault{.cut = message.link_fault().cut(),
                        .reminder = message.link_fault().reminder()};
     case PeerMessage::kUnheeded:
-      return Unheeded{.replaced = message.unheeded().replaced()};
+      return Unheeded{.replaced = message.unheeded().replaced(),
+                      .removed_at = CheckedSlot(message.unheeded().removed_at(), check)};
     case PeerMessage::kAskEcho:
       return AskEcho{message.ask_echo().offset()};
     case PeerMessage::kEcho:

@@ -324,6 +324,7 @@ Status PeerEncoder::Encode(const PeerHeader& header, const Unheeded& why,
                            const Allocate& allocate) {
   return impl_->EncodeOne(header, allocate, [&](PeerMessage& to) {
     to.mutable_unheeded()->set_replaced(why.replaced);
+    to.mutable_unheeded()->set_removed_at(why.removed_at);
   });
 }
 

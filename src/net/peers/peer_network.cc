@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
 #include "codec/sender.h"
+#include "net/peers/farewells.h"
 #include "net/peers/links.h"
 #include "net/peers/outbox.h"
 #include "net/peers/peer_codec.h"
 #include "net/peers/router.h"
+#include "net/wire/admission.h"
 #include "net/wire/tcp.h"
 #include "net/wire/warn_limiter.h"
 
@@ -31,14 +34,20 @@ constexpr std::size_t kMostAnswered = 1024;
 constexpr std::size_t kAskersOfANode = 4;
 constexpr Clock::duration kBetweenSignsOfLife = std::chrono::milliseconds(500);
 
-Membership MembershipOf(const PeerNetworkOptions& options) {
-  Membership membership{.self = options.self,
-                        .cluster = {.genesis = options.cluster, .name = options.cluster_name},
-                        .peers = {}};
-  for (const PeerAddress& peer : options.peers) {
-    membership.peers.push_back(peer.id);
+/// Ascending, and each once. `dialled`: only of those that have an address.
+std::vector<NodeId> IdsOfPeers(const std::vector<PeerAddress>& peers, bool dialled) {
+  std::set<NodeId> ids;
+  for (const PeerAddress& peer : peers) {
+    if (!dialled || !peer.host.empty()) {
+      ids.insert(peer.id);
+    }
   }
-  return membership;
+  return {ids.begin(), ids.end()};
+}
+
+std::string WordsOfRemoval(const FormerPeer& former, const std::string& remote) {
+  return "node " + std::to_string(former.address.id) + " at " + remote + " was removed at slot " +
+         std::to_string(former.until) + " and still runs: it is refused, and may be switched off";
 }
 
 // The header of all frames to peers.
@@ -56,15 +65,22 @@ PeerHeader HeaderOf(const PeerNetworkOptions& options) {
 struct PeerNetwork::Impl {
   explicit Impl(PeerNetworkOptions given)
       : options(std::move(given)),
-        membership(MembershipOf(options)),
+        membership{.self = options.self,
+                   .cluster = {.genesis = options.cluster, .name = options.cluster_name},
+                   .peers = {}},
         links(membership.peers),
         limiter(options.warn) {}
 
   Status Bind();
-  Status SetKeys();
-  void Connect(const std::vector<NodeId>& leave_out);
+  /// Makes both sides of the links follow `options`, `former` and `left_out`.
+  Status Follow();
+  void FollowOrWarn();
+  [[nodiscard]] PeerHeader OwnHeader() const;
 
   void Drop(const std::string& why);
+  void Deny(const std::string& remote, const keys::PublicKey& key);
+  /// Tells the sender if it was removed. Returns whether that is why its frame is dropped.
+  bool RefuseRemoved(const PeerHeader& header, const std::string& remote, bool is_peer);
   std::optional<replica::Inbound> NextFromPeer();
   void OpenFromPeer();
   void AnswerStranger(const PeerHeader& header);
@@ -78,14 +94,17 @@ struct PeerNetwork::Impl {
 
   void SetLink(NodeId peer, bool cut);
 
-  PeerNetworkOptions options;  // Only the keys change.
-  Membership membership;       // Only cluster.formed changes.
+  PeerNetworkOptions options;  // Only peers and plain_links change.
+  std::vector<FormerPeer> former;
+  Membership membership;
+  std::vector<NodeId> dialled;
 
   Links links;
   WarnLimiter limiter;
   std::uint64_t dropped = 0;
   std::vector<NodeId> left_out;                                 // by the last Reconnect
   bool replaced = false;                                        // according to a peer
+  Slot removed_at = 0;                                          // likewise
   std::unordered_map<std::string, Clock::time_point> answered;  // last answers to unknown senders
   PeerEncoder peer_encoder;
   std::map<NodeId, std::vector<std::string>> askers;  // the last connections that asked for an echo
@@ -93,8 +112,9 @@ struct PeerNetwork::Impl {
 
   std::unique_ptr<SocketSet> sockets;  // Before the sockets, which it must outlive.
   std::unique_ptr<Router> router;
-  std::optional<Outbox> outbox;  // Since the port is open.
-  PeerHeader said;               // The header of the frame whose messages peer_decoder returns.
+  std::optional<Outbox> outbox;  // Since the port is open, like the next.
+  std::optional<Farewells> farewells;
+  PeerHeader said;  // The header of the frame whose messages peer_decoder returns.
   std::map<NodeId, std::vector<std::pair<std::uint64_t, std::string>>> addresses;  // by life
   PeerDecoder peer_decoder;
 };
@@ -105,35 +125,98 @@ Status PeerNetwork::Impl::Bind() {
     return set.status();
   }
   sockets = std::move(set).value();
-  auto port = Router::Open(sockets.get(), options.host, options.peer_port,
-                           [this](const std::string& why) { Drop(why); });
+  auto port = Router::Open(
+      sockets.get(), options.host, options.peer_port, [this](const std::string& why) { Drop(why); },
+      [this](const std::string& remote, const keys::PublicKey& key) { Deny(remote, key); });
   if (!port.ok()) {
     return port.status();
   }
   router = std::move(port).value();
   outbox.emplace(HeaderOf(options), sockets.get(), &membership, &links, &limiter);
-  return SetKeys();
+  farewells.emplace(sockets.get());
+  return Follow();
 }
 
-Status PeerNetwork::Impl::SetKeys() {
-  outbox->SetKeys(options.key, options.plain_links);
-  if (!options.key || options.plain_links) {
-    return router->SetKeys(std::nullopt);
-  }
-  Router::Keys keys{.own = options.key->secret, .owners = {}};
-  for (const PeerAddress& peer : options.peers) {
-    keys.owners.emplace(peer.key.value(), peer.id);
-  }
-  return router->SetKeys(std::move(keys));
-}
-
-void PeerNetwork::Impl::Connect(const std::vector<NodeId>& leave_out) {
-  left_out = leave_out;
-  std::vector<PeerAddress> peers_to_reach = options.peers;
-  std::erase_if(peers_to_reach, [&](const PeerAddress& peer) {
-    return std::ranges::find(leave_out, peer.id) != leave_out.end();
+Status PeerNetwork::Impl::Follow() {
+  membership.peers = IdsOfPeers(options.peers, false);
+  dialled = IdsOfPeers(options.peers, true);
+  links.SetPeers(membership.peers);
+  std::erase_if(askers, [this](const auto& asker) {
+    return std::ranges::count(membership.peers, asker.first) == 0;
   });
-  outbox->Connect(peers_to_reach);
+  const std::optional<keys::LinkKeys> own = options.plain_links ? std::nullopt : options.key;
+  farewells->Set(former, own);
+  std::optional<Router::Keys> keys;
+  if (own) {
+    keys = Router::Keys{.own = own->secret, .owners = {}};
+    for (const PeerAddress& peer : options.peers) {
+      if (peer.key) {
+        keys->owners.emplace(*peer.key, peer.id);
+      }
+    }
+  }
+  Status listening = router->SetKeys(keys);
+  std::vector<PeerAddress> ways = options.peers;
+  std::erase_if(
+      ways, [this](const PeerAddress& way) { return std::ranges::count(left_out, way.id) > 0; });
+  outbox->SetKeys(options.key, options.plain_links);
+  outbox->Connect(ways);
+  return listening;
+}
+
+void PeerNetwork::Impl::FollowOrWarn() {
+  if (const Status status = Follow(); !status.ok()) {
+    limiter.Warn(status.message());
+  }
+  // The frame whose messages are being returned may be of a key or an incarnation that is gone now.
+  const bool is_sealed = options.key && !options.plain_links;
+  if (peer_decoder.left() > 0 && ((is_sealed && router->proved() != said.from) ||
+                                  farewells->Removed(said.from, said.incarnation) != nullptr)) {
+    peer_decoder.Skip();
+  }
+}
+
+PeerHeader PeerNetwork::Impl::OwnHeader() const {
+  PeerHeader own = HeaderOf(options);
+  own.cluster = membership.cluster;
+  return own;
+}
+
+void PeerNetwork::Impl::Deny(const std::string& remote, const keys::PublicKey& key) {
+  const FormerPeer* const owner = farewells->WithKey(key);
+  if (owner == nullptr) {
+    Drop(DeniedText(remote, "peer port", key));
+  } else if (owner->removed) {
+    farewells->Meet(*owner);
+    Drop(WordsOfRemoval(*owner, remote));
+  } else {
+    Drop("refused a connection from " + remote + " to the peer port: it has the key that node " +
+         std::to_string(owner->address.id) + " had until slot " + std::to_string(owner->until) +
+         ". Stop that process, or start it with the node's present key");
+  }
+}
+
+bool PeerNetwork::Impl::RefuseRemoved(const PeerHeader& header, const std::string& remote,
+                                      bool is_peer) {
+  const ClusterTag& own = membership.cluster;
+  if (former.empty() || header.cluster.genesis != own.genesis ||
+      (header.cluster.formed && own.formed && header.cluster.formed != own.formed)) {
+    return false;
+  }
+  const FormerPeer* const voter = farewells->Removed(header.from, header.incarnation);
+  const bool is_dialled = std::ranges::count(dialled, header.from) > 0;
+  const FormerPeer* const removed =
+      voter != nullptr || is_dialled ? voter : farewells->Removed(header.from);
+  if (removed == nullptr) {
+    return false;
+  }
+  farewells->Meet(*removed);
+  // Another incarnation may be a new node with that id, of which this one has not learned yet.
+  if (voter == nullptr && is_peer) {
+    return false;
+  }
+  Drop(WordsOfRemoval(*removed, remote));
+  return true;
 }
 
 void PeerNetwork::Impl::Drop(const std::string& why) {
@@ -165,6 +248,10 @@ void PeerNetwork::Impl::OpenFromPeer() {
     return;
   }
   const Result<NodeId> sender = SenderOf(opened.value(), remote, membership, router->proved());
+  if (RefuseRemoved(opened.value(), remote, sender.ok())) {
+    peer_decoder.Skip();
+    return;
+  }
   if (!sender.ok()) {
     peer_decoder.Skip();
     AnswerStranger(opened.value());
@@ -194,8 +281,7 @@ void PeerNetwork::Impl::AnswerStranger(const PeerHeader& header) {
 
 template <typename Body>
 void PeerNetwork::Impl::Answer(const std::string& connection, NodeId to, const Body& body) {
-  PeerHeader own = HeaderOf(options);
-  own.cluster = membership.cluster;
+  PeerHeader own = OwnHeader();
   own.to = to;
   zmq::message_t frame;
   if (peer_encoder.Encode(own, body, InFrame(frame)).ok()) {
@@ -259,6 +345,7 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
   }
   if (const auto* why = std::get_if<Unheeded>(&taken)) {
     replaced = replaced || why->replaced == options.incarnation;
+    removed_at = std::max(removed_at, why->removed_at);
     return std::nullopt;
   }
   return replica::Inbound{.from = said.from,
@@ -294,7 +381,6 @@ Result<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(PeerNetworkOptions option
   if (Status status = impl->Bind(); !status.ok()) {
     return status;
   }
-  impl->Connect({});
   return std::unique_ptr<PeerNetwork>(new PeerNetwork(std::move(impl)));
 }
 
@@ -311,6 +397,9 @@ void PeerNetwork::Tend() {
   impl_->router->Tend(Router::Handshakes::kJudge);
   impl_->outbox->Look();
   impl_->outbox->Tend();
+  if (impl_->farewells->busy()) {
+    impl_->farewells->Tend(impl_->OwnHeader());
+  }
 }
 
 std::optional<replica::Inbound> PeerNetwork::Next() { return impl_->NextFromPeer(); }
@@ -338,17 +427,24 @@ void PeerNetwork::Send(const replica::Outbound& message, const replica::Stamp& s
   Send({&message, 1}, stamp, [&](NodeId) { return seen; });
 }
 
-const std::vector<NodeId>& PeerNetwork::peers() const { return impl_->membership.peers; }
+const std::vector<NodeId>& PeerNetwork::peers() const { return impl_->dialled; }
 std::size_t PeerNetwork::AnswerRoom(NodeId peer) const { return impl_->outbox->AnswerRoom(peer); }
 
-void PeerNetwork::SetKeys(const std::vector<PeerAddress>& peers, bool plain_links) {
-  impl_->options.peers = peers;
-  impl_->options.plain_links = plain_links;
-  impl_->peer_decoder.Skip();
-  if (const Status status = impl_->SetKeys(); !status.ok()) {
-    impl_->limiter.Warn(status.message());
+bool PeerNetwork::Reaches(NodeId peer) const { return impl_->outbox->Reaches(peer); }
+std::string PeerNetwork::AddressesOf(NodeId peer) const { return impl_->outbox->AddressesOf(peer); }
+
+void PeerNetwork::SetPeers(std::vector<PeerAddress> peers, std::vector<FormerPeer> former) {
+  impl_->options.peers = std::move(peers);
+  impl_->former = std::move(former);
+  impl_->FollowOrWarn();
+}
+
+void PeerNetwork::SetPlainLinks(bool plain_links) {
+  if (std::exchange(impl_->options.plain_links, plain_links) != plain_links) {
+    impl_->peer_decoder.Skip();
+    impl_->outbox->Close();
+    impl_->FollowOrWarn();
   }
-  impl_->Connect(impl_->left_out);
 }
 
 void PeerNetwork::SetFormed(const Hash& block_1) {
@@ -361,7 +457,11 @@ void PeerNetwork::SetEra(const Hash& era) { impl_->outbox->SetEra(era); }
 void PeerNetwork::FailLink(NodeId peer) { impl_->SetLink(peer, true); }
 void PeerNetwork::FixLink(NodeId peer) { impl_->SetLink(peer, false); }
 bool PeerNetwork::IsCut(NodeId peer) const { return impl_->links.IsCut(peer); }
-void PeerNetwork::Reconnect(const std::vector<NodeId>& leave_out) { impl_->Connect(leave_out); }
+void PeerNetwork::Reconnect(const std::vector<NodeId>& leave_out) {
+  impl_->left_out = leave_out;
+  impl_->outbox->Close();
+  impl_->FollowOrWarn();
+}
 
 std::string PeerNetwork::AddressOf(NodeId node, std::uint64_t life) const {
   if (const auto lives = impl_->addresses.find(node); lives != impl_->addresses.end()) {
@@ -378,6 +478,7 @@ void PeerNetwork::TellReplaced(NodeId node, Incarnation incarnation) {
   impl_->outbox->Tell(node, {.replaced = incarnation});
 }
 bool PeerNetwork::TakeReplaced() { return std::exchange(impl_->replaced, false); }
+Slot PeerNetwork::TakeRemoved() { return std::exchange(impl_->removed_at, 0); }
 
 Traffic PeerNetwork::traffic() const {
   return impl_->router->traffic() += impl_->outbox->traffic();

@@ -15,6 +15,9 @@
 // whose header is refused is told so, at a bounded rate: the wrong address or the wrong cluster
 // file may be its own, and then its log must name it.
 //
+// The peers, their addresses and their keys may change at any time; that disturbs no other link. A node
+// that the chain has removed is refused, and told so (farewells.h).
+//
 // Links: failLink drops the traffic between this node and a peer in both directions, directly above
 // the socket and below the replica. A message that passes a cut link tells the other end as soon as
 // there is a connection.
@@ -29,6 +32,7 @@
 
 #include "common/status.h"
 #include "common/types.h"
+#include "net/peers/former_peer.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/port.h"
 #include "replica/peer_message.h"
@@ -42,7 +46,9 @@ struct PeerNetworkOptions {
   std::string cluster_name;
   std::string host;  ///< The address to which the port is bound.
   std::uint16_t peer_port = 0;
-  std::vector<PeerAddress> peers;  ///< All nodes but self.
+  /// The other nodes. One may have several entries: all their keys are admitted, and an earlier address
+  /// is preferred (outbox.h). A key speaks for the node of its first entry.
+  std::vector<PeerAddress> peers;
   /// This node's key; nothing if the links have none.
   std::optional<keys::LinkKeys> key = std::nullopt;
   bool plain_links = false;  ///< The port has no keys yet, and a peer's may have none.
@@ -82,10 +88,16 @@ class PeerNetwork final : public Port {
             const std::function<replica::Seen(NodeId)>& seen_of);
   void Send(const replica::Outbound& message, const replica::Stamp& stamp,
             const replica::Seen& seen);
+  /// The peers that have an address, ascending.
   [[nodiscard]] const std::vector<NodeId>& peers() const;
-  /// From now on the peers have these keys; all connections are closed and opened again. Nothing
-  /// else of the peers may have changed.
-  void SetKeys(const std::vector<PeerAddress>& peers, bool plain_links);
+  /// Replaces PeerNetworkOptions::peers. Only the connections of addresses and keys that are gone close.
+  /// `former`, the oldest first: frames of their incarnations are refused, whatever `peers` has.
+  void SetPeers(std::vector<PeerAddress> peers, std::vector<FormerPeer> former = {});
+  /// Replaces PeerNetworkOptions::plain_links. If that is a change, all connections are opened again.
+  void SetPlainLinks(bool plain_links);
+  /// As the functions of Outbox.
+  [[nodiscard]] bool Reaches(NodeId peer) const;
+  [[nodiscard]] std::string AddressesOf(NodeId peer) const;
   /// As Outbox::AnswerRoom.
   [[nodiscard]] std::size_t AnswerRoom(NodeId peer) const;
 
@@ -112,6 +124,9 @@ class PeerNetwork final : public Port {
   void TellReplaced(NodeId node, Incarnation incarnation);
   /// Whether a peer has said so of this node since the last call. The peer may be wrong, or lie.
   [[nodiscard]] bool TakeReplaced();
+  /// The slot at which this node was removed, if a peer has said so since the last call; else 0. The peer
+  /// may be wrong, or lie.
+  [[nodiscard]] Slot TakeRemoved();
 
   [[nodiscard]] Traffic traffic() const override;
   /// Messages that were invalid, or not meant for this node or its cluster.

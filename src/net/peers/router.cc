@@ -3,10 +3,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <utility>
 
-#include "common/check.h"
 #include "net/wire/admission.h"
 #include "net/wire/curve.h"
 #include "net/wire/tcp.h"
@@ -30,14 +28,15 @@ Status NoRouter(const zmq::error_t& error) {
 
 Result<std::unique_ptr<Router>> Router::Open(SocketSet* sockets, const std::string& host,
                                              std::uint16_t port,
-                                             std::function<void(const std::string&)> dropped) {
+                                             std::function<void(const std::string&)> dropped,
+                                             ZapHandler::Denied denied) {
   const Result<int> listening = ListenAt(host, port, "peer_port");
   if (!listening.ok()) {
     return listening.status();
   }
   try {
     return std::unique_ptr<Router>(
-        new Router(sockets, listening.value(), port, std::move(dropped)));
+        new Router(sockets, listening.value(), port, std::move(dropped), std::move(denied)));
   } catch (const zmq::error_t& error) {
     ::close(listening.value());
     return NoRouter(error);
@@ -45,19 +44,24 @@ Result<std::unique_ptr<Router>> Router::Open(SocketSet* sockets, const std::stri
 }
 
 Router::Router(SocketSet* sockets, int listening, std::uint16_t port,
-               std::function<void(const std::string&)> dropped)
+               std::function<void(const std::string&)> dropped, ZapHandler::Denied denied)
     : sockets_(sockets),
       listening_(listening),
       port_(port),
       dropped_(std::move(dropped)),
-      handler_(sockets, dropped_),
+      denied_(std::move(denied)),
+      handler_(sockets, denied_),
       visitors_(port) {}
 
 Router::~Router() { ::close(listening_); }
 
-Status Router::SetKeys(std::optional<Keys> keys) {
+Status Router::SetKeys(const std::optional<Keys>& keys) {
+  handler_.Admit(keys ? std::optional(keys->owners) : std::nullopt);
+  if (socket_ && keys.has_value() == secret_.has_value()) {
+    visitors_.Expel([this](std::string_view each) { return handler_.OwnerOf(each) != 0; });
+    return Status::Ok();
+  }
   secret_ = keys ? std::optional(keys->own) : std::nullopt;
-  handler_.Admit(keys ? std::optional(std::move(keys->owners)) : std::nullopt);
   return Listen();
 }
 
@@ -142,8 +146,13 @@ bool Router::Receive() {
   skipping_ = body_.more();
   if (skipping_) {
     dropped_("dropped a message to the peer port: it has the wrong number of frames");
+    return false;
   }
-  return !skipping_;
+  if (secret_ && proved() == 0) {
+    denied_(remote(), keys::ParsePublicKey(user()).value_or(keys::PublicKey{}));
+    return false;
+  }
+  return true;
 }
 
 void Router::SkipParts() {
@@ -153,14 +162,9 @@ void Router::SkipParts() {
   }
 }
 
-NodeId Router::proved() const {
-  if (!secret_) {
-    return 0;
-  }
-  const char* const user = zmq_msg_gets(body_.handle(), "User-Id");
-  const auto node = static_cast<NodeId>(user == nullptr ? 0 : std::strtoul(user, nullptr, 10));
-  CAIRN_CHECK(node != 0, "the ZAP handler has named the sender of a sealed frame");
-  return node;
+std::string_view Router::user() const {
+  const char* const name = secret_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
+  return name == nullptr ? "" : name;
 }
 
 std::string Router::remote() const {

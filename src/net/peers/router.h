@@ -29,19 +29,21 @@ class Router {
   };
 
   /// Binds the port; Other, with the address and what to do, if that fails. It serves from the first
-  /// SetKeys on. `dropped` gets a sentence for each refused connection and each message that is not
-  /// one frame. `sockets` must outlive the router.
+  /// SetKeys on. `denied` learns of each connection and frame whose key is not admitted. `dropped` gets
+  /// a sentence for each other refusal. `sockets` must outlive the router.
   static Result<std::unique_ptr<Router>> Open(SocketSet* sockets, const std::string& host,
                                               std::uint16_t port,
-                                              std::function<void(const std::string&)> dropped);
+                                              std::function<void(const std::string&)> dropped,
+                                              ZapHandler::Denied denied);
   ~Router();
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;
 
-  /// Closes all connections, and from now on admits only these keys; nothing: everybody. A ZeroMQ
-  /// socket has one mechanism, so a new one takes over the port. Other if there is no room for it;
-  /// then Tend tries again.
-  Status SetKeys(std::optional<Keys> keys);
+  /// From now on admits only these keys, and closes the connections of others; nothing: admits
+  /// everybody. A ZeroMQ socket has one mechanism. So if keys begin or end, a new socket takes over the
+  /// port, and all connections close. Other if there is no room for it; then Tend tries again.
+  /// Requires: the own key is the same in all calls.
+  Status SetKeys(const std::optional<Keys>& keys);
 
   /// What becomes of the handshakes that wait for this node.
   enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
@@ -56,13 +58,14 @@ class Router {
   [[nodiscard]] std::string_view body() const { return View(body_); }
   /// The connection, as the ROUTER names it.
   [[nodiscard]] std::string from() const { return from_.to_string(); }
-  /// The node whose key the sender has proved; 0: the link has no keys.
-  [[nodiscard]] NodeId proved() const;
+  /// The node whose key the sender has proved; 0: the link has no keys, or that key is no longer
+  /// admitted.
+  [[nodiscard]] NodeId proved() const { return handler_.OwnerOf(user()); }
   /// For people: the sender's IP address, and the same with the port of its connection.
   [[nodiscard]] std::string remote() const;
   [[nodiscard]] std::string source() const { return visitors_.SourceOf(connection()); }
   /// The frame is that of a node, so its connection is no stranger.
-  void Trust() { visitors_.Trust(connection()); }
+  void Trust() { visitors_.Trust(connection(), user()); }
 
   /// Sends a frame back over a connection. It is lost if that is gone, or takes nothing.
   void Send(const std::string& to, zmq::message_t& frame);
@@ -72,16 +75,19 @@ class Router {
   using Clock = std::chrono::steady_clock;
 
   Router(SocketSet* sockets, int listening, std::uint16_t port,
-         std::function<void(const std::string&)> dropped);
+         std::function<void(const std::string&)> dropped, ZapHandler::Denied denied);
   Status Listen();
   void FollowConnections();
   void SkipParts();
   [[nodiscard]] int connection() const;
+  /// The frame's User-Id; empty if the link has no keys.
+  [[nodiscard]] std::string_view user() const;
 
   SocketSet* sockets_;
   int listening_;  // each ROUTER gets a duplicate, so the port stays bound between two of them
   std::uint16_t port_;
   std::function<void(const std::string&)> dropped_;
+  ZapHandler::Denied denied_;
   ZapHandler handler_;
   std::optional<keys::SecretKey> secret_;
   std::optional<MonitoredSocket> socket_;

@@ -49,11 +49,27 @@ void Visitors::Accepted(int fd) {
 }
 
 void Visitors::Closed(int fd) {
-  Trust(fd);
+  Uncount(fd);
   visitors_.erase(fd);
 }
 
-void Visitors::Trust(int fd) {
+void Visitors::Trust(int fd, std::string_view user) {
+  const auto found = visitors_.find(fd);
+  if (found != visitors_.end() && (found->second.stranger != 0 || found->second.user != user)) {
+    found->second.user = user;
+    Uncount(fd);
+  }
+}
+
+void Visitors::Expel(const std::function<bool(std::string_view)>& is_admitted) {
+  for (const auto& [fd, visitor] : visitors_) {
+    if (!visitor.user.empty() && !is_admitted(visitor.user)) {
+      CutOff(fd);
+    }
+  }
+}
+
+void Visitors::Uncount(int fd) {
   const auto found = visitors_.find(fd);
   if (found != visitors_.end() && found->second.stranger != 0) {
     const Strangers::Id stranger = std::exchange(found->second.stranger, 0);
@@ -67,7 +83,7 @@ void Visitors::CutOff(int fd) {
   if (source != kUnknownAddress && source == visitors_.at(fd).source) {
     (void)::shutdown(fd, SHUT_RDWR);
   }
-  Trust(fd);
+  Uncount(fd);
 }
 
 void Visitors::Weigh() {

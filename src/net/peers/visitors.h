@@ -7,8 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "codec/wire.h"
 #include "net/wire/strangers.h"
@@ -29,8 +31,10 @@ class Visitors {
 
   void Accepted(int fd);
   void Closed(int fd);
-  /// The connection has brought a frame of a node.
-  void Trust(int fd);
+  /// The connection has brought a frame of a node. `user` names its key; empty: it has none.
+  void Trust(int fd, std::string_view user);
+  /// Cuts off the trusted connections whose keys are no longer admitted.
+  void Expel(const std::function<bool(std::string_view user)>& is_admitted);
   /// Enforces kMostStrangerBytes. It makes a system call for each stranger.
   void Weigh();
 
@@ -44,9 +48,12 @@ class Visitors {
     Strangers::Id stranger = 0;  // 0: it is none, or was cut off
     std::string remote;
     std::string source;
+    std::string user = {};
   };
   [[nodiscard]] Visitor Identify(int fd) const;
   void CutOff(int fd);
+  /// The connection no longer counts as a stranger.
+  void Uncount(int fd);
 
   std::uint16_t port_;
   std::size_t most_strangers_;

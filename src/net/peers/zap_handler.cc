@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "net/wire/admission.h"
-
 namespace cairn::net {
 namespace {
 
@@ -18,11 +16,24 @@ constexpr std::size_t kRequestKey = 6;
 
 }  // namespace
 
-ZapHandler::ZapHandler(SocketSet* sockets, std::function<void(const std::string&)> denied)
+ZapHandler::ZapHandler(SocketSet* sockets, Denied denied)
     : socket_(sockets, zmq::socket_t(sockets->context(), zmq::socket_type::rep)),
       denied_(std::move(denied)) {
   socket_.get().set(zmq::sockopt::linger, 0);
   socket_.get().bind("inproc://zeromq.zap.01");
+}
+
+void ZapHandler::Admit(const std::optional<Owners>& owners) {
+  admits_all_ = !owners;
+  owners_.clear();
+  for (const auto& [key, node] : owners.value_or(Owners{})) {
+    owners_.emplace(key.Text(), node);
+  }
+}
+
+NodeId ZapHandler::OwnerOf(std::string_view user) const {
+  const auto owner = owners_.find(user);
+  return owner == owners_.end() ? 0 : owner->second;
 }
 
 void ZapHandler::Answer(bool closed) {
@@ -47,7 +58,7 @@ void ZapHandler::Answer(bool closed) {
 
 std::optional<std::string> ZapHandler::Judge(const std::string& address,
                                              const std::string& credential) const {
-  if (!owners_) {
+  if (admits_all_) {
     return "";
   }
   keys::PublicKey key;
@@ -55,12 +66,11 @@ std::optional<std::string> ZapHandler::Judge(const std::string& address,
     return std::nullopt;  // it began its handshake with a ROUTER that had no keys
   }
   std::ranges::copy(credential, key.bytes.begin());
-  const auto owner = owners_->find(key);
-  if (owner == owners_->end()) {
-    denied_(DeniedText(address, "peer port", key));
+  if (OwnerOf(key.Text()) == 0) {
+    denied_(address, key);
     return std::nullopt;
   }
-  return std::to_string(owner->second);
+  return key.Text();
 }
 
 }  // namespace cairn::net

@@ -11,12 +11,14 @@
 
 namespace cairn::net {
 
-/// The address at which another node listens for its peers.
+/// An address at which another node listens for its peers, and its key there.
 struct PeerAddress {
   NodeId id = 0;
-  std::string host;
+  std::string host;  ///< Empty: the node is admitted, and not dialled.
   std::uint16_t peer_port = 0;
-  std::optional<keys::PublicKey> key = std::nullopt;  ///< All nodes have one, or none.
+  std::optional<keys::PublicKey> key = std::nullopt;
+
+  friend bool operator==(const PeerAddress&, const PeerAddress&) = default;
 };
 
 /// The keys of an encrypted link, seen from the side that connects.

@@ -245,7 +245,7 @@ TEST_F(PeerKeysTest, AKeyThatAReloadReplacesIsCutOffAndTheNewOneIsAdmitted) {
   const keys::LinkKeys next = keys::NewLinkKeys();
   std::vector<PeerAddress> peers = nodes()[2].options.peers;
   peers.front().key = next.public_key;
-  nodes()[2].peers->SetKeys(peers, false);
+  nodes()[2].peers->SetPeers(peers);
   nodes()[2].messages.clear();
   ASSERT_TRUE(nodes().RunUntil([&] {
     nodes().Send(1, 2, 1);
@@ -281,9 +281,9 @@ TEST_F(PeerKeysTest, PlainLinksLeadFromNoKeysToKeys) {
     nodes().Restart(id);
     ASSERT_TRUE(Linked());
   }
-  nodes()[1].peers->SetKeys(nodes()[1].options.peers, false);
+  nodes()[1].peers->SetPlainLinks(false);
   EXPECT_TRUE(nodes().Reaches(2, 1));
-  nodes()[2].peers->SetKeys(nodes()[2].options.peers, false);
+  nodes()[2].peers->SetPlainLinks(false);
   EXPECT_TRUE(Linked());
 }
 
