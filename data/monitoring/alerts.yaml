@@ -30,12 +30,36 @@ groups:
           action: Look at its disk and at the kernel's log, for most likely a sync does not return.
 
       - alert: CairnNodeNotReady
-        expr: cairn_ready == 0
+        expr: cairn_ready == 0 unless cairn_is_removed == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is up, and not ready."
           action: "/readyz?verbose of the node says what is missing."
+
+      - alert: CairnChangeStaysOpen
+        expr: cairn_member_change_open == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} knows a change of voters that is not done, so no other can begin."
+          action: "`cairn member list` says what it waits for. Keep a removed node running until it is done."
+
+      - alert: CairnNodeDoesNotJoin
+        expr: max(cairn_members{role="joining"} unless ignoring(role) cairn_is_removed == 1) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A node was added an hour ago, and has no vote yet.
+          action: "`cairn member list` shows how far it is. Start it, correct its address, or remove it."
+
+      - alert: CairnRemovedNodeRuns
+        expr: cairn_is_removed == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} was removed from the cluster, and still runs."
+          action: Stop it, and take it out of the cluster files and of the targets of this job.
 
       - alert: CairnDiskFull
         expr: cairn_disk_full == 1

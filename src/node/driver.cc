@@ -87,6 +87,9 @@ void Driver::Send(const std::vector<replica::Outbound>& messages) {
 
 void Driver::RepeatBeats() {
   for (const auto& [node, beat] : beats_) {
+    if (std::ranges::count(peers_->peers(), node) == 0) {
+      continue;  // It was removed.
+    }
     const replica::Outbound message{node, beat.message};
     stops_.Send({&message, 1}, beat.stamp, [&seen = beat.seen](NodeId) { return seen; });
   }

@@ -7,13 +7,14 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <string_view>
 #include <utility>
 
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
-#include "common/roster.h"
 #include "node/http.h"
+#include "node/observe/unheeded.h"
 #include "node/service/shares.h"
 #include "replica/lane.h"
 #include "system/clock.h"
@@ -47,13 +48,12 @@ std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
   return ids;
 }
 
-std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "era " + era.Hex(); }
-
 replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
                                 const Surroundings& surroundings) {
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
                                                      IdsOf(cluster), system::RandomBits());
+  options.listed = ListedIn(cluster);
   options.forms = surroundings.forms;
   if (surroundings.checkpoint_bytes != 0) {
     options.checkpoint_bytes = surroundings.checkpoint_bytes;
@@ -101,6 +101,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       trace_(
           &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
       news_([](const std::string& line) { spdlog::info(line); }),
+      member_news_([](const std::string& line) { spdlog::info(line); }),
       settings_(cluster, memory, peers_.get(), door_.get(), &replica_),
       memory_watch_(&replica_, memory),
       signer_(&replica_, memory),
@@ -131,7 +132,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            .on_files = [this](replica::Effects* effects) { return pruner_.Work(effects); },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
-  settings_.AdmitCallers();
+  settings_.FollowMembers();
   memory->recovered.blocks.clear();
   peers_->SetEra(replica_.era());
   LearnIdentity();
@@ -182,7 +183,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     SayWhatChanged();
     SayWhoIsSilent();
     LearnIdentity();
-    TellOfStrangers();
+    TellOfStrangers(&replica_, peers_.get());
     replica_.HoldBase(service_.backups().HoldsTheBase(last_turn_));
     pruner_.Look(last_turn_, service_.past().shrinks());
     memory_watch_.Look(last_turn_, driver_.stops().full_disk(), pruner_.RoomToKeep());
@@ -202,6 +203,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
       memory_watch_.OnWrongState(replica_.differs());
       return called;
     }
+    settings_.FollowMembers();
     service_.AnswerQuestions();
   } while (driver_.HasWork() && ++turns < kTurnsInARow &&
            system::MonotonicNow() - now < kLongestDelay &&
@@ -268,9 +270,12 @@ api::StatusReport Node::Report() const {
   report.era = replica_.era();
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
-  for (const config::NodeAddress& node : cluster().nodes) {
-    if (node.id != self_) {
-      report.links.push_back({node.id, peers_->IsCut(node.id) ? "cut" : replica_.LinkTo(node.id)});
+  report.members = replica_.ReportMembers();
+  settings_.Describe(&report);
+  for (const Member& peer : replica_.contacts().peers) {
+    // A node without a vote also dials nodes of its file that are no members.
+    if (replica_.members().Find(peer.id) != nullptr || replica_.Hears(peer.id)) {
+      report.links.push_back({peer.id, peers_->IsCut(peer.id) ? "cut" : replica_.LinkTo(peer.id)});
     }
   }
   report.dropped = peers_->dropped() + door_->dropped();
@@ -297,12 +302,14 @@ Status Node::FaultsAllowed() const {
                    cluster().path + " and start the nodes again");
 }
 
+bool Node::HasPeer(NodeId node) const { return std::ranges::count(peers_->peers(), node) > 0; }
+
 Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
   if (Status allowed = FaultsAllowed(); !allowed.ok()) {
     return allowed;
   }
   const NodeId peer = a == self_ ? b : a;
-  if ((a != self_ && b != self_) || a == b || cluster().Find(peer) == nullptr) {
+  if ((a != self_ && b != self_) || !HasPeer(peer)) {
     return Status::Usage(
         "a link has two different nodes of the cluster for its ends and this is node " +
         std::to_string(self_) + ": say it at one of the ends, for example " +
@@ -347,13 +354,13 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
   left_out_ = leave_out;
   std::vector<NodeId> reached;
   std::vector<NodeId> cut;
-  for (const config::NodeAddress& node : cluster().nodes) {
-    if (node.id == self_ || std::ranges::find(leave_out, node.id) != leave_out.end()) {
+  for (const NodeId node : peers_->peers()) {
+    if (std::ranges::find(leave_out, node) != leave_out.end()) {
       continue;
     }
-    reached.push_back(node.id);
-    if (peers_->IsCut(node.id)) {
-      cut.push_back(node.id);
+    reached.push_back(node);
+    if (peers_->IsCut(node)) {
+      cut.push_back(node);
     }
   }
   std::string done = reached.empty() ? "all connections are closed"
@@ -374,21 +381,38 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
 }
 
 void Node::SayWhoIsSilent() {
-  for (const config::NodeAddress& node : cluster().nodes) {
-    const bool expected = node.id != self_ && formed_ && !peers_->IsCut(node.id) &&
-                          std::ranges::find(left_out_, node.id) == left_out_.end();
-    if (!expected) {
-      watch_.Forget(node.id);
-    } else if (const auto news = watch_.Look(node.id, replica_.Hears(node.id), replica_now_)) {
+  const Members& members = replica_.members();
+  const bool is_member = replica_.removed() == 0 && members.Find(self_) != nullptr;
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
+                          !peers_->IsCut(node) && std::ranges::count(left_out_, node) == 0;
+    const bool hears = expected && replica_.Hears(node);
+    if (!expected || !formed_) {
+      watch_.Forget(node);
+    } else if (const auto news = watch_.Look(node, hears, replica_now_)) {
       spdlog::warn(*news);
     }
+    // A node that is heard and not heeded has a line of its own.
+    if (!expected || (!hears && std::string_view(replica_.LinkTo(node)) != "silent")) {
+      one_way_.Forget(node);
+    } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, replica_now_)) {
+      spdlog::warn(WordsOfOneWay(node));
+    }
   }
+}
+
+std::string Node::WordsOfOneWay(NodeId node) const {
+  return one_way_.Describe(node, peers_->AddressesOf(node), replica_.members().changed != 0);
 }
 
 void Node::SayWhatChanged() {
   if (peers_->TakeReplaced()) {
     replica_.NoteReplaced();
   }
+  if (const Slot removed = peers_->TakeRemoved(); removed != 0) {
+    replica_.NoteRemoved(removed);
+  }
+  member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();
   changed_(status);
   if (status.words != last_words_) {
@@ -429,57 +453,6 @@ void Node::LearnIdentity() {
   spdlog::info("belongs to the cluster \"{}\" whose block 1 is {}", cluster().name, formed_->Hex());
 }
 
-void Node::TellOfStrangers() {
-  using Kind = replica::Stranger::Kind;
-  for (const replica::Stranger& stranger : replica_.TakeStrangers()) {
-    const std::string at = peers_->AddressOf(stranger.node, stranger.life);
-    const std::string incarnation = FormatIncarnation(stranger.incarnation);
-    switch (stranger.kind) {
-      case Kind::kReplaced:
-        peers_->TellReplaced(stranger.node, stranger.incarnation);
-        spdlog::warn(
-            "node {} at {} speaks as incarnation {}, which the chain has replaced: nothing that it "
-            "says is heeded. If it does not begin anew within seconds, stop it, move its data "
-            "directory away, and start it with the one that the chain knows, or with an empty one",
-            stranger.node, at, incarnation);
-        break;
-      case Kind::kOtherEra:
-        if (stranger.era.IsZero()) {  // A program without eras learns only so that it is left out.
-          peers_->TellReplaced(stranger.node, stranger.incarnation);
-        }
-        spdlog::error(
-            "node {} at {} is of {}, and this node of {}: they refuse each other. Stop the one "
-            "that runs on a data directory from before the last `cairn restore` or `cairn "
-            "recover`, move that directory away, and start the node with the one that the command "
-            "made, or with an empty one",
-            stranger.node, at, EraText(stranger.era), EraText(replica_.era()));
-        break;
-      case Kind::kForked:
-      case Kind::kSaysForked:
-        spdlog::error(
-            "node {} at {} has another chain than this node: their decided blocks do not link, so "
-            "the two do not work together. One of them runs on a directory from before `cairn "
-            "recover`, or from a copy of the cluster. Stop that one, move its data directory away, "
-            "and start it with the one that the recovery made, or with an empty one",
-            stranger.node, at);
-        break;
-      case Kind::kOlderMemory:
-        spdlog::warn(
-            "node {} at {} runs on an older copy of its data directory: it has made commits that "
-            "this copy does not hold, so it is not heeded until it has begun anew",
-            stranger.node, at);
-        break;
-      case Kind::kSecondLife:
-        spdlog::error(
-            "two processes call themselves node {} (incarnation {}): the one at {} is heeded, the "
-            "one at {} is not. One of them runs on a copy of the other's data directory: stop the "
-            "copy, and compare the addresses in the cluster files of both",
-            stranger.node, incarnation, peers_->AddressOf(stranger.node, stranger.heard), at);
-        break;
-    }
-  }
-}
-
 std::vector<std::string> Node::Notes() const {
   std::vector<std::string> notes = driver_.stops().Notes();
   if (memory_watch_.scrub().passes() == 0) {
@@ -495,6 +468,9 @@ std::vector<std::string> Node::Notes() const {
   }
   if (const auto& lost = replica_.heads().lost()) {
     notes.push_back(api::Describe(*lost));
+  }
+  for (const NodeId node : one_way_.nodes()) {
+    notes.push_back(WordsOfOneWay(node));
   }
   if (memory_watch_.slow_disk()) {
     notes.push_back(*memory_watch_.slow_disk());

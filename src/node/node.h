@@ -19,8 +19,10 @@
 #include "node/head_signer.h"
 #include "node/health/clock_watch.h"
 #include "node/health/memory_watch.h"
+#include "node/health/one_way_watch.h"
 #include "node/health/peer_watch.h"
 #include "node/http.h"
+#include "node/observe/member_news.h"
 #include "node/observe/metrics.h"
 #include "node/observe/news.h"
 #include "node/observe/trace.h"
@@ -54,7 +56,7 @@ class Node {
   void Leave() { departure_.Begin(system::MonotonicNow()); }
   [[nodiscard]] bool HasLeft() const { return departure_.over() || driver_.stops().paused(); }
 
-  /// Reads the keys, the clients, their rights and the certificate again. A client that is no
+  /// Reads the other nodes, the keys, the clients, their rights and the certificate again. A client that is no
   /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
   /// Usage, and all the old ones stay, if a file is wrong or has changed in more than that.
   Result<std::string> Reload() { return settings_.Reload(); }
@@ -66,6 +68,8 @@ class Node {
   [[nodiscard]] const storage::Ledger& ledger() const { return *memory_->ledger; }
   [[nodiscard]] const config::Cluster& cluster() const { return settings_.cluster(); }
   [[nodiscard]] NodeId self() const { return self_; }
+  /// Whether this node dials that one.
+  [[nodiscard]] bool HasPeer(NodeId node) const;
   [[nodiscard]] Trace& trace() { return trace_; }
   /// Cuts or mends the link between nodes a and b; this node must be one of them. Returns a
   /// sentence that says what was done. Denied if the cluster file does not allow faults.
@@ -97,7 +101,7 @@ class Node {
   /// Once a tick: updates the metrics.
   void Measure(const api::ReplicaStatus& status);
   void SayWhoIsSilent();
-  void TellOfStrangers();
+  [[nodiscard]] std::string WordsOfOneWay(NodeId node) const;
   [[nodiscard]] std::vector<std::string> Notes() const;
   [[nodiscard]] Status FaultsAllowed() const;
   Result<std::string> DoFault(const api::FaultCall& call);
@@ -118,9 +122,11 @@ class Node {
   replica::Replica replica_;
   Trace trace_;
   News news_;
+  MemberNews member_news_;
   std::optional<Hash> formed_;  // the hash of block 1, once it is decided
   ClockWatch clock_;
   PeerWatch watch_;
+  OneWayWatch one_way_{self_};
   std::vector<NodeId> left_out_;  // at the last Reconnect
   Settings settings_;
   MemoryWatch memory_watch_;

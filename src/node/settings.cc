@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "config/listen.h"
+#include "config/members_file.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
+#include "node/peer_plan.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -17,6 +19,10 @@ namespace {
 
 std::optional<keys::LinkKeys> KeyOf(const config::Cluster& cluster) {
   return cluster.own == nullptr ? std::nullopt : std::optional(cluster.own->link);
+}
+
+auto PlaceOfNode(const config::NodeAddress& node) {
+  return std::tuple(node.id, node.host, node.client_port, node.peer_port);
 }
 
 /// The settings of a node's own table that differ, and that a running node can't follow.
@@ -37,20 +43,26 @@ std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
 }  // namespace
 
 // The nodes are callers, too: who has a node's key can do everything anyway.
-door::Callers CallersOf(const config::Cluster& cluster) {
+door::Callers CallersOf(const config::Cluster& cluster, const Members& members) {
   door::Callers callers;
   for (const config::Client& client : cluster.clients) {
     callers.emplace(client.key, std::make_shared<const api::Caller>(client.caller));
   }
-  for (const config::NodeAddress& node : cluster.nodes) {
-    if (node.key) {
-      callers.emplace(
-          *node.key,
-          std::make_shared<const api::Caller>(api::Caller{
-              "node" + std::to_string(node.id), api::Role::kAdmin, {}, keys::AuthorOf(*node.key)}));
-    }
+  for (const auto& [key, node] : NodeKeysOf(members, cluster)) {
+    callers.emplace(
+        key, std::make_shared<const api::Caller>(api::Caller{
+                 "node" + std::to_string(node), api::Role::kAdmin, {}, keys::AuthorOf(key)}));
   }
   return callers;
+}
+
+std::vector<Member> ListedIn(const config::Cluster& cluster) {
+  std::vector<Member> listed;
+  listed.reserve(cluster.nodes.size());
+  for (const config::NodeAddress& node : cluster.nodes) {
+    listed.push_back(config::MemberOf(node));
+  }
+  return listed;
 }
 
 net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
@@ -96,20 +108,59 @@ Settings::Settings(config::Cluster cluster, const DurableState* memory, net::Pee
       door_(door),
       replica_(replica) {}
 
+void Settings::Follow(bool new_clients) {
+  const replica::Contacts& contacts = replica_->contacts();
+  followed_ = contacts.number;
+  PeerPlan plan = PlanPeers(contacts, cluster_, identity().node, identity().incarnation);
+  peers_->SetPeers(std::move(plan.peers), std::move(plan.former));
+  // New callers end the streams of the page, so the door gets them only if they are new.
+  auto node_keys = NodeKeysOf(contacts.members, cluster_);
+  if (new_clients || node_keys != node_keys_) {
+    node_keys_ = std::move(node_keys);
+    AdmitCallers();
+  }
+  SayIfItRunsElsewhere();
+}
+
 void Settings::AdmitCallers() {
-  door_->SetCallers(CallersOf(cluster_), cluster_.plain_links);
+  const door::Callers known = CallersOf(cluster_, replica_->members());
+  door_->SetCallers(known, cluster_.plain_links);
   replica_->RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
   std::vector<api::Caller> callers;
-  for (const auto& [key, caller] : CallersOf(cluster_)) {
+  for (const auto& [key, caller] : known) {
     callers.push_back(*caller);
   }
   replica_->SetCallers(callers);
 }
 
+void Settings::SayIfItRunsElsewhere() {
+  const NodeId self = identity().node;
+  const Members& members = replica_->members();
+  const Member* const own = members.Find(self);
+  const bool elsewhere = own != nullptr && members.changed != 0 &&
+                         HasItsPlace(members, self, identity().incarnation) &&
+                         PlaceOfNode(config::AddressOf(*own)) != PlaceOfNode(*cluster_.Find(self));
+  if (!std::exchange(runs_elsewhere_, elsewhere) && elsewhere) {
+    spdlog::warn(
+        "runs at another address than the chain knows ({}, client_port {}, peer_port {}): only who "
+        "has the new one in a cluster file reaches it, until `cairn member update {}` records it",
+        own->address.host, own->address.client_port, own->address.peer_port, self);
+  }
+}
+
+void Settings::Describe(api::StatusReport* report) const {
+  report->listens = config::MemberOf(*cluster_.Find(identity().node)).address;
+  if (cluster_.own != nullptr) {
+    report->listens.key =
+        cluster_.own->link.public_key.bytes;  // A reload may have read its next one.
+  }
+  report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
+}
+
 Result<std::string> Settings::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
   Result<std::string> done =
-      cluster.ok() ? TakeKeys(cluster.value()) : Result<std::string>(cluster.status());
+      cluster.ok() ? TakeFile(cluster.value()) : Result<std::string>(cluster.status());
   if (done.ok()) {
     spdlog::info(done.value());
   } else {
@@ -118,20 +169,54 @@ Result<std::string> Settings::Reload() {
   return done;
 }
 
-Result<std::string> Settings::TakeKeys(const config::Cluster& cluster) {
+Status Settings::CheckChanges(const config::Cluster& cluster) const {
   const NodeId self = identity().node;
-  const auto place = [](const config::NodeAddress& node) {
-    return std::tuple(node.id, node.host, node.client_port, node.peer_port);
-  };
-  const bool same = std::ranges::equal(cluster.nodes, cluster_.nodes, {}, place, place) &&
-                    cluster.name == cluster_.name && cluster.has_keys() == cluster_.has_keys();
-  if (!same) {
-    return Status::Usage("the name, the nodes or the use of keys has changed in " + cluster.path +
+  const config::NodeAddress* const own = cluster.Find(self);
+  if (own == nullptr) {
+    return Status::Usage("node " + std::to_string(self) + " is no longer in " + cluster.path +
+                         ": put it back, or stop it if it was removed; nothing was taken over");
+  }
+  if (PlaceOfNode(*own) != PlaceOfNode(*cluster_.Find(self)) || cluster.name != cluster_.name ||
+      cluster.has_keys() != cluster_.has_keys()) {
+    return Status::Usage("the name, this node's address or the use of keys has changed in " +
+                         cluster.path +
                          ", which only a restart of this node can follow; nothing was taken over");
   }
-  if (Status safe = config::CheckListen(cluster, self, cluster_.listen); !safe.ok()) {
-    return safe;
+  const Members& members = replica_->members();
+  for (const Member& member : members.all) {
+    if (members.changed == 0 && cluster.Find(member.id) == nullptr &&
+        cluster_.Find(member.id) != nullptr) {
+      return Status::Usage(
+          "node " + std::to_string(member.id) + " is no longer in " + cluster.path +
+          ", and the chain has no address of it: put it back. After `cairn "
+          "upgrade`, `cairn member remove` takes a node out; nothing was taken over");
+    }
   }
+  return config::CheckListen(cluster, self, cluster_.listen);
+}
+
+bool Settings::TakeNodes(const config::Cluster& cluster) {
+  const NodeId self = identity().node;
+  const bool moved =
+      !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, PlaceOfNode, PlaceOfNode);
+  std::vector<config::NodeAddress> nodes = cluster.nodes;
+  config::NodeAddress& own = *std::ranges::find(nodes, self, &config::NodeAddress::id);
+  own = *cluster_.Find(self);  // as it runs
+  own.key = cluster.Find(self)->key;
+  cluster_.nodes = std::move(nodes);
+  cluster_.clients = cluster.clients;
+  cluster_.plain_links = cluster.plain_links;
+  replica_->SetListed(ListedIn(cluster_));
+  Follow(cluster_.has_keys());
+  peers_->SetPlainLinks(cluster_.plain_links);
+  return moved;
+}
+
+Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
+  if (Status possible = CheckChanges(cluster); !possible.ok()) {
+    return possible;
+  }
+  const NodeId self = identity().node;
   const config::NodeAddress& runs = *cluster_.Find(self);
   const config::NodeAddress& file = *cluster.Find(self);
   std::string more;
@@ -151,21 +236,14 @@ Result<std::string> Settings::TakeKeys(const config::Cluster& cluster) {
   if (!left.empty()) {
     more += "; only a restart of this node follows the change of " + text::JoinWords(left);
   }
+  if (TakeNodes(cluster)) {
+    more += "; it follows the file's addresses of the other nodes";
+  }
+  for (const std::string& difference : DifferencesOf(replica_->members(), cluster_, self)) {
+    more += "; " + difference;
+  }
   if (!cluster.has_keys()) {
     return "there are no keys and clients in " + cluster.path + " to read again" + more;
-  }
-  const bool new_peers =
-      !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, &config::NodeAddress::key,
-                          &config::NodeAddress::key) ||
-      cluster.plain_links != cluster_.plain_links;
-  for (config::NodeAddress& node : cluster_.nodes) {
-    node.key = cluster.Find(node.id)->key;
-  }
-  cluster_.clients = cluster.clients;
-  cluster_.plain_links = cluster.plain_links;
-  AdmitCallers();
-  if (new_peers) {
-    peers_->SetKeys(PeerOptions(cluster_, identity()).peers, cluster_.plain_links);
   }
   return "the keys of " + std::to_string(cluster_.nodes.size()) + " nodes and " +
          std::to_string(cluster_.clients.size()) + " clients are those of " + cluster_.path +

@@ -1,8 +1,11 @@
 #pragma once
-// The cluster file of a running node: how it becomes the addresses and keys of the node's ports, at
-// the start and at a reload.
+// The cluster file of a running node: how it and the chain's members become the addresses and keys of the
+// node's ports, at the start, at a reload, and when the members change.
 
+#include <cstdint>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "config/cluster.h"
 #include "door/native/client_door.h"
@@ -12,13 +15,15 @@
 
 namespace cairn::node {
 
-/// Addresses and identity of a node, for its ports.
+/// Addresses and identity of a node, for its ports, by the file alone.
 [[nodiscard]] net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);
 [[nodiscard]] door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);
 /// Who may connect as a client.
-[[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster);
+[[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster, const Members& members = {});
+/// The file's nodes, for replica::Options::listed.
+[[nodiscard]] std::vector<Member> ListedIn(const config::Cluster& cluster);
 
 class Settings {
  public:
@@ -27,20 +32,39 @@ class Settings {
            door::Door* door, replica::Replica* replica);
 
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
-  /// Tells the door and the replica who the clients are.
-  void AdmitCallers();
+  /// Lets the ports follow the replica's contacts, if those have changed. Call it before the first turn,
+  /// and after each.
+  void FollowMembers() {
+    if (replica_->contacts().number != followed_) {
+      Follow(followed_ == 0);
+    }
+  }
+  /// Sets `listens` and `differences`.
+  void Describe(api::StatusReport* report) const;
   /// See Node::Reload.
   Result<std::string> Reload();
 
  private:
   [[nodiscard]] const storage::Identity& identity() const { return memory_->directory.identity(); }
-  Result<std::string> TakeKeys(const config::Cluster& cluster);
+  /// `new_clients`: the file's clients may have changed.
+  void Follow(bool new_clients);
+  /// Tells the door and the replica who the clients are.
+  void AdmitCallers();
+  void SayIfItRunsElsewhere();
+  /// Usage if the file has a change that a running node can't follow.
+  [[nodiscard]] Status CheckChanges(const config::Cluster& cluster) const;
+  Result<std::string> TakeFile(const config::Cluster& cluster);
+  /// Takes over nodes and clients. Returns whether another node came, went or moved.
+  bool TakeNodes(const config::Cluster& cluster);
 
   config::Cluster cluster_;
   const DurableState* memory_;
   net::PeerNetwork* peers_;
   door::Door* door_;
   replica::Replica* replica_;
+  std::uint64_t followed_ = 0;                   // the number of the contacts
+  std::map<keys::PublicKey, NodeId> node_keys_;  // that the door knows
+  bool runs_elsewhere_ = false;                  // as logged
 };
 
 }  // namespace cairn::node

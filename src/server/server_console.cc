@@ -323,8 +323,8 @@ Page Console::Reconnect(const Arguments& arguments) {
     return Sentence(leave_out.status().message());
   }
   for (const NodeId node : leave_out.value()) {
-    if (node == node_->self() || node_->cluster().Find(node) == nullptr) {
-      return Sentence(fmt::format("there is no other node {} in {}", node, node_->cluster().path));
+    if (!node_->HasPeer(node)) {
+      return Sentence(fmt::format("there is no other node {} in this cluster", node));
     }
   }
   return Sentence(node_->Reconnect(leave_out.value()));
@@ -349,7 +349,7 @@ Page Console::Connect(const Arguments& /*arguments*/) {
   return Sentence(fmt::format(
       "connected: nodes connect by themselves; node {} is connected with {} of {} nodes "
       "(itself included); {}",
-      status.node, status.heard, node_->cluster().nodes.size(), status.words));
+      status.node, status.heard, status.voters, status.words));
 }
 
 Page Console::Leave(const Arguments& /*arguments*/) { return {"", false, true}; }

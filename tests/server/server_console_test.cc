@@ -321,9 +321,8 @@ TEST_F(ConsoleOfTwoTest, ReconnectLeavesOutWhomItIsTold) {
 
 TEST_F(ConsoleOfTwoTest, ReconnectKnowsOnlyOtherNodes) {
   Start();
-  const std::string file = nodes_.cluster().path;
-  EXPECT_EQ(Say("reconnect 1"), "there is no other node 1 in " + file + "\n");
-  EXPECT_EQ(Say("reconnect 3"), "there is no other node 3 in " + file + "\n");
+  EXPECT_EQ(Say("reconnect 1"), "there is no other node 1 in this cluster\n");
+  EXPECT_EQ(Say("reconnect 3"), "there is no other node 3 in this cluster\n");
   EXPECT_TRUE(Contains(Say("reconnect x"), "is no node"));
 }
 

@@ -75,6 +75,12 @@ Result<std::string> Stops::Do(const api::FaultCall& call) {
 
 Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
   std::vector<NodeId> peers = peers_->peers();
+  // Nothing else would end the delay of a node that was removed.
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    if (late_.delays().contains(node) && std::ranges::count(peers, node) == 0) {
+      late_.Delay(node, 0);
+    }
+  }
   if (peer != 0) {
     if (std::ranges::find(peers, peer) == peers.end()) {
       return Status::Usage(fmt::format("node {} is no other node of this cluster", peer));

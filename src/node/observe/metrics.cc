@@ -49,6 +49,17 @@ constexpr auto kRows = std::to_array<Row>({
      "Cluster version that it has applied."},
     {Figure::kSpokenVersion, kGauge, "cairn_spoken_cluster_version",
      "Greatest cluster version that its program runs."},
+    {Figure::kVoters,
+     kGauge,
+     "cairn_members",
+     "Members of the cluster, by its decided blocks.",
+     {"role", "voter"}},
+    {Figure::kLearners, kGauge, "cairn_members", "", {"role", "learner"}},
+    {Figure::kJoining, kGauge, "cairn_members", "", {"role", "joining"}},
+    {Figure::kChangeOpen, kGauge, "cairn_member_change_open",
+     "Whether a change of voters is not done yet."},
+    {Figure::kRemoved, kGauge, "cairn_is_removed",
+     "Whether this node was removed from the cluster."},
     {Figure::kTipSlot, kGauge, "cairn_tip_slot", "Slot of the newest block of its log."},
     {Figure::kDecidedSlot, kGauge, "cairn_decided_slot", "Newest slot that it knows as decided."},
     {Figure::kAppliedSlot, kGauge, "cairn_applied_slot", "Slot up to which its state is applied."},
@@ -230,6 +241,13 @@ void Metrics::Set(const api::StatusReport& report) {
   set(Figure::kBallotRound, status.ballot.round);
   set(Figure::kClusterVersion, status.version);
   set(Figure::kSpokenVersion, status.speaks);
+  const Members& members = report.members.table;
+  set(Figure::kVoters, members.CountVoters());
+  set(Figure::kLearners, std::ranges::count(members.all, MemberRole::kLearner, &Member::role));
+  set(Figure::kJoining, std::ranges::count(members.all, MemberRole::kJoining, &Member::role));
+  // A removed node may never learn that its removal is done.
+  set(Figure::kChangeOpen, members.open && status.removed == 0);
+  set(Figure::kRemoved, status.removed != 0);
   set(Figure::kTipSlot, status.tip);
   set(Figure::kDecidedSlot, status.decided);
   set(Figure::kAppliedSlot, status.applied);
@@ -253,6 +271,11 @@ void Metrics::Set(const api::StatusReport& report) {
   set(Figure::kInstallParts, status.parts);
   set(Figure::kInstallFetchedParts, status.parts_here);
   set(Figure::kLostParts, status.lost_parts);
+  for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
+    if (std::ranges::count(report.links, peer, &api::LinkStatus::peer) == 0) {
+      peers_.at(peer).exists = false;
+    }
+  }
 }
 
 void Metrics::Set(NodeId peer, const Peer& known) {

@@ -22,6 +22,11 @@ enum class Figure : std::uint8_t {
   kBallotRound,
   kClusterVersion,
   kSpokenVersion,
+  kVoters,
+  kLearners,
+  kJoining,
+  kChangeOpen,
+  kRemoved,
   kTipSlot,
   kDecidedSlot,
   kAppliedSlot,
@@ -117,7 +122,7 @@ class Metrics {
     auto& value = figures_.at(static_cast<std::size_t>(figure));
     value.store(value.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
   }
-  /// Sets the figures that the report has.
+  /// Sets the figures that the report has, and drops the rows of peers to which it has no link.
   void Set(const api::StatusReport& report);
   /// What is known of another node.
   struct Peer {

@@ -34,6 +34,15 @@ bool ReadsTheStore(const api::CallBody& call) {
          std::holds_alternative<api::RangeCall>(call);
 }
 
+/// Whether a node answers the call from its own data, which get old once it is removed. So does the slot
+/// of a Welcome: a session that began there would count as forgotten at the members.
+bool NeedsAMember(const api::CallBody& call) {
+  return std::holds_alternative<api::Hello>(call) || std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call) ||
+         std::holds_alternative<api::ReceiptCall>(call) ||
+         std::holds_alternative<api::BackupCall>(call);
+}
+
 /// Hides what the caller may not see of blocks.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -101,6 +110,12 @@ void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
 void Service::Handle(door::InboundCall&& call) {
   if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
     door_->Reply(call.address, ErrorAnswer(allowed));
+    return;
+  }
+  if (NeedsAMember(call.body) && replica_->removed() != 0) {
+    door_->Reply(
+        call.address,
+        api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
     return;
   }
   if (auto* write = std::get_if<api::Write>(&call.body)) {

@@ -1,0 +1,50 @@
+#include "node/observe/member_news.h"
+
+#include <fmt/core.h>
+
+#include "common/printable.h"
+
+namespace cairn::node {
+
+void MemberNews::Look(const Members& members) {
+  if (members.changed == known_.changed) {
+    return;
+  }
+  const Members before = std::exchange(known_, members);
+  if (before.changed == 0) {
+    return;
+  }
+  for (const FormerMember& former : members.former) {
+    if (former.removed && former.until > before.changed) {
+      limiter_.Warn(fmt::format("node {} is removed at slot {}", former.member.id, former.until));
+    }
+  }
+  for (const Member& member : members.all) {
+    Compare(member, before.Find(member.id));
+  }
+  if (!members.open && (before.open || members.voters_changed > before.changed)) {
+    const std::size_t voters = members.CountVoters();
+    limiter_.Warn(fmt::format("the change of voters at slot {} is done: the cluster has {} {}",
+                              members.voters_changed, voters, voters == 1 ? "voter" : "voters"));
+  }
+}
+
+void MemberNews::Compare(const Member& member, const Member* before) {
+  const MemberAddress& address = member.address;
+  const std::string at =
+      fmt::format("{} (client_port {}, peer_port {})", Printable(address.host, kMaxHostBytes),
+                  address.client_port, address.peer_port);
+  const bool is_new = before == nullptr || before->admitted != member.admitted;
+  if (is_new) {
+    limiter_.Warn(fmt::format("node {} is added at slot {}{}, at {}", member.id, member.admitted,
+                              member.role == MemberRole::kLearner ? " as a learner" : "", at));
+  } else if (before->address != address) {
+    limiter_.Warn(fmt::format("node {} is updated: it is at {}{}", member.id, at,
+                              before->address.key == address.key ? "" : ", and has another key"));
+  }
+  if (member.votes() && (is_new || !before->votes())) {
+    limiter_.Warn(fmt::format("node {} votes", member.id));
+  }
+}
+
+}  // namespace cairn::node

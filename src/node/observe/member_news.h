@@ -1,0 +1,28 @@
+#pragma once
+// Logs the changes of the members, a line for each, by comparing one table with the next.
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "common/members.h"
+#include "net/wire/warn_limiter.h"
+
+namespace cairn::node {
+
+class MemberNews {
+ public:
+  /// `say` is called at a bounded rate, because a node that catches up passes all changes of the past.
+  explicit MemberNews(std::function<void(const std::string&)> say) : limiter_(std::move(say)) {}
+
+  /// Call it often. The first table is no news.
+  void Look(const Members& members);
+
+ private:
+  void Compare(const Member& member, const Member* before);
+
+  net::WarnLimiter limiter_;
+  Members known_;
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,71 @@
+#include "node/observe/unheeded.h"
+
+#include <spdlog/spdlog.h>
+
+#include <string>
+
+#include "common/roster.h"
+
+namespace cairn::node {
+namespace {
+
+std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "era " + era.Hex(); }
+
+}  // namespace
+
+void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
+  using Kind = replica::Stranger::Kind;
+  for (const replica::Stranger& stranger : replica->TakeStrangers()) {
+    const std::string at = peers->AddressOf(stranger.node, stranger.life);
+    const std::string incarnation = FormatIncarnation(stranger.incarnation);
+    switch (stranger.kind) {
+      case Kind::kReplaced:
+        peers->TellReplaced(stranger.node, stranger.incarnation);
+        spdlog::warn(
+            "node {} at {} speaks as incarnation {}, which the chain has replaced: nothing that it "
+            "says is heeded. If it does not begin anew within seconds, stop it, move its data "
+            "directory away, and start it with the one that the chain knows, or with an empty one",
+            stranger.node, at, incarnation);
+        break;
+      case Kind::kRemoved:  // The network tells it (net/peers/farewells.h).
+        spdlog::warn("node {} at {} was removed at slot {} and still runs: it may be switched off",
+                     stranger.node, at, stranger.removed);
+        break;
+      case Kind::kOtherEra:
+        if (stranger.era.IsZero()) {  // A program without eras learns only so that it is left out.
+          peers->TellReplaced(stranger.node, stranger.incarnation);
+        }
+        spdlog::error(
+            "node {} at {} is of {}, and this node of {}: they refuse each other. Stop the one "
+            "that runs on a data directory from before the last `cairn restore` or `cairn "
+            "recover`, move that directory away, and start the node with the one that the command "
+            "made, or with an empty one",
+            stranger.node, at, EraText(stranger.era), EraText(replica->era()));
+        break;
+      case Kind::kForked:
+      case Kind::kSaysForked:
+        spdlog::error(
+            "node {} at {} has another chain than this node: their decided blocks do not link, so "
+            "the two do not work together. One of them runs on a directory from before `cairn "
+            "recover`, or from a copy of the cluster. Stop that one, move its data directory away, "
+            "and start it with the one that the recovery made, or with an empty one",
+            stranger.node, at);
+        break;
+      case Kind::kOlderMemory:
+        spdlog::warn(
+            "node {} at {} runs on an older copy of its data directory: it has made commits that "
+            "this copy does not hold, so it is not heeded until it has begun anew",
+            stranger.node, at);
+        break;
+      case Kind::kSecondLife:
+        spdlog::error(
+            "two processes call themselves node {} (incarnation {}): the one at {} is heeded, the "
+            "one at {} is not. One of them runs on a copy of the other's data directory: stop the "
+            "copy, and compare the addresses in the cluster files of both",
+            stranger.node, incarnation, peers->AddressOf(stranger.node, stranger.heard), at);
+        break;
+    }
+  }
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,175 @@
+#include "node/peer_plan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "config/members_file.h"
+
+namespace cairn::node {
+namespace {
+
+using MaybeKey = std::optional<keys::PublicKey>;
+
+MaybeKey LinkKeyOf(const Member& member) { return config::AddressOf(member).key; }
+
+MaybeKey UnlessRetired(const Members& members, const MaybeKey& key) {
+  return key && members.IsRetired(key->bytes) ? std::nullopt : key;
+}
+
+std::vector<net::FormerPeer> FormerPeersOf(const Members& members, const config::Cluster& file) {
+  std::vector<net::FormerPeer> peers;
+  for (const FormerMember& former : members.former) {
+    const Member& was = former.member;
+    if (&former == members.Leaving()) {
+      continue;
+    }
+    MaybeKey key = LinkKeyOf(was);
+    if (const config::NodeAddress* listed = file.Find(was.id); !key && listed != nullptr) {
+      key = listed->key;  // The cluster got its keys after that node's entry.
+    }
+    const bool is_refused = members.RemovalOf(was.id, was.incarnation) != nullptr;
+    peers.push_back({.address = {was.id, was.address.host, was.address.peer_port, key},
+                     .incarnation = is_refused ? was.incarnation : 0,
+                     .until = former.until,
+                     .removed = former.removed});
+  }
+  return peers;
+}
+
+std::string PlaceText(const MemberAddress& address) {
+  std::string text = fmt::format("{} (client_port {}, peer_port {}", address.host,
+                                 address.client_port, address.peer_port);
+  if (address.http_port != 0) {
+    text += fmt::format(", http_port {}", address.http_port);
+  }
+  if (address.etcd_port != 0) {
+    text += fmt::format(", etcd_port {}", address.etcd_port);
+  }
+  return text + ")";
+}
+
+void CompareEntry(const Members& members, const Member& member, const Member& listed, NodeId self,
+                  std::vector<std::string>* sentences) {
+  const NodeId id = member.id;
+  const std::string ours = PlaceText(listed.address);
+  if (const std::string theirs = PlaceText(member.address); ours != theirs) {
+    sentences->push_back(fmt::format(
+        "node {} {} {}, and the chain knows it at {}: `cairn member update {}` records the file's "
+        "address",
+        id, id == self ? "runs at" : "is in the cluster file at", ours, theirs, id));
+  }
+  const LinkKey& key = listed.address.key;
+  if (key == member.address.key || key == LinkKey{}) {
+    return;
+  }
+  sentences->push_back(
+      members.IsRetired(key)
+          ? fmt::format(
+                "the cluster file has a key of node {} that the chain has retired, and that "
+                "no node admits: `cairn member list --toml` prints the present one",
+                id)
+      : member.address.key == LinkKey{}
+          ? fmt::format(
+                "the chain has no key of node {}: `cairn member update {}` records the file's", id,
+                id)
+          : fmt::format(
+                "the cluster file has another key of node {} than the chain, and both are "
+                "admitted: `cairn member update {}` records the file's, and retires the other",
+                id, id));
+}
+
+}  // namespace
+
+bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation) {
+  const Member* const own = members.Find(self);
+  return members.Votes(self, incarnation) || members.RemovalOf(self, incarnation) != nullptr ||
+         (own != nullptr && own->role == MemberRole::kLearner);
+}
+
+PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& file, NodeId self,
+                   Incarnation incarnation) {
+  const Members& members = contacts.members;
+  const bool retires = HasItsPlace(members, self, incarnation);
+  const auto usable = [&](const MaybeKey& key) {
+    return retires ? UnlessRetired(members, key) : key;
+  };
+  PeerPlan plan;
+  // These come last, so that a key of the table speaks for the node that the table names.
+  std::vector<net::PeerAddress> of_the_file;
+  for (const Member& peer : contacts.peers) {
+    const config::NodeAddress* const listed = file.Find(peer.id);
+    const MaybeKey key = usable(LinkKeyOf(peer));
+    const MaybeKey listed_key = listed == nullptr ? std::nullopt : usable(listed->key);
+    const net::PeerAddress first{peer.id, peer.address.host, peer.address.peer_port,
+                                 key ? key : listed_key};
+    (key || !listed_key ? plan.peers : of_the_file).push_back(first);
+    if (listed != nullptr) {
+      const net::PeerAddress second{peer.id, listed->host, listed->peer_port,
+                                    listed_key ? listed_key : key};
+      if (second != first) {
+        of_the_file.push_back(second);
+      }
+    }
+  }
+  for (const config::NodeAddress& node : file.nodes) {
+    if (node.id != self && std::ranges::count(contacts.peers, node.id, &Member::id) == 0 &&
+        UnlessRetired(members, node.key) == node.key) {
+      of_the_file.push_back({node.id, "", 0, node.key});
+    }
+  }
+  plan.peers.insert(plan.peers.end(), of_the_file.begin(), of_the_file.end());
+  if (retires) {
+    plan.former = FormerPeersOf(members, file);
+  }
+  return plan;
+}
+
+std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members, const config::Cluster& file) {
+  std::map<keys::PublicKey, NodeId> owners;
+  if (!file.has_keys()) {
+    return owners;
+  }
+  const auto add = [&](const MaybeKey& key, NodeId id) {
+    if (key && !members.IsRetired(key->bytes)) {
+      owners.emplace(*key, id);
+    }
+  };
+  for (const Member& member : members.all) {
+    add(LinkKeyOf(member), member.id);
+  }
+  for (const config::NodeAddress& node : file.nodes) {
+    add(node.key, node.id);
+  }
+  return owners;
+}
+
+std::vector<std::string> DifferencesOf(const Members& members, const config::Cluster& file,
+                                       NodeId self) {
+  std::vector<std::string> sentences;
+  for (NodeId id = 1; id <= kMaxNodes && members.changed != 0; ++id) {
+    const Member* const member = members.Find(id);
+    const config::NodeAddress* const listed = file.Find(id);
+    const FormerMember* const removal = members.RemovalOf(id);
+    if (member != nullptr && listed != nullptr) {
+      CompareEntry(members, *member, config::MemberOf(*listed), self, &sentences);
+    } else if (member != nullptr) {
+      sentences.push_back(fmt::format(
+          "node {} is a member, and the cluster file lacks it: `cairn member list --toml` prints a "
+          "file with all members",
+          id));
+    } else if (listed != nullptr && removal != nullptr) {
+      sentences.push_back(fmt::format(
+          "node {} is in the cluster file, and was removed at slot {}: its entry may go", id,
+          removal->until));
+    } else if (listed != nullptr) {
+      sentences.push_back(fmt::format(
+          "node {} is in the cluster file, and is no member: `cairn member add {}` makes it one",
+          id, id));
+    }
+  }
+  return sentences;
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,39 @@
+#pragma once
+// Joins the chain's table of members with a node's cluster file (M5): whom the node dials, whose keys it
+// admits, and where the two differ. The table comes first. The file adds its addresses, so that a cluster
+// can move while it is down, and its keys, unless the table has retired them.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/cluster.h"
+#include "net/peers/former_peer.h"
+#include "replica/contacts.h"
+
+namespace cairn::node {
+
+/// The arguments of PeerNetwork::SetPeers.
+struct PeerPlan {
+  std::vector<net::PeerAddress> peers = {};
+  std::vector<net::FormerPeer> former = {};
+};
+
+/// Whether the table names this life of the node as a voter, as a learner, or as removed. If not, the node
+/// catches up, and the table may be one of the past.
+[[nodiscard]] bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation);
+
+/// The file's nodes that are no contacts are admitted and not dialled: the table may not name them yet.
+/// Without HasItsPlace no contact's key counts as retired, because a later table may name it again.
+[[nodiscard]] PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& file,
+                                 NodeId self, Incarnation incarnation);
+
+/// The keys with which nodes may connect as clients.
+[[nodiscard]] std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members,
+                                                           const config::Cluster& file);
+
+/// A sentence for each difference, with what to do; none while the chain has no table.
+[[nodiscard]] std::vector<std::string> DifferencesOf(const Members& members,
+                                                     const config::Cluster& file, NodeId self);
+
+}  // namespace cairn::node

@@ -1,0 +1,118 @@
+#include "node/peer_plan.h"
+
+#include <gtest/gtest.h>
+
+#include "config/members_file.h"
+
+namespace cairn::node {
+namespace {
+
+/// Node 1 of three voters, whose file agrees with the table at first.
+class PeerPlanTest : public ::testing::Test {
+ protected:
+  PeerPlanTest() {
+    for (NodeId id = 1; id <= 3; ++id) {
+      file_.nodes.push_back(
+          {.id = id, .host = "old", .client_port = 5000, .peer_port = 5100, .key = Key(id)});
+      table_.all.push_back(config::MemberOf(file_.nodes.back()));
+      table_.all.back().incarnation = 100 + id;
+    }
+    table_.changed = 1;
+  }
+  static keys::PublicKey Key(NodeId number) {
+    keys::PublicKey key;
+    key.bytes.fill(static_cast<std::uint8_t>(number));
+    return key;
+  }
+  static net::PeerAddress Way(NodeId id, const std::string& host, NodeId key) {
+    return {id, host, 5100, Key(key)};
+  }
+  /// `more`: contacts beside the other members.
+  PeerPlan Plan(Incarnation incarnation = 101, const std::vector<Member>& more = {}) {
+    replica::Contacts contacts{1, table_, {table_.all.begin() + 1, table_.all.end()}};
+    contacts.peers.insert(contacts.peers.end(), more.begin(), more.end());
+    return PlanPeers(contacts, file_, 1, incarnation);
+  }
+  Member RemoveNode3() {
+    table_.former.push_back({table_.all.back(), 9, true});
+    table_.all.pop_back();
+    table_.changed = table_.voters_changed = 9;
+    return table_.former.back().member;
+  }
+  std::string Differences() {
+    std::string all;
+    for (const std::string& sentence : DifferencesOf(table_, file_, 1)) {
+      all += sentence.substr(0, sentence.find(':')) + "|";
+    }
+    return all;
+  }
+
+  config::Cluster file_;
+  Members table_;
+};
+
+TEST_F(PeerPlanTest, TheTablesAddressComesBeforeTheFiles) {
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
+  EXPECT_EQ(Differences(), "");
+  file_.nodes[1].host = "new";
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3), Way(2, "new", 2)}));
+}
+
+TEST_F(PeerPlanTest, AKeyOfTheFileIsAdmittedUntilTheTableRetiresIt) {
+  table_.all[1].address.key = Key(7).bytes;
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 7), Way(3, "old", 3), Way(2, "old", 2)}));
+  EXPECT_TRUE(NodeKeysOf(table_, file_).contains(Key(2)));
+  table_.former.push_back({config::MemberOf(file_.nodes[1]), 9, false});
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 7), Way(3, "old", 3)}));
+  EXPECT_EQ(NodeKeysOf(table_, file_),
+            (std::map<keys::PublicKey, NodeId>{{Key(1), 1}, {Key(3), 3}, {Key(7), 2}}));
+}
+
+TEST_F(PeerPlanTest, AnEntryWithoutAKeyTakesTheFiles) {
+  table_.all[2].address.key = {};
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
+  EXPECT_EQ(Differences(), "the chain has no key of node 3|");
+}
+
+TEST_F(PeerPlanTest, ARemovedVoterIsAPeerUntilTheChangeIsDone) {
+  const Member removed = RemoveNode3();
+  table_.open = true;
+  EXPECT_EQ(Plan(101, {removed}).peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
+  EXPECT_TRUE(Plan(101, {removed}).former.empty());
+  table_.open = false;
+  const PeerPlan done = Plan();
+  EXPECT_EQ(done.peers, std::vector{Way(2, "old", 2)});
+  ASSERT_EQ(done.former.size(), 1U);
+  EXPECT_EQ(done.former[0].address, Way(3, "old", 3));
+  EXPECT_EQ(done.former[0].incarnation, 103U);
+  EXPECT_EQ(done.former[0].until, 9U);
+  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(3)));
+}
+
+TEST_F(PeerPlanTest, ANodeThatCatchesUpKeepsTheNodesOfItsFile) {
+  const Member removed = RemoveNode3();
+  const PeerPlan plan = Plan(999, {removed});
+  EXPECT_EQ(plan.peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
+  EXPECT_TRUE(plan.former.empty());
+}
+
+TEST_F(PeerPlanTest, ANodeThatOnlyTheFileNamesIsAdmittedAndNotDialled) {
+  table_.all.pop_back();
+  EXPECT_EQ(Plan().peers, (std::vector<net::PeerAddress>{Way(2, "old", 2), {3, "", 0, Key(3)}}));
+  EXPECT_EQ(Differences(), "node 3 is in the cluster file, and is no member|");
+}
+
+TEST_F(PeerPlanTest, EachDifferenceIsASentence) {
+  RemoveNode3();
+  file_.nodes[0].host = "new";
+  file_.nodes.erase(file_.nodes.begin() + 1);
+  EXPECT_EQ(Differences(),
+            "node 1 runs at new (client_port 5000, peer_port 5100), and the chain knows it at old "
+            "(client_port 5000, peer_port 5100)|node 2 is a member, and the cluster file lacks it|"
+            "node 3 is in the cluster file, and was removed at slot 9|");
+  table_.changed = 0;
+  EXPECT_EQ(Differences(), "") << "the chain has no table";
+}
+
+}  // namespace
+}  // namespace cairn::node
