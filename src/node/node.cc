@@ -39,20 +39,11 @@ constexpr Slot kShortWork = 10'000;
 /// Prometheus asks every few seconds at most.
 constexpr Micros kMeasureEvery = kSecond;
 
-std::vector<NodeId> IdsOf(const config::Cluster& cluster) {
-  std::vector<NodeId> ids;
-  ids.reserve(cluster.nodes.size());
-  for (const config::NodeAddress& node : cluster.nodes) {
-    ids.push_back(node.id);
-  }
-  return ids;
-}
-
 replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
                                 const Surroundings& surroundings) {
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
-                                                     IdsOf(cluster), system::RandomBits());
+                                                     memory.genesis.nodes, system::RandomBits());
   options.listed = ListedIn(cluster);
   options.forms = surroundings.forms;
   if (surroundings.checkpoint_bytes != 0) {

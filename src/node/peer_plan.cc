@@ -115,7 +115,7 @@ PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& fil
   }
   for (const config::NodeAddress& node : file.nodes) {
     if (node.id != self && std::ranges::count(contacts.peers, node.id, &Member::id) == 0 &&
-        UnlessRetired(members, node.key) == node.key) {
+        usable(node.key) == node.key) {
       of_the_file.push_back({node.id, "", 0, node.key});
     }
   }

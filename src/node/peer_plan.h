@@ -24,7 +24,7 @@ struct PeerPlan {
 [[nodiscard]] bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation);
 
 /// The file's nodes that are no contacts are admitted and not dialled: the table may not name them yet.
-/// Without HasItsPlace no contact's key counts as retired, because a later table may name it again.
+/// Without HasItsPlace no key counts as retired, because a later table may name it again.
 [[nodiscard]] PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& file,
                                  NodeId self, Incarnation incarnation);
 

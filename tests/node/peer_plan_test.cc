@@ -94,6 +94,7 @@ TEST_F(PeerPlanTest, ANodeThatCatchesUpKeepsTheNodesOfItsFile) {
   const PeerPlan plan = Plan(999, {removed});
   EXPECT_EQ(plan.peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_TRUE(plan.former.empty());
+  EXPECT_EQ(Plan(999).peers.back(), (net::PeerAddress{3, "", 0, Key(3)})) << "it may be a guest";
 }
 
 TEST_F(PeerPlanTest, ANodeThatOnlyTheFileNamesIsAdmittedAndNotDialled) {
