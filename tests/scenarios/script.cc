@@ -78,6 +78,9 @@ Status Script::Do(const Words& words) {
   if (Is(verb, {"put", "retry", "get", "local"})) {
     return DoClient(words);
   }
+  if (Is(verb, {"add", "promote", "remove"})) {
+    return DoMembers(words);
+  }
   if (Is(verb, {"tick", "pass", "run"})) {
     return DoTime(words);
   }
@@ -105,11 +108,15 @@ Status Script::DoCluster(const Words& words) {
       options.block_requests = number.value();
     } else if (name == "sessions") {
       options.max_sessions = number.value();
+    } else if (name == "spares") {
+      options.spares = number.value();
+    } else if (name == "version") {
+      options.version = static_cast<ClusterVersion>(number.value());
     } else {
       return Status::Usage("no option '" + name + "'");
     }
   }
-  if (options.nodes == 0 || options.nodes > kMaxNodes) {
+  if (options.nodes == 0 || options.nodes + options.spares > kMaxNodes) {
     return Status::Usage("a cluster has 1 to " + std::to_string(kMaxNodes) + " nodes");
   }
   stage_ = std::make_unique<Stage>(options, &out_);
@@ -239,6 +246,23 @@ Status Script::DoClient(const Words& words) {
   } else {
     stage_->GetLocal(id.value(), words[2]);
   }
+  return Status::Ok();
+}
+
+Status Script::DoMembers(const Words& words) {
+  if (words.size() != 3) {
+    return Status::Usage(words.front() +
+                         " takes the node that is asked, and the node that is meant");
+  }
+  const auto asked = NodeOf(words[1]);
+  const auto meant = NodeOf(words[2]);
+  if (!asked.ok() || !meant.ok()) {
+    return asked.ok() ? meant.status() : asked.status();
+  }
+  if (!stage_->Up(asked.value())) {
+    return Status::Usage("node " + words[1] + " is down");
+  }
+  stage_->ChangeMembers(asked.value(), words.front(), meant.value());
   return Status::Ok();
 }
 

@@ -1,9 +1,10 @@
 #pragma once
 // The commands of a scenario, one per line. N, A, B are nodes; T is a time such as 50ms or 2s.
 //
-//   cluster N [recent=R] [chunk=C] [flight=F] [batch=B] [sessions=S]
+//   cluster N [recent=R] [chunk=C] [flight=F] [batch=B] [sessions=S] [spares=P] [version=V]
 //                          starts a new cluster; R decided blocks stay in memory, a chunk of
-//                          catch-up has C blocks, F slots are in flight, a block has B requests
+//                          catch-up has C blocks, F slots are in flight, a block has B requests;
+//                          P more nodes are down; it forms at cluster version V (else 3)
 //   form [N]               elects N (else 1) and runs until all nodes know block 1 as decided
 //   lead N                 N stands for election, after N and all nodes that it reaches, except
 //                          leaders, have heard nobody for long
@@ -27,6 +28,7 @@
 //   pass T                 time passes for all nodes; only heartbeats arrive
 //   run T                  time passes and all messages arrive;  `quietly run T` without output
 //   prune N                an admin at N orders a prune;  `file N …`: its checkpoint becomes durable
+//   add N M                an admin at N adds M as a learner;  `promote N M`, `remove N M`
 //   log N …, status N …    `status all`
 //   verbose on|off         also prints heartbeats
 
@@ -52,6 +54,7 @@ class Script {
   [[nodiscard]] Status DoMessages(const Words& words);
   [[nodiscard]] Status DoLinks(const Words& words);
   [[nodiscard]] Status DoClient(const Words& words);
+  [[nodiscard]] Status DoMembers(const Words& words);
   [[nodiscard]] Status DoTime(const Words& words);
   [[nodiscard]] Status DoNodes(const Words& words);
   [[nodiscard]] Result<NodeId> NodeOf(const std::string& word) const;

@@ -16,13 +16,14 @@ constexpr Micros kWallStart = 1'700'000'000'000'000;
 Stage::Stage(const StageOptions& options, std::ostream* out)
     : options_(options), out_(out), invariants_(options.nodes) {
   for (NodeId id = 1; id <= options_.nodes; ++id) {
+    founders_.push_back(id);
+  }
+  genesis_ = chain::MakeGenesis({"scenario", founders_, options_.max_sessions});
+  for (NodeId id = 1; id <= options_.nodes + options_.spares; ++id) {
     ids_.push_back(id);
-  }
-  genesis_ = chain::MakeGenesis({"scenario", ids_, options_.max_sessions});
-  for (const NodeId id : ids_) {
     nodes_.emplace(id, Node(sim::Disk(genesis_, LifeOf(id, 1))));
-    Start(id);
   }
+  std::ranges::for_each(founders_, [this](NodeId id) { Start(id); });
 }
 
 // --- processes
@@ -37,7 +38,9 @@ void Stage::Start(NodeId id) {
   for (Slot slot = 1; slot <= node.disk.head().decided; ++slot) {
     node.machine->Apply(*node.disk.Read(slot));
   }
-  replica::Options options = replica::DefaultOptions(id, node.disk.incarnation(), ids_, id);
+  replica::Options options = replica::DefaultOptions(id, node.disk.incarnation(), founders_, id);
+  options.was_member = id > options_.nodes;
+  options.forms = options_.version;
   // The stage jumps in time: long silences must not teach a node to be more patient.
   options.timing.patience = options.timing.silence;
   options.recent_blocks = options_.recent_blocks;
@@ -181,13 +184,13 @@ void Stage::Form(NodeId leader) {
   const auto formed = [&](NodeId id) {
     return Up(id) && nodes_.at(id).replica->acceptor().log().decided() >= 1;
   };
-  for (int i = 0; i < 100 && !std::ranges::all_of(ids_, formed); ++i) {
+  for (int i = 0; i < 100 && !std::ranges::all_of(founders_, formed); ++i) {
     Pass(kStep, true);
   }
   Pass(10 * kStep, true);
   SetMute(false);
   const paxos::Acceptor& acceptor = nodes_.at(leader).replica->acceptor();
-  if (!nodes_.at(leader).replica->leading() || !std::ranges::all_of(ids_, formed)) {
+  if (!nodes_.at(leader).replica->leading() || !std::ranges::all_of(founders_, formed)) {
     Tell("not formed: " + nodes_.at(leader).replica->Report().words);
     return;
   }

@@ -36,6 +36,9 @@ namespace cairn::scenarios {
 
 struct StageOptions {
   std::size_t nodes = 3;
+  std::size_t spares = 0;  ///< Nodes with the next ids. They begin down, and never form.
+  /// With which the cluster forms. It is fixed, so that a newer program changes no hash.
+  ClusterVersion version = kThirdVersion;
   std::size_t recent_blocks = 256;
   std::size_t catch_up_blocks = 1024;
   std::size_t slots_in_flight = 4;
@@ -125,6 +128,9 @@ class Stage {
   /// Reads the node's own state: a stale read, which clients must request explicitly.
   void GetLocal(NodeId id, const std::string& key);
 
+  /// An admin at `id` adds the node as a learner, promotes it, or removes it.
+  void ChangeMembers(NodeId id, const std::string& verb, NodeId node);
+
   // Pruning. The stage passes no files between nodes.
   /// An admin at the node orders a prune of all that the node knows as decided.
   void Prune(NodeId id);
@@ -186,6 +192,7 @@ class Stage {
   NodeId turn_of_ = 0;             // the node whose turn was printed last; 0: none
   std::optional<Micros> passing_;  // the start of the time that is passing
 
+  std::vector<NodeId> founders_;
   std::vector<NodeId> ids_;
   BlockPtr genesis_;
   std::map<NodeId, Node> nodes_;

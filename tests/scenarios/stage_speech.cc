@@ -204,6 +204,19 @@ void Stage::Get(NodeId id, const std::string& key) {
   Happen(id, [token, key](replica::Replica& replica) { replica.Read(token, key); });
 }
 
+void Stage::ChangeMembers(NodeId id, const std::string& verb, NodeId node) {
+  using Kind = api::ManageCall::Kind;
+  const api::ManageCall call{.kind = verb == "add"       ? Kind::kAdd
+                                     : verb == "promote" ? Kind::kPromote
+                                                         : Kind::kRemove,
+                             .node = node,
+                             .address = {"node-" + std::to_string(node), 5000, 5100},
+                             .learner = verb == "add"};
+  const replica::Token token = next_token_++;
+  asked_[token] = verb + " " + std::to_string(node);
+  Happen(id, [token, call](replica::Replica& replica) { replica.Manage(token, call); });
+}
+
 void Stage::GetLocal(NodeId id, const std::string& key) {
   const auto entry = nodes_.at(id).machine->Get(key);
   Tell("node " + std::to_string(id) + " holds " + key + "=" +

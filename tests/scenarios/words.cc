@@ -1,5 +1,6 @@
 #include "scenarios/words.h"
 
+#include "common/members.h"
 #include "common/roster.h"
 #include "sim/describe.h"
 
@@ -18,6 +19,18 @@ std::string BlockList(const std::vector<BlockPtr>& blocks) {
 
 std::string Carried(const std::vector<BlockPtr>& blocks) {
   return blocks.empty() ? "" : " (" + BlockList(blocks) + ")";
+}
+
+/// Such as "members 1 2 3 (4 joining)".
+std::string TableWords(const Request& request) {
+  std::string words = "members";
+  const MembersRecord record = MembersOf(request).value_or(MembersRecord());
+  for (const Member& member : record.all) {
+    const std::string id = std::to_string(member.id);
+    words +=
+        member.votes() ? " " + id : " (" + id + " " + std::string(NameOfRole(member.role)) + ")";
+  }
+  return words;
 }
 
 struct Cargo {
@@ -85,6 +98,8 @@ std::string RequestWords(const Request& request) {
       return "identify";
     case Op::kVersion:
       return "version";
+    case Op::kMembers:
+      return TableWords(request);
     case Op::kRetain:
       return "retain";
     case Op::kCheckpoint:
