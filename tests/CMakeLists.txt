@@ -80,7 +80,7 @@ target_link_libraries(cairn_start_test PRIVATE cairn-refuse)
 # Scenarios as text: each file of scenarios/cases is a test. CAIRN_REWRITE=1 rewrites them.
 cairn_test(scenarios cairn_replica)
 target_sources(cairn_scenarios_test PRIVATE sim/checkpoint_maker.cc sim/describe.cc
-               sim/invariants.cc sim/replay.cc sim/retention_model.cc)
+               sim/invariants.cc sim/replay.cc sim/retention_model.cc sim/roll.cc)
 target_compile_definitions(cairn_scenarios_test PRIVATE
                            CAIRN_SCENARIO_CASES="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/cases")
 

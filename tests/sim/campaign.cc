@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/answer_check.h"
+#include "sim/changes.h"
 #include "sim/client.h"
 #include "sim/doors.h"
 #include "sim/full_disks.h"
@@ -83,6 +84,9 @@ std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clien
           ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt) {
     return breach;
   }
+  if (auto breach = plan.changes_members ? FinishChanges(&world) : std::nullopt) {
+    return breach;
+  }
   const bool prunes = plan.prunes && world.machine(world.ids().front()).version() >= kThirdVersion;
   return prunes ? FinishPruning(&world, world.random().Chance(0.3)) : std::nullopt;
 }
@@ -134,7 +138,7 @@ std::optional<std::string> CrashAllAndStartAMajority(World& world, const Clients
 /// Whether the plan meets what EndsInTime requires, once its faults have ended.
 bool SuitsLateLeases(const Plan& plan, const World& world) {
   const WorldOptions& options = plan.world;
-  return options.nodes >= 3 && options.delay_max <= 1'000 && options.sync_max <= 1'000 &&
+  return world.ids().size() >= 3 && options.delay_max <= 1'000 && options.sync_max <= 1'000 &&
          options.straggling == 0 && options.labour.none() && world.Converged() &&
          world.machine(world.ids().front()).version() >= kSecondVersion;
 }
@@ -238,10 +242,11 @@ Report Run(const Plan& plan, std::ostream* trace) {
   for (const Fault& fault : plan.faults) {
     world.At(world.now() + fault.at, [&] { Strike(&world, &restores, fault); });
   }
+  AmbushChanges(&world, plan.seed * 160'481'183 + 37);
   world.RunFor(plan.duration);
   restores.Stop();
   Report report;
-  if (world.random().Chance(0.3)) {
+  if (!plan.changes_members && world.random().Chance(0.3)) {
     report.failure = ReadsGoOnWithFullDisks(&world);
   }
   if (!report.failure) {
@@ -264,7 +269,8 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure) {
     // After a hardship the chain is long, and each start replays it.
-    report.failure = CrashAllAndStartAMajority(world, clients, prover, !plan.hardship);
+    report.failure =
+        CrashAllAndStartAMajority(world, clients, prover, !plan.hardship && !plan.changes_members);
   }
   if (!report.failure) {
     report.failure =

@@ -80,7 +80,7 @@ class Doors::Line final : public client::Transport {
 
 Doors::Doors(World* world, std::uint64_t seed) : world_(world), random_(seed * 0x5851f42dU + 7) {
   loss_ = random_.Chance(0.5) ? 0 : 0.02;
-  for (const NodeId id : world_->ids()) {
+  for (const NodeId id : world_->all_ids()) {
     modes_[id] = Mode::kOpen;
   }
 }
@@ -89,7 +89,7 @@ config::Cluster Doors::cluster() const {
   config::Cluster cluster;
   cluster.path = "/sim/cluster.toml";
   cluster.name = "sim";
-  for (const NodeId id : world_->ids()) {
+  for (const NodeId id : world_->all_ids()) {
     cluster.nodes.push_back({id, "127.0.0.1", static_cast<std::uint16_t>(5000 + id),
                              static_cast<std::uint16_t>(5100 + id)});
   }
@@ -115,7 +115,7 @@ void Doors::Ask(NodeId node, const api::CallBody& call, OnReply on_reply) {
 
 void Doors::Trouble(Micros duration) {
   trouble_ = true;
-  for (const NodeId id : world_->ids()) {
+  for (const NodeId id : world_->all_ids()) {
     Change(id, world_->now() + duration);
   }
 }
@@ -169,7 +169,7 @@ void Doors::Arrive(const std::shared_ptr<State>& line, const api::ClientCall& ca
   }
   NodeId who = line->node;
   if (mode == Mode::kOtherNode) {
-    who = who % static_cast<NodeId>(world_->ids().size()) + 1;
+    who = who % static_cast<NodeId>(world_->all_ids().size()) + 1;
     if (!world_->Up(who)) {
       return;
     }

@@ -15,6 +15,24 @@ inline NodeId AnyNodeOf(const World& world, Random& random) {
 
 using AskAtNode = std::function<bool(NodeId, World::OnAnswer)>;
 
+/// Asks one node after the other in the background, until one says yes.
+inline void KeepAsking(World* world, const AskAtNode& ask, std::optional<Situation> success,
+                       Random dice, int tries = 10) {
+  const auto done = std::make_shared<bool>(false);
+  ask(AnyNodeOf(*world, dice), [=](const api::Answer& answer) {
+    *done = answer.code == Code::kOk;
+    if (*done && success) {
+      world->Note(*success);
+    }
+  });
+  const Micros pause = dice.Between(100'000, 600'000);
+  world->At(world->now() + pause, [=] {
+    if (!*done && tries > 1 && !world->healed()) {
+      KeepAsking(world, ask, success, dice, tries - 1);
+    }
+  });
+}
+
 /// Asks any node until an answer settles the call, for 30 s at most.
 inline std::optional<api::Answer> Insist(World* world, const AskAtNode& ask,
                                          const std::function<bool(Code)>& settles) {

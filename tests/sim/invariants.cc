@@ -33,12 +33,9 @@ Invariants::Breach Invariants::AcceptsNothingBelowItsPromise(NodeId node,
   return std::nullopt;
 }
 
-void Invariants::Decide(const BlockPtr& block) {
+const char* Invariants::Decide(const BlockPtr& block) {
   decided_.push_back(block);
-  for (const auto& [who, incarnation] : IncarnationsIn(*block)) {
-    incarnations_[who] = incarnation;
-    admitted_at_[who] = block->slot();
-  }
+  return roll_.Take(*block);
 }
 
 void Invariants::BeginWith(const std::vector<BlockPtr>& chain) {
@@ -61,7 +58,9 @@ Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acc
         return "R5: the block decided at slot " + std::to_string(slot) +
                " does not name its parent";
       }
-      Decide(block);
+      if (const char* wrong = Decide(block)) {
+        return "R12: the block decided at slot " + std::to_string(slot) + " " + wrong;
+      }
     } else if (block != decided_[slot] && !IsDecided(slot, block->hash)) {
       return "R5: " + NodeName(node) + " has another block decided at slot " + std::to_string(slot);
     }
@@ -185,6 +184,30 @@ std::optional<Hash> Invariants::RootOf(Slot size, const BlockPtr& last) {
     root->second = history_.Root();
   }
   return root->second;
+}
+
+Invariants::Breach Invariants::OneChangeAtATime(NodeId node, const replica::LedgerWrite& write,
+                                                const Disk& disk) {
+  const Slot known = std::max<Slot>(disk.head().decided, 1);
+  const auto is_undecided_table = [known](const BlockPtr& block) {
+    return block->slot() > known && NamesMembers(*block);
+  };
+  if (std::ranges::none_of(write.blocks, is_undecided_table) ||
+      std::ranges::count_if(disk.blocks(), is_undecided_table) < 2) {
+    return std::nullopt;
+  }
+  Roll roll;
+  std::size_t changes = 0;
+  for (const BlockPtr& block : disk.blocks()) {
+    const std::pair before(roll.voters(), roll.open());
+    const bool is_wrong = roll.Take(*block) != nullptr;
+    if (block->slot() > known && (is_wrong || before != std::pair(roll.voters(), roll.open()))) {
+      ++changes;
+    }
+  }
+  return changes < 2 ? Breach{}
+                     : "R12: the log of " + NodeName(node) + " has two changes above slot " +
+                           std::to_string(known) + ", the last that it durably knows as decided";
 }
 
 Invariants::Breach Invariants::OneLeaderABallot(NodeId node, const replica::Replica& replica) {

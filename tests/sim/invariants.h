@@ -13,6 +13,7 @@
 #include "chain/history_tree.h"
 #include "replica/replica.h"
 #include "sim/disk.h"
+#include "sim/roll.h"
 
 namespace cairn::sim {
 
@@ -26,6 +27,7 @@ class Invariants {
   /// R3, R4: a node accepts no log and no block in a ballot below one that it promised before.
   Breach AcceptsNothingBelowItsPromise(NodeId node, const paxos::Acceptor& acceptor);
   /// R5: each slot has one block, on all nodes, forever; its parent is the block before it.
+  /// R12: it changes the members only as roll.h allows.
   Breach DecidedNeverChanges(NodeId node, const paxos::Acceptor& acceptor, const Disk& disk);
   /// R7: block 1 is decided only after it has been on the disk of every node. Call it after
   /// DecidedNeverChanges.
@@ -45,6 +47,9 @@ class Invariants {
   /// The root of the history of this size, if `last`, the block below it, is the decided one. Else
   /// nothing: no node may sign it. So all signed heads of all lives are of one history.
   std::optional<Hash> RootOf(Slot size, const BlockPtr& last);
+  /// R12: above what it durably knows as decided, a log has at most one block that changes the voters or
+  /// closes a change. `write` was just committed to the disk.
+  static Breach OneChangeAtATime(NodeId node, const replica::LedgerWrite& write, const Disk& disk);
   /// R5: a ballot has at most one leader.
   Breach OneLeaderABallot(NodeId node, const replica::Replica& replica);
 
@@ -58,12 +63,10 @@ class Invariants {
   void BeginWith(const std::vector<BlockPtr>& chain);
   /// All that any node has decided, by slot.
   [[nodiscard]] const std::vector<BlockPtr>& chain() const { return decided_; }
-  /// The incarnation of each node, by all that any node has decided (R7).
-  [[nodiscard]] const Incarnations& incarnations() const { return incarnations_; }
+  /// The members, by all that any node has decided (R7, R12).
+  [[nodiscard]] const Roll& roll() const { return roll_; }
   /// The last slot that any node has decided.
   [[nodiscard]] Slot decided() const { return decided_.empty() ? 0 : decided_.size() - 1; }
-  /// The slot that admitted the node's incarnation.
-  [[nodiscard]] Slot AdmittedAt(NodeId node) const { return admitted_at_.at(node); }
 
  private:
   template <typename T>
@@ -72,7 +75,8 @@ class Invariants {
   [[nodiscard]] bool IsDecided(Slot slot, const Hash& hash) const {
     return slot < decided_.size() && decided_[slot]->hash == hash;
   }
-  void Decide(const BlockPtr& block);
+  /// Returns the rule of R12 that the block breaks, or null.
+  const char* Decide(const BlockPtr& block);
 
   std::size_t nodes_;
   OfNodes<std::pair<Ballot, Ballot>> ballots_ = {};  // (promised, accepted), as sent to others
@@ -83,8 +87,7 @@ class Invariants {
   std::map<Slot, Hash> roots_;                 // by size
   std::map<Hash, std::set<NodeId>> founders_;  // the nodes that have had each block 1
   bool formed_ = false;
-  Incarnations incarnations_;
-  std::map<NodeId, Slot> admitted_at_;
+  Roll roll_;
   std::map<Ballot, NodeId> leaders_;
   std::map<Ballot, std::map<Slot, Hash>> logs_;  // as sent by their leaders
 };

@@ -23,12 +23,26 @@ bool PassFirstCodec(replica::Message* message) {
   return true;
 }
 
+void DropFieldsOfPruning(replica::Message* message) {
+  if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
+    beat->base = beat->checkpoint = 0;
+    beat->digest = {};
+    beat->taking = beat->reserve = false;
+  } else if (auto* promise = std::get_if<paxos::Promise>(message)) {
+    promise->base = 0;
+  }
+}
+
 }  // namespace
 
 ClusterVersion FirstToRead(const Block& block) {
   ClusterVersion first = kFirstVersion;
   for (const Request& request : block.requests) {
-    if (request.op == Op::kRetain || request.op == Op::kCheckpoint || request.op == Op::kPrune) {
+    if (request.op == Op::kMembers ||
+        (request.op == Op::kIdentify && request.value.starts_with('\3'))) {
+      first = std::max(first, kFourthVersion);
+    } else if (request.op == Op::kRetain || request.op == Op::kCheckpoint ||
+               request.op == Op::kPrune) {
       first = std::max(first, kThirdVersion);
     } else if (request.op > Op::kIdentify || request.value.size() > kOldValueBytes) {
       first = std::max({first, kSecondVersion, VersionOf(request).value_or(0)});
@@ -38,6 +52,9 @@ ClusterVersion FirstToRead(const Block& block) {
 }
 
 ClusterVersion FirstToKnow(const api::ManageCall& call) {
+  if (call.kind > api::ManageCall::Kind::kPrune) {
+    return kFourthVersion;
+  }
   return call.kind > api::ManageCall::Kind::kUpgrade ? kThirdVersion : kSecondVersion;
 }
 
@@ -60,12 +77,11 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
   if (speaks == kFirstVersion && !PassFirstCodec(message)) {
     return false;
   }
+  if (speaks < kThirdVersion) {
+    DropFieldsOfPruning(message);
+  }
   if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
-    beat->base = beat->checkpoint = 0;
-    beat->digest = {};
-    beat->taking = beat->reserve = false;
-  } else if (auto* promise = std::get_if<paxos::Promise>(message)) {
-    promise->base = 0;
+    beat->kept = 0;
   }
   const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
   const auto has_known_blocks = [&is_read](const auto& body) {

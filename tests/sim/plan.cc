@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "sim/changes.h"
 #include "sim/prunes.h"
 #include "sim/upgrades.h"
 
@@ -13,7 +14,7 @@ using FaultKind = Fault::Kind;
 constexpr std::uint64_t kPlansAHardship = 16;
 
 ClusterVersion AnyOldVersion(Random& random) {
-  return random.Chance(0.6) ? kFirstVersion : kSecondVersion;
+  return random.Chance(0.5) ? kFirstVersion : random.Chance(0.5) ? kSecondVersion : kThirdVersion;
 }
 
 /// Applies one fault to one world, with its own random numbers.
@@ -113,6 +114,8 @@ class Striker {
         return PruneWithoutOne();
       case FaultKind::kCompact:
         return TryCompact(world_, dice_.Next());
+      case FaultKind::kChangeMembers:
+        return TryChange(world_, dice_.Next());
       default:
         CAIRN_CHECK(false, "each kind of fault has a case");
     }
@@ -372,6 +375,33 @@ void DrawPruning(Plan* plan) {
   add(FaultKind::kLongDown, random.Below(2), 10, 70);
 }
 
+/// In some plans the members change. These begin with few nodes and have no hardship, which pays for the
+/// changes. Uses its own random numbers.
+void DrawChanges(Plan* plan) {
+  Random random(plan->seed * 141'650'939 + 31);
+  if (plan->hardship || plan->ending == Plan::Ending::kOutgrown || !random.Chance(0.4)) {
+    return;
+  }
+  plan->changes_members = true;
+  plan->world.nodes = random.Chance(0.5) ? 3 : random.Between(1, 5);
+  plan->world.spares = random.Between(1, plan->world.nodes < 4 ? 3 : 2);
+  plan->world.link_keys = random.Chance(0.5);
+  for (Fault& fault : plan->faults) {
+    // A wrong state is found only while the others are a quorum.
+    fault.kind = fault.kind == FaultKind::kSpoilState ? FaultKind::kHeal : fault.kind;
+  }
+  if (plan->world.old_programs != 0) {
+    plan->ending = Plan::Ending::kUpgraded;
+    AddStep(plan, FaultKind::kUpgrade, 0, 15, random);
+  }
+  for (std::uint64_t i = random.Between(2, 9); i > 0; --i) {
+    AddStep(plan, FaultKind::kChangeMembers, 0, 95, random);
+  }
+  for (std::uint64_t i = random.Below(3); i > 0; --i) {
+    AddStep(plan, FaultKind::kLoseDisk, 10, 99, random);
+  }
+}
+
 /// Draws one hardship of each kind. Uses its own random numbers.
 Hardship HardshipOf(std::uint64_t seed) {
   Random random(seed * 104'729 + 3);
@@ -446,6 +476,7 @@ Plan PlanOf(std::uint64_t seed) {
   DrawRestores(&plan);
   DrawHandovers(&plan);
   DrawPruning(&plan);
+  DrawChanges(&plan);
   return plan;
 }
 

@@ -50,6 +50,7 @@ struct Fault {
     kCompact,
     kPruneWithoutOne,
     kSpoilState,
+    kChangeMembers,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;
@@ -79,6 +80,9 @@ struct Plan {
 
   bool prunes =
       false;  ///< Once all is healed, an admin prunes the chain if its version allows that.
+
+  /// Faults hit changes of members. Once all is healed, one more voter comes and the leader goes.
+  bool changes_members = false;
 
   /// At the end all ledgers are lost, or all but a few.
   bool lose_ledgers = false;

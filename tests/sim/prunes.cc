@@ -10,27 +10,8 @@
 namespace cairn::sim {
 namespace {
 
-constexpr int kTriesOfAnAdmin = 10;
 /// More than any plan's chain.
 constexpr std::size_t kAmpleReserve = 64 << 20;
-
-/// Asks one node after the other in the background, until one says yes.
-void KeepAsking(World* world, const AskAtNode& ask, std::optional<Situation> success, Random dice,
-                int tries = kTriesOfAnAdmin) {
-  const auto done = std::make_shared<bool>(false);
-  ask(AnyNodeOf(*world, dice), [=](const api::Answer& answer) {
-    *done = answer.code == Code::kOk;
-    if (*done && success) {
-      world->Note(*success);
-    }
-  });
-  const Micros pause = dice.Between(100'000, 600'000);
-  world->At(world->now() + pause, [=] {
-    if (!*done && tries > 1 && !world->healed()) {
-      KeepAsking(world, ask, success, dice, tries - 1);
-    }
-  });
-}
 
 }  // namespace
 

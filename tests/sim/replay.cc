@@ -58,13 +58,18 @@ std::optional<std::string> Replay::Take(const Block& block) {
     return "revisions, cluster version or agreed checkpoint after slot " +
            std::to_string(block.slot()) + " are not those of the model of the store";
   }
+  if (NamesMembers(block) && (roll_.Take(block) != nullptr || !roll_.Matches(machine_.members()))) {
+    return "the members after slot " + std::to_string(block.slot()) +
+           " are not those of the simulator's roll";
+  }
   revisions_.push_back(model_.revision());
   return std::nullopt;
 }
 
 const char* Replay::TakeOwn(const Request& request, const Block& block) {
   const Slot slot = block.slot();
-  if (IsOfRetention(request.op) && version_ < kThirdVersion) {
+  if ((IsOfRetention(request.op) && version_ < kThirdVersion) ||
+      ((request.op == Op::kMembers || RegroupsSigners(request)) && version_ < kFourthVersion)) {
     return "has a record that its cluster version does not allow";
   }
   if (const char* wrong = retention_.Take(request, block, model_.revision(), model_.compacted())) {

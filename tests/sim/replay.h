@@ -13,6 +13,7 @@
 #include "kv/state_machine.h"
 #include "kv/store_model.h"
 #include "sim/retention_model.h"
+#include "sim/roll.h"
 
 namespace cairn::sim {
 
@@ -44,7 +45,7 @@ class Replay {
   Replay& operator=(const Replay&) = delete;
 
   /// Applies the next block. Returns a sentence if an outcome is not that of the model, or breaks the
-  /// rules of the cluster version or of pruning.
+  /// rules of the cluster version, of pruning or of members.
   [[nodiscard]] std::optional<std::string> Take(const Block& block);
 
   [[nodiscard]] const kv::MemoryTable& table() const { return table_; }
@@ -82,6 +83,7 @@ class Replay {
   kv::StateMachine machine_;
   kv::StoreModel model_;
   RetentionModel retention_;
+  Roll roll_;
   ClusterVersion version_ = kFirstVersion;
   std::vector<Revision> revisions_{1};  // by slot
   std::map<Name, Applied> applied_;

@@ -32,9 +32,7 @@ class Scenario {
     return world.RunUntil([&] { return world.Leader() != 0 && Settled(); }, limit);
   }
   /// Whether every node has formed and all have the same log.
-  [[nodiscard]] bool Settled() const {
-    return world.Converged() && world.replica(1).acceptor().log().tip() >= 1;
-  }
+  [[nodiscard]] bool Settled() const { return world.Converged() && world.decided() >= 1; }
 
   // --- links
 

@@ -26,17 +26,22 @@ BlockPtr GenesisOf(const std::vector<NodeId>& ids, std::uint64_t max_sessions) {
 
 World::World(const WorldOptions& options)
     : options_(options), random_(options.seed), invariants_(options.nodes) {
-  for (NodeId id = 1; id <= options_.nodes; ++id) {
-    ids_.push_back(id);
+  for (NodeId id = 1; id <= options_.nodes + options_.spares && id <= kMaxNodes; ++id) {
+    all_ids_.push_back(id);
+    if (id <= options_.nodes) {
+      founders_.push_back(id);
+    }
   }
-  genesis_ = GenesisOf(ids_, options_.max_sessions);
-  for (const NodeId id : ids_) {
-    nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1)));
+  ids_ = founders_;
+  genesis_ = GenesisOf(founders_, options_.max_sessions);
+  for (const NodeId id : all_ids_) {
+    nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1))).off = id > options_.nodes;
     JumpClock(id, random_.Below(5'000'000));
     nodes_.at(id).speaks =
         (options_.old_programs >> id & 1U) != 0 ? options_.old_version : kNewestVersion;
   }
   for (const NodeId id : ids_) {
+    RenewFile(id);
     Start(id);
   }
 }
@@ -98,7 +103,7 @@ void World::LoadState(Node& node) {
 
 void World::Start(NodeId id) {
   Node& node = nodes_.at(id);
-  if (node.replica || !MayStart(id)) {
+  if (node.replica || node.off || !MayStart(id)) {
     return;
   }
   ++node.life;
@@ -110,11 +115,12 @@ void World::Start(NodeId id) {
   node.stood = 0;
   node.beats = {};
   replica::Options options =
-      replica::DefaultOptions(IdOf(id), node.disk.incarnation(), ids_, random_.Next());
+      replica::DefaultOptions(IdOf(id), node.disk.incarnation(), founders_, random_.Next());
+  options.listed = node.file;
   options.recent_blocks = options_.recent_blocks;
   options.catch_up_blocks = options_.catch_up_blocks;
   options.max_block_requests = options_.block_requests;
-  options.was_member = node.disk.member();
+  options.was_member = node.disk.member() || node.joins;
   options.key = chain::PublicHalf(node.disk.seed());
   options.timing.settled = 300'000;  // or idle clusters would hardly ever occur
   options.max_slots_in_flight = options_.slots_in_flight;
@@ -276,6 +282,7 @@ void World::CheckRules(NodeId id) {
       Fail(*breach);
     }
   }
+  CheckVotes();
 }
 
 void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
@@ -351,7 +358,8 @@ bool World::Write(NodeId id, const Request& request, OnAnswer on_answer) {
                        decided =
                            node.replica->acceptor().log().decided()](const api::Answer& answer) {
     NoteAnswer(answer, decided);
-    if (answer.code == Code::kOk || answer.code == Code::kNotFound) {
+    // Once members change, the voters of that slot may be gone. CheckVotes has counted them in time.
+    if (!changes_.begun && (answer.code == Code::kOk || answer.code == Code::kNotFound)) {
       std::vector<const Disk*> disks;
       for (const NodeId other : ids_) {
         disks.push_back(&nodes_.at(other).disk);
@@ -426,18 +434,24 @@ NodeId World::Leader() const {
 }
 
 bool World::Converged() const {
-  const auto& first = nodes_.at(ids_.front());
-  return std::ranges::all_of(ids_, [&](NodeId id) {
-    const Node& node = nodes_.at(id);
-    if (!node.replica || !first.replica) {
-      return false;
-    }
-    const paxos::Log& log = node.replica->acceptor().log();
-    const bool at_rest = !node.syncing && !node.replica->acceptor().changed();
-    return at_rest && log.tip() == log.decided() &&
-           log.tip_hash() == first.replica->acceptor().log().tip_hash() &&
-           node.machine->applied() == log.tip() && node.replica->IsVoter() && !node.disk.damaged();
-  });
+  const auto& first = nodes_.at(roll().voters().empty() ? 1 : roll().voters().begin()->first);
+  return roll().open() == 0 && std::ranges::all_of(ids_, [&](NodeId id) {
+           if (changes_.begun && !IsMember(id)) {
+             return true;
+           }
+           const Node& node = nodes_.at(id);
+           const Member* const member = roll().Find(id);
+           const bool learns = member != nullptr && member->role == MemberRole::kLearner;
+           if (!node.replica || !first.replica) {
+             return false;
+           }
+           const paxos::Log& log = node.replica->acceptor().log();
+           const bool at_rest = !node.syncing && !node.replica->acceptor().changed();
+           return at_rest && log.tip() == log.decided() &&
+                  log.tip_hash() == first.replica->acceptor().log().tip_hash() &&
+                  node.machine->applied() == log.tip() && (learns || node.replica->IsVoter()) &&
+                  !node.disk.damaged();
+         });
 }
 
 Micros World::LatestClock() const { return kWallStart + now_ + greatest_offset_; }

@@ -28,13 +28,17 @@
 #include "sim/invariants.h"
 #include "sim/labour.h"
 #include "sim/random.h"
+#include "sim/roll.h"
 #include "sim/situations.h"
 
 namespace cairn::sim {
 
 struct WorldOptions {
   std::uint64_t seed = 1;
-  std::size_t nodes = 5;
+  std::size_t nodes = 5;  ///< The founders.
+  std::size_t spares =
+      0;  ///< Machines with the next ids, as far as ids go. They begin switched off.
+  bool link_keys = false;  ///< The nodes have keys on their links, and refuse retired ones.
   double loss = 0;
   double duplication = 0;
   Micros delay_min = 100;
@@ -139,6 +143,28 @@ class World {
   /// `go_on` also keep running on their old disks, as copies.
   void BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& go_on);
 
+  // Members (world_members.cc). From the first call of one of the next two on, all cluster files have the key.
+  /// Starts a spare machine with an empty directory and a file of the present members.
+  void SwitchOn(NodeId node);
+  /// Like Manage, and checks what the answer says.
+  bool ChangeMembers(NodeId at, const api::ManageCall& call,
+                     std::function<void(const api::Answer&)> on_answer);
+  /// Stops the machine for good; its id is spare again. False, and nothing happens, if the chain or a proposed
+  /// change needs it. Not to be called from an answer, or in a loop over ids().
+  bool SwitchOff(NodeId node);
+  /// Whether enough disks are whole for the removal of the node, whatever else is under way.
+  [[nodiscard]] bool MayRemove(NodeId node) const { return Bears({}, NodeSet().set(node)); }
+  /// Calls `look` with each leader that has just proposed to add or remove a voter.
+  void OnProposal(std::function<void(NodeId)> look) { changes_.on_proposal = std::move(look); }
+  /// Each machine that is on counts as a new one, with another key. For a restore.
+  void RenewKeys();
+  /// Kills all nodes, and starts them with new files once no message is under way. So no call survives.
+  /// No disk may be lost until they have converged.
+  void RestartAllInSilence();
+  /// From now on the messages are lost for which `is_lost` is true; an empty function loses none.
+  using Filter = std::function<bool(NodeId from, const replica::Outbound&)>;
+  void LoseWhere(Filter is_lost) { is_lost_ = std::move(is_lost); }
+
   /// Falsifies one field of the next message that a node sends (liar.h), chosen by `dice`.
   void LieNext(std::uint64_t dice) { lie_ = dice; }
   /// Starts copies of these nodes' disks as separate processes that claim to be the same nodes. The
@@ -188,11 +214,22 @@ class World {
   }
   [[nodiscard]] const kv::MemoryTable& table(NodeId node) const { return *nodes_.at(node).table; }
   [[nodiscard]] const Disk& disk(NodeId node) const { return nodes_.at(node).disk; }
+  /// Of the machines that are switched on, ascending. A removed node is among them until it is switched off.
   [[nodiscard]] const std::vector<NodeId>& ids() const { return ids_; }
+  /// Of the founders and the spares.
+  [[nodiscard]] const std::vector<NodeId>& all_ids() const { return all_ids_; }
+  /// Counts the earlier machines with this id.
+  [[nodiscard]] std::size_t machines(NodeId node) const { return nodes_.at(node).machines; }
+  /// Of the present machine.
+  [[nodiscard]] MemberAddress AddressOf(NodeId place) const;
+  /// By all that any node has decided.
+  [[nodiscard]] const Roll& roll() const { return invariants_.roll(); }
+  [[nodiscard]] bool IsMember(NodeId node) const;
   /// The node that leads with a quorum; 0 if there is none (or two, which happens only during a
   /// change).
   [[nodiscard]] NodeId Leader() const;
-  /// Whether all nodes are up and idle, with the same tip, decided and applied everywhere.
+  /// Whether all members that are switched on are up and idle, with the same tip, decided and applied
+  /// everywhere. All but the learners vote, and no change is open.
   [[nodiscard]] bool Converged() const;
   /// The last slot that any node has decided.
   [[nodiscard]] Slot decided() const { return invariants_.decided(); }
@@ -240,6 +277,14 @@ class World {
     bool ordered = false;               // an admin has asked to prune
     NodeId spoiled = 0;                 // see SpoilState
   };
+  struct Changes {
+    bool begun = false;
+    Slot checked = 0;                            // the last slot whose votes were counted
+    NodeSet leaving = {};                        // an admin has asked to remove them
+    std::set<Hash> seen = {};                    // the blocks with a kMembers request
+    std::multimap<Slot, NodeSet> proposed = {};  // their voters
+    std::function<void(NodeId)> on_proposal = {};
+  };
   /// The state that a process has left behind.
   struct LeftState {
     std::unique_ptr<kv::MemoryTable> table = nullptr;
@@ -256,6 +301,12 @@ class World {
     ClusterVersion speaks = kNewestVersion;  // of its program
     // The greatest version that each node has told this life that it speaks.
     std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
+    std::vector<Member> file;  // the nodes of its cluster file
+    bool joins = false;        // that file has the cluster key
+    bool off = false;          // there is no such machine now
+    std::size_t machines = 0;
+    Slot kept = 0;             // the size of the last head that it has kept
+    Micros notice_at = 0;      // when it may next be told of its removal
     bool lost = false;         // its disk was lost at least once
     bool old = false;          // its disk was replaced by an old one
     bool holes_known = false;  // this life knows that a block has rotted
@@ -357,6 +408,27 @@ class World {
   void BeginAnew(NodeId id);
   void Trace(const std::string& line) const;
 
+  // Members (world_members.cc).
+  void BeginChanges();
+  void RenewFile(NodeId id);
+  /// The present voters, those before an open change, those of each change that may still be decided, and
+  /// the signers.
+  [[nodiscard]] std::vector<NodeSet> VotersThatMayCount() const;
+  /// Whether a majority of each of these remains if some more disks are lost, and some more nodes leave.
+  [[nodiscard]] bool Bears(NodeSet lost, NodeSet leaving) const;
+  /// A life that has ended counts, because nobody knows any more what it had.
+  [[nodiscard]] bool HoldsForAQuorum(const Incarnations& voters,
+                                     const std::function<bool(const Node&)>& holds) const;
+  /// The call is acknowledged with this slot.
+  void CheckDone(const api::ManageCall& call, Slot slot);
+  /// Checks the blocks that were decided since the last call.
+  void CheckVotes();
+  /// The node has sealed the block with this record.
+  void CheckChange(NodeId id, const Block& block, const MembersRecord& record);
+  /// Like the network of a node, which refuses a retired key and tells its owner.
+  bool Admits(NodeId from, NodeId to);
+  void TellRemoved(NodeId place, Incarnation incarnation, Slot slot);
+
   // Taking checkpoints and moving the base (world_pruning.cc).
   void WorkOnCheckpoints(NodeId id, const replica::Effects& effects);
   void TakeCheckpoint(NodeId id, Slot slot);
@@ -384,9 +456,12 @@ class World {
 
   WorldOptions options_;
   Random random_;
+  std::vector<NodeId> founders_;
+  std::vector<NodeId> all_ids_;
   std::vector<NodeId> ids_;
   ByNode<Node, std::size_t{2} * kCopies> nodes_;
   std::set<std::pair<NodeId, NodeId>> cuts_;
+  Filter is_lost_;
   Hardship hardship_;
   std::map<std::tuple<NodeId, NodeId, replica::Lane>, Connection> connections_;
   Agenda agenda_;
@@ -408,6 +483,7 @@ class World {
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;
   std::optional<std::string> failure_;
+  Changes changes_;
   Pruning pruning_{Random(options_.seed * 179'424'673 + 29), CheckpointMaker(options_.padding)};
 };
 

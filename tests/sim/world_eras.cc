@@ -21,13 +21,22 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
   invariants_.BeginWith(first.blocks());
   seen_requests_.clear();
   pruning_.spoiled = 0;
+  changes_.checked = closing();
+  changes_.leaving.reset();
+  changes_.proposed.clear();
+  changes_.seen.insert(era_hash_);
   StartCopies(go_on);
   for (std::size_t i = 0; i < ids_.size(); ++i) {
     Node& node = nodes_.at(ids_[i]);
     node.disk = disks[i];
+    if (node.disk.base()) {
+      pruning_.holders[node.disk.base()->base.digest].insert(ids_[i]);
+    }
     node.left = {};
     node.lost = node.old = false;
+    node.kept = 0;
     node.speaks = kNewestVersion;
+    RenewFile(ids_[i]);
     At(now_ + random_.Below(200'000), [this, id = ids_[i]] { Start(id); });
   }
 }

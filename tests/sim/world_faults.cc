@@ -89,17 +89,17 @@ bool World::HasForgotten(NodeId id) const {
   if (!nodes_.at(id).lost) {
     return false;
   }
-  const auto& who = invariants_.incarnations();
+  const Incarnations& who = roll().voters();
   const auto known = who.find(id);
   if (known == who.end() || known->second != nodes_.at(id).disk.incarnation()) {
     return true;
   }
   // The readmission is decided, but the survivors of the next loss must be able to know it. If only
   // a leader knew and died, they could not tell this node from one that was never readmitted.
-  const auto know = std::ranges::count_if(ids_, [&](NodeId other) {
-    return nodes_.at(other).disk.head().decided >= invariants_.AdmittedAt(id);
+  const auto know = std::ranges::count_if(who, [&](const auto& voter) {
+    return disk(voter.first).head().decided >= roll().VotesSince(id);
   });
-  return static_cast<std::size_t>(know) < QuorumOf(ids_.size());
+  return static_cast<std::size_t>(know) < QuorumOf(who.size());
 }
 
 std::size_t World::Forgetful() const {
@@ -109,8 +109,7 @@ std::size_t World::Forgetful() const {
 
 bool World::RotBlock(NodeId id, std::uint64_t dice) {
   Disk& disk = nodes_.at(id).disk;
-  const std::size_t others = Forgetful() - (HasForgotten(id) ? 1 : 0);
-  if (disk.head().decided < 2 || others + 1 > (ids_.size() - 1) / 2) {
+  if (disk.head().decided < 2 || !Bears(NodeSet().set(id), {})) {
     return false;
   }
   // Below the newest decided block, which a node has in memory.
@@ -209,8 +208,7 @@ void World::BeginAnew(NodeId id) {
 }
 
 bool World::LoseDisk(NodeId id) {
-  const std::size_t others = Forgetful() - (HasForgotten(id) ? 1 : 0);
-  if (others + 1 > (ids_.size() - 1) / 2) {
+  if (nodes_.at(id).off || !Bears(NodeSet().set(id), {})) {
     return false;
   }
   WipeDisk(id);
@@ -223,7 +221,11 @@ void World::WipeDisk(NodeId id) {
   Node& node = nodes_.at(id);
   node.disk = Disk(genesis_, random_.Next() | 1);
   node.lost = true;
+  node.kept = 0;
   situations_.Note(Situation::kDiskLost);
+  if (roll().open() != 0) {
+    situations_.Note(Situation::kDiskLostInAChange);
+  }
   invariants_.Forget(id);
   Start(id);
 }
@@ -242,6 +244,9 @@ void World::StartCopies(const std::vector<NodeId>& ids) {
     Trace("copy " + std::to_string(id));
     Node copy(nodes_.at(id).disk);
     copy.speaks = std::max(speaks(id), copy.disk.version());
+    copy.file = nodes_.at(id).file;
+    copy.joins = nodes_.at(id).joins;
+    copy.machines = machines(id);
     if (nodes_.contains(id + kCopies)) {
       copy.life = life(id + kCopies);  // messages for the earlier copy do not reach this one
     }
@@ -261,7 +266,7 @@ void World::StopCopies() {
 void World::StandIn(NodeId id, const Disk& disk) {
   Kill(id);
   nodes_.at(id).moved_out = true;
-  nodes_.Put(id + kCopies, Node(disk));
+  nodes_.Put(id + kCopies, Node(disk)).file = nodes_.at(id).file;
   Start(id + kCopies);
 }
 
@@ -275,6 +280,7 @@ void World::KillAtNextCommit(NodeId id, bool before) { nodes_.at(id).kill_at_com
 void World::EndAllFaults() {
   Heal();
   options_.loss = 0;
+  is_lost_ = nullptr;
   StopCopies();
   healed_ = now_;
   MendPrograms();

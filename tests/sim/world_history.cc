@@ -39,6 +39,7 @@ void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
   }
   for (const replica::HeadToKeep& head : effects.keep) {
     node.disk.KeepHead(head.note);
+    node.kept = head.size;
     situations_.Note(Situation::kHeadKept);
   }
   for (const replica::SignHead& wanted : effects.sign) {

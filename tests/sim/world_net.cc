@@ -70,6 +70,9 @@ void World::RepeatBeats(NodeId id, Micros sync) {
 
 void World::TellReplaced(NodeId id) {
   for (const replica::Stranger& stranger : nodes_.at(id).replica->TakeStrangers()) {
+    if (stranger.kind == replica::Stranger::Kind::kRemoved) {
+      TellRemoved(PlaceOf(id, stranger.node), stranger.incarnation, stranger.removed);
+    }
     if (stranger.kind != replica::Stranger::Kind::kReplaced) {
       continue;
     }
@@ -113,6 +116,9 @@ void World::Deliver(NodeId from, const replica::Outbound& message) {
   if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
       beat != nullptr && !beat->behind_blocks) {
     nodes_.at(from).beats.Put(message.to, *beat);
+  }
+  if (!nodes_.contains(message.to) || (is_lost_ && is_lost_(from, message))) {
+    return;
   }
   const NodeId place = PlaceOf(from, message.to);
   Send(from, place, message);
@@ -158,7 +164,7 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
 
 void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound& inbound) {
   Node& node = nodes_.at(to);
-  if (!node.replica || cuts_.contains({from, to})) {
+  if (!node.replica || cuts_.contains({from, to}) || !Admits(from, to)) {
     return;
   }
   if (options_.trace != nullptr) {

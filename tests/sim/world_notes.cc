@@ -87,6 +87,9 @@ void World::NoteRoles(NodeId id) {
     if (log.tip() > log.decided()) {
       situations_.Note(Situation::kLeaderChangeWithBlocksInFlight);
     }
+    if (log.decided() > 0 && log.HasUndecidedChange()) {
+      situations_.Note(Situation::kLeaderChangeInAChange);
+    }
   }
   if (node.was_leading && !node.replica->leading()) {
     situations_.Note(Situation::kLeaderSteppedDownAlive);

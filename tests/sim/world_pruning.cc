@@ -181,7 +181,7 @@ void World::Discard(NodeId id, Slot slot) {
     std::set<NodeId>& holders = pruning_.holders[file->base.digest];
     holders.erase(id);
     // No leader has counted a file that the driver has not reported, so a quorum must remain without it.
-    const bool is_spare = is_unreported && holders.size() >= QuorumOf(ids_.size());
+    const bool is_spare = is_unreported && roll().IsQuorumSince(slot, holders);
     if (!is_spare && AgreesOn(invariants_.chain(), file->base)) {
       Fail("P2: " + NodeInWords(id) + " deletes the newest agreed checkpoint");
     }
@@ -246,13 +246,16 @@ void World::CheckRecords(NodeId id, const Block& block) {
       Fail("P1: " + NodeInWords(id) + " orders a checkpoint, and nobody has asked");
     }
     // Only the node that has sealed the block sees it first.
+    if (request.op == Op::kMembers && changes_.seen.insert(block.hash).second) {
+      CheckChange(id, block, MembersOf(request).value_or(MembersRecord()));
+    }
     const std::optional<PruneRecord> prune = PruneOf(request);
     if (!prune || !pruning_.checked.insert(block.hash).second) {
       continue;
     }
     // An overtaken leader may not know that a later checkpoint is decided, for which the others have given
     // up this one. CheckBase fails if such a record ever moves a base.
-    if (pruning_.holders[prune->digest].size() < QuorumOf(ids_.size()) &&
+    if (!roll().IsQuorumSince(prune->slot, pruning_.holders[prune->digest]) &&
         !OrdersOneAbove(invariants_.chain(), prune->slot)) {
       Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");
     }
@@ -267,7 +270,7 @@ void World::CheckBase(NodeId id, const Checkpoint& file) {
   const Slot slot = file.base.slot;
   if (!AgreesOn(invariants_.chain(), file.base)) {
     Fail("P3: the chain has not agreed on the base of " + NodeInWords(id));
-  } else if (pruning_.holders[file.base.digest].size() < QuorumOf(ids_.size())) {
+  } else if (!roll().IsQuorumSince(slot, pruning_.holders[file.base.digest])) {
     Fail("P3: " + NodeInWords(id) + " prunes up to a slot whose file no quorum has");
   }
   eras_.back().tables.push_back({slot, id, DigestOf(file.table, slot), slot});

@@ -68,16 +68,17 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
                   " raises the cluster version, and nobody has asked");
     }
     const std::uint32_t spared = forms ? 0 : left_out_.at(version);
-    for (const NodeId other : ids_) {
+    for (const Member& member : node.replica->acceptor().log().members().all) {
+      const NodeId other = member.id;
       const bool is_known = (other == id ? node.speaks : node.heard_speak.at(other)) >= version;
       if (!is_known && (other == id || (spared >> other & 1U) == 0)) {
         Fail("V4: node " + std::to_string(id) + " raises the cluster version, and node " +
              std::to_string(other) + " has not said that it speaks it");
       }
     }
-    situations_.Note(forms                                   ? Situation::kFormedAboveVersion1
-                     : node.disk.version() == kSecondVersion ? Situation::kSecondVersionRaised
-                                                             : Situation::kVersionRaised);
+    situations_.Note(forms                                 ? Situation::kFormedAboveVersion1
+                     : node.disk.version() > kFirstVersion ? Situation::kSecondVersionRaised
+                                                           : Situation::kVersionRaised);
   }
 }
 
@@ -97,6 +98,9 @@ void World::Commit(NodeId id) {
   };
   if (std::ranges::any_of(write.blocks, is_above) || (write.base && is_above(write.base->block))) {
     Fail("V3: node " + std::to_string(id) + " has a block above the version in its head");
+  }
+  if (const auto breach = Invariants::OneChangeAtATime(id, write, node.disk)) {
+    Fail(*breach);
   }
   if (healed_ && node.disk.version() > before) {
     At(now_, [this] { MendPrograms(); });
