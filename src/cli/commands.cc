@@ -25,15 +25,15 @@ namespace {
 
 /// Returns 0 only if there is a leader with a majority.
 int RunStatus(const Invocation& verb) {
-  const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
-  const Summary summary = Summarize(reports);
+  const client::Survey survey = client::SurveyNodes(*verb.client);
+  const Summary summary = Summarize(survey.members);
   if (verb.json) {
-    *verb.streams.out << text::Dump(StatusJson(reports, summary)) << "\n";
+    *verb.streams.out << text::Dump(StatusJson(survey.members, summary, survey.others)) << "\n";
     for (const std::string& warning : summary.warnings) {
       *verb.streams.err << "!!! " << warning << "\n";
     }
   } else {
-    *verb.streams.out << StatusText(reports, summary);
+    *verb.streams.out << StatusText(survey.members, summary, survey.others);
   }
   return Written(verb.streams, summary.problem.code());
 }

@@ -33,4 +33,18 @@ int Finish(const Invocation& verb, const Asked& asked, const client::OperationRe
   return Written(verb.streams, result.code);
 }
 
+int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome) {
+  if (verb.json) {
+    text::Json json = OperationJson({name, {}, {}}, outcome.result, false);
+    json.update(outcome.more);
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else {
+    *verb.streams.out << outcome.text;
+  }
+  if (!verb.json && !outcome.result.ok()) {
+    *verb.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
+  }
+  return Written(verb.streams, outcome.result.code);
+}
+
 }  // namespace cairn::cli

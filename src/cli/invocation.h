@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "cli/admin/order_outcome.h"
 #include "cli/streams.h"
 #include "client/client.h"
 #include "render/render.h"
@@ -22,6 +23,8 @@ struct Invocation {
 /// Prints the result as JSON; else the error, or `note` after a success. Returns the exit code.
 int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
            const std::string& note);
+/// Prints the outcome as JSON; else its text, and its error. Returns the exit code.
+int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome);
 /// Prints why the verb `op` can't be executed. Returns the exit code.
 inline int Reject(const Invocation& verb, const std::string& op, const Status& why) {
   return Refuse(verb.streams, verb.json, op, why);

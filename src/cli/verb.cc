@@ -20,7 +20,7 @@ Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeI
   auto client =
       std::make_unique<client::Client>(std::move(cluster), options, std::move(environment));
   if (node != 0) {
-    if (Status status = client->CheckNode(node); !status.ok()) {
+    if (Status status = client->FindNode(node); !status.ok()) {
       return status;
     }
     client->Prefer(node);

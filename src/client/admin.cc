@@ -58,6 +58,8 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
       return first.status();
     }
     node = first.value();
+  } else if (Status known = client.FindNode(node); !known.ok()) {
+    return known;
   }
   Slot first = from.value_or(0);
   if (to && *to < first) {
@@ -69,7 +71,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
   BlockPtr previous;
   const auto ask = [&] {
     Result<api::ReplyBody> reply = client.Ask(node, api::ChainCall{next, last}, true);
-    const std::vector<config::NodeAddress>& nodes = client.cluster().nodes;
+    const std::vector<config::NodeAddress> nodes = client.nodes();
     for (auto other = nodes.begin(); any_node && IsNotReady(reply) && other != nodes.end();
          ++other) {
       Result<api::ReplyBody> its = client.Ask(other->id, api::ChainCall{next, last}, true);
@@ -117,6 +119,9 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
 }
 
 Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call) {
+  if (Status status = client.FindNode(node); !status.ok()) {
+    return status;
+  }
   // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
   // life.
   if (Status status = client.Hello(node); !status.ok()) {
@@ -140,7 +145,7 @@ Result<std::string> Reload(Client& client, NodeId node) {
 
 Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
   for (const NodeId node : {a, b}) {
-    if (Status status = client.CheckNode(node); !status.ok()) {
+    if (Status status = client.FindNode(node); !status.ok()) {
       return status;
     }
   }
@@ -155,6 +160,9 @@ Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId 
 }
 
 Result<std::string> FailProcess(Client& client, NodeId node) {
+  if (Status status = client.FindNode(node); !status.ok()) {
+    return status;
+  }
   if (Status status = client.Hello(node); !status.ok()) {
     return status;
   }

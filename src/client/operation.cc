@@ -40,7 +40,7 @@ OperationResult ResultOf(const Status& status) { return Failed(status.code(), st
 
 OperationResult ResultOf(const api::Answer& answer) {
   return {answer.code, answer.message, answer.slot, answer.value, answer.leader,
-          0,           answer.revision};
+          0, answer.revision, {}, answer.refusal};
 }
 
 std::optional<OperationResult> Unsent(const Status& status) {

@@ -35,6 +35,7 @@ struct OperationResult {
   NodeId node = 0;            ///< The node that answered; 0: none did.
   Revision revision = 0;      ///< The store's, right after a write or when a read was made.
   api::RangePart range = {};  ///< Ranges only.
+  api::ChangeRefusal refusal = api::ChangeRefusal::kNone;  ///< As in api::Answer.
 
   [[nodiscard]] bool ok() const { return code == Code::kOk; }
 };

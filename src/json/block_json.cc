@@ -8,6 +8,7 @@
 #include "api/transaction_format.h"
 #include "common/coding.h"
 #include "common/version.h"
+#include "json/members_json.h"
 #include "json/status_json.h"
 #include "json/transaction_json.h"
 #include "text/text.h"
@@ -52,6 +53,13 @@ text::Json ValueJson(const Request& request) {
   }
   if (const std::optional<Revision> to = SkipOf(request)) {
     return {{"revision", *to}};
+  }
+  if (const std::optional<MembersRecord> record = MembersOf(request)) {
+    text::Json members = text::Json::array();
+    for (const Member& member : record->all) {
+      members.push_back(MemberJson(member));
+    }
+    return {{"previous", record->previous}, {"members", std::move(members)}};
   }
   if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
     return PolicyJson(&*policy);

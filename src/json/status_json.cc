@@ -3,6 +3,7 @@
 #include <string>
 
 #include "api/readiness.h"
+#include "json/members_json.h"
 
 namespace cairn::json {
 namespace {
@@ -33,6 +34,16 @@ void AddRetention(const api::StatusReport& report, text::Json* node) {
     json["prune_waits"] = status.pruning_waits;
   }
   json["wrong_digest"] = report.differed != 0;
+}
+
+void AddMembership(const api::StatusReport& report, text::Json* node) {
+  if (report.replica.removed != 0) {
+    (*node)["removed"] = report.replica.removed;
+  }
+  if (!report.listens.host.empty()) {
+    (*node)["listens"] = MemberAddressJson(report.listens);
+    (*node)["differences"] = report.differences;
+  }
 }
 
 }  // namespace
@@ -98,6 +109,7 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
       json["installs"] = {
           {"slot", status.installs}, {"parts", status.parts}, {"parts_here", status.parts_here}};
     }
+    AddMembership(*report, &json);
     json["notes"] = report->notes;
     json["formed"] = report->formed ? text::Json(report->formed->Hex()) : text::Json(nullptr);
     if (!report->era.IsZero()) {

@@ -14,7 +14,8 @@ namespace cairn::json {
 /// is null. links: the state of each link by the peer's id; goal: the greatest slot that the node
 /// has heard of as decided; lost: decided blocks that it fetches again; verified: blocks that it
 /// has read and verified again since it started; notes: sentences; formed: the hash of block 1,
-/// null as long as the node does not know it.
+/// null as long as the node does not know it. Only where they apply: removed (a slot), listens (its
+/// address, json/members_json.h) and differences (sentences).
 [[nodiscard]] text::Json NodeJson(NodeId node, const api::StatusReport* report);
 
 /// The same for those who watch a live node. More fields: words (the situation, as a sentence),

@@ -16,6 +16,7 @@ namespace {
 constexpr Micros kTick = 10'000;
 /// Ticks after which a slow answer is mostly forgotten: a few seconds.
 constexpr Micros kTicksOfMemory = 256;
+constexpr Micros kMembersCallAgain = 100'000;
 constexpr Micros kProgressEvery = 200'000;
 /// Nodes that have not answered a Hello within this time are left out, if others have.
 constexpr Micros kGreetingTime = 1'000'000;
@@ -37,6 +38,10 @@ Load::Load(config::Cluster cluster, LoadOptions options, client::Environment env
   CAIRN_CHECK(
       options_.clients > 0 && options_.clients <= kMaxLoadClients && !options_.nodes.empty(),
       "a load has clients, and nodes to go to");
+  view_.file = &cluster_;
+  for (const config::NodeAddress& node : cluster_.nodes) {
+    links_.try_emplace(node.id, node, &environment_, &view_);
+  }
 }
 
 Result<LoadResult> Load::Run(const OnProgress& on_progress) {
@@ -114,13 +119,13 @@ Status Load::NobodyToTrust() const {
 }
 
 Status Load::Open(NodeId node) {
-  const config::NodeAddress* address = cluster_.Find(node);
-  CAIRN_CHECK(address != nullptr, "a load goes to nodes of the cluster");
-  Result<std::unique_ptr<client::Transport>> transport = environment_.connect(*address);
+  CAIRN_CHECK(links_.contains(node), "a load goes to nodes of the cluster");
+  const config::NodeAddress& address = links_.at(node).address();
+  Result<std::unique_ptr<client::Transport>> transport = environment_.connect(address);
   if (!transport.ok()) {
     return transport.status();
   }
-  connections_.emplace_back(*address, std::move(transport).value());
+  connections_.emplace_back(address, std::move(transport).value());
   if (view_.formed) {
     connections_.back().transport()->MeantFor(*view_.formed);
   }
@@ -147,14 +152,51 @@ std::optional<std::size_t> Load::TrustedFrom(std::size_t connection) const {
 
 /// Opens a connection if there is none; a new one can't be trusted yet.
 std::optional<std::size_t> Load::ConnectionTo(NodeId node) {
-  const auto found = std::ranges::find(connections_, node, &LoadConnection::node);
+  const auto found = std::ranges::find_if(connections_, [node](const LoadConnection& connection) {
+ return connection.node() == node && !connection.retired(); });
   if (found != connections_.end()) {
     return static_cast<std::size_t>(found - connections_.begin());
   }
-  if (cluster_.Find(node) == nullptr || !Open(node).ok()) {
+  if (!links_.contains(node) || !links_.at(node).is_member() || !Open(node).ok()) {
     return std::nullopt;
   }
   return connections_.size() - 1;
+}
+
+void Load::ConnectToMembers() {
+  for (const auto& [node, link] : links_) {
+    (void)ConnectionTo(node);  // it can be trusted once it has answered
+  }
+}
+
+// --- members
+
+void Load::AskForMembers(const LoadConnection& connection) {
+  const Micros now = environment_.now();
+  if (now >= next_members_call_) {
+    next_members_call_ = now + kMembersCallAgain;
+    (void)connection.transport()->Send(kMembersCallId, api::StatusCall{});
+  }
+}
+
+void Load::TakeMembers(const api::StatusReport& report) {
+  const bool is_change = view_.members.has_value();
+  members_at_ = std::max(members_at_, report.members.table.changed);
+  if (!view_.LearnMembers(report)) {
+    return;
+  }
+  client::FollowMembers(&environment_, &view_, &links_);
+  for (LoadConnection& connection : connections_) {
+    const client::Link& link = links_.at(connection.node());
+    const config::NodeAddress& was = connection.address();
+    const config::NodeAddress& is = link.address();
+    if (!link.is_member() || is.host != was.host || is.client_port != was.client_port || is.key != was.key) {
+      connection.Retire();
+    }
+  }
+  if (is_change) {
+    ConnectToMembers();  // The next change may take the nodes that are in use.
+  }
 }
 
 // --- operations
@@ -243,6 +285,13 @@ void Load::Take(LoadConnection& from, const api::ClientReply& reply) {
   }
   if (view_.Learn(reply.formed) && environment_.keep) {
     environment_.keep(*reply.formed);
+  }
+  if (const auto* report = std::get_if<api::StatusReport>(&reply.body); report != nullptr && reply.id == kMembersCallId) {
+    TakeMembers(*report);
+    return;
+  }
+  if (reply.members_at > members_at_ && recorder_) {
+    AskForMembers(from);
   }
   if (reply.id == kHelloId) {
     if (const auto* welcome = std::get_if<api::Welcome>(&reply.body)) {
@@ -344,9 +393,7 @@ void Load::SayProgress(Micros now) {
 void Load::Transmit(LoadClient& client, Micros now) {
   const std::optional<std::size_t> usable = TrustedFrom(client.connection);
   if (!usable) {
-    for (const config::NodeAddress& node : cluster_.nodes) {
-      (void)ConnectionTo(node.id);  // it can be trusted once it has answered
-    }
+    ConnectToMembers();
     Pause(client, now);
     return;
   }

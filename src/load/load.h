@@ -11,7 +11,8 @@
 // sent at all.
 //
 // Retries work as in an ordinary client: with the same sequence, to the leader that the last answer
-// named, or over the next connection if a node can't do the operation, is silent or is gone.
+// named, or over the next connection if a node can't do the operation, is silent or is gone. The load
+// follows the table of members as such a client does, too.
 
 #include <deque>
 #include <functional>
@@ -19,7 +20,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/link/cluster_view.h"
+#include "client/link/route.h"
 #include "load/load_client.h"
 #include "load/load_connection.h"
 #include "load/load_result.h"
@@ -68,6 +69,9 @@ class Load {
   [[nodiscard]] bool AllAnswered() const;
   [[nodiscard]] Status NobodyToTrust() const;
   void AssignClients();
+  void AskForMembers(const LoadConnection& connection);
+  void TakeMembers(const api::StatusReport& report);
+  void ConnectToMembers();
 
   void BeginDue(Micros now);
   void Begin(LoadClient& client, Micros due, Micros now);
@@ -108,6 +112,9 @@ class Load {
   std::vector<std::uint32_t> idle_;  // the last one in the list begins first
   std::optional<LoadRecorder> recorder_;
   client::ClusterView view_;
+  client::Links links_;  // They are never opened: they say who is a member, and where.
+  Slot members_at_ = 0;  // of the newest table that a node has reported
+  Micros next_members_call_ = 0;
   bool exhausted_ = false;  // no work is left
   Micros start_ = 0;
   std::uint64_t begun_ = 0;

@@ -26,6 +26,9 @@ class LoadConnection {
   [[nodiscard]] const Status& refusal() const { return refusal_; }
   /// The node did not answer in time.
   void Silent() { trusted_ = false; }
+  /// The node is no member any more, or has moved: the connection is never trusted again.
+  void Retire() { retired_ = true; }
+  [[nodiscard]] bool retired() const { return retired_; }
   /// The node answered something.
   void Heard(Micros now) { heard_at_ = now; }
   [[nodiscard]] Micros heard_at() const { return heard_at_; }
@@ -35,7 +38,7 @@ class LoadConnection {
   std::deque<std::uint32_t> waiting;  ///< Clients that wait for a place, or did so.
 
   /// True if a call that is sent now will probably be answered.
-  [[nodiscard]] bool trusted() const { return trusted_; }
+  [[nodiscard]] bool trusted() const { return trusted_ && !retired_; }
   /// False once it is certain that earlier calls will not be answered.
   [[nodiscard]] bool standing() const { return missed_ < 2; }
   [[nodiscard]] NodeId node() const { return address_.id; }
@@ -46,13 +49,15 @@ class LoadConnection {
   config::NodeAddress address_;
   std::unique_ptr<client::Transport> transport_;
   bool trusted_ = false;
+  bool retired_ = false;
   Status refusal_;
   Micros next_hello_ = 0;
   int missed_ = 0;  // ticks without a connection
   Micros heard_at_ = 0;
 };
 
-/// The id of every Hello. The ids of the clients' calls are higher.
+/// The ids of every Hello, and of every question for the members. Those of the clients' calls are higher.
 inline constexpr std::uint64_t kHelloId = 0;
+inline constexpr std::uint64_t kMembersCallId = 1;
 
 }  // namespace cairn::load

@@ -1,7 +1,6 @@
 #include "render/render.h"
 
 #include <algorithm>
-#include <array>
 #include <tuple>
 
 #include "api/compaction.h"
@@ -15,7 +14,9 @@
 #include "common/signers.h"
 #include "json/block_json.h"
 #include "json/status_json.h"
+#include "render/members_text.h"
 #include "render/retention_text.h"
+#include "render/table.h"
 #include "render/transaction_text.h"
 #include "text/text.h"
 
@@ -69,10 +70,7 @@ std::string FormText(const Request& request) {
   return text;
 }
 
-constexpr std::size_t kColumns = 10;
-using Row = std::array<std::string, kColumns>;
-
-Row NodeRow(const client::NodeReport& report) {
+TableRow NodeRow(const client::NodeReport& report, const Members& table) {
   const std::string id = std::to_string(report.node);
   if (!report.report) {
     return {id, "-", "", "", "", "", "", "", "", report.reason};
@@ -86,8 +84,10 @@ Row NodeRow(const client::NodeReport& report) {
   for (const std::string& link : links) {
     link_text += (link_text.empty() ? "" : ", ") + link;
   }
+  const Member* const member = table.Find(report.node);
+  const bool joins = member != nullptr && member->role == MemberRole::kJoining;
   return {id,
-          status.role,
+          joins && status.role == "learner" ? "joining" : status.role,
           status.ballot.ToString(),
           std::to_string(status.decided),
           std::to_string(status.applied),
@@ -96,25 +96,6 @@ Row NodeRow(const client::NodeReport& report) {
           std::to_string(report.report->sessions),
           text::MillisText(report.report->longest_turn),
           link_text};
-}
-
-std::string Table(const std::vector<Row>& rows) {
-  std::array<std::size_t, kColumns> widths{};
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < kColumns; ++i) {
-      widths[i] = std::max(widths[i], row[i].size());
-    }
-  }
-  std::string text;
-  for (const Row& row : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < kColumns; ++i) {
-      line += row[i] + std::string(widths[i] - row[i].size() + 2, ' ');
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    text += line + "\n";
-  }
-  return text;
 }
 
 /// True if result.slot is the slot at which the request was decided or read; else it has another
@@ -170,6 +151,9 @@ std::string RequestText(const Request& request, const std::string& author) {
   }
   if (const std::optional<Revision> to = SkipOf(request)) {
     return "skip to revision " + std::to_string(*to);
+  }
+  if (const std::optional<MembersRecord> record = MembersOf(request)) {
+    return MembersRecordText(*record) + (author.empty() ? "" : "  (by " + author + ")");
   }
   if (IsOfRetention(request.op)) {
     return RetentionRecordText(request) + (author.empty() ? "" : "  (by " + author + ")");
@@ -257,13 +241,14 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
   return notes;
 }
 
-std::string StatusText(const std::vector<client::NodeReport>& reports, const Summary& summary) {
-  std::vector<Row> rows = {{"node", "role", "ballot", "decided", "applied", "tip", "tip hash",
+std::string StatusText(const std::vector<client::NodeReport>& reports, const Summary& summary, const std::vector<client::NodeReport>& others) {
+  std::vector<TableRow> rows = {{"node", "role", "ballot", "decided", "applied", "tip", "tip hash",
                             "sessions", "longest turn", "links"}};
   for (const client::NodeReport& report : reports) {
-    rows.push_back(NodeRow(report));
+    rows.push_back(NodeRow(report, summary.roll.table));
   }
-  std::string text = Table(rows) + summary.words + "\n";
+  std::string text = TableText(rows) + summary.words + "\n" + ChangeLine(summary.roll) +
+ NonMemberLines(others, summary.roll.table);
   if (!summary.version_words.empty()) {
     text += summary.version_words + "\n";
   }
@@ -280,13 +265,14 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
       text += "node " + std::to_string(report.node) + ": " + note + "\n";
     }
   }
+  text += DifferenceLines(reports);
   for (const std::string& warning : summary.warnings) {
     text += "!!! " + warning + "\n";
   }
   return text;
 }
 
-text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summary& summary) {
+text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summary& summary, const std::vector<client::NodeReport>& others) {
   text::Json json;
   json["leader"] = summary.leader == 0 ? text::Json(nullptr) : text::Json(summary.leader);
   json["quorum"] = summary.quorum;
@@ -294,10 +280,16 @@ text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summ
       summary.version == 0 ? text::Json(nullptr) : text::Json(summary.version);
   const std::optional<RetentionPolicy> policy = client::PolicyIn(reports);
   json.update(json::PolicyJson(policy ? &*policy : nullptr));
-  json["nodes"] = text::Json::array();
-  for (const client::NodeReport& report : reports) {
-    json["nodes"].push_back(json::NodeJson(report.node, report.report ? &*report.report : nullptr));
-  }
+  const auto list = [](const std::vector<client::NodeReport>& nodes) {
+    text::Json all = text::Json::array();
+    for (const client::NodeReport& report : nodes) {
+      all.push_back(json::NodeJson(report.node, report.report ? &*report.report : nullptr));
+    }
+    return all;
+  };
+  json["nodes"] = list(reports);
+  json.update(RollJson(summary.roll));
+  json["others"] = list(others);
   return json;
 }
 

@@ -25,12 +25,15 @@ namespace cairn::cli {
 /// What a person should know of a node in addition to its line of the table, one sentence each:
 /// that it catches up, that it has lost blocks, that its disk is full, and its own notes.
 [[nodiscard]] std::vector<std::string> NotesOf(const api::StatusReport& report);
-/// A table of the nodes, a sentence on the situation, the nodes' notes, and warnings.
+/// A table of the members, a sentence on the situation, the nodes' notes, and warnings. `others`: as in
+/// client::Survey.
 [[nodiscard]] std::string StatusText(const std::vector<client::NodeReport>& reports,
-                                     const Summary& summary);
-/// Fields: leader (id or null), quorum, nodes (json/status_json.h).
+                                     const Summary& summary,
+                                     const std::vector<client::NodeReport>& others = {});
+/// Fields: leader (id or null), quorum, nodes (json/status_json.h), those of RollJson, others.
 [[nodiscard]] text::Json StatusJson(const std::vector<client::NodeReport>& reports,
-                                    const Summary& summary);
+                                    const Summary& summary,
+                                    const std::vector<client::NodeReport>& others = {});
 
 /// The operation that a person asked for.
 struct Asked {

@@ -13,12 +13,8 @@ namespace {
 using api::ReplicaStatus;
 
 const ReplicaStatus* Find(const std::vector<client::NodeReport>& reports, NodeId node) {
-  for (const client::NodeReport& report : reports) {
-    if (report.node == node && report.report) {
-      return &report.report->replica;
-    }
-  }
-  return nullptr;
+  const api::StatusReport* const report = client::ReportOf(reports, node);
+  return report == nullptr ? nullptr : &report->replica;
 }
 
 /// The leader's own report counts more than what a follower still believes.
@@ -43,16 +39,21 @@ NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   return best == nullptr ? 0 : best->leader;
 }
 
-/// Which nodes answer, and which do not.
+/// Which voters answer, and which do not.
 struct Attendance {
-  explicit Attendance(const std::vector<client::NodeReport>& reports) : total(reports.size()) {
-    for (const client::NodeReport& report : reports) {
-      if (!report.report) {
-        silent.push_back(report.node);
+  Attendance(const std::vector<client::NodeReport>& reports, const Members& table)
+      : total(table.CountVoters()), all_vote(total == table.all.size()) {
+    for (const Member& member : table.all) {
+      if (!member.votes()) {
         continue;
       }
-      const ReplicaStatus& status = report.report->replica;
-      (status.role == "learner" ? learners : voters).push_back(report.node);
+      const ReplicaStatus* const found = Find(reports, member.id);
+      if (found == nullptr) {
+        silent.push_back(member.id);
+        continue;
+      }
+      const ReplicaStatus& status = *found;
+      (status.role == "learner" ? learners : voters).push_back(member.id);
       forming = forming || status.role == "forming";
       // A learner can't say why there is no leader.
       if (newest == nullptr || Rank(*newest) < Rank(status)) {
@@ -66,12 +67,13 @@ struct Attendance {
   [[nodiscard]] std::size_t answering() const { return total - silent.size(); }
   [[nodiscard]] std::string Count() const {
     return std::to_string(answering()) + " of " + std::to_string(total) +
-           (total == 1 ? " node answers" : " nodes answer");
+           (all_vote ? " node" : " voter") + (total == 1 ? " answers" : "s answer");
   }
 
   std::size_t total;
+  bool all_vote;
   std::vector<NodeId> silent;
-  std::vector<NodeId> learners;  // nodes without a vote
+  std::vector<NodeId> learners;  // those that have lost their vote
   std::vector<NodeId> voters;
   const ReplicaStatus* newest = nullptr;
   bool forming = false;
@@ -113,8 +115,22 @@ std::vector<NodeId> NotHeeded(const std::vector<client::NodeReport>& reports) {
   return {nodes.begin(), nodes.end()};
 }
 
-std::string Sentence(const std::vector<client::NodeReport>& reports, NodeId leader) {
-  const Attendance there(reports);
+/// The members that count in no quorum.
+std::string WithoutVoteText(const std::vector<client::NodeReport>& reports, const Members& table) {
+  std::string words;
+  for (const Member& member : table.all) {
+    if (!member.votes()) {
+      words += "; node " + std::to_string(member.id) +
+               (member.role == MemberRole::kJoining ? " is joining" : " is a learner") +
+               (Find(reports, member.id) == nullptr ? " and does not answer" : "");
+    }
+  }
+  return words;
+}
+
+std::string Sentence(const std::vector<client::NodeReport>& reports, const Members& table,
+                     NodeId leader) {
+  const Attendance there(reports, table);
   const std::size_t quorum = QuorumOf(there.total);
   std::string words;
   if (leader != 0) {
@@ -138,7 +154,7 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, NodeId lead
   if (const std::vector<NodeId> old = NotHeeded(reports); !old.empty()) {
     words += "; of an old cluster or disk, and not heeded by the others: " + text::NodesText(old);
   }
-  return words;
+  return words + WithoutVoteText(reports, table);
 }
 
 void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* summary) {
@@ -242,9 +258,10 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
 
 Summary Summarize(const std::vector<client::NodeReport>& reports) {
   Summary summary;
+  summary.roll = client::TakeRoll(reports);
   summary.leader = LeaderOf(reports);
   summary.quorum = summary.leader != 0;
-  summary.words = Sentence(reports, summary.leader);
+  summary.words = Sentence(reports, summary.roll.table, summary.leader);
   const auto refused = std::ranges::find_if(
       reports, [](const client::NodeReport& one) { return one.refused != Code::kOk; });
   summary.problem = refused != reports.end() ? Status(refused->refused, refused->reason)

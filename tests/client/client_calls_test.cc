@@ -235,7 +235,10 @@ TEST_F(ClientCallsTest, AStaleReadAsksOneNodeOnly) {
 }
 
 TEST_F(ClientCallsTest, TellsEitherEndOfALinkToCutIt) {
-  fake_.SetAnswers([](const api::CallBody& body) {
+  fake_.SetAnswers([](const api::CallBody& body) -> api::ReplyBody {
+    if (std::holds_alternative<api::StatusCall>(body)) {
+      return api::StatusReport{};  // The client looks for node 9 among the members.
+    }
     const auto& call = std::get<api::FaultCall>(body);
     return api::FaultDone{std::to_string(call.a) + "-" + std::to_string(call.b)};
   });

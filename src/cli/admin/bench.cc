@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "cli/invocation.h"
+#include "client/roll.h"
 #include "common/limits.h"
 #include "load/report.h"
 #include "render/summary.h"
@@ -56,17 +57,12 @@ Result<NodeId> ParseNode(const std::string& word, const config::Cluster& cluster
   for (const config::NodeAddress& node : cluster.nodes) {
     known.push_back(node.id);
   }
-  return Status::Usage("--node " + word + ": there is no such node; " + cluster.path + " has " +
+  return Status::Usage("--node " + word + ": there is no such node; the cluster has " +
                        (known.size() == 1 ? "node " : "nodes ") + text::JoinWords(known) +
                        ", --node leader means the one that leads, and --node all every one");
 }
 
-Result<NodeId> FindLeader(const config::Cluster& cluster, const client::Environment& environment,
-                          Micros timeout) {
-  client::Options options;
-  options.timeout = timeout;
-  client::Client client(cluster, options, environment);
-  const Summary summary = Summarize(client.StatusOfAll());
+Result<NodeId> FindLeader(const Summary& summary) {
   if (summary.leader == 0) {
     return Status(summary.problem.code(), "--node leader: " + summary.problem.message());
   }
@@ -88,7 +84,7 @@ class Bench {
   Status RunSeries(const load::LoadOptions& options);
   Result<load::BenchRun> RunOnce(const std::string& op, const load::LoadOptions& options,
                                  int number);
-  Result<load::LoadOptions> MakeOptions() const;
+  Result<load::LoadOptions> MakeOptions(Micros timeout, const Summary& summary) const;
   Status Fill(load::LoadOptions options);
   void Print(const load::BenchRun& run);
 
@@ -96,7 +92,8 @@ class Bench {
   bool json_;
   Streams streams_;
   GlobalOptions global_;
-  config::Cluster cluster_;
+  config::Cluster file_;
+  config::Cluster cluster_;  // with the members in place of the file's nodes
   load::LoadOptions options_;
   bool progress_ = false;
   Code worst_ = Code::kOk;
@@ -107,8 +104,15 @@ Status Bench::Prepare() {
   if (!loaded.ok()) {
     return loaded.status();
   }
-  cluster_ = std::move(loaded).value();
-  Result<load::LoadOptions> options = MakeOptions();
+  const Result<Micros> timeout = TimeoutOf(global_);
+  if (!timeout.ok()) {
+    return timeout.status();
+  }
+  file_ = std::move(loaded).value();
+  client::Client asker(file_, {.timeout = timeout.value()}, streams_.environment(file_));
+  const Summary summary = Summarize(asker.StatusOfAll());
+  cluster_ = client::WithMembers(asker);
+  Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
   if (!options.ok()) {
     return options.status();
   }
@@ -117,11 +121,7 @@ Status Bench::Prepare() {
   return Status::Ok();
 }
 
-Result<load::LoadOptions> Bench::MakeOptions() const {
-  const Result<Micros> timeout = TimeoutOf(global_);
-  if (!timeout.ok()) {
-    return timeout.status();
-  }
+Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summary) const {
   load::LoadOptions options;
   options.op = OpOf(command_.op);
   options.rate = command_.rate;
@@ -129,7 +129,7 @@ Result<load::LoadOptions> Bench::MakeOptions() const {
   options.value_size = command_.value_size;
   options.warmup = ToMicros(command_.warmup);
   options.duration = ToMicros(command_.seconds);
-  options.timeout = timeout.value();
+  options.timeout = timeout;
   for (const std::string& word : command_.nodes) {
     if (word == "all") {
       for (const config::NodeAddress& node : cluster_.nodes) {
@@ -138,7 +138,7 @@ Result<load::LoadOptions> Bench::MakeOptions() const {
       continue;
     }
     const Result<NodeId> node =
-        word == "leader" ? FindLeader(cluster_, streams_.environment(cluster_), options.timeout)
+        word == "leader" ? FindLeader(summary)
                          : ParseNode(word, cluster_);
     if (!node.ok()) {
       return node.status();
@@ -206,7 +206,7 @@ Status Bench::Fill(load::LoadOptions options) {
 Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOptions& options,
                                       int number) {
   load::BenchRun run{op, options, number, {}, 0};
-  load::Load load(cluster_, options, streams_.environment(cluster_));
+  load::Load load(cluster_, options, streams_.environment(file_));
   const auto say = [&](const load::LoadProgress& progress) {
     *streams_.err << "\r\x1b[K" << load::BenchProgress(run, progress) << std::flush;
   };

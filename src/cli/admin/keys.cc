@@ -111,10 +111,11 @@ Status Show(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
-/// Has all nodes read the keys and clients of their cluster files again.
+/// Has all members read the keys and clients of their cluster files again.
 int ReloadKeys(const Invocation& verb) {
   Code worst = Code::kOk;
-  for (const config::NodeAddress& node : verb.client->cluster().nodes) {
+  verb.client->LearnMembers();
+  for (const config::NodeAddress& node : verb.client->nodes()) {
     const Result<std::string> done = client::Reload(*verb.client, node.id);
     worst = done.ok() ? worst : done.status().code();
     const std::string words = done.ok() ? done.value() : done.status().message();

@@ -1,31 +1,70 @@
 #include "cli/admin/member.h"
 
 #include <ostream>
+#include <string>
+
+#include "cli/admin/member_orders.h"
+#include "cli/locks/end_signal.h"
 
 namespace cairn::cli {
 namespace {
 
 int RunLead(const Invocation& verb, NodeId node) {
   const char* const name = "member lead";
-  if (const Status known = verb.client->CheckNode(node); !known.ok()) {
-    return Reject(verb, name, known);
+  const OrderOutcome outcome = OrderLead(verb.client, node);
+  if (!outcome.result.ok()) {
+    return Reject(verb, name, Status(outcome.result.code, outcome.result.message));
   }
-  const client::OperationResult result =
-      verb.client->Manage({.kind = api::ManageCall::Kind::kLead, .node = node});
-  if (!result.ok()) {
-    return Reject(verb, name, Status(result.code, result.message));
-  }
-  *verb.streams.out << (verb.json ? text::Dump({{"ok", true}, {"op", name}, {"leader", node}})
-                                  : result.value)
-                    << "\n";
+  *verb.streams.out << (verb.json
+                            ? text::Dump({{"ok", true}, {"op", name}, {"leader", node}}) + "\n"
+                            : outcome.text);
   return Written(verb.streams, Code::kOk);
+}
+
+int RunMemberChange(const Invocation& verb, const MemberVerb& change, const MemberWords& words) {
+  const std::string name = std::string("member ") + change.name;
+  const auto say = [&](const std::string& sentence) {
+    *verb.streams.err << "cairn " << name << ": " << sentence << "\n" << std::flush;
+  };
+  // The signal ends the wait with a sentence on what goes on.
+  CatchEnd();
+  return FinishOrder(
+      verb, name, OrderMemberChange(verb.client, change, words, say, [] { return TakeEnd() == 0; }));
+}
+
+void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
+                     const MemberVerb& change) {
+  auto words = std::make_shared<MemberWords>();
+  CLI::App* command = AddVerb(member, context, change.name, change.what, std::make_shared<Words>(),
+                              [&change, words](const Invocation& verb, const Words&) {
+                                return RunMemberChange(verb, change, *words);
+                              });
+  command->add_option("N", words->node, "the node's id, 1 to 9")->required()->type_name("");
+  if (change.kind == client::MemberOrder::Kind::kAdd) {
+    command->add_flag("--learner", words->learner,
+                      "the node gets all blocks and serves clients, but no vote");
+  }
+  if (change.awaits_node) {
+    command->add_flag("--no-wait", words->no_wait,
+                      "end when the cluster has the order, before the node has caught up");
+  }
 }
 
 }  // namespace
 
 void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  CLI::App* member = app->add_subcommand("member", "Change the roles of nodes; for admins");
+  CLI::App* member = app->add_subcommand("member", "Show the members; admins change them");
   member->require_subcommand(1);
+  auto as_file = std::make_shared<bool>(false);
+  AddVerb(member, context, "list", "Show the members, and how many failures the cluster bears",
+          std::make_shared<Words>(),
+          [as_file](const Invocation& verb, const Words&) {
+            return FinishOrder(verb, "member list", OrderMemberList(verb.client, *as_file));
+          })
+      ->add_flag("--toml", *as_file, "print a cluster file with these members and the cluster key");
+  for (const MemberVerb& change : kMemberVerbs) {
+    AddMemberChange(member, context, change);
+  }
   // The new leader is not the node to ask first, so it is `other`.
   auto words = std::make_shared<Words>();
   CLI::App* lead = AddVerb(

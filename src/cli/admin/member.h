@@ -1,5 +1,5 @@
 #pragma once
-// `cairn member`: the verbs that change the roles of nodes.
+// `cairn member`: the verbs that show and change the members and their roles.
 
 #include <CLI/CLI.hpp>
 #include <memory>

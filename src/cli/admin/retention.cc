@@ -23,19 +23,6 @@ struct RetentionWords {
   bool no_wait = false;
 };
 
-int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome) {
-  if (verb.json) {
-    text::Json json = OperationJson({name, {}, {}}, outcome.result, false);
-    json.update(outcome.more);
-    *verb.streams.out << text::Dump(json) << "\n";
-  } else if (outcome.result.ok()) {
-    *verb.streams.out << outcome.text;
-  } else {
-    *verb.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
-  }
-  return Written(verb.streams, outcome.result.code);
-}
-
 /// The first line of the input; empty if it can't be read.
 std::string AskForClusterName(const Invocation& verb) {
   *verb.streams.err << "This deletes all blocks of cluster "

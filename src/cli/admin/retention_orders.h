@@ -4,16 +4,10 @@
 #include <optional>
 #include <string>
 
+#include "cli/admin/order_outcome.h"
 #include "client/retention.h"
-#include "text/json.h"
 
 namespace cairn::cli {
-
-struct OrderOutcome {
-  client::OperationResult result = {};
-  std::string text = {};                   ///< For people, if the result is ok.
-  text::Json more = text::Json::object();  ///< The fields that the verb adds to its JSON.
-};
 
 /// Sets the policy that `word` names. Without a word it shows the policy.
 [[nodiscard]] OrderOutcome OrderRetain(client::Client* client,

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "client/roll.h"
 #include "client/trace_feed.h"
 #include "render/colours.h"
 #include "text/text.h"
@@ -65,11 +66,15 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
     }
   }
   timeout_ = timeout.value();
-  cluster_ = std::move(cluster).value();
+  client::Environment environment = streams_.environment(cluster.value());
+  client::Client asker(std::move(cluster).value(), {.timeout = timeout_}, environment);
+  asker.LearnMembers();
+  cluster_ = client::WithMembers(asker);
   nodes_ = command.nodes;
   for (const NodeId node : nodes_) {
     if (cluster_.Find(node) == nullptr) {
-      return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_.path);
+      return Status::Usage("there is no node " + std::to_string(node) +
+                           "; `cairn member list` shows the members");
     }
   }
   for (const config::NodeAddress& node : cluster_.nodes) {
@@ -77,7 +82,6 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
       nodes_.push_back(node.id);
     }
   }
-  client::Environment environment = streams_.environment(cluster_);
   now_ = environment.now;
   feed_ =
       std::make_unique<client::TraceFeed>(cluster_, nodes_, kinds.value(), std::move(environment));

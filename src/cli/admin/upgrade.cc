@@ -21,7 +21,7 @@ ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
 client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion version,
                                       const std::vector<NodeId>& without) {
   api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = version};
-  const std::vector<config::NodeAddress>& nodes = client->cluster().nodes;
+  const std::vector<config::NodeAddress> nodes = client->nodes();
   for (const NodeId node : without) {
     if (std::ranges::find(nodes, node, &config::NodeAddress::id) == nodes.end()) {
       return client::ResultOf(Status::Usage("the cluster has no node " + std::to_string(node) +

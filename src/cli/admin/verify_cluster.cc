@@ -7,6 +7,7 @@
 #include "api/situation.h"
 #include "chain/block_format.h"
 #include "client/admin.h"
+#include "client/roll.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -19,9 +20,14 @@ class Comparison {
   explicit Comparison(client::Client* client) : client_(client) {}
 
   ClusterVerdict Run(bool full) {
-    for (const client::NodeReport& report : client_->StatusOfAll()) {
+    const std::vector<client::NodeReport> reports = client_->StatusOfAll();
+    const Members table = client::TakeRoll(reports).table;
+    voters_ = table.CountVoters();
+    for (const client::NodeReport& report : reports) {
+      const Member* const member = table.Find(report.node);
       NodeVerdict node;
       node.node = report.node;
+      node.votes = member != nullptr && member->votes();
       node.reachable = report.report.has_value();
       node.decided = node.reachable ? report.report->replica.decided : 0;
       node.base = node.reachable ? report.report->replica.base : 0;
@@ -77,10 +83,11 @@ class Comparison {
     }
   }
 
+  /// Of the voters.
   [[nodiscard]] std::size_t Answering() const {
     return static_cast<std::size_t>(
         std::count_if(verdict_.nodes.begin(), verdict_.nodes.end(),
-                      [](const NodeVerdict& node) { return node.reachable; }));
+                      [](const NodeVerdict& node) { return node.reachable && node.votes; }));
   }
 
   /// The node's hash at the slot; nothing, with its problem noted, if it has none.
@@ -103,7 +110,7 @@ class Comparison {
 
   /// Chooses the node that knows most from the largest group that agrees at the common slot.
   bool ChooseReference() {
-    if (Answering() < QuorumOf(verdict_.nodes.size())) {
+    if (Answering() < QuorumOf(voters_)) {
       return false;
     }
     std::optional<Slot> common;
@@ -182,16 +189,26 @@ class Comparison {
                "the last `cairn restore` or `cairn recover`."));
   }
 
+  /// The file's nodes need not be those that formed the cluster.
+  [[nodiscard]] bool IsGenesisOfFile(const Block& block) const {
+    const Result<chain::GenesisParameters> found = chain::ReadGenesis(block);
+    if (!found.ok()) {
+      return false;
+    }
+    chain::GenesisParameters expected = config::ParametersOf(client_->cluster());
+    expected.nodes = found->nodes;
+    return block.hash == chain::MakeGenesis(expected)->hash;
+  }
+
   void VerifyChain(NodeVerdict* node) {
     if (!node->reachable || !node->problem.ok()) {
       return;
     }
-    const BlockPtr genesis = chain::MakeGenesis(config::ParametersOf(client_->cluster()));
     std::uint64_t requests = 0;
     Hash last;
     const Status status = client::ReadChain(
         *client_, node->node, node->base, node->decided, [&](const Block& block, Slot /*decided*/) {
-          if (block.slot() == 0 && block.hash != genesis->hash) {
+          if (block.slot() == 0 && !IsGenesisOfFile(block)) {
             node->problem = Status::Integrity(
                 Name(node->node) + " begins with another genesis block than the cluster file " +
                 client_->cluster().path + " makes: " + block.hash.Hex());
@@ -220,11 +237,10 @@ class Comparison {
                                      : Name(node.node) + ": " + node.problem.message());
       }
     }
-    const std::size_t total = verdict_.nodes.size();
-    if (Answering() < QuorumOf(total)) {
+    if (Answering() < QuorumOf(voters_)) {
       return Status::Unavailable("no majority to compare: " + std::to_string(Answering()) + " of " +
-                                 std::to_string(total) + " nodes answer, " +
-                                 std::to_string(QuorumOf(total)) + " are needed");
+                                 std::to_string(voters_) + (voters_ == verdict_.nodes.size() ? " nodes" : " voters") + " answer, " +
+                                 std::to_string(QuorumOf(voters_)) + " are needed");
     }
     return reference_ != nullptr && reference_->reachable
                ? proofs_
@@ -234,6 +250,7 @@ class Comparison {
 
   client::Client* client_;
   ClusterVerdict verdict_;
+  std::size_t voters_ = 0;
   Status proofs_;  // whether the cluster can give them
   std::map<NodeId, Hash> eras_;
   NodeVerdict* reference_ = nullptr;

@@ -22,6 +22,7 @@ namespace cairn::cli {
 /// The result for one node.
 struct NodeVerdict {
   NodeId node = 0;
+  bool votes = true;  ///< Others are compared, too, but make no majority.
   bool reachable = false;
   Slot decided = 0;
   Slot base = 0;              ///< Its blocks below this slot are pruned.

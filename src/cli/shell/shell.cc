@@ -1,11 +1,13 @@
 #include "cli/shell/shell.h"
 
+#include <algorithm>
 #include <array>
 #include <limits>
 #include <string>
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "cli/admin/member_orders.h"
 #include "cli/admin/retention_orders.h"
 #include "client/admin.h"
 #include "json/entry_json.h"
@@ -87,6 +89,10 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"status", "status", "how the nodes are, and who leads", &Shell::RunStatus},
       {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
        &Shell::RunChain},
+      {"member",
+       "member list [--toml], member add N [--learner], or member promote|update|remove|replace|lead N",
+       "shows or changes the members; with --no-wait, add, promote and replace do not wait for N",
+       &Shell::RunMember},
       {"retain", "retain [all | compacted | PERIOD] [--drop-hashes]",
        "shows or sets which blocks the cluster keeps", &Shell::RunRetain},
       {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay",
@@ -265,14 +271,14 @@ Shell::Reply Shell::RunStatus(const Arguments& arguments) {
   if (!arguments.empty()) {
     return WrongForm("status");
   }
-  const std::vector<client::NodeReport> reports = client_->StatusOfAll();
-  const Summary summary = Summarize(reports);
+  const client::Survey survey = client::SurveyNodes(*client_);
+  const Summary summary = Summarize(survey.members);
   Reply reply;
   reply.asked.op = "status";
   reply.result = client::ResultOf(summary.problem);
   reply.result.leader = summary.leader;
-  reply.text = StatusText(reports, summary);
-  reply.more = StatusJson(reports, summary);
+  reply.text = StatusText(survey.members, summary, survey.others);
+  reply.more = StatusJson(survey.members, summary, survey.others);
   return reply;
 }
 
@@ -295,6 +301,36 @@ Shell::Reply Shell::RunChain(const Arguments& arguments) {
   reply.result = client::ResultOf(status);
   reply.more["blocks"] = std::move(blocks);
   return reply;
+}
+
+Shell::Reply Shell::RunMember(const Arguments& arguments) {
+  Arguments rest = arguments;
+  const bool as_file = std::erase(rest, "--toml") > 0;
+  const bool learner = std::erase(rest, "--learner") > 0;
+  const bool no_wait = std::erase(rest, "--no-wait") > 0;
+  const std::string name = rest.empty() ? "" : text::Lower(rest.front());
+  const std::optional<std::uint64_t> node =
+      rest.size() == 2 ? terminal::ParseNumber(rest.back(), std::numeric_limits<NodeId>::max())
+                       : std::nullopt;
+  const auto change =
+      std::ranges::find_if(kMemberVerbs, [&](const MemberVerb& verb) { return name == verb.name; });
+  const bool changes = change != kMemberVerbs.end() && node;
+  if ((as_file && name != "list") || (learner && name != "add") ||
+      (no_wait && !(changes && change->awaits_node))) {
+    return WrongForm("member");
+  }
+  OrderOutcome done;
+  if (changes) {
+    done = OrderMemberChange(client_, *change, {*node, learner, no_wait},
+                             [this](const std::string& step) { note_(step + "\n"); }, nullptr);
+  } else if (name == "lead" && node) {
+    done = OrderLead(client_, static_cast<NodeId>(*node));
+  } else if (name == "list" && rest.size() == 1) {
+    done = OrderMemberList(client_, as_file);
+  } else {
+    return WrongForm("member");
+  }
+  return {.asked = {"member " + name, {}, {}}, .result = done.result, .text = done.text, .more = done.more};
 }
 
 Shell::Reply Shell::RunRetain(const Arguments& arguments) {
@@ -324,7 +360,8 @@ Shell::Reply Shell::RunReconnect(const Arguments& arguments) {
   }
   Reply reply;
   reply.asked.op = "reconnect";
-  reply.result = client::ResultOf(client_->Reconnect(ids.value()[0]));
+  const Status known = client_->FindNode(ids.value()[0]);
+  reply.result = client::ResultOf(known.ok() ? client_->Reconnect(ids.value()[0]) : known);
   if (reply.result.ok()) {
     reply.text = "connected to node " + std::to_string(ids.value()[0]) + "\n";
   }

@@ -70,6 +70,7 @@ class Shell {
   Reply RunHistory(const Arguments& arguments);
   Reply RunStatus(const Arguments& arguments);
   Reply RunChain(const Arguments& arguments);
+  Reply RunMember(const Arguments& arguments);
   Reply RunRetain(const Arguments& arguments);
   Reply RunPrune(const Arguments& arguments);
   Reply RunFault(const Arguments& arguments);

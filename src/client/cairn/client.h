@@ -323,7 +323,46 @@ class Client {
   /// and may still happen. Other operations of this client wait meanwhile.
   Reply Prune(std::chrono::microseconds patience = std::chrono::hours(1));
 
-  /// The status of all nodes, ascending by id; takes about a second at most.
+  /// How a node is reached: its [[node]] table of the cluster file (docs/operate/members.md).
+  struct NodeAddress {
+    std::string host = {};
+    std::uint16_t client_port = 0;
+    std::uint16_t peer_port = 0;
+    std::uint16_t http_port = 0;  ///< 0: none, like the next.
+    std::uint16_t etcd_port = 0;
+    std::string key = {};  ///< The public half of its key, in base64; empty: none.
+  };
+  struct MemberStatus {
+    unsigned node = 0;
+    std::string role = {};  ///< "voter", "learner", or "joining": it gets a vote once it has caught up.
+    NodeAddress address = {};
+    bool connected = false;    ///< The leader hears it.
+    std::uint64_t behind = 0;  ///< Decided blocks that it lacks, if it is connected.
+  };
+  struct Membership {
+    std::vector<MemberStatus> members = {};  ///< Ascending by id.
+    unsigned bears = 0;        ///< How many of the connected voters may fail.
+    bool change_open = false;  ///< A voter has come or gone, and the next one must wait.
+    std::string waits = {};    ///< What that change, or a joining node, waits for.
+  };
+  /// Sets `membership` if the reply is ok. kUnavailable without a majority.
+  Reply ListMembers(Membership* membership);
+
+  // The next four are for admins, from cluster version 4 on. The message of a refusal names the next step.
+  // kUnknown: the change has taken longer than the timeout or `patience`, and may still happen; it is safe
+  // to call again. Other operations of this client wait meanwhile.
+
+  /// Returns when the cluster has the node. Start it with a file that has the cluster key. Unless it is a
+  /// `learner`, the leader gives it a vote once it has caught up; PromoteMember waits for that.
+  Reply AddMember(unsigned node, const NodeAddress& address, bool learner = false);
+  /// Returns when the node votes.
+  Reply PromoteMember(unsigned node, std::chrono::microseconds patience = std::chrono::hours(1));
+  /// Returns when the cluster has the node's new address and key.
+  Reply UpdateMember(unsigned node, const NodeAddress& address);
+  /// Returns when the node may be switched off.
+  Reply RemoveMember(unsigned node, std::chrono::microseconds patience = std::chrono::minutes(1));
+
+  /// The status of all members, ascending by id; takes about a second at most.
   std::vector<NodeStatus> Status();
   /// Visits the blocks first..last of one node's chain (0: any node that answers) in order, and
   /// verifies each. It ends early, with kOk, where the node's chain ends. `visit` is called on the

@@ -13,6 +13,7 @@
 #include "client/admin.h"
 #include "client/library/types.h"
 #include "client/link/acquaintance.h"
+#include "client/member_change.h"
 #include "client/proof_client.h"
 #include "client/retention.h"
 #include "common/limits.h"
@@ -53,6 +54,26 @@ Client::Reply Hold(const Client::Impl& impl, const Client::LeaseOptions& options
     *lease = std::make_unique<Lease>(std::move(held));
   }
   return ReplyOf(status);
+}
+
+/// Without a `patience`, the client's timeout counts.
+Client::Reply OrderChange(Client::Impl& impl, client::MemberOrder order,
+                          const Client::NodeAddress& address,
+                          std::optional<std::chrono::microseconds> patience) {
+  Result<MemberAddress> place = MemberAddressOf(address);
+  if (!place.ok()) {
+    return ReplyOf(place.status());
+  }
+  order.address = std::move(place).value();
+  Client::Reply reply = Closed();
+  impl.Do([&](client::Client& client) {
+    const Micros began = client.environment().now();
+    const Micros longest = patience ? static_cast<Micros>(std::max<std::int64_t>(patience->count(), 0)) : client.timeout();
+    const auto goes_on = [&] { return client.environment().now() - began < longest; };
+    reply = ReplyOf(client::ChangeMembers(client, order, {.goes_on = goes_on}).result);
+  });
+  reply.value.clear();
+  return reply;
 }
 
 }  // namespace
@@ -211,6 +232,35 @@ Client::Reply Client::Prune(std::chrono::microseconds patience) {
   return reply;
 }
 
+Client::Reply Client::ListMembers(Membership* membership) {
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    client::Roll roll;
+    reply = ReplyOf(client::AwaitRoll(client, &roll));
+    if (reply.ok()) {
+      *membership = MembershipOf(roll);
+      reply.leader = roll.leader;
+    }
+  });
+  return reply;
+}
+
+Client::Reply Client::AddMember(unsigned node, const NodeAddress& address, bool learner) {
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kAdd, .node = node, .learner = learner, .waits = false}, address, std::nullopt);
+}
+
+Client::Reply Client::PromoteMember(unsigned node, std::chrono::microseconds patience) {
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kPromote, .node = node}, {}, patience);
+}
+
+Client::Reply Client::UpdateMember(unsigned node, const NodeAddress& address) {
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kUpdate, .node = node}, address, std::nullopt);
+}
+
+Client::Reply Client::RemoveMember(unsigned node, std::chrono::microseconds patience) {
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kRemove, .node = node}, {}, patience);
+}
+
 std::vector<Client::NodeStatus> Client::Status() {
   std::vector<NodeStatus> all;
   impl_->Do([&all](client::Client& client) {
@@ -225,13 +275,9 @@ Client::Reply Client::Chain(unsigned node, std::uint64_t first, std::uint64_t la
                             const std::function<void(const Block&)>& visit) {
   Reply reply = Closed();
   impl_->Do([&](client::Client& client) {
-    cairn::Status status = node == 0 ? cairn::Status::Ok() : client.CheckNode(node);
-    if (status.ok()) {
-      status = client::ReadChain(
-          client, node, first, last,
-          [&](const cairn::Block& block, Slot decided) { visit(BlockOf(block, decided)); });
-    }
-    reply = ReplyOf(status);
+    reply = ReplyOf(client::ReadChain(
+        client, node, first, last,
+        [&](const cairn::Block& block, Slot decided) { visit(BlockOf(block, decided)); }));
   });
   return reply;
 }

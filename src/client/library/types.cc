@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "keys/key.h"
 
 namespace cairn {
 namespace {
@@ -127,6 +128,35 @@ Client::NodeStatus StatusOf(const client::NodeReport& report) {
     status.message = replica.words;
   }
   return status;
+}
+
+Client::Membership MembershipOf(const client::Roll& roll) {
+  Client::Membership membership{.bears = static_cast<unsigned>(roll.CountSpare()),
+                                .change_open = roll.table.open,
+                                .waits = roll.waits};
+  for (const client::MemberState& state : roll.members) {
+    const MemberAddress& at = state.member.address;
+    membership.members.push_back(
+        {.node = state.member.id,
+         .role = std::string(NameOfRole(state.member.role)),
+         .address = {at.host, at.client_port, at.peer_port, at.http_port, at.etcd_port,
+                     at.key == LinkKey{} ? "" : keys::PublicKey{at.key}.Text()},
+         .connected = state.connected,
+         .behind = state.behind});
+  }
+  return membership;
+}
+
+Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address) {
+  const std::optional<keys::PublicKey> key = keys::ParsePublicKey(address.key);
+  if (!key && !address.key.empty()) {
+    return Status::Usage("a node's key is what `cairn keys show` prints; nothing was sent");
+  }
+  if (address.host.size() > kMaxHostBytes) {
+    return Status::Usage("a host's name has at most 255 bytes; nothing was sent");
+  }
+  return MemberAddress{address.host,      address.client_port, address.peer_port,
+                       address.http_port, address.etcd_port,   key ? key->bytes : LinkKey{}};
 }
 
 Client::Block::Request RequestOf(const Request& request) {

@@ -3,7 +3,7 @@
 
 #include "api/transaction.h"
 #include "client/cairn/client.h"
-#include "client/client.h"
+#include "client/roll.h"
 
 namespace cairn {
 
@@ -15,6 +15,9 @@ namespace cairn {
 [[nodiscard]] Client::Entry EntryOf(const api::Entry& entry);
 [[nodiscard]] api::Transaction TransactionOf(const Client::Transaction& transaction);
 [[nodiscard]] Client::NodeStatus StatusOf(const client::NodeReport& report);
+[[nodiscard]] Client::Membership MembershipOf(const client::Roll& roll);
+/// Usage if the key is none, or the host is too long.
+[[nodiscard]] Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address);
 [[nodiscard]] Client::Block::Request RequestOf(const Request& request);
 [[nodiscard]] Client::Block BlockOf(const Block& block, Slot decided);
 

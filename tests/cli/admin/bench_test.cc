@@ -100,9 +100,9 @@ TEST_F(BenchTest, ErrorsAreToldByTheirKindAndByTheExitCode) {
 
 TEST_F(BenchTest, ItGoesThroughTheNodesThatAreNamed) {
   EXPECT_EQ(RunHere({"--node", "2,3"}), 0) << err_;
-  EXPECT_TRUE(fake_.nodes[1].calls.empty());
-  EXPECT_FALSE(fake_.nodes[2].calls.empty());
-  EXPECT_FALSE(fake_.nodes[3].calls.empty());
+  EXPECT_EQ(fake_.nodes[1].calls.size(), 1U) << "only the question who the members are";
+  EXPECT_GT(fake_.nodes[2].calls.size(), 1U);
+  EXPECT_GT(fake_.nodes[3].calls.size(), 1U);
 }
 
 TEST_F(BenchTest, ANodeThatIsNotThereIsAUsageErrorThatNamesThoseThatAre) {

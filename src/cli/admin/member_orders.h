@@ -1,0 +1,53 @@
+#pragma once
+// The work of `cairn member`, for the command line and the client's console alike.
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "cli/admin/order_outcome.h"
+#include "client/member_change.h"
+
+namespace cairn::cli {
+
+/// A verb that changes the table.
+struct MemberVerb {
+  const char* name = "";
+  client::MemberOrder::Kind kind = client::MemberOrder::Kind::kAdd;
+  const char* what = "";
+  bool awaits_node = false;  ///< It takes --no-wait.
+};
+inline constexpr std::array<MemberVerb, 5> kMemberVerbs = {{
+    {"add", client::MemberOrder::Kind::kAdd,
+     "Add node N of the cluster file, and wait until it votes", true},
+    {"promote", client::MemberOrder::Kind::kPromote,
+     "Give the learner N a vote once it has caught up", true},
+    {"update", client::MemberOrder::Kind::kUpdate,
+     "Record the address and key that the cluster file has for node N", false},
+    {"remove", client::MemberOrder::Kind::kRemove,
+     "Remove node N, and wait until it may be switched off", false},
+    {"replace", client::MemberOrder::Kind::kReplace,
+     "Update node N, and wait until its new machine has taken its place", true},
+}};
+
+/// What was typed behind the verb.
+struct MemberWords {
+  std::uint64_t node = 0;
+  bool learner = false;
+  bool no_wait = false;
+};
+
+/// `as_file`: the text is a cluster file. Without a majority it is what the answering nodes know.
+[[nodiscard]] OrderOutcome OrderMemberList(client::Client* client, bool as_file);
+
+[[nodiscard]] OrderOutcome OrderLead(client::Client* client, NodeId node);
+
+/// Takes an address from the client's cluster file. `say` gets progress and advice, a sentence at a time.
+/// `goes_on`: as in client::ChangeWatcher.
+[[nodiscard]] OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
+                                             const MemberWords& words,
+                                             const std::function<void(const std::string&)>& say,
+                                             const std::function<bool()>& goes_on);
+
+}  // namespace cairn::cli

@@ -1,0 +1,17 @@
+#pragma once
+// The outcome of an admin's verb, which the command line and the client's console print in their own ways.
+
+#include <string>
+
+#include "client/operation.h"
+#include "text/json.h"
+
+namespace cairn::cli {
+
+struct OrderOutcome {
+  client::OperationResult result = {};
+  std::string text = {};                   ///< For people; mostly empty unless the result is ok.
+  text::Json more = text::Json::object();  ///< The fields that the verb adds to its JSON.
+};
+
+}  // namespace cairn::cli

@@ -1,0 +1,272 @@
+#include "client/member_change.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "api/readiness.h"
+#include "text/text.h"
+
+namespace cairn::client {
+namespace {
+
+using OrderKind = MemberOrder::Kind;
+
+constexpr Micros kChangePause = 100'000;
+/// A leader holds a call until its change is done. After this time the client looks at the progress.
+constexpr Micros kLongestChangeCall = 2 * kSecond;
+constexpr Micros kChangeNewsEvery = kSecond;
+
+api::ManageCall::Kind CallKindOf(OrderKind kind) {
+  using Kind = api::ManageCall::Kind;
+  return kind == OrderKind::kAdd       ? Kind::kAdd
+         : kind == OrderKind::kPromote ? Kind::kPromote
+         : kind == OrderKind::kRemove  ? Kind::kRemove
+                                       : Kind::kUpdate;
+}
+
+std::string HostAndPort(const std::string& host, std::uint16_t port) {
+  return host + ":" + std::to_string(port);
+}
+
+/// One run of ChangeMembers.
+class FollowedChange {
+ public:
+  FollowedChange(Client& client, const MemberOrder& order, const ChangeWatcher& watcher)
+      : client_(client),
+        order_(order),
+        watcher_(watcher),
+        name_("node " + std::to_string(order.node)) {}
+
+  OperationResult Run() {
+    if (const Status status = Prepare(); !status.ok()) {
+      return Failed(status.code(), status.message() + "; nothing was changed");
+    }
+    Micros led_at = Now();
+    while (true) {
+      if (std::optional<OperationResult> refusal = recorded_ || answered_at_ ? std::nullopt : Send()) {
+        return *std::move(refusal);
+      }
+      if (Look()) {
+        led_at = Now();
+        if (std::optional<OperationResult> end = Judge()) {
+          return *std::move(end);
+        }
+      } else if (Now() - led_at >= client_.timeout()) {
+        return Unfinished("no node with a majority answers");
+      }
+      if (watcher_.goes_on && !watcher_.goes_on()) {
+        return Unfinished("the wait has ended");
+      }
+      client_.environment().sleep(kChangePause);
+    }
+  }
+  [[nodiscard]] const Roll& roll() const { return roll_; }
+
+ private:
+  [[nodiscard]] Micros Now() const { return client_.environment().now(); }
+
+  Status Prepare() {
+    Status status = CheckMemberId(order_.node);
+    status = status.ok() ? AwaitRoll(client_, &roll_) : status;
+    if (!status.ok()) {
+      return status;
+    }
+    call_ = {.kind = CallKindOf(order_.kind),
+             .node = order_.node,
+             .slot = roll_.decided,
+             .address = order_.address,
+             .learner = order_.learner};
+    const MemberState* const state = roll_.Find(order_.node);
+    if (state == nullptr || order_.kind != OrderKind::kReplace) {
+      return Status::Ok();
+    }
+    replaced_life_ = state->member.incarnation;
+    // The leader sees only an update, and can't know that the node's vote is about to be lost.
+    const std::size_t others = roll_.CountServing() - (state->counts ? 1 : 0);
+    return others >= QuorumOf(roll_.table.CountVoters())
+               ? Status::Ok()
+               : Status::Usage("without " + name_ +
+                               " no majority would be left to readmit its successor: start the "
+                               "voters that are down, or add the new machine under another id and "
+                               "then remove " +
+                               name_);
+  }
+
+  /// Returns a refusal. Without an answer the order may be in the chain all the same.
+  std::optional<OperationResult> Send() {
+    const Micros timeout = client_.timeout();
+    client_.SetTimeout(std::min(timeout, kLongestChangeCall));
+    OperationResult result = client_.Manage(call_);
+    client_.SetTimeout(timeout);
+    if (result.ok()) {
+      answered_at_ = result.slot;
+      return std::nullopt;
+    }
+    const bool is_open = result.refusal == api::ChangeRefusal::kNone &&
+                         (result.code == Code::kUnavailable || result.code == Code::kUnknownOutcome);
+    return is_open ? std::nullopt : std::optional(std::move(result));
+  }
+
+  /// False if no node with a leader answers, or none that knows what the leader has answered.
+  bool Look() {
+    reports_ = client_.StatusOfAll();
+    Roll roll = TakeRoll(reports_);
+    if (roll.leader == 0 ||
+        roll.table.changed < std::max(roll_.table.changed, answered_at_.value_or(0))) {
+      return false;
+    }
+    roll_ = std::move(roll);
+    return true;
+  }
+
+  /// The result, if the wait is over.
+  std::optional<OperationResult> Judge() {
+    const MemberState* const state = roll_.Find(order_.node);
+    if (!recorded_ && !answered_at_ && !IsInTable(state)) {
+      Tell("waits for the leader to take the order");
+      return std::nullopt;
+    }
+    if (!std::exchange(recorded_, true) && watcher_.recorded) {
+      watcher_.recorded(roll_);
+    }
+    if (order_.kind == OrderKind::kRemove) {
+      const FormerMember* const leaving = roll_.table.Leaving();
+      if (answered_at_ || leaving == nullptr || leaving->member.id != order_.node) {
+        return Done(" may be switched off");
+      }
+      Tell(name_ + " must keep running: the change waits for " + roll_.waits);
+      return std::nullopt;
+    }
+    if (state == nullptr) {
+      return Failed(Code::kNotFound, name_ + " was removed meanwhile, by another command");
+    }
+    const Member& member = state->member;
+    if (order_.kind == OrderKind::kUpdate || (order_.kind == OrderKind::kReplace && !order_.waits)) {
+      return Done(" is at " + HostAndPort(member.address.host, member.address.client_port));
+    }
+    const std::string step = StepOf(*state);
+    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() && member.incarnation == replaced_life_) {
+      return Done(" votes, with the same data directory as before this command");
+    }
+    if (step.empty() || !order_.waits) {
+      return Done(member.votes()                        ? " votes"
+                  : member.role == MemberRole::kJoining ? " is joining"
+                                                        : " is a learner");
+    }
+    Tell(step);
+    return std::nullopt;
+  }
+
+  /// An addition needs the leader's answer, because the table may have had the node before.
+  [[nodiscard]] bool IsInTable(const MemberState* state) const {
+    if (order_.kind == OrderKind::kRemove) {
+      return roll_.table.RemovalOf(order_.node) != nullptr;
+    }
+    return order_.kind == OrderKind::kPromote && state != nullptr &&
+           state->member.role != MemberRole::kLearner;
+  }
+
+  /// What the node's arrival waits for; empty if it is there.
+  [[nodiscard]] std::string StepOf(const MemberState& state) const {
+    const Member& member = state.member;
+    const api::StatusReport* const own = ReportOf(reports_, member.id);
+    const bool is_open = roll_.table.open && roll_.table.Leaving() == nullptr;
+    if (member.votes() && order_.kind != OrderKind::kReplace) {
+      return is_open ? name_ + " has its vote; the change waits for " + roll_.waits : "";
+    }
+    const MemberAddress& address = member.address;
+    const bool runs_there = own != nullptr && own->listens.host == address.host &&
+                            own->listens.client_port == address.client_port &&
+                            own->listens.peer_port == address.peer_port;
+    // The leader may still count a predecessor that has just stopped, or that runs elsewhere.
+    const bool is_successor =
+        member.incarnation != replaced_life_ ||
+        (runs_there && (!member.votes() || own->incarnation == member.incarnation));
+    if (state.counts && is_successor) {
+      return "";
+    }
+    if (own != nullptr && own->replica.installs != 0) {
+      return name_ + " fetches the checkpoint: " + text::CountText(own->replica.parts_here) +
+             " of " + text::CountText(own->replica.parts) + " parts";
+    }
+    if (state.counts && !runs_there) {
+      return "the old " + name_ + " still runs: stop it, and start the new one at " +
+             HostAndPort(address.host, address.client_port);
+    }
+    if (!state.connected) {
+      return runs_there ? name_ + " runs; waits for the leader to reach it at " +
+                              HostAndPort(address.host, address.peer_port)
+                        : "waits for " + name_ + " to run at " +
+                              HostAndPort(address.host, address.client_port);
+    }
+    if (state.behind > api::kNewsBehind || state.decided < member.admitted) {
+      return name_ + " catches up: " + text::CountText(state.decided.value_or(0)) + " of " +
+             text::CountText(roll_.decided) + " blocks";
+    }
+    if (member.role == MemberRole::kLearner) {
+      return order_.kind != OrderKind::kReplace || runs_there ? "" : "waits for the new " + name_;
+    }
+    return member.votes() ? "waits for the leader to readmit " + name_ : "waits for " + roll_.waits;
+  }
+
+  void Tell(const std::string& words) {
+    if (watcher_.progress && words != told_ && (told_.empty() || Now() >= next_news_)) {
+      told_ = words;
+      next_news_ = Now() + kChangeNewsEvery;
+      watcher_.progress(words);
+    }
+  }
+
+  [[nodiscard]] OperationResult Done(const std::string& words) const {
+    OperationResult result;
+    result.slot = roll_.table.changed;
+    result.value = name_ + words;
+    result.leader = roll_.leader;
+    return result;
+  }
+
+  [[nodiscard]] OperationResult Unfinished(const std::string& why) const {
+    return Failed(
+        Code::kUnknownOutcome,
+        why +
+            (recorded_ || answered_at_
+                 ? "; the cluster has the order, and goes on with it"
+                 : "; the order is not confirmed, and may still be carried out") +
+            (order_.kind == OrderKind::kRemove ? ". Do not switch " + name_ + " off yet" : "") +
+            ". `cairn member list` shows how far it is, and it is safe to repeat the command");
+  }
+
+  Client& client_;
+  const MemberOrder& order_;
+  const ChangeWatcher& watcher_;
+  const std::string name_;
+  api::ManageCall call_;
+  Incarnation replaced_life_ = 0;
+  std::optional<Slot> answered_at_;  // the slot in the leader's answer
+  bool recorded_ = false;            // roll_ shows the order
+  std::vector<NodeReport> reports_;
+  Roll roll_;
+  std::string told_;
+  Micros next_news_ = 0;
+};
+
+}  // namespace
+
+Status CheckMemberId(std::uint64_t id) {
+  return id >= 1 && id <= kMaxNodes
+             ? Status::Ok()
+             : Status::Usage("there can be no node " + std::to_string(id) +
+                             ": a cluster has at most 9 nodes, with the ids 1 to 9. Take a free "
+                             "one of these, or remove a node first");
+}
+
+ChangeOutcome ChangeMembers(Client& client, const MemberOrder& order,
+                            const ChangeWatcher& watcher) {
+  FollowedChange change(client, order, watcher);
+  OperationResult result = change.Run();
+  return {std::move(result), change.roll()};
+}
+
+}  // namespace cairn::client
