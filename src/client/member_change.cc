@@ -45,7 +45,8 @@ class FollowedChange {
     }
     Micros led_at = Now();
     while (true) {
-      if (std::optional<OperationResult> refusal = recorded_ || answered_at_ ? std::nullopt : Send()) {
+      if (std::optional<OperationResult> refusal =
+              recorded_ || answered_at_ ? std::nullopt : Send()) {
         return *std::move(refusal);
       }
       if (Look()) {
@@ -104,8 +105,9 @@ class FollowedChange {
       answered_at_ = result.slot;
       return std::nullopt;
     }
-    const bool is_open = result.refusal == api::ChangeRefusal::kNone &&
-                         (result.code == Code::kUnavailable || result.code == Code::kUnknownOutcome);
+    const bool is_open =
+        result.refusal == api::ChangeRefusal::kNone &&
+        (result.code == Code::kUnavailable || result.code == Code::kUnknownOutcome);
     return is_open ? std::nullopt : std::optional(std::move(result));
   }
 
@@ -143,11 +145,13 @@ class FollowedChange {
       return Failed(Code::kNotFound, name_ + " was removed meanwhile, by another command");
     }
     const Member& member = state->member;
-    if (order_.kind == OrderKind::kUpdate || (order_.kind == OrderKind::kReplace && !order_.waits)) {
+    if (order_.kind == OrderKind::kUpdate ||
+        (order_.kind == OrderKind::kReplace && !order_.waits)) {
       return Done(" is at " + HostAndPort(member.address.host, member.address.client_port));
     }
     const std::string step = StepOf(*state);
-    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() && member.incarnation == replaced_life_) {
+    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() &&
+        member.incarnation == replaced_life_) {
       return Done(" votes, with the same data directory as before this command");
     }
     if (step.empty() || !order_.waits) {

@@ -39,8 +39,8 @@ OperationResult Failed(Code code, std::string message) {
 OperationResult ResultOf(const Status& status) { return Failed(status.code(), status.message()); }
 
 OperationResult ResultOf(const api::Answer& answer) {
-  return {answer.code, answer.message, answer.slot, answer.value, answer.leader,
-          0, answer.revision, {}, answer.refusal};
+  return {answer.code, answer.message,  answer.slot, answer.value,  answer.leader,
+          0,           answer.revision, {},          answer.refusal};
 }
 
 std::optional<OperationResult> Unsent(const Status& status) {

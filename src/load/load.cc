@@ -153,7 +153,8 @@ std::optional<std::size_t> Load::TrustedFrom(std::size_t connection) const {
 /// Opens a connection if there is none; a new one can't be trusted yet.
 std::optional<std::size_t> Load::ConnectionTo(NodeId node) {
   const auto found = std::ranges::find_if(connections_, [node](const LoadConnection& connection) {
- return connection.node() == node && !connection.retired(); });
+    return connection.node() == node && !connection.retired();
+  });
   if (found != connections_.end()) {
     return static_cast<std::size_t>(found - connections_.begin());
   }
@@ -190,7 +191,8 @@ void Load::TakeMembers(const api::StatusReport& report) {
     const client::Link& link = links_.at(connection.node());
     const config::NodeAddress& was = connection.address();
     const config::NodeAddress& is = link.address();
-    if (!link.is_member() || is.host != was.host || is.client_port != was.client_port || is.key != was.key) {
+    if (!link.is_member() || is.host != was.host || is.client_port != was.client_port ||
+        is.key != was.key) {
       connection.Retire();
     }
   }
@@ -286,7 +288,8 @@ void Load::Take(LoadConnection& from, const api::ClientReply& reply) {
   if (view_.Learn(reply.formed) && environment_.keep) {
     environment_.keep(*reply.formed);
   }
-  if (const auto* report = std::get_if<api::StatusReport>(&reply.body); report != nullptr && reply.id == kMembersCallId) {
+  if (const auto* report = std::get_if<api::StatusReport>(&reply.body);
+      report != nullptr && reply.id == kMembersCallId) {
     TakeMembers(*report);
     return;
   }

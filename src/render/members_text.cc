@@ -133,12 +133,12 @@ std::string NonMemberLines(const std::vector<client::NodeReport>& others, const 
   std::string lines;
   for (const client::NodeReport& node : others) {
     const FormerMember* const removal = table.RemovalOf(node.node);
-    lines += "node " + std::to_string(node.node) + " runs, and " +
-             (removal == nullptr
-                  ? "is no member"
-                  : "was removed at slot " + text::CountText(removal->until) +
-                        (removal == table.Leaving() ? "" : ": it may be switched off")) +
-             "\n";
+    lines +=
+        "node " + std::to_string(node.node) + " runs, and " +
+        (removal == nullptr ? "is no member"
+                            : "was removed at slot " + text::CountText(removal->until) +
+                                  (removal == table.Leaving() ? "" : ": it may be switched off")) +
+        "\n";
   }
   return lines;
 }

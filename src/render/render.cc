@@ -241,14 +241,15 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
   return notes;
 }
 
-std::string StatusText(const std::vector<client::NodeReport>& reports, const Summary& summary, const std::vector<client::NodeReport>& others) {
+std::string StatusText(const std::vector<client::NodeReport>& reports, const Summary& summary,
+                       const std::vector<client::NodeReport>& others) {
   std::vector<TableRow> rows = {{"node", "role", "ballot", "decided", "applied", "tip", "tip hash",
-                            "sessions", "longest turn", "links"}};
+                                 "sessions", "longest turn", "links"}};
   for (const client::NodeReport& report : reports) {
     rows.push_back(NodeRow(report, summary.roll.table));
   }
   std::string text = TableText(rows) + summary.words + "\n" + ChangeLine(summary.roll) +
- NonMemberLines(others, summary.roll.table);
+                     NonMemberLines(others, summary.roll.table);
   if (!summary.version_words.empty()) {
     text += summary.version_words + "\n";
   }
@@ -272,7 +273,8 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
   return text;
 }
 
-text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summary& summary, const std::vector<client::NodeReport>& others) {
+text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summary& summary,
+                      const std::vector<client::NodeReport>& others) {
   text::Json json;
   json["leader"] = summary.leader == 0 ? text::Json(nullptr) : text::Json(summary.leader);
   json["quorum"] = summary.quorum;

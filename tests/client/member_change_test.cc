@@ -23,7 +23,8 @@ class MemberChangeTest : public ::testing::Test {
       return round < 200;
     };
     const auto progress = [this](const std::string& words) { said_ += words + "\n"; };
-    ChangeOutcome outcome = ChangeMembers(client_, order, {.progress = progress, .goes_on = goes_on});
+    ChangeOutcome outcome =
+        ChangeMembers(client_, order, {.progress = progress, .goes_on = goes_on});
     roll_ = outcome.roll;
     return outcome.result;
   }
@@ -58,21 +59,21 @@ TEST_F(MemberChangeTest, AnAdditionIsOrderedOnceAndFollowedUntilTheNodeVotes) {
 TEST_F(MemberChangeTest, ALearnerIsThereWhenItHasCaughtUpAndCountsNowhere) {
   fake_.nodes[4].up = true;
   cluster_.behind = {4};
-  const OperationResult result = Change(
-      {.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4), .learner = true},
-      [&](int round) {
-        if (round == 3) {
-          cluster_.behind.clear();
-        }
-      });
+  const OperationResult result =
+      Change({.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4), .learner = true},
+             [&](int round) {
+               if (round == 3) {
+                 cluster_.behind.clear();
+               }
+             });
   EXPECT_EQ(result.value, "node 4 is a learner") << result.message;
   EXPECT_TRUE(Contains(said_, "node 4 catches up")) << said_;
   EXPECT_EQ(roll_.CountServing(), 3U);
 }
 
 TEST_F(MemberChangeTest, ARefusalIsFinalEvenIfItIsUnavailable) {
-  cluster_.refusal = api::Answer{Code::kUnavailable, "one at a time", 0, {}, 1, 0,
-                                 api::ChangeRefusal::kChangeOpen};
+  cluster_.refusal = api::Answer{
+      Code::kUnavailable, "one at a time", 0, {}, 1, 0, api::ChangeRefusal::kChangeOpen};
   const OperationResult result = Change({.kind = Kind::kRemove, .node = 2});
   EXPECT_EQ(result.code, Code::kUnavailable);
   EXPECT_EQ(result.message, "one at a time");
@@ -86,8 +87,8 @@ TEST_F(MemberChangeTest, ARemovedNodeMayBeSwitchedOffOnlyWhenTheChangeIsClosed) 
   EXPECT_TRUE(Contains(open.message, "Do not switch node 3 off yet")) << open.message;
   EXPECT_EQ(said_, "node 3 must keep running: the change waits for a signed head\n");
 
-  const OperationResult closed =
-      Change({.kind = Kind::kRemove, .node = 3}, [&](int round) { cluster_.table.open = round < 5; });
+  const OperationResult closed = Change({.kind = Kind::kRemove, .node = 3},
+                                        [&](int round) { cluster_.table.open = round < 5; });
   EXPECT_EQ(closed.value, "node 3 may be switched off") << closed.message;
   EXPECT_FALSE(roll_.table.open);
   EXPECT_EQ(client_.timeout(), Options{}.timeout);
@@ -102,7 +103,8 @@ TEST_F(MemberChangeTest, WithoutAMajorityNothingIsSentAndALostOneLeavesTheOutcom
   cluster_.quorum = true;
   const OperationResult result = Change(order, [&](int /*round*/) { cluster_.quorum = false; });
   EXPECT_EQ(result.code, Code::kUnknownOutcome);
-  EXPECT_TRUE(result.message.starts_with("no node with a majority answers; the cluster has the order"))
+  EXPECT_TRUE(
+      result.message.starts_with("no node with a majority answers; the cluster has the order"))
       << result.message;
 }
 
@@ -139,8 +141,8 @@ TEST_F(MemberChangeTest, AReplacementThatWouldCostTheMajorityIsNotSent) {
 }
 
 TEST_F(MemberChangeTest, ANodeThatIsRemovedWhileItJoinsEndsTheWait) {
-  const OperationResult result =
-      Change({.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4)}, [&](int /*round*/) {
+  const OperationResult result = Change(
+      {.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4)}, [&](int /*round*/) {
         cluster_.table.all.pop_back();
         cluster_.table.changed = ++cluster_.decided;
       });

@@ -127,8 +127,10 @@ TEST(RenderTest, AnOperationInJsonHasTheDocumentedFields) {
 TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
   const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), Silent(2)};
   const text::Json json = StatusJson(reports, Summarize(reports));
-  EXPECT_EQ(Fields(json), (std::vector<std::string>{"leader", "quorum", "cluster_version", "retain",
-                                                    "retain_seconds", "drop_hashes", "nodes", "members", "open_change", "waits", "bears", "others"}));
+  EXPECT_EQ(Fields(json),
+            (std::vector<std::string>{"leader", "quorum", "cluster_version", "retain",
+                                      "retain_seconds", "drop_hashes", "nodes", "members",
+                                      "open_change", "waits", "bears", "others"}));
   EXPECT_EQ(json["leader"], 1);
   EXPECT_EQ(json["quorum"], true);
   const std::string unknown_pruning =

@@ -137,9 +137,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
       }
       continue;
     }
-    const Result<NodeId> node =
-        word == "leader" ? FindLeader(summary)
-                         : ParseNode(word, cluster_);
+    const Result<NodeId> node = word == "leader" ? FindLeader(summary) : ParseNode(word, cluster_);
     if (!node.ok()) {
       return node.status();
     }

@@ -28,8 +28,9 @@ int RunMemberChange(const Invocation& verb, const MemberVerb& change, const Memb
   };
   // The signal ends the wait with a sentence on what goes on.
   CatchEnd();
-  return FinishOrder(
-      verb, name, OrderMemberChange(verb.client, change, words, say, [] { return TakeEnd() == 0; }));
+  return FinishOrder(verb, name, OrderMemberChange(verb.client, change, words, say, [] {
+                       return TakeEnd() == 0;
+                     }));
 }
 
 void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,

@@ -65,8 +65,9 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
   std::vector<std::string> advice;
   const bool needs_start = order.kind == MemberKind::kAdd || order.kind == MemberKind::kReplace;
   if (needs_start && state != nullptr && !state->connected) {
-    advice.push_back("start node " + id + " with this file and an empty data directory: cairn server " +
-                     id + " --config " + file.path);
+    advice.push_back("start node " + id +
+                     " with this file and an empty data directory: cairn server " + id +
+                     " --config " + file.path);
   }
   if (order.kind == MemberKind::kAdd) {
     advice.emplace_back(
@@ -74,8 +75,10 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
         "other node, a node that loses its directory forms a new cluster");
   }
   if (order.kind == MemberKind::kRemove && file.Find(order.node) != nullptr) {
-    advice.push_back("a cluster file works while it names one member; `cairn member list --toml` "
-                     "prints one without node " + id);
+    advice.push_back(
+        "a cluster file works while it names one member; `cairn member list --toml` "
+        "prints one without node " +
+        id);
   }
   return advice;
 }
@@ -104,9 +107,8 @@ OrderOutcome OrderMemberList(client::Client* client, bool as_file) {
 OrderOutcome OrderLead(client::Client* client, NodeId node) {
   const Status known = client->FindNode(node);
   OrderOutcome outcome;
-  outcome.result = known.ok()
-                       ? client->Manage({.kind = api::ManageCall::Kind::kLead, .node = node})
-                       : client::ResultOf(known);
+  outcome.result = known.ok() ? client->Manage({.kind = api::ManageCall::Kind::kLead, .node = node})
+                              : client::ResultOf(known);
   if (outcome.result.ok()) {
     outcome.result.leader = node;
     outcome.text = outcome.result.value + "\n";

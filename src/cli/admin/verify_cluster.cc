@@ -239,8 +239,9 @@ class Comparison {
     }
     if (Answering() < QuorumOf(voters_)) {
       return Status::Unavailable("no majority to compare: " + std::to_string(Answering()) + " of " +
-                                 std::to_string(voters_) + (voters_ == verdict_.nodes.size() ? " nodes" : " voters") + " answer, " +
-                                 std::to_string(QuorumOf(voters_)) + " are needed");
+                                 std::to_string(voters_) +
+                                 (voters_ == verdict_.nodes.size() ? " nodes" : " voters") +
+                                 " answer, " + std::to_string(QuorumOf(voters_)) + " are needed");
     }
     return reference_ != nullptr && reference_->reachable
                ? proofs_

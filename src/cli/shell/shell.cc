@@ -90,7 +90,8 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
        &Shell::RunChain},
       {"member",
-       "member list [--toml], member add N [--learner], or member promote|update|remove|replace|lead N",
+       "member list [--toml], member add N [--learner], or member "
+       "promote|update|remove|replace|lead N",
        "shows or changes the members; with --no-wait, add, promote and replace do not wait for N",
        &Shell::RunMember},
       {"retain", "retain [all | compacted | PERIOD] [--drop-hashes]",
@@ -321,8 +322,9 @@ Shell::Reply Shell::RunMember(const Arguments& arguments) {
   }
   OrderOutcome done;
   if (changes) {
-    done = OrderMemberChange(client_, *change, {*node, learner, no_wait},
-                             [this](const std::string& step) { note_(step + "\n"); }, nullptr);
+    done = OrderMemberChange(
+        client_, *change, {*node, learner, no_wait},
+        [this](const std::string& step) { note_(step + "\n"); }, nullptr);
   } else if (name == "lead" && node) {
     done = OrderLead(client_, static_cast<NodeId>(*node));
   } else if (name == "list" && rest.size() == 1) {
@@ -330,7 +332,10 @@ Shell::Reply Shell::RunMember(const Arguments& arguments) {
   } else {
     return WrongForm("member");
   }
-  return {.asked = {"member " + name, {}, {}}, .result = done.result, .text = done.text, .more = done.more};
+  return {.asked = {"member " + name, {}, {}},
+          .result = done.result,
+          .text = done.text,
+          .more = done.more};
 }
 
 Shell::Reply Shell::RunRetain(const Arguments& arguments) {

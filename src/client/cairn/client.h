@@ -334,14 +334,15 @@ class Client {
   };
   struct MemberStatus {
     unsigned node = 0;
-    std::string role = {};  ///< "voter", "learner", or "joining": it gets a vote once it has caught up.
+    std::string role =
+        {};  ///< "voter", "learner", or "joining": it gets a vote once it has caught up.
     NodeAddress address = {};
     bool connected = false;    ///< The leader hears it.
     std::uint64_t behind = 0;  ///< Decided blocks that it lacks, if it is connected.
   };
   struct Membership {
     std::vector<MemberStatus> members = {};  ///< Ascending by id.
-    unsigned bears = 0;        ///< How many of the connected voters may fail.
+    unsigned bears = 0;                      ///< How many of the connected voters may fail.
     bool change_open = false;  ///< A voter has come or gone, and the next one must wait.
     std::string waits = {};    ///< What that change, or a joining node, waits for.
   };

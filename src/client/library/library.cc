@@ -68,7 +68,9 @@ Client::Reply OrderChange(Client::Impl& impl, client::MemberOrder order,
   Client::Reply reply = Closed();
   impl.Do([&](client::Client& client) {
     const Micros began = client.environment().now();
-    const Micros longest = patience ? static_cast<Micros>(std::max<std::int64_t>(patience->count(), 0)) : client.timeout();
+    const Micros longest = patience
+                               ? static_cast<Micros>(std::max<std::int64_t>(patience->count(), 0))
+                               : client.timeout();
     const auto goes_on = [&] { return client.environment().now() - began < longest; };
     reply = ReplyOf(client::ChangeMembers(client, order, {.goes_on = goes_on}).result);
   });
@@ -246,19 +248,25 @@ Client::Reply Client::ListMembers(Membership* membership) {
 }
 
 Client::Reply Client::AddMember(unsigned node, const NodeAddress& address, bool learner) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kAdd, .node = node, .learner = learner, .waits = false}, address, std::nullopt);
+  return OrderChange(
+      *impl_,
+      {.kind = client::MemberOrder::Kind::kAdd, .node = node, .learner = learner, .waits = false},
+      address, std::nullopt);
 }
 
 Client::Reply Client::PromoteMember(unsigned node, std::chrono::microseconds patience) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kPromote, .node = node}, {}, patience);
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kPromote, .node = node}, {},
+                     patience);
 }
 
 Client::Reply Client::UpdateMember(unsigned node, const NodeAddress& address) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kUpdate, .node = node}, address, std::nullopt);
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kUpdate, .node = node}, address,
+                     std::nullopt);
 }
 
 Client::Reply Client::RemoveMember(unsigned node, std::chrono::microseconds patience) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kRemove, .node = node}, {}, patience);
+  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kRemove, .node = node}, {},
+                     patience);
 }
 
 std::vector<Client::NodeStatus> Client::Status() {

@@ -33,11 +33,17 @@ TEST_F(MemberVerbsTest, TheListShowsEachMemberAndWhatTheClusterBears) {
   const std::string version = std::to_string(kNewestVersion);
   EXPECT_EQ(out_,
             "node  role     address         peer port  version  behind  state\n"
-            "1     voter    127.0.0.1:5001  5101       " + version + "        0       leads\n"
-            "2     voter    127.0.0.1:5002  5102       " + version + "        990     connected\n"
-            "3     voter    127.0.0.1:5003  5103       " + version + "        0       connected\n"
-            "4     joining  127.0.0.1:5004  5104       -        -       not connected\n"
-            "3 voters bear 1 failure\n");
+            "1     voter    127.0.0.1:5001  5101       " +
+                version +
+                "        0       leads\n"
+                "2     voter    127.0.0.1:5002  5102       " +
+                version +
+                "        990     connected\n"
+                "3     voter    127.0.0.1:5003  5103       " +
+                version +
+                "        0       connected\n"
+                "4     joining  127.0.0.1:5004  5104       -        -       not connected\n"
+                "3 voters bear 1 failure\n");
 
   fake_.nodes[3].up = false;
   ASSERT_EQ(Cairn({"member", "list"}), 0) << err_;
