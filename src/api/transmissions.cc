@@ -4,6 +4,9 @@ namespace cairn::api {
 
 bool Transmissions::Settles(const Answer& answer) {
   open_ -= open_ > 0 ? 1 : 0;
+  if (answer.refusal != ChangeRefusal::kNone) {
+    return true;
+  }
   // A later block may apply a write that an earlier one refused for lack of room, if both hold it.
   const bool decided = answer.slot > 0 && answer.code != Code::kFull;
   const bool lost = answer.code == Code::kUnknownOutcome && !(write_ && decided);

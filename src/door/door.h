@@ -46,7 +46,7 @@ struct InboundCall {
   /// Who asks; null: the links have no keys, and everybody may do everything.
   std::shared_ptr<const api::Caller> caller = nullptr;
   std::string remote = {};  ///< The caller's IP address, for people; only set with a caller.
-  /// A write is answered once this node has applied it, so that a stale read here sees it. A node that
+  /// A write or a change of the members is answered once this node has applied it, so that a stale read here sees it. A node that
   /// can't apply it in time sends the same answer nevertheless.
   bool awaits_apply = false;
 };
@@ -62,6 +62,7 @@ struct NodeFacts {
   bool retains_all = false;  ///< The cluster's policy prunes nothing.
   Revision pruned = 0;       ///< Of the store at the newest agreed checkpoint; 0: there is none.
   Slot members_at = 0;       ///< The slot of the applied table of members; 0: there is none.
+  Slot admitted = 0;         ///< Member::admitted of the node in that table.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

@@ -2,34 +2,59 @@
 
 #include <spdlog/spdlog.h>
 
+#include <functional>
 #include <string>
 #include <utility>
 
+#include "config/host.h"
 #include "config/listen.h"
+#include "config/members_file.h"
 #include "door/doors.h"
 #include "door/etcd/etcd_door.h"
 #include "door/http/http_door.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
+#include "text/text.h"
 
 namespace cairn::node {
 namespace {
 
-std::string UrlOf(const std::string& host, std::uint16_t port, bool tls = false) {
-  return door::OriginsOf({{host, port, tls}}).front();
+/// See door::etcd::Facts::look_up. `host` is in lower case.
+Result<Member> LookUpInFile(const std::string& path, const std::string& host,
+                            std::uint16_t peer_port) {
+  const Result<config::Cluster> file = config::LoadCluster(path);
+  if (!file.ok()) {
+    return file.status();
+  }
+  for (const config::NodeAddress& node : file->nodes) {
+    if (node.peer_port == peer_port && text::Lower(node.host) == host) {
+      return config::MemberOf(node);
+    }
+  }
+  if (!config::IsHostName(host)) {
+    return Status::Usage(text::Quote(host) + " is no name or address at which others reach a node");
+  }
+  if (!file->has_keys() && !file->insecure && !config::IsLoopback(host)) {
+    return Status::Usage(
+        "the links of this cluster have no keys, so its nodes run at loopback addresses, and not "
+        "at " +
+        text::Quote(host) + ": give the cluster keys first");
+  }
+  return Member{.address = {.host = host, .peer_port = peer_port}};
 }
 
 door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
                               const storage::DataDirectory& directory,
                               const std::shared_ptr<Metrics>& metrics) {
-  door::etcd::Facts facts{
-      .self = self, .cluster = directory.identity().cluster, .members = {}, .metrics = [metrics] {
-        return metrics->Text();
-      }};
-  for (const config::NodeAddress& node : cluster.nodes) {
-    facts.members.push_back(
-        {node.id, UrlOf(node.host, node.peer_port),
-         node.etcd_port == 0 ? "" : UrlOf(node.host, node.etcd_port, node.tls.any())});
+  door::etcd::Facts facts{.self = self,
+                          .cluster = directory.identity().cluster,
+                          .look_up = std::bind_front(LookUpInFile, cluster.path),
+                          .metrics = [metrics] { return metrics->Text(); }};
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    // A node that the file lacks is taken to be set up like this one.
+    if (cluster.Find(cluster.Find(node) != nullptr ? node : self)->tls.any()) {
+      facts.tls.insert(node);
+    }
   }
   return facts;
 }

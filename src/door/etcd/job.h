@@ -45,6 +45,7 @@ class Job {
   // For procedures. What returns a Refusal is their last statement.
   [[nodiscard]] Port& port() const { return *port_; }
   [[nodiscard]] ops::Session* session() const { return task_.session(); }
+  [[nodiscard]] const CallerPtr& caller() const { return task_.caller(); }
   /// As Port::Head, with the same term in each run.
   void Head(Revision revision, etcdserverpb::ResponseHeader* header);
   /// Fills the header with the node's present revision.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "text/text.h"
+
 namespace cairn::door::etcd {
 namespace {
 
@@ -17,20 +19,49 @@ std::uint64_t SizeInUse(const api::DiskUse& disk, const NodeFacts& facts) {
   return std::min(disk.total, disk.live + past);
 }
 
+std::string UrlOfMember(const std::string& host, std::uint16_t port, bool tls) {
+  const std::string name = text::Lower(host);
+  return (tls ? "https://" : "http://") +
+         (name.find(':') == std::string::npos ? name : "[" + name + "]") + ":" +
+         std::to_string(port);
+}
+
+bool IsLearner(const Member* member) {
+  return member != nullptr && member->role == MemberRole::kLearner;
+}
+
 }  // namespace
+
+const Member* FindMember(const Port& port, const Members& table, std::uint64_t id) {
+  const auto found = std::ranges::find_if(table.all, [&](const Member& member) {
+    return port.MemberIdOf(member.id, member.admitted) == id;
+  });
+  return found == table.all.end() ? nullptr : &*found;
+}
+
+void DescribeMember(const Port& port, const api::StatusReport& report, const Member& member,
+                    etcdserverpb::Member* message) {
+  const MemberAddress& address = member.address;
+  message->set_id(port.MemberIdOf(member.id, member.admitted));
+  message->set_islearner(IsLearner(&member));
+  if (!address.host.empty()) {
+    message->add_peerurls(UrlOfMember(address.host, address.peer_port, false));
+  }
+  // In etcd a member has no name and no client URL until it starts, so that clients do not turn to it.
+  if (member.votes() || member.id == port.facts.self ||
+      std::ranges::count(report.members.linked, member.id, &api::PeerProgress::node) > 0) {
+    message->set_name("node" + std::to_string(member.id));
+    if (address.etcd_port != 0) {
+      message->add_clienturls(
+          UrlOfMember(address.host, address.etcd_port, port.facts.tls.contains(member.id)));
+    }
+  }
+}
 
 Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& /*request*/,
               etcdserverpb::MemberListResponse* response) {
-  for (const Member& member : job->port().facts.members) {
-    etcdserverpb::Member* const one = response->add_members();
-    one->set_id(job->port().MemberIdOf(member.id));
-    one->set_name("node" + std::to_string(member.id));
-    one->add_peerurls(member.peer_url);
-    if (!member.client_url.empty()) {
-      one->add_clienturls(member.client_url);
-    }
-  }
-  return job->HeadNow(response->mutable_header());
+  return AskForMembers(
+      job, [=](const api::StatusReport& report) { return ListMembers(job, report, response); });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
@@ -39,7 +70,13 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
     const Port& port = job->port();
     job->Head(port.bridge().facts().revision, response->mutable_header());
     response->set_version(kVersion);
-    response->set_leader(port.MemberIdOf(report.replica.leader));
+    const Members& table = report.members.table;
+    if (const NodeId leader = report.replica.leader; leader != 0) {
+      // The table of a node that catches up may lack the leader.
+      const Member* const entry = table.Find(leader);
+      response->set_leader(port.MemberIdOf(leader, entry == nullptr ? 0 : entry->admitted));
+    }
+    response->set_islearner(IsLearner(table.Find(port.facts.self)));
     response->set_raftindex(report.replica.decided);
     response->set_raftterm(response->header().raft_term());
     response->set_raftappliedindex(report.replica.applied);
@@ -55,22 +92,23 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
 
 Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
               etcdserverpb::MoveLeaderResponse* response) {
-  const Port& port = job->port();
-  const auto target = std::ranges::find_if(port.facts.members, [&](const Member& member) {
-    return port.MemberIdOf(member.id) == request.targetid();
-  });
-  if (target == port.facts.members.end()) {
-    return Refuse(GrpcCode::kFailedPrecondition, "bad leader transferee");
-  }
-  auto* const call = job->Make<ops::Call>(
-      api::ManageCall{.kind = api::ManageCall::Kind::kLead, .node = target->id});
-  return job->Run(nullptr, [=] {
-    const Status& status = call->status();
-    // The usual text, "no leader", would hide why the target can't lead.
-    return status.ok()                           ? job->HeadNow(response->mutable_header())
-           : status.code() == Code::kUnavailable ? Refuse(GrpcCode::kUnavailable, status.message())
-                                                 : RefusalOf(status);
-  });
+  return AskForMembers(
+      job, [job, response, id = request.targetid()](const api::StatusReport& report) {
+        const Member* const target = FindMember(job->port(), report.members.table, id);
+        if (target == nullptr || !target->votes()) {
+          return Refuse(GrpcCode::kFailedPrecondition, "bad leader transferee");
+        }
+        const api::ManageCall lead{.kind = api::ManageCall::Kind::kLead, .node = target->id};
+        auto* const call = job->Make<ops::Call>(lead);
+        return job->Run(nullptr, [=] {
+          const Status& status = call->status();
+          // The usual text, "no leader", would hide why the target can't lead.
+          return status.ok() ? job->HeadNow(response->mutable_header())
+                 : status.code() == Code::kUnavailable
+                     ? Refuse(GrpcCode::kUnavailable, status.message())
+                     : RefusalOf(status);
+        });
+      });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,

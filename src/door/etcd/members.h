@@ -1,6 +1,9 @@
 #pragma once
 // What etcd's API tells about the cluster, its nodes and its clients.
 
+#include <cstdint>
+
+#include "api/status_report.h"
 #include "door/etcd/job.h"
 #include "door/etcd/refusal.h"
 #include "proto/etcd/etcd.pb.h"
@@ -10,6 +13,29 @@ namespace cairn::door::etcd {
 /// The version of etcd's API, as three numbers: clients choose their paths by it.
 inline constexpr char kVersion[] = "3.4.23";
 inline constexpr char kClusterVersion[] = "3.4.0";
+
+/// The member that has this id of etcd; null if there is none.
+[[nodiscard]] const Member* FindMember(const Port& port, const Members& table, std::uint64_t id);
+/// `report`: the status of the serving node.
+void DescribeMember(const Port& port, const api::StatusReport& report, const Member& member,
+                    etcdserverpb::Member* message);
+/// Fills the header and the members of a response.
+template <typename Response>
+Refusal ListMembers(Job* job, const api::StatusReport& report, Response* response) {
+  job->Head(job->port().bridge().facts().revision, response->mutable_header());
+  for (const Member& member : report.members.table.all) {
+    DescribeMember(job->port(), report, member, response->add_members());
+  }
+  return {};
+}
+/// Gives `then` the node's status. A removed node refuses, because its table gets old.
+template <typename Then>
+Refusal AskForMembers(Job* job, Then then) {
+  return job->Ask<api::StatusReport>(api::StatusCall{}, [then](const api::StatusReport& report) {
+    return report.replica.removed == 0 ? then(report)
+                                       : Refuse(GrpcCode::kUnavailable, "server stopped");
+  });
+}
 
 Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
               etcdserverpb::MemberListResponse* response);

@@ -10,6 +10,7 @@
 #include "door/etcd/keys.h"
 #include "door/etcd/leases.h"
 #include "door/etcd/maintenance.h"
+#include "door/etcd/member_changes.h"
 #include "door/etcd/members.h"
 #include "door/etcd/writes.h"
 
@@ -52,6 +53,13 @@ std::span<const Method> Methods() {
       Row<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("kv/lease/timetolive", ""),
       Row<LeaseLeasesRequest, LeaseLeasesResponse>("kv/lease/leases", ""),
       Row<MemberListRequest, MemberListResponse>("cluster/member/list", "Cluster/MemberList"),
+      Row<MemberAddRequest, MemberAddResponse>("cluster/member/add", "Cluster/MemberAdd"),
+      Row<MemberPromoteRequest, MemberPromoteResponse>("cluster/member/promote",
+                                                       "Cluster/MemberPromote"),
+      Row<MemberUpdateRequest, MemberUpdateResponse>("cluster/member/update",
+                                                     "Cluster/MemberUpdate"),
+      Row<MemberRemoveRequest, MemberRemoveResponse>("cluster/member/remove",
+                                                     "Cluster/MemberRemove"),
       Row<StatusRequest, StatusResponse>("maintenance/status", "Maintenance/Status"),
       Row<AlarmRequest, AlarmResponse>("maintenance/alarm", "Maintenance/Alarm"),
       Row<DefragmentRequest, DefragmentResponse>("maintenance/defragment",

@@ -15,16 +15,17 @@ std::uint64_t NumberAt(const Hash& hash, std::size_t place) {
 
 }  // namespace
 
-std::uint64_t Port::MemberIdOf(NodeId node) const {
+std::uint64_t Port::MemberIdOf(NodeId node, Slot admitted) const {
   // The lowest four bits have room for every node.
-  return node == 0 ? 0 : (NumberAt(facts.cluster, 8) & ~std::uint64_t{0xF}) | node;
+  return ((NumberAt(facts.cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;
 }
 
 void Port::Head(Revision revision, etcdserverpb::ResponseHeader* header) const {
+  const NodeFacts node = bridge().facts();
   header->set_cluster_id(NumberAt(facts.cluster, 0) | 1U);
-  header->set_member_id(MemberIdOf(facts.self));
+  header->set_member_id(MemberIdOf(facts.self, node.admitted));
   header->set_revision(static_cast<std::int64_t>(revision));
-  header->set_raft_term(std::max<std::uint64_t>(bridge().facts().term, 1));
+  header->set_raft_term(std::max<std::uint64_t>(node.term, 1));
 }
 
 }  // namespace cairn::door::etcd

@@ -6,9 +6,10 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
-#include <vector>
 
+#include "common/members.h"
 #include "door/etcd/places.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
@@ -19,16 +20,13 @@ namespace cairn::door::etcd {
 /// The largest transaction, as base64 and with what stands around it.
 inline constexpr std::size_t kMostRequestBytes = (std::size_t{2048} + 64) * 1024;
 
-struct Member {
-  NodeId id = 0;
-  std::string peer_url = {};
-  std::string client_url = {};  ///< Empty: the node has no door for etcd's clients.
-};
-
 struct Facts {
   NodeId self = 0;
-  Hash cluster = {};  ///< Hash of the genesis block.
-  std::vector<Member> members = {};
+  Hash cluster = {};          ///< Hash of the genesis block.
+  std::set<NodeId> tls = {};  ///< The nodes whose etcd port has TLS, if they have such a port.
+  /// The node with this host and peer port in the cluster file, as that is now. If there is none, the
+  /// result has the id 0 and only these two. Usage if the file is wrong, or allows no node at that host.
+  std::function<Result<Member>(const std::string& host, std::uint16_t peer_port)> look_up = {};
   /// The node's metrics in Prometheus' text format.
   std::function<std::string()> metrics = [] { return std::string(); };
 };
@@ -47,8 +45,8 @@ struct Port {
   Places sorts = Places(16);
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
-  /// A number that names the node among all nodes of all clusters; 0 for no node.
-  [[nodiscard]] std::uint64_t MemberIdOf(NodeId node) const;
+  /// A number that names the member among those of all clusters, also among earlier ones with its id.
+  [[nodiscard]] std::uint64_t MemberIdOf(NodeId node, Slot admitted) const;
   /// Fills the header of a response, with the node's present term. `revision`: that of the write, or
   /// the store's.
   void Head(Revision revision, etcdserverpb::ResponseHeader* header) const;

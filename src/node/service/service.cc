@@ -132,13 +132,16 @@ void Service::Handle(door::InboundCall&& call) {
 replica::Token Service::Begin(const door::InboundCall& call, Asked what) {
   const replica::Token token = next_token_++;
   const Micros now = system::MonotonicNow();
-  const bool awaits_apply = call.awaits_apply && what == Asked::kWrite;
+  const auto* const manage = std::get_if<api::ManageCall>(&call.body);
+  const bool awaits_apply = call.awaits_apply && (what == Asked::kWrite ||
+                                                  (manage != nullptr && manage->changes_members()));
   applies_until_ = awaits_apply ? now + kExpectWritesFor : applies_until_;
   calls_.emplace(token, Open{call.address, what, now, awaits_apply});
   return token;
 }
 
 void Service::TellFacts() {
+  const Member* const own = machine().members().Find(identity().node);
   const door::NodeFacts facts{
       .term = replica_->acceptor().promised().round,
       .leader = replica_->LeaderHint(),
@@ -147,7 +150,8 @@ void Service::TellFacts() {
       .leaving = leaves_,
       .retains_all = machine().retention().policy.kind == RetentionPolicy::Kind::kAll,
       .pruned = machine().retention().agreed.revision,
-      .members_at = machine().members().changed};
+      .members_at = machine().members().changed,
+      .admitted = own == nullptr ? 0 : own->admitted};
   if (facts != facts_) {
     facts_ = facts;
     door_->SetFacts(facts);

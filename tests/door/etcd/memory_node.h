@@ -33,11 +33,24 @@ class MemoryNode {
         .term = 5, .leader = 1, .revision = machine_.revision(), .compacted = machine_.compacted()};
   }
   [[nodiscard]] static Facts FactsForTests() {
-    Facts facts{.self = 1,
-                .cluster = {},
-                .members = {{1, "http://a:1", "http://a:2"}, {2, "http://b:1", ""}}};
+    Facts facts{.self = 1};
+    facts.look_up = [](const std::string& host, std::uint16_t port) -> Result<Member> {
+      return host == "listed" && port == 1 ? Member{.id = 7, .address = {host, 5, 1, 0, 6}}
+                                           : Member{.address = {.host = host, .peer_port = port}};
+    };
     facts.cluster.bytes.fill(7);
     return facts;
+  }
+  [[nodiscard]] static api::StatusReport ReportForTests() {
+    api::StatusReport report;
+    report.replica.leader = 1;
+    report.replica.quorum = true;
+    report.replica.ballot.round = 5;
+    report.disk = {.ledger = 700, .state = 300, .total = 1000, .live = 100};
+    report.listens = {"a", 3, 1, 0, 2};
+    report.members.table.all = {{.id = 1, .address = report.listens},
+                                {.id = 2, .address = {"b", 3, 1}}};
+    return report;
   }
 
  private:
@@ -47,14 +60,7 @@ class MemoryNode {
   api::ReplyBody Serve(const api::Hello& /*call*/) {
     return api::Welcome{1, "test", {}, machine_.applied(), 1};
   }
-  api::ReplyBody Serve(const api::StatusCall& /*call*/) {
-    api::StatusReport report;
-    report.replica.leader = 1;
-    report.replica.quorum = true;
-    report.replica.ballot.round = 5;
-    report.disk = {.ledger = 700, .state = 300, .total = 1000, .live = 100};
-    return report;
-  }
+  api::ReplyBody Serve(const api::StatusCall& /*call*/) { return ReportForTests(); }
   api::ReplyBody Serve(const api::Write& write) {
     const BlockPtr block = chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                        1000 + machine_.applied(), {write.request});
