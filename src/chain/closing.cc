@@ -1,5 +1,6 @@
 #include "chain/closing.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,24 +30,42 @@ Status CheckClock(Micros wall, Slot slot, Micros time) {
                    "taken from it. Set the clock.");
 }
 
-Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed, Micros wall,
-                             Slot doubted, const std::optional<Request>& prune,
-                             ClusterVersion version) {
+std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Member> nodes,
+                              const Signers& keys) {
+  for (Member& node : nodes) {
+    const Member* const earlier = before.Find(node.id);
+    node.incarnation = node.votes() ? keys.at(node.id).incarnation : 0;
+    node.admitted = earlier != nullptr ? earlier->admitted : slot;
+  }
+  return nodes;
+}
+
+Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall) {
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
   }
-  Incarnations incarnations;
-  for (const auto& [node, signer] : nodes) {
-    incarnations[node] = signer.incarnation;
+  const Members& before = closing.members;
+  const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
+  const auto place = [](const Member& member) { return std::pair(member.id, member.role); };
+  const bool has_table =
+      before.changed != 0 || !std::ranges::equal(before.all, after.all, {}, place, place);
+  std::vector<Request> requests = {
+      VersionRequest(std::max(closing.version, has_table ? kFourthVersion : kSecondVersion)),
+      MakeRecoverRequest(after.incarnations())};
+  if (has_table) {
+    requests.push_back(MembersRequest({before.changed, after.all}));
   }
-  std::vector<Request> requests = {VersionRequest(version), MakeRecoverRequest(incarnations)};
-  if (listed != 0) {
-    requests.push_back(MakeIdentifyRequest(listed, nodes));
+  if (closing.signers.last != 0) {
+    Signers voters = closing.keys;
+    std::erase_if(voters, [&after](const auto& each) {
+      return !after.Votes(each.first, each.second.incarnation);
+    });
+    requests.push_back(MakeRecoveryRequest(closing.signers, voters));
   }
-  if (prune) {
-    requests.push_back(*prune);
+  if (closing.prune) {
+    requests.push_back(*closing.prune);
   }
-  requests.push_back(SkipRequest(wall, doubted));
+  requests.push_back(SkipRequest(wall, closing.doubted));
   return Seal(last.slot() + 1, last.hash, wall, std::move(requests));
 }
 

@@ -2,17 +2,20 @@
 // The closing block ends the chain that `cairn restore` or `cairn recover` has kept, and begins a new era.
 // Its hash names the era (replica/era.h). Its requests, in order:
 //
-//   kVersion    the chain's cluster version, and at least the one that has kSkip
-//   kRecover    a new incarnation of each node
-//   kIdentify   the new keys that sign heads. Nobody vouches for them (recovery.h), so a verifier must name
+//   kVersion    the chain's cluster version, and at least the one that the other requests need
+//   kRecover    a new incarnation of each voter
+//   kMembers    the new cluster's table. It is left out if the chain has no table and keeps its nodes
+//   kIdentify   the voters' new keys for heads. Nobody vouches for them (recovery.h), so a verifier must name
 //               this block. It is left out if the chain names no signers yet.
 //   kPrune      only if the kept chain has a base and ends before the record that names the base's digest
 //   kSkip       moves the revision to the time of day in microseconds. No cluster makes a revision in a
 //               microsecond, so that is above all revisions that any lost history has given out.
 
 #include <optional>
+#include <vector>
 
 #include "common/block.h"
+#include "common/members.h"
 #include "common/roster.h"
 #include "common/signers.h"
 #include "common/status.h"
@@ -24,12 +27,24 @@ namespace cairn::chain {
 /// revision that JSON can carry.
 [[nodiscard]] Status CheckClock(Micros wall, Slot slot, Micros time);
 
-/// The block above `last`. `nodes` has the new incarnation and key of every node. `listed`: the slot of the
-/// chain's last kIdentify request; 0: the block names no keys. `doubted`: see SkipRequest. Errors: those of CheckClock.
-[[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Signers& nodes, Slot listed,
-                                           Micros wall, Slot doubted = 0,
-                                           const std::optional<Request>& prune = std::nullopt,
-                                           ClusterVersion version = kSecondVersion);
+/// The nodes as the entries of a table that `slot` records after `before`: each voter has its incarnation
+/// by `keys`, and a node that `before` lacks is admitted at `slot`.
+[[nodiscard]] std::vector<Member> EntriesAt(Slot slot, const Members& before,
+                                            std::vector<Member> nodes, const Signers& keys);
+
+struct Closing {
+  // By the kept chain.
+  ClusterVersion version = kFirstVersion;
+  Members members = {};
+  SignerList signers = {};
+  /// Id, role and address of each node of the new cluster, ascending. One at least votes.
+  std::vector<Member> nodes = {};
+  Signers keys = {};  ///< The new incarnation and key of each; only those of voters are named.
+  Slot doubted = 0;   ///< See SkipRequest.
+  std::optional<Request> prune = std::nullopt;
+};
+/// The block above `last`. Errors: those of CheckClock.
+[[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
 
 /// The revision to which a closing block skips; empty for any other block.
 [[nodiscard]] std::optional<Revision> SkipIn(const Block& block);

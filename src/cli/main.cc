@@ -168,6 +168,10 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
       ->add_option("--out", command->out,
                    "Where the new directories go (default: `recovered` beside the first DIR)")
       ->type_name("DIR");
+  recover
+      ->add_option("--config", command->config,
+                   "Give the new cluster the nodes of this file (default: the chain's members)")
+      ->type_name("FILE");
   recover->add_option("--cluster-name", command->cluster_name,
                       "The cluster's name, for scripts (default: it is asked for)");
   recover

@@ -106,6 +106,12 @@ Member MemberOf(const NodeAddress& node) {
                       .key = node.key ? node.key->bytes : LinkKey{}}};
 }
 
+std::vector<Member> TableEntriesOf(const Cluster& file) {
+  std::vector<Member> entries(file.nodes.size());
+  std::ranges::transform(file.nodes, entries.begin(), MemberOf);
+  return entries;
+}
+
 NodeAddress AddressOf(const Member& member) {
   const MemberAddress& address = member.address;
   NodeAddress node{.id = member.id,

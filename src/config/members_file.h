@@ -11,6 +11,8 @@ namespace cairn::config {
 
 /// The node as a voter of any incarnation.
 [[nodiscard]] Member MemberOf(const NodeAddress& node);
+/// MemberOf each node of the file, ascending.
+[[nodiscard]] std::vector<Member> TableEntriesOf(const Cluster& file);
 [[nodiscard]] NodeAddress AddressOf(const Member& member);
 
 /// The members, ascending. The file adds what the table lacks: certificates, URLs, and keys that were

@@ -13,8 +13,8 @@ namespace cairn::offline {
 namespace {
 
 std::string ClusterText(const chain::GenesisParameters& cluster) {
-  return fmt::format("the cluster {} of {} with max_sessions = {}", text::Quote(cluster.name),
-                     text::NodesText(cluster.nodes), cluster.max_sessions);
+  return fmt::format("the cluster {} with max_sessions = {}", text::Quote(cluster.name),
+                     cluster.max_sessions);
 }
 
 }  // namespace
@@ -24,7 +24,7 @@ BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
     : files_(std::move(files)),
       trusted_(std::move(trusted)),
       may_end_unsigned_(may_end_unsigned),
-      genesis_(chain::MakeGenesis(cluster)) {}
+      cluster_(cluster) {}
 
 Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Progress& progress) {
   const auto store = [this, directory, progress](
@@ -49,17 +49,18 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
   }
   const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())
                                            : std::get<backup::Base>(item.value()).blocks.front();
-  if (first->hash == genesis_->hash) {
-    return base_;
-  }
   const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first);
   if (!theirs.ok()) {
     return theirs.status();
   }
+  if (theirs->name == cluster_.name && theirs->max_sessions == cluster_.max_sessions) {
+    genesis_ = first;
+    return base_;
+  }
   return Status::Integrity(fmt::format(
       "the backup is of another cluster: it holds {}, and the cluster file describes {}. Name the "
-      "file of that cluster with --config. Addresses and keys in it may be new.",
-      ClusterText(theirs.value()), ClusterText(chain::ReadGenesis(*genesis_).value())));
+      "file of that cluster with --config. Nodes, addresses and keys in it may be new.",
+      ClusterText(theirs.value()), ClusterText(cluster_)));
 }
 
 Result<BlockPtr> BackupChain::NextBlock() {

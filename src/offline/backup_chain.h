@@ -1,5 +1,5 @@
 #pragma once
-// The chain in a series of backup files, for the cluster that a cluster file describes.
+// The chain in a series of backup files, for the cluster that a cluster file names.
 
 #include <optional>
 
@@ -12,7 +12,7 @@ namespace cairn::offline {
 
 class BackupChain final : public OldChain {
  public:
-  /// `may_end_unsigned`: see backup::SeriesOptions.
+  /// The backup may have other nodes than `cluster`. `may_end_unsigned`: see backup::SeriesOptions.
   BackupChain(BackupFiles files, chain::Trusted trusted, const chain::GenesisParameters& cluster,
               bool may_end_unsigned = false);
 
@@ -34,6 +34,7 @@ class BackupChain final : public OldChain {
   BackupFiles files_;
   chain::Trusted trusted_;
   bool may_end_unsigned_;
+  chain::GenesisParameters cluster_;
   BlockPtr genesis_;
   std::optional<backup::SeriesReader> reader_;
   Base base_;

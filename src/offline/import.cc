@@ -39,7 +39,7 @@ class ImportRun {
     status = status.ok() && options_.skips ? CheckClockForSkip() : status;
     status = status.ok() ? CheckRoom(made_.counts.bytes, options_.cluster.nodes.size(), partial)
                          : status;
-    NewDirectories directories(blocks_.front(), options_.cluster, partial);
+    NewDirectories directories(blocks_.front(), options_.cluster, options_.cluster.nodes, partial);
     status = status.ok() ? directories.Make() : status;
     status = status.ok() ? MakeBase(&directories) : status;
     if (!status.ok()) {
@@ -90,12 +90,10 @@ class ImportRun {
 
   /// Applies blocks 1 and 2 beside the given rows.
   void ApplyFirstBlocks(const Signers& nodes) {
-    Incarnations incarnations;
-    for (const auto& [node, signer] : nodes) {
-      incarnations[node] = signer.incarnation;
-    }
+    const Members table{.all = chain::EntriesAt(0, {}, options_.nodes, nodes)};
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
-    machine.Apply(Seal({MakeFormRequest(incarnations), VersionRequest(kThirdVersion)}));
+    machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(kFourthVersion),
+                        MembersRequest({.all = table.all})}));
     machine.TakeRevision(made_.counts.revision);
     machine.Apply(Seal({CheckpointRequest()}));
   }
@@ -150,8 +148,8 @@ class ImportRun {
     const kv::StateMachine& machine = directories->machine();
     CAIRN_CHECK(machine.retention().digest == made_.digest &&
                     machine.compacted() == made_.counts.revision &&
-                    machine.signers().last == machine.applied(),
-                "the last block of an import takes effect");
+                    machine.signers().last == machine.applied() && machine.members().changed == 1,
+                "the blocks of an import take effect");
     made_.new_revision = machine.revision();
   }
 

@@ -1,7 +1,7 @@
 #pragma once
 // `cairn import`: makes the directories of a new cluster from a given state. Their chain is:
 //
-//   1   kForm, kVersion
+//   1   kForm, kVersion, kMembers
 //   2   kCheckpoint. Its file has the given keys and leases, and is the base of all nodes
 //   3   kPrune, marked as imported; kIdentify; kSkip, if it was asked for
 //
@@ -25,6 +25,7 @@ namespace cairn::offline {
 struct ImportOptions {
   std::string out = {};
   chain::GenesisParameters cluster = {};
+  std::vector<Member> nodes = {};  ///< The nodes of `cluster` as voters, with their addresses.
   /// Moves the revision to the time of day, above all that the source has given out since.
   bool skips = false;
   std::function<Micros()> wall = {};  ///< The time of day.

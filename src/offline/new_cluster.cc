@@ -10,10 +10,40 @@
 #include "chain/recovery.h"
 #include "common/retention.h"
 #include "offline/new_directories.h"
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
 #include "text/text.h"
 
 namespace cairn::offline {
 namespace {
+
+/// See RebuildOptions::nodes.
+std::vector<Member> KeepLearners(const std::vector<Member>& nodes, const Members& before) {
+  Members kept{.all = nodes};
+  for (Member& node : kept.all) {
+    if (const Member* const earlier = before.Find(node.id);
+        earlier != nullptr && earlier->role == MemberRole::kLearner) {
+      node.role = MemberRole::kLearner;
+    }
+  }
+  return kept.CountVoters() > 0 ? kept.all : nodes;
+}
+
+/// Moves the file from `staged` into the data directory, and removes `staged`. Null stays null.
+Result<OldChain::Base> Unstage(const OldChain::Base& file, const std::string& staged,
+                               const std::string& directory) {
+  Status status = file == nullptr ? Status::Ok()
+                                  : storage::MoveDurably(storage::CheckpointFolder(staged),
+                                                         storage::CheckpointFolder(directory));
+  status = status.ok() ? storage::DeleteTree(staged) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  if (file == nullptr) {
+    return file;
+  }
+  return storage::CheckpointFile::Open(directory, file->index()->slot(), file->index()->digest());
+}
 
 /// Copies the old chain into the directories, up to the point.
 class ChainCopy {
@@ -27,8 +57,9 @@ class ChainCopy {
         kept_(old->genesis()),
         read_(old->genesis()) {}
 
-  Result<NewCluster> Run() {
-    Status status = Begin();
+  /// `base` lies in the first directory, or is null. The paths in the result are relative.
+  Result<NewCluster> Run(const OldChain::Base& base) {
+    Status status = base == nullptr ? Status::Ok() : Begin(base);
     status = status.ok() ? ReadAll() : status;
     status = status.ok() ? CheckPoint() : status;
     const Micros wall = options_.wall();
@@ -36,13 +67,8 @@ class ChainCopy {
     if (!status.ok()) {
       return status;
     }
-    // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
-    const Slot certain = std::max(made_.base, machine().retention().agreed.slot);
-    const Slot doubted = std::min(old_->DoubtedUpTo(kept_->slot()), kept_->slot() - certain);
-    made_.version = std::max(machine().version(), kSecondVersion);
-    const Result<BlockPtr> closing =
-        chain::SealClosing(*kept_, directories_->nodes(), machine().signers().last, wall, doubted,
-                           CutOffPrune(), made_.version);
+    const chain::Closing plan = PlanClosing();
+    const Result<BlockPtr> closing = chain::SealClosing(*kept_, plan, wall);
     if (!closing.ok()) {
       return closing.status();
     }
@@ -53,6 +79,12 @@ class ChainCopy {
     directories_->Close(made_.decision);
     NoteSigners(*made_.decision);
     made_.new_revision = machine().revision();
+    made_.version = machine().version();
+    made_.nodes_before = IdsOfNodes(plan.members.all);
+    for (const Member& node : plan.nodes) {
+      made_.directories.push_back(
+          {node.id, plan.keys.at(node.id).incarnation, DirectoryName(node.id), node.role});
+    }
     status = directories_->Finish(
         [this](const std::string& directory) { return old_->CopyHeads(directory, kept_->slot()); });
     return status.ok() ? Result<NewCluster>(made_) : status;
@@ -61,20 +93,28 @@ class ChainCopy {
  private:
   [[nodiscard]] kv::StateMachine& machine() const { return directories_->machine(); }
 
-  /// Takes the base, if the chain has one.
-  Status Begin() {
-    const Result<OldChain::Base> file = old_->Open(
-        directories_->first(),
-        [this](std::uint64_t done, std::uint64_t all) { options_.base_progress(done, 2 * all); });
-    if (!file.ok() || file.value() == nullptr) {
-      return file.status();
-    }
-    base_ = file.value()->index();
+  [[nodiscard]] chain::Closing PlanClosing() const {
+    // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
+    const Slot certain = std::max(made_.base, machine().retention().agreed.slot);
+    const Members before = machine().members().all.empty()
+                               ? Founders(chain::ReadGenesis(*old_->genesis())->nodes)
+                               : machine().members();
+    return {.version = machine().version(),
+            .members = before,
+            .signers = machine().signers(),
+            .nodes = KeepLearners(options_.nodes, before),
+            .keys = directories_->nodes(),
+            .doubted = std::min(old_->DoubtedUpTo(kept_->slot()), kept_->slot() - certain),
+            .prune = CutOffPrune()};
+  }
+
+  Status Begin(const OldChain::Base& file) {
+    base_ = file->index();
     Status status = CheckRoom(base_->file_bytes(), directories_->nodes().size(), partial_);
     const auto progress = [this](std::uint64_t done, std::uint64_t all) {
       options_.base_progress(all + done, 2 * all);
     };
-    status = status.ok() ? directories_->SetBase(file.value(), progress) : status;
+    status = status.ok() ? directories_->SetBase(file, progress) : status;
     if (!status.ok()) {
       return status;
     }
@@ -220,23 +260,34 @@ class ChainCopy {
 
 Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std::string& place,
                         const std::string& partial) {
-  const Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*old->genesis());
+  const RestorePoint& point = options.point;
+  const bool keeps_all = !point.slot && !point.revision && !point.time;
+  // A directory needs the genesis block, which a backup with a base has only within that.
+  const std::string staged = partial + "/" + kStagedBase;
+  const auto progress = [&options](std::uint64_t done, std::uint64_t all) {
+    options.base_progress(done, 2 * all);
+  };
+  Status status = CheckRoom(keeps_all ? old->bytes() : 0, options.nodes.size(), partial);
+  status = status.ok() ? storage::MakeDirectories(staged) : status;
+  const Result<OldChain::Base> file = status.ok() ? old->Open(staged, progress) : status;
+  const Result<chain::GenesisParameters> parameters =
+      file.ok() ? chain::ReadGenesis(*old->genesis()) : file.status();
   if (!parameters.ok()) {
     return parameters.status();
   }
-  const RestorePoint& point = options.point;
-  const bool keeps_all = !point.slot && !point.revision && !point.time;
-  NewDirectories directories(old->genesis(), parameters.value(), partial);
-  Status status = CheckRoom(keeps_all ? old->bytes() : 0, parameters->nodes.size(), partial);
-  status = status.ok() ? directories.Make() : status;
+  NewDirectories directories(old->genesis(), parameters.value(), IdsOfNodes(options.nodes),
+                             partial);
+  status = directories.Make();
+  const Result<OldChain::Base> base =
+      status.ok() ? Unstage(file.value(), staged, directories.first()) : status;
   Result<NewCluster> copied =
-      status.ok() ? ChainCopy(old, options, &directories, partial).Run() : status;
+      base.ok() ? ChainCopy(old, options, &directories, partial).Run(base.value()) : base.status();
   if (!copied.ok()) {
     return copied;
   }
   NewCluster made = std::move(copied).value();
-  for (const auto& [node, signer] : directories.nodes()) {
-    made.directories.push_back({node, signer.incarnation, place + "/" + DirectoryName(node)});
+  for (NewDirectory& directory : made.directories) {
+    directory.path.insert(0, place + "/");
   }
   return made;
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/block.h"
+#include "common/members.h"
 #include "common/version.h"
 #include "offline/new_place.h"
 #include "offline/old_chain.h"
@@ -30,6 +31,9 @@ struct RestorePoint {
 
 struct RebuildOptions {
   std::string out = {};
+  /// Id, role and address of each node of the new cluster, ascending; one at least votes. The chain may
+  /// have other members. One that it has as a learner stays a learner, unless no voter would be left.
+  std::vector<Member> nodes = {};
   RestorePoint point = {};
   std::function<Micros()> wall = {};  ///< The time of day.
   /// Called now and then with the last slot that was read, and the bytes of all blocks up to it.
@@ -42,10 +46,12 @@ struct NewDirectory {
   NodeId node = 0;
   Incarnation incarnation = 0;
   std::string path = {};  ///< Absolute.
+  MemberRole role = MemberRole::kVoter;
 };
 
 struct NewCluster {
   std::vector<NewDirectory> directories = {};  ///< All nodes, ascending.
+  std::vector<NodeId> nodes_before = {};       ///< The members by the kept chain.
   BlockPtr decision = nullptr;                 ///< The closing block.
   Micros time = 0;                             ///< Of the last block that was kept.
   Revision revision = 0;                       ///< Of the store after that block,
@@ -58,7 +64,7 @@ struct NewCluster {
   std::vector<std::pair<Slot, Hash>> recoveries = {};
 };
 
-/// Makes `out`/node1 … for all nodes of the cluster, or nothing: it writes them to `out`.partial,
+/// Makes `out`/node1 … for all nodes of the new cluster, or nothing: it writes them to `out`.partial,
 /// syncs them, and renames that. It reads the old chain to its end, wherever the kept one ends.
 ///
 /// Usage if `out` exists, if the chain does not have the point, or if the clock is behind the old chain.

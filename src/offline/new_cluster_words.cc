@@ -6,8 +6,35 @@
 
 #include "chain/recovery.h"
 #include "common/roster.h"
+#include "text/text.h"
 
 namespace cairn::offline {
+namespace {
+
+/// Whole lines; empty if the cluster has its old nodes, and all of them vote.
+std::string NewMembersText(const NewCluster& made) {
+  std::vector<NodeId> nodes;
+  std::string text;
+  for (const NewDirectory& directory : made.directories) {
+    nodes.push_back(directory.node);
+    if (directory.role != MemberRole::kVoter) {
+      text += fmt::format("Node {0} has no vote, as before: see `cairn member promote {0}`.\n",
+                          directory.node);
+    }
+  }
+  return nodes == made.nodes_before
+             ? text
+             : fmt::format(
+                   "THE MEMBERS CHANGE from {} to {}, as the cluster file has them.\n"
+                   "A client needs a file that names one of these at its address. Write the "
+                   "cluster key\n"
+                   "into the nodes' file (`key` in [cluster]), so that an empty directory joins "
+                   "them.\n",
+                   text::NodesText(made.nodes_before), text::NodesText(nodes)) +
+                   text;
+}
+
+}  // namespace
 
 std::string ShellWord(const std::string& word) {
   std::string quoted = "'";
@@ -33,6 +60,7 @@ text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
     node["id"] = directory.node;
     node["incarnation"] = FormatIncarnation(directory.incarnation);
     node["directory"] = directory.path;
+    node["role"] = std::string(NameOfRole(directory.role));
     json.push_back(std::move(node));
   }
   return json;
@@ -40,7 +68,8 @@ text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
 
 std::string ConsequencesText(const NewCluster& made) {
   const Slot tip = made.decision->slot() - 1;
-  std::string text = fmt::format(
+  std::string text = NewMembersText(made);
+  text += fmt::format(
       "The new directories have cluster version {3}, so all nodes need this program or a newer "
       "one.\n"
       "They refuse every node that runs on an older directory.\n"
@@ -87,6 +116,7 @@ text::Json NewClusterJson(const NewCluster& made) {
     json["recoveries"].push_back(chain::FormatRecovery(recovery));
   }
   json["nodes"] = DirectoriesJson(made.directories);
+  json["nodes_before"] = made.nodes_before;
   return json;
 }
 

@@ -13,11 +13,11 @@ namespace cairn::offline {
 [[nodiscard]] std::string ShellWord(const std::string& word);
 /// For each directory, the line with the command that starts its node.
 [[nodiscard]] std::string StartLines(const std::vector<NewDirectory>& directories);
-/// A list. Fields: id incarnation directory.
+/// A list. Fields: id incarnation directory role.
 [[nodiscard]] text::Json DirectoriesJson(const std::vector<NewDirectory>& directories);
 /// What operators and clients must know: whole lines.
 [[nodiscard]] std::string ConsequencesText(const NewCluster& made);
-/// Fields: tip revision time slot hash new_revision cluster_key accept_recovery recoveries nodes.
+/// Fields: tip revision time slot hash new_revision cluster_key accept_recovery recoveries nodes nodes_before.
 [[nodiscard]] text::Json NewClusterJson(const NewCluster& made);
 
 }  // namespace cairn::offline

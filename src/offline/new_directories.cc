@@ -38,6 +38,12 @@ Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirecto
 
 std::string DirectoryName(NodeId node) { return "node" + std::to_string(node); }
 
+std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes) {
+  std::vector<NodeId> ids(nodes.size());
+  std::ranges::transform(nodes, ids.begin(), &Member::id);
+  return ids;
+}
+
 Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
     const std::string& directory, const checkpoint::IndexPtr& index,
     const std::function<Result<std::string>(std::size_t number)>& part) {
@@ -51,7 +57,7 @@ Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
 }
 
 Status NewDirectories::Make() {
-  for (const NodeId node : parameters_.nodes) {
+  for (const NodeId node : ids_) {
     auto directory = storage::DataDirectory::Open(place_ + "/" + DirectoryName(node),
                                                   genesis_->hash, parameters_.name, node);
     if (!directory.ok()) {

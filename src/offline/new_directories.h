@@ -21,6 +21,10 @@ namespace cairn::offline {
 
 /// "node3".
 [[nodiscard]] std::string DirectoryName(NodeId node);
+/// The folder beside them that holds a base until the directories exist.
+inline constexpr char kStagedBase[] = "base.staged";
+
+[[nodiscard]] std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes);
 
 /// Writes the checkpoint with that index into a data directory, durably. `part` gives each part once, in
 /// their order, and has checked it. Its errors are passed on.
@@ -30,9 +34,12 @@ namespace cairn::offline {
 
 class NewDirectories {
  public:
-  NewDirectories(BlockPtr genesis, chain::GenesisParameters parameters, std::string place)
+  /// `ids`: the nodes that get a directory, ascending. Genesis may name others.
+  NewDirectories(BlockPtr genesis, chain::GenesisParameters parameters, std::vector<NodeId> ids,
+                 std::string place)
       : genesis_(std::move(genesis)),
         parameters_(std::move(parameters)),
+        ids_(std::move(ids)),
         place_(std::move(place)) {}
 
   /// Makes them in the place, and marks it as unfinished. All other functions require that.
@@ -67,6 +74,7 @@ class NewDirectories {
 
   BlockPtr genesis_;
   chain::GenesisParameters parameters_;
+  std::vector<NodeId> ids_;
   std::string place_;
   Signers nodes_;
   std::vector<storage::DataDirectory> directories_;

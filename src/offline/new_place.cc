@@ -44,7 +44,7 @@ Status ClearPartial(const std::string& partial) {
   // The mark is written before any ledger.
   const bool is_marked = std::ranges::find(names.value(), storage::kUnfinishedMark) != names->end();
   for (const std::string& name : names.value()) {
-    bool ours = name == storage::kUnfinishedMark ||
+    bool ours = name == kStagedBase || name == storage::kUnfinishedMark ||
                 name == storage::TemporaryName(storage::kUnfinishedMark);
     for (NodeId node = 1; node <= kMaxNodes; ++node) {
       ours = ours || name == DirectoryName(node);

@@ -26,13 +26,14 @@ class OldChain {
 
   virtual ~OldChain() = default;
 
+  /// Requires: Open has succeeded.
   [[nodiscard]] virtual const BlockPtr& genesis() const = 0;
   /// The approximate size of its base and blocks; 0: not known.
   [[nodiscard]] virtual std::uintmax_t bytes() const = 0;
   /// How many of the blocks up to `tip` are not known as decided.
   [[nodiscard]] virtual Slot DoubtedUpTo(Slot /*tip*/) const { return 0; }
 
-  /// Call it once, before Next. If the chain has a base, it writes that into a new data directory.
+  /// Call it once, before Next. If the chain has a base, it writes that into checkpoints/ of the directory.
   [[nodiscard]] virtual Result<Base> Open(const std::string& directory,
                                           const Progress& progress) = 0;
   /// The next blocks, from the one above the base or genesis on, each verified against the one before. Empty: the chain has ended,

@@ -12,8 +12,10 @@
 #include "chain/closing.h"
 #include "common/roster.h"
 #include "common/status.h"
+#include "config/members_file.h"
 #include "offline/new_cluster.h"
 #include "offline/new_cluster_words.h"
+#include "offline/new_directories.h"
 #include "offline/survivor_chain.h"
 #include "offline/survivors.h"
 #include "storage/directory/identity.h"
@@ -85,11 +87,34 @@ Slot HighestLost(const Survivors& survivors) {
   return highest;
 }
 
-/// Everything that the operator must know before deciding.
-std::string Situation(const Survivors& survivors, std::size_t chosen) {
+/// The nodes of the new cluster.
+Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
+                                           const Survivors& survivors, const Members& members) {
+  if (command.config.empty()) {
+    return members.all;
+  }
+  const Result<std::string> path = config::FindClusterFile(command.config);
+  const Result<config::Cluster> file =
+      path.ok() ? config::LoadCluster(path.value()) : path.status();
+  if (!file.ok()) {
+    return file.status();
+  }
+  if (file->name != survivors.parameters.name) {
+    return Status::Usage(fmt::format(
+        "{} describes the cluster {}, and the directories belong to {}. Name the file of that "
+        "cluster; its nodes, addresses and keys may be new.",
+        file->path, text::Quote(file->name), text::Quote(survivors.parameters.name)));
+  }
+  return config::TableEntriesOf(file.value());
+}
+
+/// Everything that the operator must know before deciding. `nodes`: of the new cluster.
+std::string Situation(const Survivors& survivors, std::size_t chosen, const Members& members,
+                      const std::vector<Member>& nodes) {
   const chain::GenesisParameters& cluster = survivors.parameters;
-  std::string text = fmt::format("cluster {} of {} (genesis {})\n\n", text::Quote(cluster.name),
-                                 text::NodesText(cluster.nodes), survivors.genesis->hash.Hex());
+  std::string text =
+      fmt::format("cluster {} of {} (genesis {})\n\n", text::Quote(cluster.name),
+                  text::NodesText(IdsOfNodes(members.all)), survivors.genesis->hash.Hex());
   for (const Survivor& survivor : survivors.all) {
     text += SurvivorText(survivor);
   }
@@ -109,16 +134,23 @@ std::string Situation(const Survivors& survivors, std::size_t chosen) {
         best.head().tip + 1, lost);
   }
   const auto whole =
-      static_cast<std::size_t>(std::ranges::count_if(survivors.all, [](const Survivor& each) {
-        return each.flaw.empty() && each.head().tip > 0;
+      static_cast<std::size_t>(std::ranges::count_if(survivors.all, [&](const Survivor& each) {
+        const Incarnation life = each.directory->identity().incarnation;
+        const Member* const member = members.Find(each.node());
+        return each.flaw.empty() && each.head().tip > 0 && member != nullptr && member->votes() &&
+               members.RemovalOf(each.node(), life) == nullptr;
       }));
+  const std::size_t voters = members.CountVoters();
   // Nodes would wait for ever for a block that none of them has.
-  if (whole >= QuorumOf(cluster.nodes.size()) && lost <= best.head().tip) {
+  if (whole >= QuorumOf(voters) && lost <= best.head().tip) {
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
         "replaced, "
         "start these nodes instead: a majority goes on by itself, and loses nothing.\n",
-        whole, cluster.nodes.size(), QuorumOf(cluster.nodes.size()));
+        whole, voters, QuorumOf(voters));
+  }
+  if (IdsOfNodes(nodes) != IdsOfNodes(members.all)) {
+    text += "\nThe new cluster has other members: " + text::NodesText(IdsOfNodes(nodes)) + ".\n";
   }
   return text + "\n" +
          fmt::format(kWarning, fmt::format("node {}", best.node()), text::TimeText(best.time));
@@ -257,7 +289,12 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
   if (!may.ok()) {
     return Refuse(command, may, out, err);
   }
-  err << Situation(survivors.value(), chosen.value()) << std::flush;
+  const Members members = old.ReadMembers();
+  const Result<std::vector<Member>> nodes = NodesToRecover(command, survivors.value(), members);
+  if (!nodes.ok()) {
+    return Refuse(command, nodes.status(), out, err);
+  }
+  err << Situation(survivors.value(), chosen.value(), members, nodes.value()) << std::flush;
   const std::string& name = survivors->parameters.name;
   if (const Status typed = CheckName(command, name, in, err); !typed.ok()) {
     return Refuse(command, typed, out, err);
@@ -276,7 +313,7 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
     }
   };
   const Result<NewCluster> made =
-      Rebuild(&old, {place, {}, system::WallNow, progress, base_progress});
+      Rebuild(&old, {place, nodes.value(), {}, system::WallNow, progress, base_progress});
   if (!made.ok()) {
     return Refuse(command, made.status(), out, err);
   }

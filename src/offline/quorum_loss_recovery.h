@@ -19,6 +19,8 @@ struct RecoverCommand {
   std::optional<std::string> cluster_name;  ///< If not given, the command asks for it.
   bool json = false;
   std::optional<Slot> up_to = {};  ///< The blocks above it are given up.
+  /// The cluster file with the nodes of the new cluster; empty: it has the chain's members.
+  std::string config = {};
 };
 
 /// Prints the result to `out` and everything else to `err`. Returns the exit code: 2 if the name

@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <optional>
+#include <tuple>
 #include <utility>
 
 #include "checkpoint/contents.h"
+#include "kv/state_machine.h"
 #include "offline/new_directories.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
@@ -29,7 +32,57 @@ Status DropHeadsAbove(const std::string& directory, Slot tip) {
   return status;
 }
 
+/// The block of the survivor's base, and the members after it. Nothing if the file is damaged there.
+std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner) {
+  const auto file = storage::CheckpointFile::Open(owner.path(), owner.base(),
+                                                  owner.ledger->record().lifecycle.digest);
+  const Result<BlockPtr> block =
+      file.ok() ? checkpoint::ReadBlock(file.value()->reader(), owner.base()) : file.status();
+  if (!block.ok()) {
+    return std::nullopt;
+  }
+  kv::MemoryTable rows;
+  for (const char* key : {"c", "n"}) {  // kv/state_machine.h
+    const Result<std::string> row = checkpoint::ReadTableRow(file.value()->reader(), key);
+    if (row.ok()) {
+      rows.Put(key, row.value());
+    } else if (row.status().code() != Code::kNotFound) {
+      return std::nullopt;
+    }
+  }
+  const std::optional<Members> members = kv::MembersIn(rows);
+  return members ? std::optional(std::pair(block.value(), *members)) : std::nullopt;
+}
+
 }  // namespace
+
+Members SurvivorChain::ReadMembers() const {
+  // It begins at the highest block of the chain for which a state or a base has the members.
+  BlockPtr block = survivors_.genesis;
+  Members members = Founders(survivors_.parameters.nodes);
+  for (const Survivor& survivor : survivors_.all) {
+    const std::optional<MembersAtBlock>& state = survivor.by_state;
+    if (state && state->slot > block->slot() && state->slot <= chosen_.head().tip) {
+      const Result<BlockPtr> its = chosen_.ledger->Read(state->slot);
+      if (its.ok() && its.value() != nullptr && its.value()->hash == state->hash) {
+        block = its.value();
+        members = state->members;
+      }
+    }
+    if (survivor.base() > block->slot() && HasBaseOf(survivor)) {
+      std::tie(block, members) = MembersAtBase(survivor).value_or(std::pair(block, members));
+    }
+  }
+  while (block->slot() < chosen_.head().tip) {
+    const Result<BlockPtr> next = Above(*block);
+    if (!next.ok()) {
+      break;
+    }
+    block = next.value();
+    members = MembersAfter(std::move(members), *block);
+  }
+  return members.all.empty() ? Founders(survivors_.parameters.nodes) : members;
+}
 
 Status SurvivorChain::CheckFormed() const {
   if (chosen_.head().tip > 0) {
@@ -143,7 +196,7 @@ Result<std::vector<BlockPtr>> SurvivorChain::Next() {
   std::vector<BlockPtr> blocks;
   for (std::size_t bytes = 0;
        last_->slot() < chosen_.head().tip && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
-    Result<BlockPtr> block = Above();
+    Result<BlockPtr> block = Above(*last_);
     if (!block.ok()) {
       return block.status();
     }
@@ -153,10 +206,10 @@ Result<std::vector<BlockPtr>> SurvivorChain::Next() {
   return blocks;
 }
 
-/// The block that stands on the last one. Where the chosen survivor is in doubt, those that are certain
+/// The block that stands on that one. Where the chosen survivor is in doubt, those that are certain
 /// of the slot come first.
-Result<BlockPtr> SurvivorChain::Above() const {
-  const Slot slot = last_->slot() + 1;
+Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
+  const Slot slot = below.slot() + 1;
   std::vector<const Survivor*> sources = {&chosen_};
   if (chosen_.ledger->InDoubt(slot) || slot < chosen_.base()) {
     for (const Survivor& other : survivors_.all) {
@@ -167,7 +220,7 @@ Result<BlockPtr> SurvivorChain::Above() const {
   for (const Survivor* source : sources) {
     Result<BlockPtr> block = source->ledger->Read(slot);
     if (!block.ok() ||
-        (block.value() != nullptr && chain::VerifyLink(*last_, *block.value()).ok())) {
+        (block.value() != nullptr && chain::VerifyLink(below, *block.value()).ok())) {
       return block;
     }
   }

@@ -15,6 +15,8 @@ class SurvivorChain final : public OldChain {
 
   /// Usage if the chain has no block but genesis.
   [[nodiscard]] Status CheckFormed() const;
+  /// The members at the tip. If a block can't be read, they are those before it, and Next will fail there.
+  [[nodiscard]] Members ReadMembers() const;
 
   [[nodiscard]] const BlockPtr& genesis() const override { return survivors_.genesis; }
   [[nodiscard]] std::uintmax_t bytes() const override;
@@ -30,7 +32,7 @@ class SurvivorChain final : public OldChain {
   [[nodiscard]] bool HasBaseOf(const Survivor& owner) const;
   [[nodiscard]] Result<Base> CopyBaseOf(const Survivor& owner, const std::string& directory,
                                         const Progress& progress) const;
-  [[nodiscard]] Result<BlockPtr> Above() const;
+  [[nodiscard]] Result<BlockPtr> Above(const Block& below) const;
 
   const Survivors& survivors_;
   const Survivor& chosen_;

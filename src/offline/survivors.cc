@@ -17,8 +17,9 @@ namespace {
 
 /// What the state has applied. It was decided, even if the ledger's lower bound was not updated any
 /// more. A damaged state has applied nothing. A state that can't be read is an error: it may know
-/// more.
-Result<kv::Position> AppliedBy(const storage::DataDirectory& directory) {
+/// more. Sets `by_state` if the state is sound.
+Result<kv::Position> AppliedBy(const storage::DataDirectory& directory,
+                               std::optional<MembersAtBlock>* by_state) {
   storage::State::Options read_only;
   read_only.read_only = true;
   const auto state = storage::State::Open(directory.path(), read_only);
@@ -27,7 +28,13 @@ Result<kv::Position> AppliedBy(const storage::DataDirectory& directory) {
     return status.code() == Code::kOther ? Result<kv::Position>(status) : kv::Position();
   }
   const auto position = kv::PositionOf(*state.value());
-  return position.ok() ? position.value() : kv::Position();
+  if (!position.ok()) {
+    return kv::Position();
+  }
+  if (std::optional<Members> members = kv::MembersIn(*state.value())) {
+    *by_state = MembersAtBlock{position->applied, position->hash, *std::move(members)};
+  }
+  return position.value();
 }
 
 /// The highest tip that these guards remember.
@@ -97,7 +104,7 @@ class Ledgers {
       : directory_(std::make_shared<storage::DataDirectory>(std::move(directory))), up_to_(up_to) {}
 
   Result<std::vector<Survivor>> Open() {
-    const Result<kv::Position> applied = AppliedBy(*directory_);
+    const Result<kv::Position> applied = AppliedBy(*directory_, &by_state_);
     const auto aside = InQuarantine(*directory_, "ledger-");
     const auto guards = InQuarantine(*directory_, "guard-");
     for (const Status& status : {applied.status(), aside.status(), guards.status()}) {
@@ -149,6 +156,7 @@ class Ledgers {
       return tip.ok() ? applied.status() : tip.status();
     }
     survivor.time = tip.value() == nullptr ? 0 : tip.value()->header.time;
+    survivor.by_state = by_state_;
     const bool fits = applied.value() != nullptr && applied.value()->hash == applied_.hash;
     survivor.decided = std::max(survivor.head().decided, fits ? applied_.applied : 0);
     survivor.remembered = std::max(
@@ -168,6 +176,7 @@ class Ledgers {
   std::shared_ptr<const storage::DataDirectory> directory_;
   std::optional<Slot> up_to_;
   kv::Position applied_;
+  std::optional<MembersAtBlock> by_state_;
   std::vector<Survivor> found_;
 };
 

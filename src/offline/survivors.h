@@ -22,11 +22,19 @@
 #include <vector>
 
 #include "chain/block_format.h"
+#include "common/members.h"
 #include "common/status.h"
 #include "storage/directory/data_directory.h"
 #include "storage/salvage/readable_chain.h"
 
 namespace cairn::offline {
+
+/// The members after a block.
+struct MembersAtBlock {
+  Slot slot = 0;
+  Hash hash = {};
+  Members members = {};
+};
 
 /// A ledger in a stopped node's directory, open for reading. Nobody else can use that meanwhile.
 struct Survivor {
@@ -38,7 +46,8 @@ struct Survivor {
   Slot decided = 0;                    ///< By the ledger, or by the state if that has applied more.
   /// The highest slot that its head, a guard or the state remembers. Above the tip: that is lost.
   Slot remembered = 0;
-  Micros time = 0;  ///< Time of the tip, since the Unix epoch.
+  Micros time = 0;                              ///< Time of the tip, since the Unix epoch.
+  std::optional<MembersAtBlock> by_state = {};  ///< Empty: the directory has no sound state.
 
   [[nodiscard]] const replica::LedgerHead& head() const { return ledger->record().head; }
   [[nodiscard]] Slot base() const { return ledger->record().lifecycle.base; }

@@ -239,6 +239,13 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
     return doubt;
   }
   doubt.state = std::move(state).value();
+  const storage::Identity& own = directory.identity();
+  const Members members = kv::MembersIn(*doubt.state).value_or(Members());
+  if (const FormerMember* const removal = members.RemovalOf(own.node, own.incarnation)) {
+    doubt.notes.push_back(fmt::format(
+        "node {} was removed from the cluster at slot {}, so this directory has no later writes",
+        own.node, removal->until));
+  }
   if (const auto parameters = chain::ReadGenesis(*genesis.value()); parameters.ok()) {
     if (kv::Table* const table = TableForReplay(directory.Sub("state"), ledger, base, &doubt)) {
       doubt.replay.emplace(doubt.state.get(), table, parameters->max_sessions);

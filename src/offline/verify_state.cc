@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/coding.h"
-#include "common/roster.h"
+#include "common/members.h"
 #include "kv/record.h"
 #include "text/text.h"
 
@@ -79,7 +79,7 @@ void StateReplay::Apply(const Block& block) {
     return;
   }
   replayed_.Apply(block);
-  if (!IncarnationsIn(block).empty()) {
+  if (NamesMembers(block)) {
     roster_slot_ = block.slot();
   }
 }
@@ -92,6 +92,7 @@ StateReplay::Entry StateReplay::Describe(const std::string& key) const {
       return {"where it stands", stands_.applied};
     case 'c':
     case 'd':
+    case 'n':
       return {"who is who", roster_slot_};
     case 'e':
       if (key.size() >= 1 + sizeof(Slot)) {

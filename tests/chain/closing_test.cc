@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "chain/block_format.h"
+#include "chain/recovery.h"
 #include "common/version.h"
 
 namespace cairn::chain {
@@ -13,8 +14,17 @@ constexpr Micros kLastKept = 1'800'000'000 * kSecond;
 BlockPtr LastKept() { return Seal(7, Hash{{1}}, kLastKept, {VersionRequest(kSecondVersion)}); }
 Signers NewNodes() { return {{1, {11, {{1, 2}}}}, {2, {12, {{3, 4}}}}}; }
 
+/// Of a chain without a table, whose nodes 1 and 2 go on and are named as signers at slot `listed`.
+Closing OfTheSameNodes(Slot listed) {
+  return {.members = VotersOf({{1, 1}, {2, 2}}),
+          .signers = {listed, {{1, {1, {{5, 6}}}}, {2, {2, {{7, 8}}}}}},
+          .nodes = Founders({1, 2}).all,
+          .keys = NewNodes(),
+          .doubted = 3};
+}
+
 TEST(Closing, NamesVersionIncarnationsKeysAndTheTimeAsRevision) {
-  const BlockPtr block = SealClosing(*LastKept(), NewNodes(), 2, kLastKept + 5, 3).value();
+  const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), kLastKept + 5).value();
   EXPECT_TRUE(VerifyLink(*LastKept(), *block).ok());
   ASSERT_EQ(block->requests.size(), 4U);
   EXPECT_EQ(VersionOf(block->requests[0]), kSecondVersion);
@@ -28,12 +38,50 @@ TEST(Closing, NamesVersionIncarnationsKeysAndTheTimeAsRevision) {
 }
 
 TEST(Closing, NamesNoKeysInAChainWithoutSigners) {
-  EXPECT_EQ(SealClosing(*LastKept(), NewNodes(), 0, kLastKept + 1).value()->requests.size(), 3U);
+  EXPECT_EQ(SealClosing(*LastKept(), OfTheSameNodes(0), kLastKept + 1).value()->requests.size(),
+            3U);
+}
+
+TEST(Closing, OtherNodesOpenTheGateAndTakeThePlaceOfAllSigners) {
+  Closing closing = OfTheSameNodes(2);
+  closing.nodes = {{.id = 2}, {.id = 5, .address = {"five", 1, 2}}};
+  closing.keys = {{2, {12, {{3, 4}}}}, {5, {15, {{1, 2}}}}};
+  const BlockPtr block = SealClosing(*LastKept(), closing, kLastKept + 1).value();
+  ASSERT_EQ(block->requests.size(), 5U);
+  EXPECT_EQ(VersionOf(block->requests[0]), kFourthVersion);
+  const Members after = MembersAfter(closing.members, *block);
+  EXPECT_EQ(after.changed, 8U);
+  EXPECT_FALSE(after.open);
+  EXPECT_EQ(after.all, (std::vector<Member>{{2, MemberRole::kVoter, 12, 0},
+                                            {5, MemberRole::kVoter, 15, 8, {"five", 1, 2}}}));
+  ASSERT_NE(after.RemovalOf(1), nullptr);
+  const std::string& list = block->requests[3].value;
+  EXPECT_TRUE(IsRecovery(closing.signers, list));
+  EXPECT_EQ(SignersAfter(closing.signers, 8, list)->signers, closing.keys);
+}
+
+TEST(Closing, ATableGetsNewAddressesAndEndsAnOpenChange) {
+  Closing closing = OfTheSameNodes(2);
+  closing.version = kFourthVersion;
+  closing.members.all.push_back({.id = 3, .role = MemberRole::kLearner, .admitted = 4});
+  closing.members.changed = closing.members.voters_changed = 6;
+  closing.members.open = true;
+  closing.nodes = closing.members.all;
+  closing.nodes[0].address.host = "moved";
+  closing.keys[3] = {13, {{9, 10}}};
+  const BlockPtr block = SealClosing(*LastKept(), closing, kLastKept + 1).value();
+  const Members after = MembersAfter(closing.members, *block);
+  EXPECT_FALSE(after.open);
+  EXPECT_EQ(after.all, (std::vector<Member>{{1, MemberRole::kVoter, 11, 0, {"moved"}},
+                                            {2, MemberRole::kVoter, 12, 0},
+                                            {3, MemberRole::kLearner, 0, 4}}));
+  // The signers stay the same nodes, so older verifiers read the list.
+  EXPECT_EQ(DecodeSigners(block->requests[3].value).value(), (SignerList{2, NewNodes()}));
 }
 
 TEST(Closing, RefusesAClockThatCouldRepeatRevisionsOrExceedJson) {
   for (const Micros wall : {kLastKept - 9 * kSecond, kLastKept, Micros{1} << 53}) {
-    const Result<BlockPtr> block = SealClosing(*LastKept(), NewNodes(), 2, wall);
+    const Result<BlockPtr> block = SealClosing(*LastKept(), OfTheSameNodes(2), wall);
     EXPECT_EQ(block.status().code(), Code::kUsage);
     EXPECT_NE(block.status().message().find("Set the clock"), std::string::npos);
   }

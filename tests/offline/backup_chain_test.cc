@@ -6,6 +6,7 @@
 
 #include "backup/contents.h"
 #include "offline/new_cluster.h"
+#include "offline/new_cluster_words.h"
 #include "offline/verify.h"
 #include "storage/files/files.h"
 #include "tests/backup/backup_stage.h"
@@ -25,8 +26,9 @@ class BackupChainTest : public ::testing::Test {
     for (const std::string& file : files) {
       sources.sources.push_back(backup::SourceOf("file", file));
     }
-    BackupChain old(std::move(sources), stage_.trusted(), {name, {1, 2, 3}, 100});
-    return Rebuild(&old, {out_, point, [wall] { return wall; }, [](Slot, std::uintmax_t) {}});
+    BackupChain old(std::move(sources), stage_.trusted(), {name, nodes_, 100});
+    return Rebuild(&old, {out_, Founders(nodes_).all, point, [wall] { return wall; },
+                          [](Slot, std::uintmax_t) {}});
   }
   void ExpectRefused(const Result<NewCluster>& made, Code code, const std::string& words) const {
     EXPECT_EQ(made.status().code(), code) << made.status().message();
@@ -41,6 +43,7 @@ class BackupChainTest : public ::testing::Test {
       {{8, 1, 1, 0, Op::kPut, "a", "1"}, {8, 2, 1, 0, Op::kPut, "b", std::string(300'000, 'b')}}};
   storage::TempDirectory dir_;
   std::string out_ = dir_.Sub("restored");
+  std::vector<NodeId> nodes_ = {1, 2, 3};  // of the cluster file
 };
 
 TEST_F(BackupChainTest, ASeriesBecomesDirectoriesThatVerify) {
@@ -117,6 +120,28 @@ TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
   ExpectRefused(Restore({pruned.FileWithBase(19, true)}), Code::kIntegrity, "digest");
   ExpectRefused(Restore({file.substr(0, file.size() / 2)}), Code::kIntegrity, "is cut");
   ExpectRefused(Restore({file}, {}, kRestoredAt, "other"), Code::kIntegrity, "of another cluster");
+}
+
+TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {
+  const backup::BackupStage pruned("formed", "value", {}, backup::BackupStage::kLarge);
+  for (const auto& [file, nodes] : {std::pair(stage_.File(), std::vector<NodeId>{4}),
+                                    std::pair(pruned.FileWithBase(), std::vector<NodeId>{2, 7})}) {
+    nodes_ = nodes;
+    const auto made = Restore({file});
+    ASSERT_TRUE(made.ok()) << made.status().message();
+    EXPECT_EQ(made->version, kFourthVersion);
+    EXPECT_EQ(made->nodes_before, (std::vector<NodeId>{1, 2, 3}));
+    EXPECT_EQ(made->recoveries, (std::vector{std::pair(Slot{20}, made->decision->hash)}));
+    EXPECT_NE(ConsequencesText(made.value()).find("CHANGE from nodes 1, 2 and 3 to node"),
+              std::string::npos);
+    EXPECT_EQ(storage::ListNames(out_)->size(), nodes.size());
+    for (const NodeId node : nodes) {
+      const VerifyReport report = Verify(out_ + "/node" + std::to_string(node));
+      EXPECT_TRUE(report.ok) << report.problem.message();
+      EXPECT_EQ(report.decided, 20U);
+    }
+    std::filesystem::remove_all(out_);
+  }
 }
 
 TEST_F(BackupChainTest, AnotherClusterOrOrderIsRefused) {

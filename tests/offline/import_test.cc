@@ -22,6 +22,7 @@ class ImportTest : public ::testing::Test {
     ImportLines source(backup::SourceOf("keys.jsonl", text), text.size());
     return Import(&source, {out_,
                             {"alpha", {1, 2, 3}, kMaxSessions},
+                            Founders({1, 2, 3}).all,
                             skips,
                             [wall] { return wall; },
                             [](const std::string&) {},

@@ -28,6 +28,7 @@ class RebuildTest : public SurvivorTest {
     EXPECT_TRUE(chosen.ok()) << chosen.status().message();
     SurvivorChain old(survivors.value(), chosen.value());
     return Rebuild(&old, {out_,
+                          nodes_.empty() ? old.ReadMembers().all : nodes_,
                           {},
                           [wall] { return wall; },
                           [this](Slot done, std::uintmax_t) { progress_ = done; }});
@@ -42,6 +43,7 @@ class RebuildTest : public SurvivorTest {
   }
 
   std::string out_ = dir_.Sub("recovered");
+  std::vector<Member> nodes_;  // empty: the chain's members
   Slot progress_ = 0;
 };
 
@@ -94,6 +96,39 @@ TEST_F(RebuildTest, TheDecisionNamesNewIncarnationsOfAllNodes) {
   EXPECT_EQ(named.size(), 3U);
 }
 
+TEST_F(RebuildTest, TheMembersAreThoseAtTheEndOfTheKeptChain) {
+  ChangeMembers();
+  Write(1, {.round = 7, .tip = 9, .decided = 8});
+  for (const char* name : {"first", "second"}) {  // The second survivor has a state.
+    const std::string survivor = name[0] == 'f' ? Path(1) : out_ + "/node4";
+    out_ = dir_.Sub(name);
+    const auto made = RebuildFrom({survivor}, name[0] == 'f' ? kNow : 2 * kNow);
+    ASSERT_TRUE(made.ok()) << made.status().message();
+    const std::vector<Member> table = MembersOf(made->decision->requests.at(2)).value().all;
+    ASSERT_EQ(IdsOfNodes(table), (std::vector<NodeId>{1, 2, 4}));
+    EXPECT_EQ(table[2], (Member{4, MemberRole::kLearner, 0, 8, {"four", 1, 2}}));
+    EXPECT_EQ(IncarnationsIn(*made->decision).size(), 2U);
+    for (const NewDirectory& directory : made->directories) {
+      const VerifyReport report = Verify(directory.path);
+      EXPECT_TRUE(report.ok) << report.problem.message();
+    }
+  }
+}
+
+TEST_F(RebuildTest, ALearnerStaysOneUnlessNobodyElseVotes) {
+  ChangeMembers();
+  Write(1, {.round = 7, .tip = 9, .decided = 9});
+  for (const auto& [nodes, role] : {std::pair(std::vector<NodeId>{4, 5}, MemberRole::kLearner),
+                                    std::pair(std::vector<NodeId>{4}, MemberRole::kVoter)}) {
+    nodes_ = Founders(nodes).all;
+    const auto made = RebuildFrom({Path(1)});
+    ASSERT_TRUE(made.ok()) << made.status().message();
+    EXPECT_EQ(made->directories.front().role, role);
+    EXPECT_EQ(IncarnationsIn(*made->decision).size(), 1U);
+    std::filesystem::remove_all(out_);
+  }
+}
+
 TEST_F(RebuildTest, AClockBehindTheChainIsRefused) {
   Write(1, {.round = 7, .tip = 6, .decided = 6});
   const auto made = RebuildFrom({Path(1)}, 17);
@@ -116,7 +151,7 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
 
 TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {
   {
-    NewDirectories directories(chain_.front(), Parameters(), out_ + ".partial");
+    NewDirectories directories(chain_.front(), Parameters(), {1, 2, 3}, out_ + ".partial");
     ASSERT_TRUE(directories.Make().ok());
   }
   const std::string path = out_ + ".partial/node2";

@@ -50,6 +50,33 @@ TEST_F(RecoverTest, ItSaysWhatStandsThereAndWhatMayBeLostBeforeItAsks) {
   EXPECT_EQ(out_.find("mv -T " + Path(1) + " "), std::string::npos) << out_;
 }
 
+TEST_F(RecoverTest, AClusterFileNamesOtherNodesOfTheSameCluster) {
+  Write(2, {.round = 7, .tip = 6, .decided = 6});
+  const std::string node = "[[node]]\nid = 5\nhost = '127.0.0.1'\nclient_port = 1\npeer_port = 2\n";
+  const RecoverCommand command{{Path(2)}, "", "test", true, {}, dir_.Sub("cluster.toml")};
+  storage::WriteFile(command.config, "[cluster]\nname = 'other'\n" + node);
+  EXPECT_EQ(Run(command), 2);
+  ExpectSays(out_, "Name the file of that cluster");
+  storage::WriteFile(command.config, "[cluster]\nname = 'test'\n" + node);
+  ASSERT_EQ(Run(command), 0) << out_;
+  ExpectSays(err_, "The new cluster has other members: node 5.");
+  const auto nodes = nlohmann::json::parse(out_)["nodes"];
+  ASSERT_EQ(nodes.size(), 1U);
+  EXPECT_EQ(nodes[0]["id"], 5);
+}
+
+TEST_F(RecoverTest, OnlyVotersMakeTheMajorityThatNeedsNoRecovery) {
+  ChangeMembers();
+  for (const NodeId node : {1U, 2U, 3U, 4U}) {
+    Write(node, {.round = 7, .tip = 9, .decided = 9});
+  }
+  EXPECT_EQ(Run({{Path(1), Path(3), Path(4)}, "", {}, false}), 2);
+  ExpectSays(err_, "cluster \"test\" of nodes 1, 2 and 4");
+  EXPECT_EQ(err_.find("STOP"), std::string::npos) << err_;
+  EXPECT_EQ(Run({{Path(1), Path(2)}, "", {}, false}), 2);
+  ExpectSays(err_, "STOP: directories of 2 of 2 nodes");
+}
+
 TEST_F(RecoverTest, AnotherNameChangesNothing) {
   Write(2, {.round = 7, .tip = 6, .decided = 4});
   for (const std::string typed : {"", "\n", "Test\n", "test \n", "y\n"}) {

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "chain/block_format.h"
+#include "common/members.h"
 #include "common/roster.h"
+#include "common/version.h"
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/ledger.h"
 #include "tests/storage/ledger_editor.h"
@@ -96,6 +98,17 @@ class SurvivorTest : public ::testing::Test {
     bytes.resize(bytes.find_last_not_of('\0') + 1);
     storage::WriteFile(log, bytes + bytes.substr(0, 100) + std::string(300, '\xaa'));
     return log;
+  }
+
+  /// Appends three blocks: the first table, node 4 as a learner, and the removal of node 3.
+  void ChangeMembers() {
+    std::vector<Member> all = VotersOf({{1, 0xA1}, {2, 0xA2}, {3, 0xA3}}).all;
+    chain_.push_back(chain::Seal(7, chain_.back()->hash, 1007,
+                                 {VersionRequest(kFourthVersion), MembersRequest({0, all})}));
+    all.push_back({4, MemberRole::kLearner, 0, 8, {"four", 1, 2}});
+    Extend(MembersRequest({7, all}));
+    all.erase(all.begin() + 2);
+    Extend(MembersRequest({8, all}));
   }
 
   storage::TempDirectory dir_;

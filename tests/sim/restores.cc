@@ -243,9 +243,11 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
     prune = PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
   }
-  const Result<BlockPtr> closing = chain::SealClosing(
-      *kept.chain.back(), signers, fold.signers().last, world_->LatestClock() + 1, kept.doubted,
-      prune, std::max(fold.version(), kSecondVersion));
+  const Result<BlockPtr> closing =
+      chain::SealClosing(*kept.chain.back(),
+                         {fold.version(), fold.members(), fold.signers(),
+                          Founders(world_->ids()).all, signers, kept.doubted, prune},
+                         world_->LatestClock() + 1);
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }

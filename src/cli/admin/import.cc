@@ -9,6 +9,7 @@
 
 #include "cli/verb.h"
 #include "config/cluster.h"
+#include "config/members_file.h"
 #include "offline/backup_files.h"
 #include "offline/import.h"
 #include "offline/import_lines.h"
@@ -43,8 +44,9 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   const auto progress = [&shown](std::string_view step, std::uint64_t done, std::uint64_t all) {
     shown.Show(done, all, [&] { return fmt::format("{}: {}", step, text::SizeText(done)); });
   };
-  return offline::Import(&source, {words.out, config::ParametersOf(cluster), words.skip,
-                                   system::WallNow, fault, progress});
+  return offline::Import(&source,
+                         {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
+                          words.skip, system::WallNow, fault, progress});
 }
 
 std::string ImportedText(const offline::Imported& made, const config::Cluster& cluster) {

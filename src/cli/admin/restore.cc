@@ -13,6 +13,7 @@
 #include "cli/proofs/proof_file.h"
 #include "cli/verb.h"
 #include "config/cluster.h"
+#include "config/members_file.h"
 #include "offline/backup_chain.h"
 #include "offline/new_cluster.h"
 #include "offline/new_cluster_words.h"
@@ -83,7 +84,8 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
     shown.Show(done, all, [] { return "restores the checkpoint"; });
   };
   Result<offline::NewCluster> made =
-      offline::Rebuild(&old, {words.out, point.value(), system::WallNow, progress, base_progress});
+      offline::Rebuild(&old, {words.out, config::TableEntriesOf(cluster.value()), point.value(),
+                              system::WallNow, progress, base_progress});
   if (!made.ok()) {
     return made.status();
   }
@@ -152,7 +154,8 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   CLI::App* verb =
       app->add_subcommand("restore", "Make the data directories of all nodes from a backup");
   verb->add_option("FILE", words->files, kSeriesHelp)->required();
-  verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
+  verb->add_option("--config", words->config, "the cluster file; its nodes may be others")
+      ->type_name("FILE");
   verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
       ->type_name("DIR")
       ->check(NotEmpty("name a directory that does not exist yet"))

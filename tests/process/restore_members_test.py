@@ -1,0 +1,62 @@
+"""`restore` and `recover` of a cluster whose members have changed, and into one with other members."""
+
+import shutil
+
+from case import ProcessTest
+
+
+class RestoreMembers(ProcessTest):
+    def ok(self, cluster, *words):
+        done = cluster.cairn(*words)
+        self.assertEqual(done.code, 0, done)
+        return done
+
+    def start_from(self, cluster, *words):
+        """Runs `restore` or `recover`, and starts all nodes on its directories."""
+        out = cluster.directory / "new"
+        made = self.ok(cluster, *words, "--out", out, "--json").json
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data, ignore_errors=True)
+        cluster.take_directories(out)
+        cluster.start()
+        cluster.leader()
+        return made
+
+    def test_one_node_becomes_three_and_three_become_one_under_the_first_key(self):
+        cluster = self.make_cluster(1).form()
+        cluster.put("k", "1")
+        trust = ["--cluster-key", self.ok(cluster, "key").text.strip()]
+        for size in (3, 1):
+            backup = cluster.directory / "backup"
+            self.ok(cluster, "backup", backup, *trust)
+            before = list(cluster.nodes)
+            cluster.kill()
+            cluster = self.make_cluster(size)
+            made = self.start_from(cluster, "restore", backup, *trust)
+            self.assertEqual(made["nodes_before"], before)
+            self.assertEqual(cluster.members(), dict.fromkeys(cluster.nodes, "voter"))
+            self.assertEqual(cluster.get("k"), b"1")
+            trust += ["--accept-recovery", made["accept_recovery"]]
+            receipt = cluster.directory / "receipt"
+            self.ok(cluster, "put", "new", "1", "--receipt", receipt, *trust)
+            self.ok(cluster, "prove", "verify", receipt, *trust)
+        cluster.settle()
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_a_recovery_has_the_members_and_the_roles_of_the_chain(self):
+        cluster = self.make_cluster(2).form()
+        cluster.add(4, learner=True)
+        cluster.put("k", "1")
+        cluster.remove(1)
+        cluster.settle()
+        cluster.kill()
+        made = self.start_from(cluster, "recover", cluster[4].data, "--cluster-name", cluster.name)
+        roles = {2: "voter", 4: "learner"}
+        self.assertEqual({node["id"]: node["role"] for node in made["nodes"]}, roles)
+        self.assertEqual(cluster.members(), roles)
+        self.assertEqual(cluster.get("k"), b"1")
+        cluster.member("promote", 4)
+        cluster.settle()
+        cluster.stop()
+        cluster.verify_all()
