@@ -13,6 +13,7 @@
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
+#include "config/members_file.h"
 #include "node/http.h"
 #include "node/observe/unheeded.h"
 #include "node/service/shares.h"
@@ -44,7 +45,7 @@ replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableSta
   const storage::Identity& identity = memory.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
                                                      memory.genesis.nodes, system::RandomBits());
-  options.listed = ListedIn(cluster);
+  options.listed = config::TableEntriesOf(cluster);
   options.forms = surroundings.forms;
   if (surroundings.checkpoint_bytes != 0) {
     options.checkpoint_bytes = surroundings.checkpoint_bytes;

@@ -56,15 +56,6 @@ door::Callers CallersOf(const config::Cluster& cluster, const Members& members) 
   return callers;
 }
 
-std::vector<Member> ListedIn(const config::Cluster& cluster) {
-  std::vector<Member> listed;
-  listed.reserve(cluster.nodes.size());
-  for (const config::NodeAddress& node : cluster.nodes) {
-    listed.push_back(config::MemberOf(node));
-  }
-  return listed;
-}
-
 net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
                                     const storage::Identity& identity) {
   const config::NodeAddress& address = *cluster.Find(identity.node);
@@ -206,7 +197,7 @@ bool Settings::TakeNodes(const config::Cluster& cluster) {
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;
   cluster_.plain_links = cluster.plain_links;
-  replica_->SetListed(ListedIn(cluster_));
+  replica_->SetListed(config::TableEntriesOf(cluster_));
   Follow(cluster_.has_keys());
   peers_->SetPlainLinks(cluster_.plain_links);
   return moved;

@@ -22,8 +22,6 @@ namespace cairn::node {
                                                   const storage::Identity& identity);
 /// Who may connect as a client.
 [[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster, const Members& members = {});
-/// The file's nodes, for replica::Options::listed.
-[[nodiscard]] std::vector<Member> ListedIn(const config::Cluster& cluster);
 
 class Settings {
  public:
