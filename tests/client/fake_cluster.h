@@ -63,11 +63,13 @@ class FakeCluster {
     return Failed(Code::kUnavailable, "no majority: 2 of 5 nodes answer");
   }
 
+  /// Nobody listens at the client port 6000 + id.
   Environment MakeEnvironment() {
     Environment environment;
     environment.connect =
         [this](const config::NodeAddress& address) -> Result<std::unique_ptr<Transport>> {
-      return std::unique_ptr<Transport>(std::make_unique<FakeTransport>(this, address.id));
+      return std::unique_ptr<Transport>(std::make_unique<FakeTransport>(
+          this, address.id, address.client_port != 6000 + address.id));
     };
     environment.now = [this] { return now; };
     environment.sleep = [this](Micros pause) { now += pause; };
@@ -88,19 +90,21 @@ class FakeCluster {
   std::map<NodeId, FakeNode> nodes;
   Micros now = 1'000'000;
   std::uint64_t random = 0xabc0;
+  Slot members_at = 0;            ///< In all replies.
   std::optional<Hash> meant_for;  ///< The cluster that a client named last.
   std::vector<NodeId> order;      ///< Nodes in the order in which calls except Hello reached them.
 
  private:
   class FakeTransport final : public Transport {
    public:
-    FakeTransport(FakeCluster* cluster, NodeId id) : cluster_(cluster), id_(id) {
+    FakeTransport(FakeCluster* cluster, NodeId id, bool reaches)
+        : cluster_(cluster), id_(id), reaches_(reaches) {
       cluster_->nodes.at(id_).transport = open_;
     }
 
     Status Send(std::uint64_t id, const api::CallBody& body) override {
       FakeNode& node = cluster_->nodes.at(id_);
-      if (!node.up) {
+      if (!Connected()) {
         return Status::Ok();
       }
       std::optional<api::ReplyBody> reply;
@@ -116,9 +120,13 @@ class FakeCluster {
         reply = node.answer(body);
       }
       if (reply && !node.mute) {
-        replies_.push_back(
-            {cluster_->now + (hello ? 0 : node.delay),
-             {id, *std::move(reply), node.speaks_as == 0 ? id_ : node.speaks_as, node.formed}});
+        replies_.push_back({cluster_->now + (hello ? 0 : node.delay),
+                            {id,
+                             *std::move(reply),
+                             node.speaks_as == 0 ? id_ : node.speaks_as,
+                             node.formed,
+                             {},
+                             cluster_->members_at}});
       }
       return Status::Ok();
     }
@@ -133,12 +141,13 @@ class FakeCluster {
       replies_.pop_front();
       return reply;
     }
-    bool Connected() override { return cluster_->nodes.at(id_).up; }
+    bool Connected() override { return reaches_ && cluster_->nodes.at(id_).up; }
     void MeantFor(const Hash& formed) override { cluster_->meant_for = formed; }
 
    private:
     FakeCluster* cluster_;
     NodeId id_;
+    bool reaches_;
     std::shared_ptr<int> open_ = std::make_shared<int>();
     std::deque<std::pair<Micros, api::ClientReply>> replies_;
   };

@@ -85,6 +85,14 @@ TEST(SenderTest, AClientOfAnotherClusterOrVersionIsToldSo) {
       std::string::npos);
 }
 
+TEST(SenderTest, AClientNeedsTheNameOrTheGenesisButNotBoth) {
+  EXPECT_TRUE(ClientAllowed({.cluster = {HashOf(0xbb), "alpha"}}, kHere).ok());
+  EXPECT_TRUE(ClientAllowed({.cluster = {HashOf(0xaa), ""}}, kHere).ok());
+  Membership here = kHere;
+  here.cluster.formed = HashOf(0xcc);
+  EXPECT_FALSE(ClientAllowed({.cluster = {HashOf(0xbb), "alpha", HashOf(0xdd)}}, here).ok());
+}
+
 TEST(SenderTest, AnotherClusterOfTheSameFileIsRefusedOnceBothKnowBlock1) {
   Membership here = kHere;
   PeerHeader header = From(2);

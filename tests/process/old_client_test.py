@@ -49,7 +49,9 @@ class OldClient(ProcessTest):
         ask(raw.chain(written[3], written[3]), CHAIN)
 
         self.assertEqual(self.ask(client, new, raw.chain(2, 9))[:2], (3, CHAIN))
-        other_cluster = old[:4] + bytes(32) + old[36:]
+        other_nodes = old[:4] + bytes(32) + old[36:]
+        self.assertEqual(self.ask(client, other_nodes, raw.hello())[:2], (2, WELCOME))
+        other_cluster = other_nodes[:38] + b"#" + other_nodes[39:]  # the name's first letter
         refusal = self.ask(client, other_cluster, raw.hello())
         self.assertIn(b"belongs to cluster", dict(refusal[2])[2])
         for version in (1, 4):

@@ -136,7 +136,7 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
 }
 
 void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
-  if (tracker_.Settles(answer) || answer.refusal != api::ChangeRefusal::kNone) {
+  if (tracker_.Settles(answer)) {
     view_->Learn(node, answer);
     settled_ = ResultOf(answer);
     settled_->node = node;

@@ -217,9 +217,9 @@ void Link::Follow(const config::NodeAddress& in_table, const config::NodeAddress
   if (in_table_ && IsSameWay(*in_table_, in_table)) {
     return;
   }
-  const bool has_moved = in_table_.has_value();
+  const bool is_outdated = in_table_.has_value() || listed == nullptr;
   in_table_ = in_table;
-  if (!IsSameWay(address_, in_table) && (has_moved || IsQuiet() || !refusal_.ok())) {
+  if (!IsSameWay(address_, in_table) && (is_outdated || IsQuiet() || !refusal_.ok())) {
     MoveTo(in_table);
   }
   other_.reset();

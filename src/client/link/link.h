@@ -73,7 +73,8 @@ class Link {
   /// True unless the known table lacks the node.
   [[nodiscard]] bool is_member() const { return is_member_; }
   void SetMember(bool is_member) { is_member_ = is_member; }
-  /// The table has the node at `in_table`. `listed`: its entry in the cluster file; null if there is none.
+  /// The table has the node at `in_table`. `listed`: its entry in the cluster file; null if there is none,
+  /// or its key is retired.
   void Follow(const config::NodeAddress& in_table, const config::NodeAddress* listed);
   /// Closes the connection and changes to the node's other address. False if it has none.
   bool TryOtherAddress();

@@ -32,7 +32,10 @@ void FollowMembers(const Environment* environment, ClusterView* view, Links* lin
     }
     if (MayDial(file, node)) {
       Link& link = links->try_emplace(node.id, node, environment, view).first->second;
-      link.Follow(node, file.Find(node.id));
+      const config::NodeAddress* const listed = file.Find(node.id);
+      const bool is_retired =
+          listed != nullptr && listed->key && table.IsRetired(listed->key->bytes);
+      link.Follow(node, is_retired ? nullptr : listed);
     }
   }
   const bool reaches_one = std::ranges::any_of(

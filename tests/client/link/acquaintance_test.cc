@@ -50,6 +50,22 @@ TEST_F(AcquaintanceTest, IsKeptForEachClusterFileAndStays) {
   EXPECT_EQ(here.Recall(), two_) << "a person has removed it";
 }
 
+TEST_F(AcquaintanceTest, OutlastsAChangeOfTheNodesInTheFile) {
+  const Acquaintance before(cluster_, directory_.path());
+  before.Keep(one_);
+  EXPECT_FALSE(before.RecallEarlier().has_value());
+  cluster_.nodes = {{4, "127.0.0.1", 5004, 5104}, {9, "127.0.0.1", 5009, 5109}};
+  const Acquaintance after(cluster_, directory_.path());
+  EXPECT_EQ(after.Recall(), std::nullopt);
+  const std::optional<EarlierCluster> earlier = after.RecallEarlier();
+  ASSERT_TRUE(earlier.has_value());
+  EXPECT_EQ(earlier->formed, one_);
+  EXPECT_EQ(earlier->kept_at, before.path());
+  EXPECT_EQ(earlier->new_genesis, chain::MakeGenesis(config::ParametersOf(cluster_))->hash);
+  cluster_.name = "another name";
+  EXPECT_FALSE(Acquaintance(cluster_, directory_.path()).RecallEarlier().has_value());
+}
+
 TEST_F(AcquaintanceTest, WhereNothingCanBeKeptNothingIsKnown) {
   const Acquaintance nowhere(cluster_, "");
   nowhere.Keep(one_);

@@ -243,6 +243,7 @@ TEST(ClientLinkTest, AnotherClustersClientIsAnsweredByBothNames) {
   const std::optional<api::ClientReply> reply = Await(nodes, *link);
   ASSERT_TRUE(reply.has_value());
   EXPECT_EQ(reply->id, 5U);
+  EXPECT_EQ(reply->genesis, Nodes::HashOf(0xaa));
   const auto& answer = std::get<api::Answer>(reply->body);
   EXPECT_EQ(answer.code, Code::kUsage);
   EXPECT_NE(answer.message.find("\"alpha\""), std::string::npos) << answer.message;

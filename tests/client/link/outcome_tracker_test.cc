@@ -37,6 +37,19 @@ TEST(OutcomeTrackerTest, AReplyOfSomebodyElseIsNone) {
   EXPECT_EQ(CheckSender(asked, view, reply).message(), "of another version");
 }
 
+TEST(OutcomeTrackerTest, AChangedFileLeadsToItsOldClusterOrToOneOfItsNewNodes) {
+  const config::NodeAddress asked{.id = 1, .host = "127.0.0.1", .client_port = 5001};
+  ClusterView view;
+  view.earlier = EarlierCluster{.formed = {{1}}, .kept_at = "/kept", .new_genesis = {{7}}};
+  api::ClientReply reply{7, With(Code::kOk, 5), 1, Hash{{1}}};
+  EXPECT_TRUE(CheckSender(asked, view, reply).ok());
+  reply.formed = Hash{{2}};
+  EXPECT_EQ(CheckSender(asked, view, reply).code(), Code::kIntegrity);
+  EXPECT_TRUE(CheckSender(asked, view, reply).message().ends_with("remove /kept"));
+  reply.genesis = Hash{{7}};
+  EXPECT_TRUE(CheckSender(asked, view, reply).ok());
+}
+
 TEST(OutcomeTrackerTest, WhatWasNeverSentIsInNoDoubt) {
   const api::Transmissions tracker(true);
   EXPECT_FALSE(tracker.Doubtful());
