@@ -5,7 +5,7 @@
 namespace cairn::node {
 
 std::string WordsOfALostMember(const DurableState& durable) {
-  if (!durable.directory.identity().formed || durable.ledger->head().tip > 0) {
+  if (!durable.directory.identity().formed || durable.ledger->head().tip > 0 || durable.joins) {
     return {};
   }
   const std::string& path = durable.directory.path();

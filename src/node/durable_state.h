@@ -38,6 +38,7 @@ struct DurableState {
   Slot reloads_at = 0;
   /// Of the block at slot 0. Its nodes formed the cluster, and need not be the members.
   chain::GenesisParameters genesis = {};
+  bool joins = false;  ///< This start has found the cluster by its key (start/join.h).
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

@@ -63,6 +63,10 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   if (!peers.ok()) {
     return peers.status();
   }
+  // A node that knows its block 1 takes blocks of no other cluster, even while it has none itself.
+  if (const Hash known = memory->directory.identity().formed.value_or(Hash{}); !known.IsZero()) {
+    peers.value()->SetFormed(known);
+  }
   auto door = door::ClientDoor::Open(DoorOptions(cluster, memory->directory.identity()));
   if (!door.ok()) {
     return door.status();

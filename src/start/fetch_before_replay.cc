@@ -92,20 +92,21 @@ std::string WordsOfANewBase(const storage::Ledger& ledger) {
 
 }  // namespace
 
-Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDirectory& directory,
-                         Slot needed, storage::Ledger* ledger,
+Status FetchBeforeReplay(const config::Cluster& cluster, const Members& members,
+                         const storage::DataDirectory& directory, Slot needed,
+                         storage::Ledger* ledger,
                          const std::function<void(const std::string&)>& say) {
   const std::vector<replica::Hole> holes = ledger->holes();
   if (holes.empty() || holes.back().last < needed) {
     return Status::Ok();
   }
-  if (cluster.nodes.size() == 1) {
+  if (FetchLinks::IsAlone(cluster, members, directory)) {
     return Status::Integrity(fmt::format(
         "slots {} to {} of {} are lost, and there is no other node that could have them: "
         "put back a copy of {} if there is one, or see what `cairn recover` makes of this one",
         holes.front().first, holes.back().last, directory.Sub("ledger"), directory.path()));
   }
-  const auto opened = FetchLinks::Open(cluster, directory, ledger);
+  const auto opened = FetchLinks::Open(cluster, members, directory, ledger);
   if (!opened.ok()) {
     return opened.status();
   }
@@ -156,7 +157,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDire
   return Status::Ok();
 }
 
-Status FetchBaseBeforeReplay(const config::Cluster& cluster,
+Status FetchBaseBeforeReplay(const config::Cluster& cluster, const Members& members,
                              const storage::DataDirectory& directory, storage::Ledger* ledger,
                              const std::function<void(const std::string&)>& say) {
   const Slot own = ledger->base();
@@ -167,12 +168,12 @@ Status FetchBaseBeforeReplay(const config::Cluster& cluster,
   const std::string problem =
       fmt::format("the checkpoint {} is {}", storage::CheckpointPath(directory.path(), own),
                   file.status().code() == Code::kNotFound ? "missing" : "damaged");
-  if (cluster.nodes.size() == 1) {
+  if (FetchLinks::IsAlone(cluster, members, directory)) {
     return Status::Integrity(problem +
                              ", and there is no other node that could have it: put back "
                              "a copy of that file, or restore a backup");
   }
-  const auto opened = FetchLinks::Open(cluster, directory, ledger);
+  const auto opened = FetchLinks::Open(cluster, members, directory, ledger);
   if (!opened.ok()) {
     return opened.status();
   }

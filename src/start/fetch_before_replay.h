@@ -24,15 +24,16 @@ namespace cairn::start {
 /// Returns when the ledger has no hole that reaches up to `needed` or beyond. Errors: those of
 /// PeerNetwork::Open and ClientDoor::Open; Integrity if there is no other node to ask; NotFound if
 /// the node must forget. `say` is called with a sentence now and then. The ledger's base may have moved up
-/// on return.
-Status FetchBeforeReplay(const config::Cluster& cluster, const storage::DataDirectory& directory,
-                         Slot needed, storage::Ledger* ledger,
+/// on return. `members`: the table of the state, which may be old or empty.
+Status FetchBeforeReplay(const config::Cluster& cluster, const Members& members,
+                         const storage::DataDirectory& directory, Slot needed,
+                         storage::Ledger* ledger,
                          const std::function<void(const std::string&)>& say);
 
 /// For a ledger with a base: returns when its checkpoint file is whole. The base may have moved up by then.
 /// Errors are those of FetchBeforeReplay, and those of the disk. The node must forget if a majority works,
 /// and none of it has this base or a later one.
-Status FetchBaseBeforeReplay(const config::Cluster& cluster,
+Status FetchBaseBeforeReplay(const config::Cluster& cluster, const Members& members,
                              const storage::DataDirectory& directory, storage::Ledger* ledger,
                              const std::function<void(const std::string&)>& say);
 

@@ -5,8 +5,10 @@
 #include <variant>
 
 #include "common/limits.h"
+#include "config/members_file.h"
 #include "door/native/client_door.h"
 #include "node/base/base_keeper.h"
+#include "node/peer_plan.h"
 #include "node/settings.h"
 #include "system/clock.h"
 
@@ -20,12 +22,38 @@ constexpr int kFetcherMessagesATurn = 64;
 constexpr Micros kLeaderWithoutBlock = 3'000'000;
 constexpr Micros kAccusedFor = 5'000'000;
 
+/// The state may be far behind, so the nodes of the file count even if its table lacks them.
+replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members& members,
+                                  NodeId self) {
+  replica::Contacts contacts;
+  contacts.members = members;
+  for (NodeId id = 1; id <= kMaxNodes; ++id) {
+    const Member* const member = members.changed != 0 ? members.Find(id) : nullptr;
+    const config::NodeAddress* const listed = cluster.Find(id);
+    if (id != self && (member != nullptr || listed != nullptr)) {
+      contacts.peers.push_back(member != nullptr ? *member : config::MemberOf(*listed));
+    }
+  }
+  return contacts;
+}
+
 }  // namespace
 
+bool FetchLinks::IsAlone(const config::Cluster& cluster, const Members& members,
+                         const storage::DataDirectory& directory) {
+  return ContactsAtStart(cluster, members, directory.identity().node).peers.empty();
+}
+
 Result<std::unique_ptr<FetchLinks>> FetchLinks::Open(const config::Cluster& cluster,
+                                                     const Members& members,
                                                      const storage::DataDirectory& directory,
                                                      const storage::Ledger* ledger) {
-  auto network = net::PeerNetwork::Open(node::PeerOptions(cluster, directory.identity()));
+  const storage::Identity& identity = directory.identity();
+  net::PeerNetworkOptions options = node::PeerOptions(cluster, identity);
+  options.peers = node::PlanPeers(ContactsAtStart(cluster, members, identity.node), cluster,
+                                  identity.node, identity.incarnation)
+                      .peers;
+  auto network = net::PeerNetwork::Open(std::move(options));
   if (!network.ok()) {
     return network.status();
   }
@@ -34,7 +62,7 @@ Result<std::unique_ptr<FetchLinks>> FetchLinks::Open(const config::Cluster& clus
   if (!door.ok()) {
     return door.status();
   }
-  door.value()->SetCallers(node::CallersOf(cluster), cluster.plain_links);
+  door.value()->SetCallers(node::CallersOf(cluster, members), cluster.plain_links);
   return std::unique_ptr<FetchLinks>(new FetchLinks(std::move(network).value(),
                                                     std::move(door).value(), ledger,
                                                     directory.identity().incarnation));

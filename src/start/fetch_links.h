@@ -23,8 +23,13 @@ class FetchLinks {
   /// The time that a peer has for an answer.
   static constexpr Micros kPatience = 300'000;
 
-  /// Errors: those of PeerNetwork::Open and ClientDoor::Open. `ledger` must outlive the links.
+  /// Whether there is no peer to ask.
+  [[nodiscard]] static bool IsAlone(const config::Cluster& cluster, const Members& members,
+                                    const storage::DataDirectory& directory);
+  /// The peers are the nodes of the file and the members. Errors: those of PeerNetwork::Open and
+  /// ClientDoor::Open. `ledger` must outlive the links.
   static Result<std::unique_ptr<FetchLinks>> Open(const config::Cluster& cluster,
+                                                  const Members& members,
                                                   const storage::DataDirectory& directory,
                                                   const storage::Ledger* ledger);
 

@@ -9,6 +9,7 @@
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "start/fetch_before_replay.h"
+#include "start/join.h"
 #include "start/needs.h"
 #include "start/replay.h"
 #include "storage/checkpoints/checkpoint_folder.h"
@@ -20,6 +21,7 @@
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/salvage_mark.h"
+#include "text/text.h"
 
 namespace cairn::start {
 namespace {
@@ -121,14 +123,13 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
 }
 
 /// Gives the node a new incarnation and an empty ledger, and starts it anew on these.
-Status ForgetAndRestart(node::DurableState* memory, const config::Cluster& cluster,
-                        const Status& why, const StartUpTalk& talk) {
+Status ForgetAndRestart(node::DurableState* memory, const Status& why, const StartUpTalk& talk) {
   memory->machine.reset();
   memory->state.reset();
   memory->ledger.reset();
   Status status = storage::Forget(&memory->directory, why.message(), talk.say);
   if (status.ok()) {
-    const BlockPtr genesis = chain::MakeGenesis(config::ParametersOf(cluster));
+    const BlockPtr genesis = chain::MakeGenesis(memory->genesis);
     status = storage::OpenOrSalvage(&memory->directory, genesis, {}, talk.say).status();
   }
   if (!status.ok()) {
@@ -136,6 +137,21 @@ Status ForgetAndRestart(node::DurableState* memory, const config::Cluster& clust
   }
   talk.restart("it has a new ledger");
   return why;
+}
+
+/// The table of the state, which need not be open yet; an empty one if it can't be read.
+Members MembersOnDisk(const node::DurableState& memory, const config::Cluster& cluster,
+                      const StartUpTalk& talk) {
+  const auto read = [](const storage::State& state) {
+    return kv::CheckFormat(state).ok() ? kv::MembersIn(state).value_or(Members{}) : Members{};
+  };
+  if (memory.state != nullptr) {
+    return read(*memory.state);
+  }
+  const auto state = storage::State::Open(
+      memory.directory.path(),
+      {.read_only = true, .on_damage = StateOptions(memory, cluster, talk).on_damage});
+  return state.ok() ? read(*state.value()) : Members{};
 }
 
 /// Opens the file of the base. If that is missing or damaged, it fetches what is needed from the others.
@@ -147,9 +163,10 @@ Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluste
     return status;
   }
   talk.say(status.message());
-  status = FetchBaseBeforeReplay(cluster, memory->directory, memory->ledger.get(), talk.say);
+  status = FetchBaseBeforeReplay(cluster, MembersOnDisk(*memory, cluster, talk), memory->directory,
+                                 memory->ledger.get(), talk.say);
   if (status.code() == Code::kNotFound) {
-    return ForgetAndRestart(memory, cluster, status, talk);
+    return ForgetAndRestart(memory, status, talk);
   }
   return status.ok() ? storage::OpenBase(path, memory->ledger.get(), memory->base, true) : status;
 }
@@ -205,10 +222,10 @@ Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
                 const StartUpTalk& talk) {
   const Slot needed = std::min(memory->state->FirstLostValue().value_or(memory->machine->applied()),
                                memory->ledger->head().decided);
-  const Status fetched =
-      FetchBeforeReplay(cluster, memory->directory, needed, memory->ledger.get(), talk.say);
+  const Status fetched = FetchBeforeReplay(cluster, memory->machine->members(), memory->directory,
+                                           needed, memory->ledger.get(), talk.say);
   if (fetched.code() == Code::kNotFound) {
-    return ForgetAndRestart(memory, cluster, fetched, talk);
+    return ForgetAndRestart(memory, fetched, talk);
   }
   // If the others had pruned the lost blocks, the ledger has their base now.
   return fetched.ok() && memory->ledger->base() != memory->base->slot()
@@ -232,8 +249,8 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
       is_loaded = true;
       continue;
     } else {
-      memory->machine = std::make_unique<kv::StateMachine>(
-          memory->state.get(), config::ParametersOf(cluster).max_sessions);
+      memory->machine =
+          std::make_unique<kv::StateMachine>(memory->state.get(), memory->genesis.max_sessions);
       if (Status mended = FetchFor(memory, cluster, talk); !mended.ok()) {
         return mended;
       }
@@ -359,26 +376,102 @@ void RecallEra(node::DurableState* memory) {
 
 std::string ShortHash(const Hash& hash) { return hash.Hex().substr(0, 12); }
 
-}  // namespace
-
-Result<node::DurableState> StartUp(const std::string& path, const config::Cluster& cluster,
-                                   NodeId self, const StartUpTalk& talk) {
-  const chain::GenesisParameters parameters = config::ParametersOf(cluster);
-  const BlockPtr genesis = chain::MakeGenesis(parameters);
-  if (Status room = CheckRoom(path); !room.ok()) {
-    return room;
+/// The genesis block with this hash. If no cluster of the file's name has it, the result is the file's own,
+/// which the directory then refuses.
+BlockPtr GenesisWithHash(const std::optional<Hash>& hash, const config::Cluster& cluster) {
+  BlockPtr of_file = chain::MakeGenesis(config::ParametersOf(cluster));
+  if (!hash || *hash == of_file->hash) {
+    return of_file;
   }
-  auto directory = storage::DataDirectory::Open(path, genesis->hash, cluster.name, self, talk.say);
+  const std::vector<BlockPtr> possible = config::PossibleGenesisBlocks(cluster);
+  const auto found = std::ranges::find(possible, *hash, &Block::hash);
+  return found != possible.end() ? *found : of_file;
+}
+
+Status MadeForOtherNodes(const node::DurableState& memory, const std::string& instead) {
+  return Status::Usage(fmt::format(
+      "the data directory {0} was made to form a cluster of {1}, and has no decided block. {2}, "
+      "move it away with `mv -T {0} {0}.unused`, and start this node again",
+      memory.directory.path(), text::NodesText(memory.genesis.nodes), instead));
+}
+
+Status Join(node::DurableState* memory, const Founding& founding, const StartUpTalk& talk) {
+  if (founding.genesis->hash != memory->directory.identity().cluster) {
+    return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
+  }
+  if (Status noted = memory->directory.NoteFormed(founding.formed); !noted.ok()) {
+    return noted;
+  }
+  memory->joins = true;
+  const auto& inform = talk.inform ? talk.inform : talk.say;
+  inform(fmt::format("joins the cluster whose block 1 is {}; node {} has it up to slot {}",
+                     ShortHash(founding.formed), founding.from, founding.decided));
+  return Status::Ok();
+}
+
+/// Opens the directory. An empty one gets the genesis block of the cluster whose key the file has, or else
+/// that of the file's nodes.
+Result<node::DurableState> OpenDirectory(const std::string& path, const config::Cluster& cluster,
+                                         NodeId self, const StartUpTalk& talk) {
+  const std::optional<Hash> known = storage::DataDirectory::PeekGenesis(path);
+  const bool joins = !known && !cluster.cluster_key.empty();
+  const Result<Founding> founding =
+      joins ? AwaitFounding(cluster, self, talk.say)
+            : Result<Founding>(Founding{GenesisWithHash(known, cluster)});
+  if (!founding.ok()) {
+    return founding.status();
+  }
+  const Block& genesis = *founding->genesis;
+  auto directory = storage::DataDirectory::Open(path, genesis.hash, cluster.name, self, talk.say);
   if (!directory.ok()) {
     return directory.status();
   }
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
   memory.restart = talk.restart;
-  memory.genesis = parameters;
+  memory.genesis = chain::ReadGenesis(genesis).value();
   const auto& inform = talk.inform ? talk.inform : talk.say;
   inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
-                     ShortHash(genesis->hash), memory.directory.path(),
+                     ShortHash(genesis.hash), memory.directory.path(),
                      memory.directory.created() ? ", new" : ""));
+  if (Status joined = joins ? Join(&memory, founding.value(), talk) : Status::Ok(); !joined.ok()) {
+    return joined;
+  }
+  return memory;
+}
+
+/// A directory that belongs to no cluster yet joins the one whose key the file has. Without a key it may form
+/// one, but only of the nodes for which it was made.
+Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& cluster,
+                        const StartUpTalk& talk) {
+  const storage::Identity& identity = memory->directory.identity();
+  if (identity.formed) {
+    return Status::Ok();
+  }
+  if (!cluster.cluster_key.empty()) {
+    const Result<Founding> founding = AwaitFounding(cluster, identity.node, talk.say);
+    return founding.ok() ? Join(memory, founding.value(), talk) : founding.status();
+  }
+  return memory->genesis == config::ParametersOf(cluster)
+             ? Status::Ok()
+             : MadeForOtherNodes(*memory, cluster.path +
+                                              " names other nodes: use the file that it was made "
+                                              "with. Or, if that cluster has never formed");
+}
+
+}  // namespace
+
+Result<node::DurableState> StartUp(const std::string& path, const config::Cluster& cluster,
+                                   NodeId self, const StartUpTalk& talk) {
+  if (Status room = CheckRoom(path); !room.ok()) {
+    return room;
+  }
+  Result<node::DurableState> found = OpenDirectory(path, cluster, self, talk);
+  if (!found.ok()) {
+    return found.status();
+  }
+  node::DurableState memory = std::move(found).value();
+  const BlockPtr genesis = chain::MakeGenesis(memory.genesis);
+  const auto& inform = talk.inform ? talk.inform : talk.say;
   storage::Ledger::Options options;
   options.on_damage = [restart = talk.restart](const Status& damage) { restart(damage.message()); };
   options.on_reclaim_failure = [say = talk.say](const Status& why) { say(why.message()); };
@@ -398,6 +491,9 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status noted = NoteMembership(&memory); !noted.ok()) {
     return noted;
   }
+  if (Status joined = JoinUnlessFormed(&memory, cluster, talk); !joined.ok()) {
+    return joined;
+  }
   if (Status opened = OpenState(&memory, cluster, talk); !opened.ok()) {
     return opened;
   }
@@ -415,6 +511,10 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return SalvageNext(memory.directory.path(), replayed, talk);
   }
   RecallEra(&memory);
+  if (const Members& members = memory.machine->members(); members.changed != 0) {
+    // A node that catches up has a table of the past, which may not name it.
+    memory.state->SetPlacesValues(members.all.size() > 1 || members.Find(self) == nullptr);
+  }
   if (Status opened = OpenHistory(&memory, talk); !opened.ok()) {
     return opened;
   }

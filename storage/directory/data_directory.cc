@@ -10,6 +10,7 @@
 
 #include "common/roster.h"
 #include "storage/files/quarantine.h"
+#include "storage/ledger/guard.h"
 #include "storage/ledger/ledger.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/salvage/salvage.h"
@@ -266,6 +267,31 @@ Result<DataDirectory> DataDirectory::Open(const std::string& path, const Hash& c
     return made;
   }
   return DataDirectory(absolute, wanted, std::move(lock).value(), true);
+}
+
+std::optional<Hash> DataDirectory::PeekGenesis(const std::string& path) {
+  const std::string absolute = AbsolutePath(path);
+  const Result<Identity> found = ReadIdentity(absolute);
+  if (found.ok()) {
+    return found->cluster;
+  }
+  const Result<bool> holds = HoldsLedger(absolute);
+  const Code code = found.status().code();
+  if (!holds.ok() || (code != Code::kNotFound && code != Code::kIntegrity)) {
+    return Hash{};
+  }
+  if (!holds.value()) {
+    return std::nullopt;
+  }
+  const Result<std::optional<Identity>> owner = OwnerOfLedger(absolute, {});
+  if (owner.ok() && owner.value()) {
+    return owner.value()->cluster;
+  }
+  const Result<std::optional<GuardRecord>> guard = Guard::Read(absolute + "/guard");
+  if (guard.ok() && guard.value() && guard.value()->copy) {
+    return guard.value()->copy->genesis;
+  }
+  return owner.ok() ? std::nullopt : std::optional(Hash{});
 }
 
 Status DataDirectory::NoteFormed(const Hash& block1) {

@@ -54,6 +54,9 @@ class DataDirectory {
   static Result<DataDirectory> Open(const std::string& path, const Hash& cluster,
                                     const std::string& cluster_name, NodeId node,
                                     const Say& say = {});
+  /// The hash of the genesis block that the identity names, or else the ledger or its guard. Nothing if
+  /// none of them is left; zeros if the directory can't be read, which Open reports. Changes nothing.
+  static std::optional<Hash> PeekGenesis(const std::string& path);
   /// Opens an existing directory for `verify` and tools. Creates only the LOCK, and only if the
   /// file system permits it. Usage if there is no directory or no identity; Integrity if the
   /// identity is damaged.

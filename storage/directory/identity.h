@@ -18,7 +18,7 @@ struct Identity {
   std::string cluster_name;
   NodeId node = 0;
   Incarnation incarnation = 0;
-  /// The hash of block 1, once it is decided. This node was then a member of that cluster, and
+  /// The hash of block 1, once it is decided. This node then belongs to that cluster, and
   /// never takes part in forming another one (membership.h). Zeros: the hash is not known.
   std::optional<Hash> formed;
 

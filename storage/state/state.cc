@@ -312,6 +312,8 @@ void State::Put(std::string_view key, std::string_view value) { impl_->active->P
 
 void State::Erase(std::string_view key) { impl_->active->Erase(key); }
 
+void State::SetPlacesValues(bool places) { impl_->options.places_values = places; }
+
 void State::BeginBlock(const Block& block) {
   impl_->in_block = true;
   if (impl_->options.places_values) {

@@ -92,6 +92,9 @@ class State final : public kv::Table {
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;
 
+  /// Changes Options::places_values for later blocks.
+  void SetPlacesValues(bool places);
+
   /// The lowest slot in a hole of the ledger from which a key's value is gone. Keys must not be read
   /// until there is none. If there are holes, it reads all records. Requires: a ledger.
   [[nodiscard]] std::optional<Slot> FirstLostValue() const;

@@ -97,7 +97,7 @@ struct Torn {
       }
     });
     const auto say = [this](const std::string& line) { said += line + "\n"; };
-    Status status = FetchBeforeReplay(cluster, *directory, needed, ledger.get(), say);
+    Status status = FetchBeforeReplay(cluster, {}, *directory, needed, ledger.get(), say);
     over = true;
     others.join();
     return status;

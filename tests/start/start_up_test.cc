@@ -263,6 +263,26 @@ TEST_F(StartUpTest, TheDirectoryOfAnotherNodeIsUsage) {
   EXPECT_TRUE(said.lines.empty());
 }
 
+TEST_F(StartUpTest, AFormedDirectoryKeepsItsGenesisWhateverNodesTheFileHas) {
+  WriteChain(node_, 5, 5);
+  config::Cluster grown = MakeCluster(dir_, 3);
+  grown.cluster_key = "cairn/" + std::string(64, 'a');
+  EXPECT_EQ(Recall(node_, grown)->genesis, config::ParametersOf(cluster_));
+  storage::WriteFile(node_ + "/identity", "rot");
+  EXPECT_EQ(Recall(node_, grown)->machine->applied(), 5U);
+  std::filesystem::remove_all(node_ + "/ledger");
+  const auto forgotten = Recall(node_, grown);
+  EXPECT_EQ(forgotten->recovered.blocks.at(0)->hash, node::testing::GenesisOf(cluster_)->hash);
+  EXPECT_EQ(forgotten->recovered.head.tip, 0U);
+}
+
+TEST_F(StartUpTest, ADirectoryFormsOnlyTheClusterThatItWasMadeFor) {
+  Recall(node_, MakeCluster(dir_, 2));
+  const Status failure = Failure(node_);
+  EXPECT_EQ(failure.code(), Code::kUsage);
+  EXPECT_TRUE(Contains(failure, "a cluster of nodes 1 and 2")) << failure.message();
+}
+
 TEST_F(StartUpTest, ADirectoryInUseNamesTheProcess) {
   const auto memory = Recall(node_, cluster_);
   const Status failure = Failure(node_);
