@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "client/fake_cluster.h"
+#include "client/fake_members.h"
 
 namespace cairn::load {
 namespace {
@@ -360,6 +360,19 @@ TEST_F(LoadTest, WhereAllNodesRefuseTheirReasonIsTold) {
   const Result<LoadResult> result = load.Run(nullptr);
   ASSERT_FALSE(result.ok());
   EXPECT_EQ(result.status().code(), Code::kUsage);
+}
+
+TEST_F(LoadTest, ItLeavesRemovedNodesForAMemberThatItsFileLacks) {
+  client::FakeMembers cluster(&fake_);
+  cluster.table.all = {
+      {4, MemberRole::kVoter, cluster.LifeOf(4), 2, client::FakeMembers::AddressOf(4)}};
+  fake_.members_at = cluster.table.changed = 9;
+  fake_.nodes[4].up = true;
+  fake_.nodes[4].delay = 10'000;
+  const LoadResult result = Run();
+  EXPECT_EQ(result.Errors(), 0U);
+  EXPECT_GT(fake_.nodes[4].calls.size(), 10 * fake_.nodes[1].calls.size());
+  EXPECT_EQ(fake_.order.back(), 4U);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ LARGEST = 1552 << 10
 OF_ETCD = 1536 << 10
 ANSWER, TOO_LARGE = 17, 10
 # The field `speaks` of a CallEnvelope, with the value 3.
-SPEAKS = b"\x30\x03"
+SPEAKS = b"\x30\x04"
 
 
 def post(port, path, body):
@@ -37,7 +37,7 @@ class Gate(ProcessTest):
     def test_a_cluster_stays_at_version_1_until_it_is_upgraded(self):
         cluster = self.make_cluster(3, http=True, etcd=True)
         cluster.form(lambda node: ["env", "CAIRN_CLUSTER_VERSION=1"] if node.id == 2 else None)
-        advice = "cluster version 1; all 3 nodes can run 3: cairn upgrade\n"
+        advice = "cluster version 1; all 3 nodes can run 4: cairn upgrade\n"
         wait_until("status advises the upgrade", lambda: advice in cluster.cairn("status").text)
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"v" * MIB).code, 0)
         for node in cluster.nodes:
@@ -63,13 +63,13 @@ class Gate(ProcessTest):
         done = cluster.cairn("upgrade", "--without", str(absent))
         self.assertEqual(done.code, 0, done)
         self.assertIn("no way back", done.err)
-        self.assertRegex(done.text, r"^cluster version 3 from slot \d+\n$")
+        self.assertRegex(done.text, r"^cluster version 4 from slot \d+\n$")
         again = cluster.cairn("upgrade", "--json").json
-        self.assertEqual((again["cluster_version"], again["changed"]), (3, False))
+        self.assertEqual((again["cluster_version"], again["changed"]), (4, False))
 
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"w" * LARGEST).code, 0)
         cluster.start(absent)
-        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {3})
+        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {4})
         self.assertEqual(cluster.get("k", "--stale", "--node", str(absent)), b"w" * LARGEST)
         cluster.stop()
         cluster.verify_all()
@@ -79,7 +79,7 @@ class Gate(ProcessTest):
         header = raw.header_of(cluster)
         cluster.form()
         self.assertEqual([request["op"] for request in cluster.chain(1)[1]["requests"]],
-                         ["form", "version"])
+                         ["form", "version", "members"])
         receipt = cluster.directory / "receipt"
         done = cluster.cairn("put", "k", "-", "--receipt", str(receipt), stdin=b"a" * LARGEST)
         self.assertEqual(done.code, 0, done)

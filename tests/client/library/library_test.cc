@@ -6,7 +6,7 @@
 #include <set>
 
 #include "api/transaction_format.h"
-#include "client/fake_cluster.h"
+#include "client/fake_members.h"
 #include "common/limits.h"
 
 namespace cairn {
@@ -381,6 +381,23 @@ TEST(LibraryCloseTest, WhatWasNotSentIsReportedAndNothingIsLeftWaiting) {
     const Client::Reply reply = future.get();
     EXPECT_TRUE(reply.ok() || reply.outcome == Outcome::kUnavailable);
   }
+}
+
+TEST_F(LibraryTest, MembersAreAddedListedAndRemoved) {
+  client::FakeMembers cluster(&fake_);
+  EXPECT_EQ(client_.AddMember(4, {.host = "127.0.0.1", .key = "no key"}).outcome, Outcome::kUsage);
+  EXPECT_TRUE(cluster.orders.empty());
+  ASSERT_TRUE(client_.AddMember(4, {"127.0.0.1", 5004, 5104}, /*learner=*/true).ok());
+  Client::Membership membership;
+  ASSERT_TRUE(client_.ListMembers(&membership).ok());
+  ASSERT_EQ(membership.members.size(), 4U);
+  EXPECT_EQ(membership.members[3].role, "learner");
+  EXPECT_EQ(membership.members[3].address.peer_port, 5104);
+  EXPECT_FALSE(membership.members[3].connected);
+  EXPECT_EQ(membership.bears, 1U);
+  EXPECT_TRUE(client_.RemoveMember(4).ok());
+  cluster.closes = false;
+  EXPECT_EQ(client_.RemoveMember(3, std::chrono::seconds(1)).outcome, Outcome::kUnknown);
 }
 
 TEST(LibraryOpenTest, AClusterFileThatCanNotBeUsedIsASentence) {
