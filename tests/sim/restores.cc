@@ -228,26 +228,32 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   for (const BlockPtr& block : std::span(kept.chain).subspan(1)) {
     fold.Apply(*block);
   }
+  // All machines that are on become the voters, whatever the kept chain says of them.
+  world_->RenewKeys();
+  chain::Closing wanted{.version = fold.version(),
+                        .members = fold.members(),
+                        .signers = fold.signers(),
+                        .doubted = kept.doubted};
   std::vector<Disk> disks;
-  Signers signers;
   std::vector<NodeId> go_on;
   const double share = dice.Chance(0.3) ? 0 : 0.7;
   for (const NodeId id : world_->ids()) {
     const Disk& disk = disks.emplace_back(kept.chain.front(), dice.Next() | 1);
-    signers[id] = {disk.incarnation(), chain::PublicHalf(disk.seed())};
+    wanted.nodes.push_back({.id = id, .address = world_->AddressOf(id)});
+    wanted.keys[id] = {disk.incarnation(), chain::PublicHalf(disk.seed())};
     if (dice.Chance(share) && !world_->disk(id).rotten()) {
       go_on.push_back(id);
     }
   }
-  std::optional<Request> prune;
+  if (!HaveSameNodes(wanted.keys, fold.incarnations())) {
+    world_->Note(Situation::kRestoredWithOtherMembers);
+  }
   if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
-    prune = PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
+    wanted.prune =
+        PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
   }
   const Result<BlockPtr> closing =
-      chain::SealClosing(*kept.chain.back(),
-                         {fold.version(), fold.members(), fold.signers(),
-                          Founders(world_->ids()).all, signers, kept.doubted, prune},
-                         world_->LatestClock() + 1);
+      chain::SealClosing(*kept.chain.back(), wanted, world_->LatestClock() + 1);
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }
