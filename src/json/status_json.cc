@@ -12,6 +12,25 @@ text::Json BallotJson(const Ballot& ballot) {
   return ballot.IsNone() ? text::Json(nullptr) : text::Json(ballot.ToString());
 }
 
+text::Json LiveTableJson(const api::MembersStatus& status) {
+  const Members& table = status.table;
+  const FormerMember* const leaving = table.Leaving();
+  text::Json json = {
+      {"members", text::Json::array()},
+      {"members_at", table.changed},
+      {"former", text::Json::array()},
+      {"leaving", leaving == nullptr ? text::Json() : text::Json(leaving->member.id)},
+      {"waits", status.waits.empty() ? text::Json() : text::Json(status.waits)}};
+  for (NodeId id = 1; id <= kMaxNodes; ++id) {
+    if (const Member* const member = table.Find(id)) {
+      json["members"].push_back({{"id", id}, {"role", std::string(NameOfRole(member->role))}});
+    } else if (const FormerMember* const removal = table.RemovalOf(id)) {
+      json["former"].push_back({{"id", id}, {"removed", removal->until}});
+    }
+  }
+  return json;
+}
+
 void AddRetention(const api::StatusReport& report, text::Json* node) {
   const api::ReplicaStatus& status = report.replica;
   const api::DiskUse& disk = report.disk;
@@ -130,6 +149,9 @@ text::Json LiveNodeJson(NodeId node, const api::StatusReport* report) {
     json["quorum"] = report->replica.quorum;
     json["all_speak"] = report->replica.all_speak;
     json["ready"] = api::WhyNotReady(*report).empty();
+    if (!report->members.table.all.empty()) {
+      json.update(LiveTableJson(report->members));
+    }
   }
   return json;
 }

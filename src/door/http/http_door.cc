@@ -13,7 +13,8 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
     : ServerDoor({.has_keys = facts.has_keys}),
       http_facts_(std::move(facts)),
       realm_{http_facts_.sites, http_facts_.sites.at(http_facts_.self).port},
-      feed_(&http_facts_, runner()) {
+      feed_(&http_facts_, runner()),
+      site_watch_(runner(), [this](const Members& table) { TakeTable(table); }) {
   if (has_keys()) {
     tokens_.who_has = [this](const std::string& token) { return WhoHas(token); };
     // Nothing in health, metrics and the files of the page is secret.
@@ -39,6 +40,18 @@ HttpDoor::~HttpDoor() {
 void HttpDoor::SetCallers(Callers callers, bool plain_links) {
   ServerDoor::SetCallers(std::move(callers), plain_links);
   loop().Post([this] { feed_.SendAway(); });  // who may still view comes again
+}
+
+void HttpDoor::SetFacts(const NodeFacts& facts) {
+  ServerDoor::SetFacts(facts);
+  if (std::exchange(members_at_, facts.members_at) != facts.members_at) {
+    loop().Post([this] { site_watch_.Ask(); });
+  }
+}
+
+void HttpDoor::TakeTable(const Members& table) {
+  http_facts_.table_sites = SitesOf(table, http_facts_);
+  realm_.sites = AllSites(http_facts_);
 }
 
 void HttpDoor::Serve(const net::http::ExchangePtr& exchange) {

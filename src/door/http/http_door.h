@@ -7,6 +7,7 @@
 #include "door/http/feed.h"
 #include "door/http/guard.h"
 #include "door/http/node_facts.h"
+#include "door/http/site_watch.h"
 #include "door/server_door.h"
 
 namespace cairn::door {
@@ -20,14 +21,18 @@ class HttpDoor final : public ServerDoor {
   HttpDoor& operator=(const HttpDoor&) = delete;
 
   void SetCallers(Callers callers, bool plain_links) override;
+  void SetFacts(const NodeFacts& facts) override;
 
  private:
   void Serve(const net::http::ExchangePtr& exchange);
+  void TakeTable(const Members& table);
 
-  const HttpFacts http_facts_;
-  const HttpRealm realm_;
+  Slot members_at_ = 0;  // for the node's thread; the rest is for that of the loop
+  HttpFacts http_facts_;
+  HttpRealm realm_;
   TokenRule tokens_;
   Feed feed_;
+  SiteWatch site_watch_;
 };
 
 }  // namespace cairn::door

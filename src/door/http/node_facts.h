@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/members.h"
 #include "common/types.h"
 #include "door/http/guard.h"
 #include "keys/tls_files.h"
@@ -30,6 +31,8 @@ struct HttpFacts {
   keys::TlsFiles tls = {};  ///< With what this node serves HTTP.
   /// Where the nodes serve HTTP, by node; port 0: it does not. `sites[0]` is that of `cairn dev`.
   std::vector<HttpAddress> sites;
+  /// The same by the chain's table; empty while the door knows none.
+  std::vector<HttpAddress> table_sites = {};
   std::string listen = {};  ///< The address at which this node listens; empty: its host.
   std::size_t most_connections = 256;
   /// Who wrote something, in words; empty: nobody knows. Any thread may call it, and the others.
@@ -42,10 +45,16 @@ struct HttpFacts {
   };
 };
 
+/// For HttpFacts::table_sites. A member that the file lacks is taken to speak TLS if this node does.
+[[nodiscard]] std::vector<HttpAddress> SitesOf(const Members& table, const HttpFacts& facts);
+/// Those of the file, and then those that only the table has.
+[[nodiscard]] std::vector<HttpAddress> AllSites(const HttpFacts& facts);
+
 /// Fields: number time level text.
 [[nodiscard]] text::Json LogJson(const LogLine& line);
 /// Fields: name self allow_faults dev nodes. `dev` is the address of the page of `cairn dev`, or
-/// null. Each node has id, url (null if it serves no HTTP) and proxy_urls.
+/// null. The nodes are those of the file and of the table. Each has id, url (null if it serves no HTTP) and
+/// proxy_urls, and table_url if the table has it elsewhere than the file.
 [[nodiscard]] text::Json ClusterJson(const HttpFacts& facts);
 
 }  // namespace cairn::door

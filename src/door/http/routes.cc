@@ -421,7 +421,7 @@ void ServeRoute(Errand& errand) {
   const auto route = std::ranges::find(routes, request.path, &Route::path);
   if (route == routes.end()) {
     const PageFile* file = method == "GET" ? FindPageFile(request.path) : nullptr;
-    errand.Send(file != nullptr ? PageReply(*file, OriginsOf(errand.facts().sites))
+    errand.Send(file != nullptr ? PageReply(*file, OriginsOf(AllSites(errand.facts())))
                                 : JsonError(kNotFound, "not_found",
                                             "nothing is served at " + text::Quote(request.path) +
                                                 "; the page is at /"));

@@ -109,6 +109,44 @@ TEST_F(HttpDoorTest, ServesThePageAndWhatItAsksFor) {
   EXPECT_EQ(Get(port_, "/status", "Origin: http://evil.example\r\n").find("HTTP/1.1 403"), 0U);
 }
 
+TEST_F(HttpDoorTest, FindsTheMembersThatItsFileLacksAndLetsTheirPagesAsk) {
+  const std::string origin = "Origin: http://127.0.0.9:8004\r\n";
+  EXPECT_EQ(Get(port_, "/status", origin).find("HTTP/1.1 403"), 0U);
+  AnswerWith([](const api::CallBody&) {
+    api::StatusReport report = Ready();
+    report.members.waits = "node 4 to catch up";
+    report.members.table = {.all = {{.id = 1, .address = {.host = "127.0.0.9", .http_port = 8001}},
+                                    {.id = 4,
+                                     .role = MemberRole::kJoining,
+                                     .address = {.host = "127.0.0.9", .http_port = 8004}}},
+                            .changed = 6,
+                            .former = {{.member = {.id = 2}, .until = 3, .removed = true}}};
+    return report;
+  });
+  {
+    const auto held = node_.Hold();
+    door_.SetFacts({.members_at = 6});
+  }
+  text::Json nodes;
+  while ((nodes = JsonAt("/cluster")["nodes"]).size() < 2) {
+    std::this_thread::yield();
+  }
+  EXPECT_EQ(nodes[0]["url"], "http://127.0.0.1:" + std::to_string(port_));
+  EXPECT_EQ(nodes[0]["table_url"], "http://127.0.0.9:8001");
+  EXPECT_EQ(nodes[1]["id"], 4);
+  EXPECT_EQ(nodes[1]["url"], "http://127.0.0.9:8004");
+  EXPECT_FALSE(nodes[1].contains("table_url"));
+  EXPECT_NE(Get(port_, "/").find(" http://127.0.0.9:8004"), std::string::npos);
+  EXPECT_EQ(Get(port_, "/status", origin).find("HTTP/1.1 200"), 0U);
+
+  text::Json status = JsonAt("/status");
+  EXPECT_EQ(text::Dump(status["members"]),
+            R"([{"id":1,"role":"voter"},{"id":4,"role":"joining"}])");
+  EXPECT_EQ(text::Dump(status["former"]), R"([{"id":2,"removed":3}])");
+  EXPECT_EQ(status["waits"], "node 4 to catch up");
+  EXPECT_TRUE(status["leaving"].is_null());
+}
+
 TEST_F(HttpDoorTest, WhoComesBeforeTheClientsAreKnownWaitsAndIsNotRefused) {
   const std::uint16_t port = net::testing::FreePort();
   HttpDoor door({.self = 1,

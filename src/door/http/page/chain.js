@@ -161,12 +161,12 @@ export class Chain {
       }
       const previous = block.slot ? await read(block.slot - 1) : null;
       const checks = await verify(all, block.hash, previous);
-      const copies = await Promise.all(this.cluster.up.map((node) => read(block.slot, node).catch(() => null)));
+      const copies = await Promise.all(this.cluster.up.filter((node) => node.role === 'voter').map((node) => read(block.slot, node).catch(() => null)));
       const equal = copies.filter((copy) => copy?.length === all.length && copy.every((b, i) => b === all[i])).length;
       list.replaceChildren(...checks.map(({ question, computed, expected, ok }) => h('li', { class: ok ? 'ok' : 'wrong' },
         question, h('small', {}, h('code', {}, computed.slice(0, 24)), ok ? ' = ' : ' ≠ ', h('code', {}, expected.slice(0, 24))))),
       ...(previous === undefined ? [h('li', { class: 'quiet' }, 'The block before it is pruned, so its hash is not compared')] : []),
-      h('li', { class: equal >= this.cluster.quorum ? 'ok' : 'wrong' }, `${equal} of ${this.cluster.nodes.size} nodes have this block, byte by byte`));
+      h('li', { class: equal >= this.cluster.quorum ? 'ok' : 'wrong' }, `${equal} of ${this.cluster.voters.length} voters have this block, byte by byte`));
     } catch (error) {
       list.replaceChildren(h('li', { class: 'wrong' }, error.message));
     }

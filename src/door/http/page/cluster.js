@@ -14,22 +14,64 @@ export class Cluster extends EventTarget {
   dev = null;
   allowFaults = false;
   changed = false;
+  table = null;  // the report with the newest table of members
   known = false;  // every node has answered, or had the time to
 
   async begin() {
+    await this.learn();
+    setInterval(() => this.look(), 200);
+    setTimeout(() => this.settle(), SILENT_MS);
+    this.search();
+  }
+
+  /** Asks the server of this page where the nodes are. */
+  async learn() {
     const facts = await (await request('cluster')).json();
     this.name = facts.name;
     this.dev = facts.dev;
     this.allowFaults = facts.allow_faults;
     for (const [id, url] of urlsOf(facts.nodes, location.origin)) {
-      this.nodes.set(id, { id, url, now: null, heard: 0, up: false, log: [] });
-      if (url) {
-        this.watch(this.nodes.get(id));
+      const node = this.node(id);
+      node.urls = [url, facts.nodes.find((each) => each.id === id).table_url].filter(Boolean);
+      if (url && !node.url) {
+        node.url = url;
+        this.watch(node);
       }
     }
-    setInterval(() => this.look(), 200);
-    setTimeout(() => this.settle(), SILENT_MS);
     this.change();
+  }
+
+  /** A member that does not answer may be new, or have moved. */
+  async search() {
+    if (this.table && this.members.some((node) => !node.up)) {
+      await this.learn().catch(() => {});
+    }
+    setTimeout(() => this.search(), AGAIN_MS);
+  }
+
+  /** Its role is 'voter', 'learner', 'joining' or null. Without a table all nodes of the file vote. */
+  node(id) {
+    if (!this.nodes.has(id)) {
+      this.nodes.set(id, { id, url: null, urls: [], now: null, heard: 0, up: false, log: [], role: this.table ? null : 'voter' });
+    }
+    return this.nodes.get(id);
+  }
+
+  /** A node that catches up reports tables of the past. Only a restore takes a table back. */
+  seat(now) {
+    const { table } = this;
+    if (now.members && (!table || now.members_at >= table.members_at || (now.quorum && now.era !== table.era))) {
+      this.table = now;
+      now.members.forEach(({ id }) => this.node(id));
+    }
+    for (const node of this.table ? this.nodes.values() : []) {
+      const isNew = node.joins || (this.known && !node.role);
+      node.role = this.table.members.find(({ id }) => id === node.id)?.role ?? null;
+      node.removed = node.role ? 0 : this.table.former.find(({ id }) => id === node.id)?.removed ?? node.now?.removed ?? 0;
+      node.leaves = node.id === this.table.leaving;
+      // It hears of its vote a moment after the leader.
+      node.joins = node.role === 'joining' || (isNew && node.role === 'voter' && (!node.up || node.now.role === 'learner'));
+    }
   }
 
   /** Who has not answered by now is down. */
@@ -47,8 +89,12 @@ export class Cluster extends EventTarget {
   async watch(node) {
     try {
       const reply = await request(`${node.url}/status`, { signal: AbortSignal.timeout(2000) });
+      const now = await reply.json();
+      if (now.id !== node.id) {
+        throw new Error('Another node has this address now.');
+      }
       const { blocks } = await (await request(`${node.url}/chain?summary`)).json();
-      this.hear(node, { node: await reply.json(), blocks: blocks ?? [], trace: [], log: [] });
+      this.hear(node, { node: now, blocks: blocks ?? [], trace: [], log: [] });
       const log = await request(`${node.url}/log`);
       node.log = log.ok ? (await log.json()).lines : [];
       this.change();
@@ -62,6 +108,7 @@ export class Cluster extends EventTarget {
       }
     } catch {
       node.up = false;
+      node.url = node.urls[(node.urls.indexOf(node.url) + 1) % node.urls.length] ?? node.url;
       this.change();
     }
     setTimeout(() => this.watch(node), AGAIN_MS);
@@ -74,7 +121,8 @@ export class Cluster extends EventTarget {
     node.now = event.node;
     node.heard = Date.now();
     node.up = true;
-    this.known ||= this.up.length === this.nodes.size;
+    this.seat(node.now);
+    this.known ||= this.up.length === this.all.length;
     const last = node.log.at(-1)?.number ?? 0;
     node.log.push(...event.log.filter((line) => line.number > last));
     event.blocks.forEach((block) => this.add(block));
@@ -112,9 +160,12 @@ export class Cluster extends EventTarget {
     }
   }
 
-  get all() { return [...this.nodes.values()]; }
+  /** The members, and the other nodes while they run or are still needed. */
+  get all() { return [...this.nodes.values()].filter((node) => node.role || node.up || node.leaves).sort((a, b) => a.id - b.id); }
+  get members() { return this.all.filter((node) => node.role); }
+  get voters() { return this.all.filter((node) => node.role === 'voter'); }
   get up() { return this.all.filter((node) => node.up); }
-  get quorum() { return Math.floor(this.nodes.size / 2) + 1; }
+  get quorum() { return Math.floor(this.voters.length / 2) + 1; }
   /** The leader with a majority, if there is one. */
   get leader() {
     return this.up.find((node) => node.now.role === 'leader' && node.now.quorum) ?? null;
@@ -122,7 +173,7 @@ export class Cluster extends EventTarget {
   /** The blocks below this slot are pruned at some node. */
   get base() { return Math.max(0, ...this.all.map((node) => node.now?.base ?? 0)); }
   /** A node to ask: the leader, or any that answers. */
-  get voice() { return this.leader ?? this.up.find((node) => node.now.quorum) ?? this.up[0] ?? null; }
+  get voice() { return this.leader ?? this.up.find((node) => node.now.quorum) ?? this.up.find((node) => node.role) ?? this.up[0] ?? null; }
 
   /** Asks a node, and returns its JSON. The error of a refusal is the node's sentence. */
   async ask(path, options = {}, node = this.voice) {
@@ -153,11 +204,14 @@ async function answer(reply) {
 
 /** What a node is doing: a word for the ring, and whether it needs attention. */
 export function stateOf(node) {
-  if (!node.url) {
+  if (!node.url && !node.joins) {
     return { word: 'no page', kind: 'away' };
   }
   if (!node.up) {
-    return { word: 'down', kind: 'away' };
+    return { word: node.role === 'joining' ? 'awaited' : 'down', kind: 'away' };
+  }
+  if (!node.role) {
+    return { word: node.leaves ? 'leaves' : node.removed ? 'removed' : 'no member', kind: node.leaves ? 'busy' : 'away' };
   }
   const now = node.now;
   const behind = now.goal - now.applied;
@@ -170,6 +224,9 @@ export function stateOf(node) {
   if (now.lost > 0) {
     return { word: 'repairs', kind: 'busy', part: 1 - now.lost / Math.max(now.tip, 1) };
   }
+  if (node.joins) {
+    return { word: 'joins', kind: 'busy', part: Math.min(now.applied / Math.max(now.goal, 1), 1) };
+  }
   if (behind > 64) {
     return { word: 'catches up', kind: 'busy', part: now.applied / now.goal };
   }
@@ -178,6 +235,9 @@ export function stateOf(node) {
   }
   if (now.role === 'leader') {
     return { word: now.quorum ? 'leader' : 'no majority', kind: now.quorum ? 'leader' : 'bad' };
+  }
+  if (node.role === 'learner') {
+    return { word: 'learner', kind: 'good' };
   }
   const words = { learner: 'learns', candidate: 'candidate', forming: 'waits' };
   return { word: words[now.role] ?? now.role, kind: now.role === 'follower' ? 'good' : 'busy' };

@@ -4,6 +4,7 @@ import { $ } from './dom.js';
 import { Cluster } from './cluster.js';
 import { Story } from './story.js';
 import { Ring } from './ring.js';
+import { Members } from './members.js';
 import { NodePanel } from './node.js';
 import { Chain } from './chain.js';
 import { Keys } from './keys.js';
@@ -11,7 +12,8 @@ import { Charts } from './charts.js';
 
 const cluster = new Cluster();
 const story = new Story(cluster);
-const panel = new NodePanel(cluster, story);
+const members = new Members(cluster);
+const panel = new NodePanel(cluster, story, members);
 let selected = 0;
 
 const ring = new Ring(cluster, {
@@ -33,10 +35,13 @@ const ring = new Ring(cluster, {
 });
 
 function update() {
-  selected ||= cluster.leader?.id ?? 0;
+  if (!cluster.all.some((node) => node.id === selected)) {
+    selected = cluster.leader?.id ?? 0;
+  }
   ring.build();
   ring.update(selected);
   story.update();
+  members.update();
   panel.update(selected);
   chain.update();
   keys.update();
@@ -45,6 +50,17 @@ function update() {
 const keys = new Keys(cluster);
 const chain = new Chain(cluster, keys);
 cluster.addEventListener('change', update);
+
+// A page may ask only the nodes that its server knew when it was loaded. For a newer one it is loaded again,
+// once, and only if its server still answers. No policy can name an IPv6 address.
+document.addEventListener('securitypolicyviolation', async ({ blockedURI }) => {
+  const url = cluster.all.flatMap((node) => node.urls).find((each) => `${blockedURI}/`.startsWith(`${each}/`));
+  if (url && !url.includes('[') && !sessionStorage.getItem(url) && await cluster.learn().then(() => true, () => false)) {
+    sessionStorage.setItem(url, 'loaded for it');
+    story.save();
+    location.reload();
+  }
+});
 
 await cluster.begin();
 $('name').textContent = cluster.name;

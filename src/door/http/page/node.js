@@ -8,9 +8,10 @@ const LINES = 14;
 export class NodePanel {
   drawn = {};
 
-  constructor(cluster, story) {
+  constructor(cluster, story, members) {
     this.cluster = cluster;
     this.story = story;
+    this.members = members;
     this.said = h('p', { class: 'quiet', role: 'status' });
   }
 
@@ -28,8 +29,8 @@ export class NodePanel {
     }
     const { up, now, heard, log } = node;
     this.draw('head', [id, state], () => [h('h2', { id: 'node-title' }, `Node ${id}`), h('span', { class: `state ${state.kind}` }, state.word)]);
-    this.draw('facts', [id, up, now, up || heard], () => this.facts(node));
-    this.draw('faults', [id, up, state.word === 'paused', this.isFull(now)], () => this.faults(node, state));
+    this.draw('facts', [id, up, now, up || heard, this.standing(node)], () => this.facts(node));
+    this.draw('faults', [id, up, node.role, state.word === 'paused', this.isFull(now)], () => this.faults(node, state));
     if (this.draw('past', [id, log.at(-1)?.number, log[0]?.time], () => this.past(node))) {
       const life = this.parts.past.querySelector('.line');
       life?.scrollTo(0, life.scrollHeight);
@@ -49,14 +50,28 @@ export class NodePanel {
 
   isFull(now) { return Boolean(now?.full || now?.notes.some((note) => note.includes('full'))); }
 
-  facts({ up, now, heard }) {
+  /** A sentence on a node that does not simply vote; else nothing. */
+  standing({ role, removed, leaves }) {
+    const waits = (this.cluster.leader?.now ?? this.cluster.table)?.waits;
+    const why = waits ? ` The cluster waits for ${waits}.` : '';
+    return leaves ? `It is removed, and must keep running until that change is done.${why}`
+      : removed ? `It was removed at block ${count(removed)}, counts nowhere, and may be switched off.`
+        : !role ? 'It is no member.'
+          : { joining: `It gets its vote when it has caught up.${why}`, learner: 'It gets all blocks and serves clients, and counts in no majority.' }[role];
+  }
+
+  facts(node) {
+    const { up, now, heard } = node;
+    const standing = this.standing(node) ? h('p', {}, this.standing(node)) : null;
     if (!now) {
-      return h('div', {}, h('p', {}, 'It has not answered since this page was opened.'));
+      return h('div', {}, h('p', {}, 'It has not answered since this page was opened.'), standing);
     }
     const row = (name, value, why) => [h('dt', { title: why }, name), h('dd', {}, value)];
     return h('div', {},
       h('p', {}, up ? `${capital(now.words)}.` : `It was last heard at ${clock(heard)}.`),
+      standing,
       h('dl', {},
+        node.role && row('role', node.role, 'Only voters count in a majority: cairn member list'),
         row('newest block', count(now.tip), 'The newest block of its log, decided or not'),
         row('decided', count(now.decided), 'The newest block that it knows as decided by a majority'),
         row('applied', count(now.applied), 'The block up to which its keys and values are'),
@@ -69,7 +84,7 @@ export class NodePanel {
         now.disk && row('on disk', bytes(now.disk.total), partsOf(now.disk)),
         now.disk && row('live data', bytes(now.live_bytes), 'What its present keys and values take')),
       now.prune_waits && h('p', { class: 'quiet' }, `Pruning waits for ${now.prune_waits}.`),
-      now.notes.map((note) => h('p', { class: 'quiet' }, `${note}.`)));
+      [...now.notes, ...now.differences ?? []].map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
 
   faults(node, state) {
@@ -92,6 +107,7 @@ export class NodePanel {
       up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
       !up && ['Start it', `cairn server ${id}`, this.cluster.dev && dev('start')],
       this.cluster.dev && ['Damage a file', `damage ${id}`, dev('damage')],
+      node.role && ['Remove it', `cairn member remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
     ].filter(Boolean);
     return h('div', {}, h('h3', {}, 'Try it'),
       h('ul', { class: 'faults' }, rows.map(([label, command, run]) => h('li', {},

@@ -30,13 +30,15 @@ export class Ring {
 
   build() {
     const width = Math.max(300, Math.round($('stage').clientWidth));
-    if (this.cluster.nodes.size === 0 || (width === this.width && this.parts.size)) {
+    const { all } = this.cluster;
+    const shape = `${width} ${all.map((node) => node.id)}`;
+    if (all.length === 0 || shape === this.shape) {
       return;
     }
-    this.width = width;
+    this.shape = shape;
+    this.places.clear();
     const radius = width < 480 ? 27 : 36;
     const reach = Math.min(width / 2 - radius - 26, 190);
-    const all = this.cluster.all;
     const deep = all.length < 3 ? reach : reach * (1 - Math.cos((Math.PI * 2 * Math.floor(all.length / 2)) / all.length)) / 2;
     const middle = { x: width / 2, y: radius + 10 + reach };
     const height = middle.y + (deep * 2 - reach) + radius + 44;
@@ -143,7 +145,7 @@ export class Ring {
     events.forEach((event, i) => {
       const mark = MARKS[event.verb];
       const way = `${node.id} ${event.to} ${mark}`;
-      if (!mark || !this.places.has(event.to) || this.travelling.has(way)) {
+      if (!mark || !this.places.has(node.id) || !this.places.has(event.to) || this.travelling.has(way)) {
         return;
       }
       this.travelling.add(way);

@@ -7,30 +7,42 @@ const MOST_EVENTS = 60;
 
 export class Story {
   before = null;
+  told = [];
 
   constructor(cluster) {
     this.cluster = cluster;
+    const { told = [], roles } = JSON.parse(sessionStorage.getItem('story') ?? '{}');
+    sessionStorage.removeItem('story');
+    told.forEach((event) => this.tell(...event));
+    this.savedRoles = roles && new Map(roles);
   }
 
-  tell(text, why = '', kind = '') {
+  /** For the same page, when it is loaded again. */
+  save() {
+    sessionStorage.setItem('story', JSON.stringify({ told: this.told, roles: this.before ? [...this.before.roles] : undefined }));
+  }
+
+  tell(text, why = '', kind = '', time = Date.now()) {
+    this.told = [...this.told, [text, why, kind, time]].slice(-MOST_EVENTS);
     $('events').prepend(h('li', { class: kind },
-      h('time', {}, clock(Date.now())), h('p', {}, text, why && h('small', {}, why))));
+      h('time', {}, clock(time)), h('p', {}, text, why && h('small', {}, why))));
     while ($('events').children.length > MOST_EVENTS) {
       $('events').lastChild.remove();
     }
   }
 
   update() {
-    const { leader, up, all, quorum } = this.cluster;
+    const { leader, voters, all, quorum } = this.cluster;
     if (!this.cluster.known) {
       return;
     }
     this.sayNow();
     const now = {
       leader: leader?.id ?? 0,
-      majority: up.length >= quorum,
+      majority: voters.filter((node) => node.up).length >= quorum,
+      roles: new Map(all.filter((node) => node.role || node.leaves).map((node) => [node.id, node.role ?? 'leaving'])),
       base: this.cluster.base,
-      states: new Map(all.map((node) => [node.id, { up: node.up, ...stateOf(node) }])),
+      states: new Map(all.map((node) => [node.id, { up: node.up, joins: node.joins, ...stateOf(node) }])),
       links: new Map(all.flatMap((a) => all.filter((b) => b.id > a.id).map((b) => {
         const [link, state] = [`${a.id}–${b.id}`, linkOf(a, b)];
         const unknown = state === 'silent' && this.before?.links.get(link) === 'cut';
@@ -39,6 +51,8 @@ export class Story {
     };
     if (this.before) {
       this.compare(this.before, now);
+    } else if (this.savedRoles) {
+      this.compareRoles(this.savedRoles, now.roles);
     } else {
       this.tell('You have opened this page.', 'Kill the leader, or cut a link, and see what the others do.');
     }
@@ -46,9 +60,13 @@ export class Story {
   }
 
   compare(old, now) {
-    const { quorum, all, up } = this.cluster;
+    const { quorum, voters } = this.cluster;
+    const up = voters.filter((node) => node.up);
+    this.compareRoles(old.roles, now.roles);
     for (const [id, state] of now.states) {
-      this.compareNode(id, old.states.get(id), state, id === old.lastLeader);
+      if (old.states.has(id) && this.cluster.nodes.get(id).role) {
+        this.compareNode(id, old.states.get(id), state, id === old.lastLeader);
+      }
     }
     for (const [link, state] of now.links) {
       if (state === 'cut' && old.links.get(link) !== 'cut') {
@@ -59,15 +77,33 @@ export class Story {
     }
     if (now.leader && old.lastLeader && now.leader !== old.lastLeader) {
       this.tell(`Node ${now.leader} leads now.`,
-        `${capital(plural(quorum, 'node'))} of ${all.length} voted for it. Each acknowledged write is on the disk of at least one of them, so the new leader has them all.`, 'good');
+        `${capital(plural(quorum, 'node'))} of ${voters.length} voted for it. Each acknowledged write is on the disk of at least one of them, so the new leader has them all.`, 'good');
     }
     if (now.base > old.base) {
       this.tell(`The blocks below ${count(now.base)} are pruned.`, 'A majority has the same checkpoint of the keys at that block. It takes their place, and their space comes back.', 'good');
     }
     if (old.majority && !now.majority) {
-      this.tell('There is no majority.', `${up.length} of ${all.length} nodes answer, and ${quorum} are needed: writes are refused, and what was acknowledged stays on the disks.`, 'bad');
+      this.tell('There is no majority.', `${up.length} of ${voters.length} voters answer, and ${quorum} are needed: writes are refused, and what was acknowledged stays on the disks.`, 'bad');
     } else if (!old.majority && now.majority) {
       this.tell('There is a majority again.', '', 'good');
+    }
+  }
+
+  compareRoles(old, now) {
+    const majority = `${this.cluster.quorum} of ${plural(this.cluster.voters.length, 'voter')}`;
+    const overlap = `A majority is ${majority} now. Voters change one at a time, so it shares a node with every majority before.`;
+    const words = {
+      joining: ['joins.', `It fetches the chain without a vote, so a majority stays ${majority} until it has caught up.`],
+      learner: ['is a learner.', 'It gets all blocks and serves clients, and counts in no majority.'],
+      voter: ['votes.', overlap],
+      leaving: ['leaves.', `${overlap} The node must run until the change is done.`],
+      gone: ['is removed, and may be switched off.', `The others need it no more: a majority is ${majority}.`],
+    };
+    for (const id of new Set([...old.keys(), ...now.keys()])) {
+      if (old.get(id) !== now.get(id)) {
+        const [text, why] = words[now.get(id) ?? 'gone'];
+        this.tell(`Node ${id} ${text}`, why, 'good');
+      }
     }
   }
 
@@ -78,6 +114,9 @@ export class Story {
         ? 'It was the leader: the others elect a new one.'
         : this.cluster.leader ? 'The others have all that it had, and go on without it.' : '', 'bad');
     } else if (!old.up && now.up) {
+      if (old.joins || old.word === 'no page') {
+        return;  // It is new.
+      }
       const missed = Math.max(...this.cluster.up.map((other) => other.now.decided)) - node.now.applied;
       this.tell(`Node ${id} is back.`, missed > 0 ? `It lacks ${plural(missed, 'block')}, and fetches them from the others.` : 'It verified and replayed its own chain.', 'good');
     } else if (old.word !== now.word) {
@@ -99,19 +138,28 @@ export class Story {
 
   /** The headline: the situation, and why nothing is lost. */
   sayNow() {
-    const { leader, up, all, quorum } = this.cluster;
-    const away = all.filter((node) => !node.up);
-    const [kind, words, reason] = this.judge(leader, up, all, away, quorum);
+    const { leader, voters, quorum } = this.cluster;
+    const [up, away] = [true, false].map((answers) => voters.filter((node) => node.up === answers));
+    const [kind, words, reason] = this.judge(leader, up, voters, away, quorum);
     $('situation').textContent = words;
     $('situation').className = kind;
-    $('reason').textContent = reason;
+    $('reason').textContent = [reason, ...this.others()].join(' ');
     document.title = `${{ good: '', busy: '… ', bad: '! ' }[kind]}${words.replace(/\.$/, '')} – cairn`;
   }
 
+  /** Sentences on the nodes that have no vote. */
+  others() {
+    const words = { joining: 'joins, and has no vote yet', learner: 'is a learner, without a vote' };
+    return this.cluster.all.filter((node) => node.role !== 'voter').map(({ id, role, leaves, removed }) =>
+      `Node ${id} ${words[role] ?? (leaves ? 'leaves' : removed ? 'is removed' : 'is no member')}.`);
+  }
+
+  /** Only the voters count here. */
   judge(leader, up, all, away, quorum) {
     const forming = up.find((node) => node.now.role === 'forming');
+    const kind = all.length === this.cluster.all.length ? 'node' : 'voter';
     if (up.length === 0) {
-      return ['bad', 'No node answers.', 'Start the nodes again: what they acknowledged is on their disks.'];
+      return ['bad', `No ${kind} answers.`, 'Start the nodes again: what they acknowledged is on their disks.'];
     }
     if (forming && !leader) {
       return ['busy', 'A new cluster is forming.', `At the first start all ${all.length} nodes must be up at the same time.${away.length ? ` It waits for ${nodes(away.map((n) => n.id))}.` : ''}`];
@@ -122,12 +170,12 @@ export class Story {
         return ['bad', 'The disks are full.', `${capital(nodes(full.map((n) => n.id)))} take no new blocks, so writes are refused. Reads go on, and nothing is lost.`];
       }
       return away.length === 0
-        ? ['good', `Node ${leader.id} leads, and all ${all.length} nodes are up.`, `A write is acknowledged once it is on ${quorum} of ${all.length} disks.`]
-        : ['good', `Node ${leader.id} leads; ${nodes(away.map((n) => n.id))} ${away.length === 1 ? 'is' : 'are'} down.`, `Writes go on: ${quorum} of ${all.length} nodes are enough, and every acknowledged write is on at least ${quorum} disks.`];
+        ? ['good', `Node ${leader.id} leads, and all ${all.length} ${kind}s are up.`, `A write is acknowledged once it is on ${quorum} of ${all.length} disks.`]
+        : ['good', `Node ${leader.id} leads; ${nodes(away.map((n) => n.id))} ${away.length === 1 ? 'is' : 'are'} down.`, `Writes go on: ${quorum} of ${all.length} ${kind}s are enough, and every acknowledged write is on at least ${quorum} disks.`];
     }
-    const connected = Math.max(...up.map((node) => 1 + Object.values(node.now.links).filter((s) => s === 'up').length));
+    const connected = Math.max(...up.map((node) => 1 + all.filter(({ id }) => node.now.links[id] === 'up').length));
     return connected >= quorum
       ? ['busy', 'The nodes elect a leader.', `Writes wait for a moment. ${quorum} nodes must agree, and one of them has every acknowledged write.`]
-      : ['bad', 'There is no majority.', `${connected} of ${all.length} nodes are connected, and ${quorum} are needed. Writes are refused until one more is back; nothing that was acknowledged is lost.`];
+      : ['bad', 'There is no majority.', `${connected} of ${all.length} ${kind}s are connected, and ${quorum} are needed. Writes are refused until one more is back; nothing that was acknowledged is lost.`];
   }
 }
