@@ -20,7 +20,8 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process")]
 
-from cluster import PROGRAM, Cluster, clean_environment, die_with_the_tests, run_cairn  # noqa: E402
+from cluster import (  # noqa: E402
+    PROGRAM, Cluster, clean_environment, die_with_the_tests, run_cairn, wait_until)
 from ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
@@ -37,7 +38,7 @@ class Page(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.ports = Ports(17)
         self.addCleanup(self.ports.release)
-        text = '[cluster]\nname = "cairn"\nallow_faults = true\n'
+        text = '# Written by `cairn dev`.\n[cluster]\nname = "cairn"\nallow_faults = true\n'
         for node in range(1, 6):
             client, peer, http = self.ports[3 * node - 3 : 3 * node]
             text += (
@@ -178,6 +179,36 @@ class Page(unittest.TestCase):
         self.cairn("retain", "30d")
         self.browser.wait("the new policy is there", facts, "the blocks of 30 days or more")
         self.picture("pruned")
+
+    def test_a_node_comes_and_two_go(self):
+        self.sees("all 5 nodes are up")
+        self.browser.click("#members [data-does='Add a node']")
+        # The node has a port that the page could not know, so the page is loaded again.
+        wait_until("the page shows six nodes", lambda: self.shows("all 6 nodes are up"))
+        self.happened("Node 6 votes[^]*4 of 6 voters[^]*You have opened this page")
+        self.picture("grown")
+
+        self.cairn("member", "remove", "2")
+        self.happened("Node 2 is removed, and may be switched off")
+        self.sees("all 5 voters are up")
+        self.browser.wait("the ring shows it", "return !!document.querySelector(arguments[0])",
+                          "#stage .node[aria-label='Node 2: removed']")
+        self.picture("removed")
+
+        self.select(3)
+        self.browser.wait("its panel is open", "return document.querySelector('#node-title').innerText === 'Node 3'")
+        self.press("Remove it")
+        self.happened("Node 3 is removed, and may be switched off")
+        self.browser.wait(
+            "the page says what the cluster bears",
+            "return /4 voters bear 1 failure/.test(document.querySelector('#members').innerText)",
+        )
+        self.browser.wait("it has left the ring", "return !document.querySelector(arguments[0])",
+                          "#stage .node[aria-label^='Node 3:']")
+
+    def shows(self, words):
+        """Whether the headline has them; not while the page is being loaded."""
+        return words in self.browser.run("return document.querySelector('#situation')?.textContent ?? ''")
 
     def show_for_the_readme(self):
         leader = int(re.search(r"Node (\d)", self.sees("all 5 nodes are up"))[1])

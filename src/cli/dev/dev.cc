@@ -5,7 +5,6 @@
 #include <charconv>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -15,6 +14,8 @@
 #include <vector>
 
 #include "chain/sha256.h"
+#include "cli/dev/dev_file.h"
+#include "cli/dev/dev_members.h"
 #include "cli/dev/dev_nodes.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
@@ -28,32 +29,6 @@
 
 namespace cairn::cli {
 namespace {
-
-constexpr int kBaseClientPort = 5000;
-constexpr int kBasePeerPort = 5100;
-constexpr int kBaseHttpPort = 8000;
-
-/// The cluster file of the folder, which is made if there is none. Its cluster is that of
-/// data/cluster.toml if it has five nodes, so that `cairn put` finds it without a flag.
-Result<config::Cluster> FindOrMakeCluster(const DevCommand& command) {
-  const std::string path = command.directory + "/cluster.toml";
-  std::error_code error;
-  if (!std::filesystem::exists(path, error)) {
-    std::filesystem::create_directories(command.directory, error);
-    std::ofstream file(path);
-    file << "# Written by `cairn dev`.\n[cluster]\nname = \"cairn\"\nallow_faults = true\n";
-    for (NodeId node = 1; node <= command.nodes; ++node) {
-      file << "\n[[node]]\nid = " << node
-           << "\nhost = \"127.0.0.1\"\nclient_port = " << kBaseClientPort + node
-           << "\npeer_port = " << kBasePeerPort + node << "\nhttp_port = " << kBaseHttpPort + node
-           << "\n";
-    }
-    if (!file.flush()) {
-      return Status::Other("can't write " + path + ": name another folder");
-    }
-  }
-  return config::LoadCluster(path);
-}
 
 /// The lines of the nodes and the prompt on one terminal.
 class Screen {
@@ -78,6 +53,46 @@ class Screen {
   bool coloured_;
 };
 
+/// The client's console. It begins anew when the cluster file has changed, because none of the nodes that it
+/// knew may be left.
+class DevConsole {
+ public:
+  DevConsole(std::string cluster_file, Screen* screen)
+      : cluster_file_(std::move(cluster_file)), screen_(screen) {}
+
+  Status Open() {
+    std::error_code error;
+    const auto written = std::filesystem::last_write_time(cluster_file_, error);
+    if (shell_ && written == written_) {
+      return Status::Ok();
+    }
+    GlobalOptions global;
+    global.config = cluster_file_;
+    Result<std::unique_ptr<client::Client>> opened =
+        OpenClient({&global, nullptr, RealStreams()}, 0);
+    if (!opened.ok()) {
+      return opened.status();
+    }
+    written_ = written;
+    client_ = std::move(opened).value();
+    const auto print = [screen = screen_](const std::string& text) { screen->Print(text); };
+    shell_.emplace(client_.get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
+    return Status::Ok();
+  }
+  /// False if it was the command to leave. Requires: Open has succeeded once.
+  bool Execute(const std::string& line) {
+    (void)Open();  // While the file has a mistake, the old client serves.
+    return shell_->Execute(line, screen_->editor().line_number());
+  }
+
+ private:
+  const std::string cluster_file_;
+  Screen* const screen_;
+  std::filesystem::file_time_type written_;
+  std::unique_ptr<client::Client> client_;
+  std::optional<Shell> shell_;
+};
+
 /// "start 3": the number; nothing if the line is another command.
 std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line) {
   NodeId node = 0;
@@ -91,56 +106,92 @@ std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line
              : std::nullopt;
 }
 
-/// What the prompt understands beside the commands of the client's console. False: nothing of it.
-bool ExecuteHere(const std::string& line, DevNodes* nodes, Screen* screen) {
-  const auto say = [screen](const Status& status) {
-    if (!status.ok()) {
-      screen->Print(status.message() + "\n");
-    }
-  };
+/// What a prompt or a page orders.
+struct DevCluster {
+  DevNodes* nodes = nullptr;
+  DevMembers* members = nullptr;
+};
+
+using DevOrder = std::function<Result<std::string>()>;
+
+/// The work for a line such as "start 3", which returns a sentence or nothing. Null: it is another command.
+DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
   if (const auto node = NodeAfter("start ", line)) {
-    say(nodes->Start(*node));
-  } else if (const auto damaged = NodeAfter("damage ", line)) {
-    const Result<std::string> done = nodes->Damage(*damaged);
-    screen->Print((done.ok() ? done.value() : done.status().message()) + "\n");
+    return [=] {
+      const Status started = cluster.nodes->Start(*node);
+      return started.ok() ? Result<std::string>("") : started;
+    };
+  }
+  if (const auto node = NodeAfter("damage ", line)) {
+    return [=] { return cluster.nodes->Damage(*node); };
+  }
+  if (const auto node = NodeAfter("add ", line); node || line == "add") {
+    return [=] { return cluster.members->Add(node.value_or(0)); };
+  }
+  if (const auto node = NodeAfter("remove ", line)) {
+    return [=] { return cluster.members->Remove(*node); };
+  }
+  return nullptr;
+}
+
+/// What the prompt understands beside the commands of the client's console. False: nothing of it.
+bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
+  std::string words;
+  if (const DevOrder order = DevOrderIn(line, cluster)) {
+    const Result<std::string> done = order();
+    words = done.ok() ? done.value() : done.status().message();
   } else if (const auto typed = NodeAfter("", line); typed && line.find(' ') != std::string::npos) {
-    say(nodes->Type(*typed, line.substr(line.find(' ') + 1)));
+    words = cluster.nodes->Type(*typed, line.substr(line.find(' ') + 1)).message();
   } else {
     return false;
   }
+  screen->Print(words.empty() ? "" : words + "\n");
   return true;
 }
 
 constexpr char kHelp[] =
     "start N\n    starts node N again\n"
     "damage N\n    kills node N, flips a bit in its ledger, and starts it again\n"
+    "add [N]\n    starts a new node, and makes it a member\n"
+    "remove N\n    takes node N out of the cluster, and stops it\n"
     "N COMMAND\n    types a command at the console of node N, such as 3 printQueue; 3 help lists "
     "them\n";
 
-net::http::Reply ServePage(const net::http::Request& request, const door::HttpFacts& facts,
-                           DevNodes* nodes) {
-  if (request.method == "POST") {
-    const std::string words = request.path.substr(1) + " " + request.Parameter("node").value_or("");
-    Result<std::string> done = Status::NotFound("there is no command " + words);
-    if (const auto node = NodeAfter("start ", words)) {
-      const Status started = nodes->Start(*node);
-      done = started.ok() ? Result<std::string>("") : started;
-    } else if (const auto damaged = NodeAfter("damage ", words)) {
-      done = nodes->Damage(*damaged);
-    }
-    return done.ok()
-               ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
-               : door::JsonError(400, CodeName(done.status().code()), done.status().message());
-  }
-  if (request.path == "/cluster") {
-    return {.body = text::Dump(door::ClusterJson(facts))};
-  }
-  const door::PageFile* file = door::FindPageFile(request.path);
-  return file == nullptr ? door::JsonError(404, "not_found", "nothing is served here")
-                         : door::PageReply(*file, door::OriginsOf(facts.sites));
+/// An order takes its time, so it runs beside the loop.
+void ServeDevOrder(net::http::ExchangePtr exchange, DevCluster cluster, net::http::Loop* loop) {
+  const net::http::Request& request = exchange->request();
+  const std::optional<std::string> node = request.Parameter("node");
+  const std::string words = request.path.substr(1) + (node ? " " + *node : "");
+  std::thread([order = DevOrderIn(words, cluster), words, loop,
+               exchange = std::move(exchange)]() mutable {
+    const Result<std::string> done =
+        order ? order() : Status::NotFound("there is no command " + words);
+    net::http::Reply reply =
+        done.ok() ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
+                  : door::JsonError(400, CodeName(done.status().code()), done.status().message());
+    loop->Post([asked = std::move(exchange), reply = std::move(reply)] {
+      if (asked->open()) {
+        asked->Send(door::WithCors(asked->request(), reply));
+      }
+    });
+  }).detach();
 }
 
-/// If the cluster has keys, only an admin may start and damage nodes.
+net::http::Reply ServePage(const net::http::Request& request, const config::Cluster& cluster,
+                           std::uint16_t port) {
+  if (request.path == "/cluster") {
+    return {.body = text::Dump(door::ClusterJson(node::FactsOf(cluster, 0, port)))};
+  }
+  const door::PageFile* file = door::FindPageFile(request.path);
+  if (file == nullptr) {
+    return door::JsonError(404, "not_found", "nothing is served here");
+  }
+  // A page that may ask the nodes to come need not be loaded again for them.
+  return door::PageReply(*file,
+                         door::OriginsOf(node::FactsOf(WithPlannedNodes(cluster), 0, port).sites));
+}
+
+/// If the cluster has keys, only an admin may give orders.
 door::TokenRule AskAdmins(const config::Cluster& cluster) {
   if (!cluster.has_keys()) {
     return {};
@@ -187,54 +238,55 @@ int Complaint(const Status& status) {
 }  // namespace
 
 int RunDev(const DevCommand& command) {
-  const Result<config::Cluster> cluster = FindOrMakeCluster(command);
+  const Result<config::Cluster> cluster = FindOrMakeDevFile(command.directory, command.nodes);
   if (!cluster.ok()) {
     return Complaint(cluster.status());
   }
   const TerminalKeeper keeper;
   std::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = TakeEndSignals();  // before any thread starts
-  GlobalOptions global;
-  global.config = cluster->path;
-  const Result<std::unique_ptr<client::Client>> client =
-      OpenClient({&global, nullptr, RealStreams()}, 0);
-  if (!client.ok()) {
-    return Complaint(client.status());
-  }
   Screen screen(Shell::CommandNames());
-  DevNodes nodes(cluster.value(), command.port,
+  DevConsole console(cluster->path, &screen);
+  if (const Status opened = console.Open(); !opened.ok()) {
+    return Complaint(opened);
+  }
+  DevNodes nodes(cluster->path, command.port,
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
   EndAtSignal(signals, &nodes, &keeper);
-  const door::HttpFacts facts = node::FactsOf(cluster.value(), 0, command.port);
+  const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
+  DevMembers members(cluster->path, &nodes, say);
+  net::http::Loop loop;
   const auto serve = [&,
                       tokens = AskAdmins(cluster.value())](const net::http::ExchangePtr& exchange) {
     const net::http::Request& request = exchange->request();
     std::shared_ptr<const api::Caller> admin;
-    auto reply = door::Intercept(request, {facts.sites, command.port}, tokens, &admin);
-    exchange->Send(reply ? *std::move(reply)
-                         : door::WithCors(request, ServePage(request, facts, &nodes)));
+    const Result<config::Cluster> read = config::LoadCluster(cluster->path);
+    const config::Cluster& file = read.ok() ? read.value() : cluster.value();
+    const door::HttpRealm realm{node::FactsOf(file, 0, command.port).sites, command.port};
+    if (auto reply = door::Intercept(request, realm, tokens, &admin)) {
+      exchange->Send(*std::move(reply));
+    } else if (request.method == "POST") {
+      ServeDevOrder(exchange, {&nodes, &members}, &loop);
+    } else {
+      exchange->Send(door::WithCors(request, ServePage(request, file, command.port)));
+    }
   };
-  net::http::Loop loop;
-  const net::http::Server server(
-      &loop, {.host = "127.0.0.1",
-              .port = command.port,
-              .serve = serve,
-              .refusal = door::UsageError,
-              .warn = [&screen](const std::string& line) { screen.Print(line + "\n"); }});
+  const net::http::Server server(&loop, {.host = "127.0.0.1",
+                                         .port = command.port,
+                                         .serve = serve,
+                                         .refusal = door::UsageError,
+                                         .warn = say});
   screen.Print("The page is at http://127.0.0.1:" + std::to_string(command.port) +
                "/. Here, help lists the commands, and Ctrl-C ends all nodes.\n");
   for (const config::NodeAddress& node : cluster->nodes) {
     (void)nodes.Start(node.id);
   }
-  const auto print = [&screen](const std::string& text) { screen.Print(text); };
-  Shell shell(client.value().get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
   while (const std::optional<std::string> line = screen.editor().Next()) {
     const std::string words(text::Trim(*line));
     if (words == "help") {
       screen.Print(kHelp);
     }
-    if (!ExecuteHere(words, &nodes, &screen) &&
-        !shell.Execute(*line, screen.editor().line_number())) {
+    if (!ExecuteHere(words, {&nodes, &members}, &screen) && !console.Execute(*line)) {
       ::kill(::getpid(), SIGTERM);
       break;
     }

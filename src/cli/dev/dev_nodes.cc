@@ -78,9 +78,9 @@ Result<std::string> FlipBit(const std::string& path) {
 
 }  // namespace
 
-DevNodes::DevNodes(config::Cluster cluster, std::uint16_t dev_port,
+DevNodes::DevNodes(std::string cluster_file, std::uint16_t dev_port,
                    std::function<void(NodeId, const std::string&)> print)
-    : cluster_(std::move(cluster)),
+    : cluster_file_(std::move(cluster_file)),
       dev_port_(std::string(kDevPort) + "=" + std::to_string(dev_port)),
       print_(std::move(print)) {}
 
@@ -95,9 +95,17 @@ void DevNodes::Stop() {
   changed_.wait(lock, [this] { return threads_ == 0; });
 }
 
+Result<config::Cluster> DevNodes::FileWith(NodeId node) const {
+  Result<config::Cluster> file = config::LoadCluster(cluster_file_);
+  if (file.ok() && file->Find(node) == nullptr) {
+    return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_file_);
+  }
+  return file;
+}
+
 Status DevNodes::Start(NodeId node) {
-  if (cluster_.Find(node) == nullptr) {
-    return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_.path);
+  if (const Result<config::Cluster> file = FileWith(node); !file.ok()) {
+    return file.status();
   }
   const std::lock_guard lock(mutex_);
   if (over_ || children_[node].pid != 0) {
@@ -115,7 +123,7 @@ void DevNodes::Run(NodeId node) {
   int status = 127 << 8;
   if (::pipe2(input.data(), O_CLOEXEC) == 0 && ::pipe2(output.data(), O_CLOEXEC) == 0) {
     std::array<std::string, 5> words = {"cairn", "server", std::to_string(node), "--config",
-                                        cluster_.path};
+                                        cluster_file_};
     std::array<char*, words.size() + 1> arguments{};
     std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
     std::vector<char*> variables;
@@ -191,20 +199,23 @@ Status DevNodes::Type(NodeId node, const std::string& line) {
              : Status::Other("the console of node " + std::to_string(node) + " takes nothing");
 }
 
+void DevNodes::End(NodeId node, int signal) {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [&] { return children_[node].pid >= 0; });
+  if (const int pid = children_[node].pid; pid > 0) {
+    ::kill(pid, signal);
+    changed_.wait(lock, [&] { return children_[node].pid != pid; });
+  }
+}
+
 Result<std::string> DevNodes::Damage(NodeId node) {
-  if (cluster_.Find(node) == nullptr) {
-    return Status::Usage("there is no node " + std::to_string(node));
+  const Result<config::Cluster> cluster = FileWith(node);
+  if (!cluster.ok()) {
+    return cluster.status();
   }
-  {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return children_[node].pid >= 0; });
-    if (const int pid = children_[node].pid; pid > 0) {
-      ::kill(pid, SIGKILL);
-    }
-    changed_.wait(lock, [&] { return children_[node].pid == 0; });
-  }
+  End(node, SIGKILL);
   const Result<std::string> file =
-      LargestFile(config::DefaultDataDirectory(cluster_, node) + "/ledger");
+      LargestFile(config::DefaultDataDirectory(cluster.value(), node) + "/ledger");
   Result<std::string> done = file.ok() ? FlipBit(file.value()) : file;
   const Status started = Start(node);
   return done.ok() && !started.ok() ? Result<std::string>(started) : done;

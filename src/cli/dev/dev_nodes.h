@@ -17,7 +17,7 @@ namespace cairn::cli {
 class DevNodes {
  public:
   /// `print` gets the lines of a node, without their newlines, from many threads.
-  DevNodes(config::Cluster cluster, std::uint16_t dev_port,
+  DevNodes(std::string cluster_file, std::uint16_t dev_port,
            std::function<void(NodeId, const std::string&)> print);
   ~DevNodes() { Stop(); }
   DevNodes(const DevNodes&) = delete;
@@ -25,8 +25,10 @@ class DevNodes {
 
   /// Stops all nodes for good, and waits for their ends.
   void Stop();
-  /// Usage if there is no such node, or if it runs already.
+  /// Usage if the cluster file has no such node, or if it runs already.
   Status Start(NodeId node);
+  /// Sends the signal to the node, if it runs, and waits for its end.
+  void End(NodeId node, int signal);
   /// Types a line at the node's own console (server_console.h). Usage if it does not run.
   Status Type(NodeId node, const std::string& line);
   /// Flips a bit in the node's ledger, as an old disk does: the node is killed before, and started
@@ -42,8 +44,10 @@ class DevNodes {
   /// thread that has made it.
   void Run(NodeId node);
   void PassOn(NodeId node, int output);
+  /// The cluster file as it is now. Usage if it lacks the node.
+  [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
 
-  config::Cluster cluster_;
+  const std::string cluster_file_;
   std::string dev_port_;
   std::function<void(NodeId, const std::string&)> print_;
   std::mutex mutex_;

@@ -1,0 +1,169 @@
+#include "cli/dev/dev_members.h"
+
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "cli/dev/dev_file.h"
+#include "cli/verb.h"
+#include "client/admin.h"
+#include "config/members_file.h"
+#include "keys/key_file.h"
+#include "render/members_text.h"
+#include "system/clock.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr Micros kLongestDevChange = 30 * kSecond;
+
+/// Renames what the last node with this id has left at the path, if anything.
+Status MakeWayAt(const std::string& path, Slot admitted) {
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) {
+    std::filesystem::rename(path, path + ".before-slot-" + std::to_string(admitted), error);
+  }
+  return error ? Status::Other("can't rename " + path + ": " + error.message()) : Status::Ok();
+}
+
+/// Gives the new member an empty directory, and its key if it has one.
+Status FurnishDevNode(const config::Cluster& file, NodeId node,
+                      const std::optional<keys::KeyFile>& key, Slot admitted) {
+  Status status = MakeWayAt(config::DefaultDataDirectory(file, node), admitted);
+  if (!status.ok() || !key) {
+    return status;
+  }
+  const std::string path =
+      std::filesystem::path(file.path).parent_path() / "keys" / (key->name + ".key");
+  status = MakeWayAt(path, admitted);
+  return status.ok() ? keys::SaveKeyFile(path, *key) : status;
+}
+
+/// Writes the file with this entry for the node, or with none, and has the members read it.
+Status RelistDevNode(client::Client& client, const client::Roll& roll, NodeId node,
+                     const std::optional<config::NodeAddress>& entry) {
+  config::Cluster file = client.cluster();
+  std::erase_if(file.nodes, [node](const config::NodeAddress& each) { return each.id == node; });
+  if (entry) {
+    file.nodes.push_back(*entry);
+  } else if (file.nodes.empty()) {
+    file.nodes = config::NodesOf(roll.table, client.cluster());
+  }
+  if (Status status = RewriteDevFile(file, roll.cluster_key); !status.ok()) {
+    return status;
+  }
+  for (const client::MemberState& state : roll.members) {
+    if (state.connected && state.member.id != node) {
+      (void)client::Reload(client, state.member.id);  // Its log has the reason of a failure.
+    }
+  }
+  return Status::Ok();
+}
+
+Result<std::string> DevChangeWords(const client::ChangeOutcome& outcome) {
+  if (!outcome.result.ok()) {
+    return Status(outcome.result.code, outcome.result.message);
+  }
+  return outcome.result.value + "; " + BearsText(outcome.roll);
+}
+
+}  // namespace
+
+DevMembers::DevMembers(std::string cluster_file, DevNodes* nodes,
+                       std::function<void(const std::string&)> say)
+    : cluster_file_(std::move(cluster_file)), nodes_(nodes), say_(std::move(say)) {}
+
+Result<std::string> DevMembers::Change(Step step, NodeId node) {
+  const std::unique_lock lock(changing_, std::try_to_lock);
+  if (!lock.owns_lock()) {
+    return Status::Unavailable("members change one at a time: wait until the last change is done");
+  }
+  GlobalOptions global;
+  global.config = cluster_file_;
+  const Result<std::unique_ptr<client::Client>> opened =
+      OpenClient({&global, nullptr, RealStreams()}, 0);
+  if (!opened.ok()) {
+    return opened.status();
+  }
+  client::Client& client = *opened.value();
+  client::Roll roll;
+  Status status = CheckIsDevFile(client.cluster());
+  status = status.ok() ? client::AwaitRoll(client, &roll) : status;
+  if (status.ok() && roll.cluster_key.empty()) {
+    status = Status::Unavailable("the cluster has no key yet: try again in a moment");
+  }
+  return status.ok() ? (this->*step)(client, roll, node) : status;
+}
+
+Result<std::string> DevMembers::AddWith(client::Client& client, const client::Roll& roll,
+                                        NodeId node) {
+  if (node == 0) {
+    for (node = 1; roll.Find(node) != nullptr;) {
+      ++node;
+    }
+  }
+  if (Status status = client::CheckMemberId(node); !status.ok()) {
+    return status;
+  }
+  if (roll.Find(node) != nullptr) {
+    return Status::Usage("node " + std::to_string(node) +
+                         " is a member already; add without a number takes a free id");
+  }
+  const Result<config::NodeAddress> place = PlaceDevNode(client.cluster(), node);
+  if (!place.ok()) {
+    return place.status();
+  }
+  config::NodeAddress entry = place.value();
+  std::optional<keys::KeyFile> key;
+  if (client.cluster().has_keys()) {
+    key = keys::NewKeyFile("node" + std::to_string(node));
+    entry.key = key->link.public_key;
+  }
+  const auto start = [&](const client::Roll& now) {
+    nodes_->End(node, SIGTERM);  // A removed node may still run.
+    Status status = FurnishDevNode(client.cluster(), node, key, now.table.changed);
+    status = status.ok() ? RelistDevNode(client, now, node, entry) : status;
+    return status.ok() ? nodes_->Start(node) : status;
+  };
+  const client::MemberOrder order{.kind = client::MemberOrder::Kind::kAdd,
+                                  .node = node,
+                                  .address = config::MemberOf(entry).address};
+  return DevChangeWords(Follow(client, order, start));
+}
+
+Result<std::string> DevMembers::RemoveWith(client::Client& client, const client::Roll& /*roll*/,
+                                           NodeId node) {
+  client::ChangeOutcome outcome =
+      Follow(client, {.kind = client::MemberOrder::Kind::kRemove, .node = node},
+             [](const client::Roll&) { return Status::Ok(); });
+  if (outcome.result.ok()) {
+    nodes_->End(node, SIGTERM);
+    if (Status status = RelistDevNode(client, outcome.roll, node, std::nullopt); !status.ok()) {
+      return status;
+    }
+    outcome.result.value = "node " + std::to_string(node) + " is removed and switched off";
+  }
+  return DevChangeWords(outcome);
+}
+
+client::ChangeOutcome DevMembers::Follow(
+    client::Client& client, const client::MemberOrder& order,
+    const std::function<Status(const client::Roll&)>& recorded) const {
+  const Micros until = system::MonotonicNow() + kLongestDevChange;
+  Status status;
+  client::ChangeOutcome outcome = client::ChangeMembers(
+      client, order,
+      {.progress = say_,
+       .recorded = [&](const client::Roll& roll) { status = recorded(roll); },
+       .goes_on = [&] { return status.ok() && system::MonotonicNow() < until; }});
+  if (!status.ok()) {
+    const std::string id = std::to_string(order.node);
+    outcome.result = client::Failed(
+        status.code(), status.message() + "; remove " + id + " takes node " + id + " out again");
+  }
+  return outcome;
+}
+
+}  // namespace cairn::cli
