@@ -2,7 +2,7 @@
 # Kills nodes of a real cluster N times with kill -9 while clients write and read, and checks at the
 # end that every answer to the clients was correct. It uses its own cluster, in a temporary
 # directory and on free ports. Some rounds hand the leadership over, stop nodes by SIGTERM, make
-# backups, or restore one. A client compacts all the time, so the nodes prune.
+# backups, restore one, or change the members. A client compacts all the time, so the nodes prune.
 #
 #   scripts/crash_loop.sh N [--nodes K] [--seed S] [--faults one,leader,…] [--clients C] [--keep]
 #                           [--retain all]

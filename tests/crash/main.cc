@@ -77,7 +77,9 @@ int RunLoad(const Arguments& arguments) {
   while (std::getline(std::cin, line)) {
     if (line == "finish") {
       workload.Stop();
-      ok = workload.ReadAll() && watchers.Finish();
+      // By now the first file may name no member any more.
+      const Result<cairn::config::Cluster> now = cairn::config::LoadCluster(arguments.config);
+      ok = now.ok() && workload.ReadAll(now.value()) && watchers.Finish(now.value());
       history.flush();
       watched.flush();
     } else if (line.rfind("values ", 0) == 0) {

@@ -52,10 +52,10 @@ Revision Watchers::Watched() const {
   return least;
 }
 
-bool Watchers::Finish() {
+bool Watchers::Finish(const config::Cluster& cluster) {
   holding_ = false;
   Join(&holders_);
-  client::Client client(cluster_, {.timeout = kTimeout}, client::RealEnvironment(cluster_));
+  client::Client client(cluster, {.timeout = kTimeout}, client::RealEnvironment(cluster));
   const Micros until = system::MonotonicNow() + kPatience;
   for (bool ended = false; !ended;) {
     const client::OperationResult left = client.AskLease({});

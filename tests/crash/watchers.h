@@ -32,7 +32,7 @@ class Watchers {
 
   /// Waits until all leases have ended and the watchers have seen everything. False if that takes too
   /// long. Requires: nobody else changes the store any more.
-  bool Finish();
+  bool Finish(const config::Cluster& cluster);
 
  private:
   void Watch(std::size_t index);

@@ -173,13 +173,13 @@ void Workload::RunClient(std::size_t index) {
   }
 }
 
-bool Workload::ReadAll() {
+bool Workload::ReadAll(const config::Cluster& cluster) {
   std::vector<std::string> keys(keys_.begin(), keys_.end());
   std::atomic<bool> all = true;
   std::vector<std::thread> readers;
   for (std::size_t i = 0; i < options_.clients; ++i) {
-    readers.emplace_back([this, i, &keys, &all] {
-      if (!ReadKeys(i, keys)) {
+    readers.emplace_back([this, i, &cluster, &keys, &all] {
+      if (!ReadKeys(cluster, i, keys)) {
         all = false;
       }
     });
@@ -190,8 +190,9 @@ bool Workload::ReadAll() {
   return all;
 }
 
-bool Workload::ReadKeys(std::size_t index, const std::vector<std::string>& keys) {
-  Recorder recorder(cluster_, options_.timeout);
+bool Workload::ReadKeys(const config::Cluster& cluster, std::size_t index,
+                        const std::vector<std::string>& keys) {
+  Recorder recorder(cluster, options_.timeout);
   for (std::size_t i = index; i < keys.size(); i += options_.clients) {
     bool read = false;
     for (int tries = 0; tries < kTriesToRead && !read; ++tries) {

@@ -51,7 +51,7 @@ class Workload {
   /// Waits until the current requests are settled.
   void Stop();
   /// Reads every key that was ever used. Returns false if one can't be read. Requires: stopped.
-  bool ReadAll();
+  bool ReadAll(const config::Cluster& cluster);
 
   [[nodiscard]] Counts Count();
   void ForgetGap();
@@ -60,7 +60,8 @@ class Workload {
 
  private:
   void RunClient(std::size_t index);
-  bool ReadKeys(std::size_t index, const std::vector<std::string>& keys);
+  bool ReadKeys(const config::Cluster& cluster, std::size_t index,
+                const std::vector<std::string>& keys);
   void Write(const Record& record);
 
   config::Cluster cluster_;

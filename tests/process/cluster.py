@@ -281,7 +281,7 @@ class Cluster:
                if name != "cluster"):
             path = self.directory / f"keys/node{node_id}.key"
             path.unlink(missing_ok=True)
-            done = run_cairn("keys", "new", f"node{node_id}", "--out", path, "--json")
+            done = self.cairn("keys", "new", f"node{node_id}", "--out", path, "--json")
             assert done.code == 0, done
             table += f'key = "{done.json["key"]}"\n'
         self._rewrite(text.replace(_tables(text).get(node_id, ""), "") + table)
@@ -314,16 +314,19 @@ class Cluster:
 
     # --- members
 
-    def member(self, *words):
-        """Runs `cairn member …` to its end, which must be good. On a busy machine it may lose the
-        majority for a moment, and is run again."""
-
-        def finished():
-            done = self.cairn("member", *map(str, words), "--timeout", str(PATIENCE // 3))
-            assert done.code in (0, 5), done
-            return done.code == 0 and done
-
-        return wait_until(f"cairn member {words} ends well", finished)
+    def member(self, *words, is_done=lambda: False):
+        """Runs `cairn member …` until it ends well, or fails and `is_done`. It is repeated if the
+        cluster can't serve it now (exit codes 4 and 5), as after a crash or on a busy machine."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            try:
+                done = self.cairn("member", *map(str, words), "--timeout", str(PATIENCE // 3))
+            except subprocess.TimeoutExpired as late:
+                raise AssertionError(f"cairn member {words} does not end: {late.stderr}") from None
+            if done.code == 0 or is_done():
+                return done
+            assert done.code in (4, 5) and time.monotonic() < deadline, done
+            time.sleep(0.05)
 
     def members(self):
         """id -> "voter", "learner" or "joining"."""
@@ -333,8 +336,16 @@ class Cluster:
         """Enlists and starts a node; returns it once it votes, or once the learner has caught up."""
         node = self.enlist(node_id)
         node.start()
-        self.member("add", node.id, *["--learner"] * learner)
+        if learner:
+            self.member("add", node.id, "--learner")
+        else:
+            self.admit(node.id)
         return node
+
+    def admit(self, node_id):
+        """Makes an enlisted node a voter, however far an earlier command has brought it."""
+        self.member("add", node_id, "--no-wait", is_done=lambda: node_id in self.members())
+        self.member("promote", node_id)
 
     def remove(self, node_id):
         """Removes the member, and delists it once it may be switched off."""

@@ -12,6 +12,7 @@ import shutil
 import signal
 import time
 
+import crash_members
 import crash_pruning
 import crash_upkeep
 import power_loss
@@ -317,4 +318,5 @@ FAULTS = {
     "backup": crash_upkeep.backup,
     "restore": crash_upkeep.restore,
     **crash_pruning.FAULTS,
+    **crash_members.FAULTS,
 }

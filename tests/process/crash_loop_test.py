@@ -85,6 +85,15 @@ class CrashLoop(unittest.TestCase):
         self.assertEqual(process.wait(), 0, text)
         self.assertIn("their bases are at slots", text)
 
+    def test_a_run_with_crashes_during_changes_of_members_is_green(self):
+        faults = "members,replace,members,restore,members"
+        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
+        text = process.stdout.read()
+        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
+        self.assertEqual(process.wait(), 0, text)
+        self.assertEqual([len(re.findall(rf"{verb} \d: ", text)) for verb in ("add", "remove", "replace")],
+                         [3, 3, 1], text)
+
     def lose_a_write(self, chain):
         """Takes the first put that a client made out of the chain."""
         blocks = [json.loads(line) for line in chain.read_text("utf-8").splitlines()]
