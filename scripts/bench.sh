@@ -8,6 +8,7 @@
 #   scripts/bench.sh --etcd PATH  the same beside this etcd program, without ZooKeeper
 #   scripts/bench.sh --peers --only failover --results FILE     one part again, into an old file
 #   scripts/bench.sh --etcd PATH --only disk --duration 3600    disk, memory and p99 over an hour
+#   scripts/bench.sh --only members                             writes while all nodes are replaced
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
 #   scripts/bench.sh --help       all options

@@ -95,6 +95,13 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(list(disk_report.rows(results)),
                          [["cairn, retain all", "250", "1.0", "9", "2 MB", "4 MB", "50 MB", "50 MB", "4"]])
 
+    def test_one_failed_request_in_any_trial_misses_the_goal_of_members(self):
+        trial = {"kind": "members", "system": "cairn", "nodes": 3, "gap_ms": 40, "failed": 0}
+        results = self.results(*({**trial, "trial": n, "failed": int(n == 2)} for n in (1, 2, 3)))
+        gap, failed = goals.rows(results, lambda figure, unit: str(figure))
+        self.assertEqual((gap[1], failed[1]), ("40", "1"))
+        self.assertNotEqual(gap[-1], failed[-1])
+
     def test_results_are_not_named_as_the_table_or_the_plot_beside_them(self):
         for option, name in (("--results", "r.md"), ("--report", "r.svg")):
             with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
@@ -103,8 +110,8 @@ class BenchReport(unittest.TestCase):
 
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
-        words = ["--only", "put,get,recovery,flat,bulk,disk,wiped", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
-        words += ["--runs", "1", "--keys", "500", "--duration", "1", "--results", path]
+        words = ["--only", "put,get,recovery,flat,bulk,disk,wiped,members", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
+        words += ["--runs", "1", "--trials", "1", "--keys", "500", "--duration", "1", "--results", path]
         scratch = self.directory / "scratch"
         scratch.mkdir()
         done = subprocess.run(
@@ -118,7 +125,8 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(list(scratch.iterdir()), [])
         results = Results(path)
         for kind in ("load", "filled", "restart", "restart_all", "catch_up", "disk", "flat",
-                     "backup", "beside_backup", "restore", "delete", "overwrite", "checkpoint", "wiped"):
+                     "backup", "beside_backup", "restore", "delete", "overwrite", "checkpoint", "wiped",
+                     "members"):
             self.assertEqual(results.systems(kind), ["cairn"], kind)
         for op in ("put", "get"):
             self.assertGreater(results.median("throughput", "load", "cairn", 3, op, 2), 0)

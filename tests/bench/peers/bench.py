@@ -17,6 +17,7 @@ import cost
 import disk
 import door
 import machine
+import members
 import model
 import parts
 import report
@@ -30,7 +31,8 @@ RESULTS = machine.ROOT / "build" / "bench"
 OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "model": (model.model, model.model_seconds), "door": (door.door, door.door_seconds),
           "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds),
-          "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds)}  # fmt: skip
+          "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds),
+          "members": (members.members, members.members_seconds)}  # fmt: skip
 # Unless the options say otherwise.
 USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300}
 QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10}
@@ -155,13 +157,13 @@ def parse(words):
         help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all)")  # fmt: skip
     add("--seconds", type=float, help="that a run is measured (5)")
     add("--runs", type=int, help="of each case (3)")
-    add("--trials", type=int, help="of failover and stop (5)")
+    add("--trials", type=int, help="of failover, stop and members (5)")
     add("--nodes", type=_numbers, default=[3, 5], metavar="N[,N...]", help="sizes (3,5)")
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
     add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000)")
     add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk (300)")
-    add("--rate", type=_positive, default=0, metavar="N", help="puts a second in disk (closed loop)")
+    add("--rate", type=_positive, default=0, metavar="N", help="puts a second in disk and members (closed loop)")
     add("--value-size", type=_positive, default=VALUE_BYTES, metavar="BYTES", help="in disk (100)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip

@@ -190,6 +190,12 @@ def _absolute_rows(results, show):
                 "≤ 0.3 s",
                 _yes(figures[0] <= 300),
             ]
+    for case in results.cases("members"):
+        for field, unit, bound, words in (("gap_ms", "short gap", 300, "longest gap in writes"),
+                                          ("failed", "requests", 0, "failed requests")):
+            worst = max(results.values(field, "members", "cairn", *case))
+            yield [f"one node grows to three, and all are replaced: {words} in the worst trial",
+                   show(worst, unit), "", "", "", f"≤ {show(bound, unit)}", _yes(worst <= bound)]
     for case in results.cases("disk"):
         for record in results.records("disk", "cairn", *case).values():
             ratio = record["disk_bytes"] / record["blocks_bytes"]

@@ -101,6 +101,10 @@ def _other_rows(results):
     for kind, field, unit, words in (
         ("failover", "gap_ms", "gap", "longest gap in writes after kill -9 of the leader"),
         ("stop", "gap_ms", "short gap", "longest gap in writes at SIGTERM of the leader"),
+        ("members", "gap_ms", "short gap", "longest gap in writes while all nodes are replaced"),
+        ("members", "failed", "requests", "failed while all nodes are replaced"),
+        ("members", "throughput", "/s", "puts while all nodes are replaced, and afterwards"),
+        ("members", "seconds", "s", "one node grows to three and all are replaced, {keys:,} keys"),
         ("backup", "seconds", "s", "backup, {clients:,} keys"),
         ("backup", "file_bytes", "disk", "backup, {clients:,} keys: the file"),
         ("backup", "peak_mb", "MB", "backup, {clients:,} keys: peak memory of the command"),
