@@ -1,7 +1,8 @@
 """A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
 keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
 It prunes the blocks that the release wrote. No put fails, and none is lost. At the end a backup
-from before the upgrade is restored.
+from before the upgrade is restored. Another cluster of that release grows, and all its nodes are
+replaced, while its clients keep their cluster file.
 
 The release is built from the git history, once, into build/releases. It compiles on Debian 12 and
 not on Debian 13: there, name a program of it with --old. These packages are what it is built with.
@@ -10,6 +11,7 @@ packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-
 """
 
 import argparse
+import copy
 import itertools
 import os
 import pathlib
@@ -34,14 +36,15 @@ from old_client import OldClient  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
 RELEASE = "3b89c5c"
-NEWEST = 3  # cluster version
+NEWEST = 4  # cluster version
 # For each client: the bytes of its values, and the seconds that it rests after a put. The state
 # has only the place of a value as large as the last.
 LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
 
 
 class MixedCluster(Cluster):
-    """Three nodes, each of the kind "old" or "new". Verbs are those of the old program."""
+    """Three nodes, each of the kind "old" or "new". Verbs are those of the old program, but for
+    `member`. Nodes that come later are new."""
 
     def __init__(self, programs):
         super().__init__(3, prefix="cairn-upgrade-")
@@ -49,9 +52,10 @@ class MixedCluster(Cluster):
         self.kinds = dict.fromkeys(self.nodes, "old")
         # The shell puts the node's program in the place of the one that Node.start names.
         self.wrap_of = lambda node: (
-            "sh", "-c", 'shift; exec "$0" "$@"', programs[self.kinds[node.id]])
+            "sh", "-c", 'shift; exec "$0" "$@"', programs[self.kinds.setdefault(node.id, "new")])
 
-    def cairn(self, *words, kind="old", **options):
+    def cairn(self, *words, kind=None, **options):
+        kind = kind or ("new" if words[0] == "member" else "old")
         return super().cairn(*words, program=self.programs[kind], **options)
 
     def ok(self, *words, **options):
@@ -374,6 +378,75 @@ class Story:
         self.verify(receipts, cluster_key, readers=("new",))
 
 
+class Growth(Story):
+    """Clients of the old program write with the first cluster file as long as it names a member."""
+
+    def add(self, node_id):
+        self.cluster.add(node_id)
+        self.await_puts()
+        self.say(f"node {node_id} votes")
+
+    def remove(self, node_id):
+        self.cluster.member("remove", node_id)
+        self.await_puts()  # The removed node still runs, and sends its clients on.
+        self.cluster.delist(node_id)
+        self.await_puts()
+        self.say(f"node {node_id} is removed and switched off")
+
+    def upgrade(self):
+        cluster = self.cluster
+        for node_id in cluster.nodes:
+            self.restart(node_id, "new")
+        refused = cluster.cairn("member", "remove", "3", "--timeout", "30")
+        assert refused.code == 2 and f"cluster version {NEWEST}" in refused.err, refused
+        self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
+
+    def visit(self, first, cluster_key):
+        """`first`: the cluster as its first file has it. All three nodes of that file are members."""
+        visitor = OldClient(first, version=NEWEST)
+        visitor.put_and_get()
+        visitor.delete_and_watch(visitor.old)
+        visitor.lock()
+        self.cluster.lead(1)
+        visitor.chain_and_status()
+        receipt = first.directory / "grown.proof"
+        visitor.old("receipt", "--of", visitor.name, "-o", receipt)
+        for kind in first.programs:
+            first.ok("prove", "verify", receipt, "--cluster-key", cluster_key, kind=kind)
+        self.say("the old client is served with its old file, and gets a receipt")
+
+    def play(self):
+        cluster = self.cluster.form()
+        first = copy.copy(cluster)
+        first.config, first.nodes = cluster.copy_of_file(), dict(cluster.nodes)
+        old_receipt = self.make_receipt("old")
+        cluster_key = cluster.ok("key").text.strip()
+        self.begin_load("growth")
+        self.upgrade()
+        self.add(4)
+        self.add(5)
+        self.visit(first, cluster_key)
+
+        cluster.lead(4)
+        self.await_puts()
+        self.remove(1)
+        self.remove(2)
+        first.ok("put", "asked", "the last of the file", "--timeout", "30")
+        self.read_back()
+        self.clients = []
+
+        self.add(6)
+        self.remove(3)
+        cluster.config.write_text(cluster.member("list", "--toml").text, encoding="utf-8")
+        assert cluster.ok("get", "asked", "--timeout", "30").text == "the last of the file\n"
+        refused = cluster.cairn("receipt", "--of", "asked", "-o", cluster.directory / "none.proof",
+                                "--timeout", "30")
+        assert refused.code == 2 and "too old" in refused.err, refused
+        cluster.ok("prove", "verify", self.make_receipt("new"), "--cluster-key", cluster_key, kind="new")
+        self.say("no first node is left: the old client works with a new file, and the key is the same")
+        self.verify([old_receipt], cluster_key, readers=("new",))
+
+
 def files_of(directory):
     """Paths and sizes, without RocksDB's logs and the lock, which every start writes anew."""
     return {(str(path), path.stat().st_size) for path in directory.rglob("*")
@@ -394,6 +467,15 @@ def without_keys(cluster):
 def with_keys(cluster):
     cluster.ok("keys", "init")
     Story(cluster).play()
+
+
+def growth_without_keys(cluster):
+    Growth(cluster).play()
+
+
+def growth_with_keys(cluster):
+    cluster.ok("keys", "init")
+    Growth(cluster).play()
 
 
 def passes(programs, part):
@@ -453,7 +535,7 @@ def main():
     programs = {"old": options.old or str(program_of(RELEASE)), "new": options.new}
     if options.oldest:
         serves_the_oldest_client(programs, options.oldest)
-    parts = (a_new_cluster, without_keys, with_keys)
+    parts = (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys)
     return 0 if all(passes(programs, part) for part in parts) else 1
 
 

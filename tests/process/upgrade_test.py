@@ -81,6 +81,7 @@ class Upgrade(ProcessTest):
                 self.check_keys(cluster)
                 self.check_members(cluster, recorded)
                 self.check_pruning(cluster, recorded)
+                self.check_replacing(cluster, recorded)
                 self.assertEqual(cluster.stop(), [0, 0, 0])
                 cluster.verify_all()
                 self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
@@ -162,6 +163,17 @@ class Upgrade(ProcessTest):
         self.assertEqual(self.ok(cluster, "get", "", "--prefix", "--json").lines, entries)
         receipt = cluster.directory / "contract.proof"
         self.ok(cluster, "receipt", "refresh", receipt, *recorded.get("accepted", ()))
+        self.assert_proves(receipt, recorded)
+
+    def check_replacing(self, cluster, recorded):
+        """A new node takes the place of an old one, and proofs keep their key."""
+        self.assertEqual(cluster.members(), dict.fromkeys((1, 2, 3), "voter"))
+        cluster.add(4)
+        cluster.remove(1)
+        self.assertEqual(cluster.get("large", "--stale", "--node", "4"), cluster.get("large"))
+        receipt = cluster.directory / "replaced.proof"
+        self.ok(cluster, "put", "contract", "renewed", "--receipt", receipt,
+                *recorded.get("accepted", ()))
         self.assert_proves(receipt, recorded)
 
     def check_members(self, cluster, recorded):

@@ -26,6 +26,9 @@ from cluster import Cluster, wait_until  # noqa: E402
 # own, in a namespace.
 HOST = "sample"
 RENAMED = ("unshare", "--map-root-user", "--uts", "sh", "-c", f'hostname {HOST} && exec "$@"', "-")
+# The chain keeps the nodes' addresses, and nodes dial them. No test listens at this one, so a run of
+# the sample reaches no other cluster. It finds its own nodes by the cluster file, as after a move.
+ADDRESS = "127.4.4.4"
 # Logs of RocksDB name paths, and locks a process. No start needs them.
 LEFT_OUT = re.compile(r"LOG(\.old\..*)?|LOCK")
 LARGE = b"".join(b"line %d of a large value\n" % (line % 100) for line in range(4000))
@@ -71,6 +74,15 @@ def restore(cluster):
     return re.search(r"--accept-recovery \d+:[0-9a-f]+", done.text + done.err)[0].split()
 
 
+def come_and_go(cluster, learner):
+    """Node 4 leaves nothing but its records."""
+    node = cluster.add(4, learner)
+    cluster.put("guest", "learner" if learner else "voter")
+    cluster.remove(4)
+    shutil.rmtree(node.data)
+    (cluster.directory / "keys/node4.key").unlink()
+
+
 def fill(cluster):
     """Returns the words that accept the restore in the chain."""
 
@@ -88,6 +100,7 @@ def fill(cluster):
     cluster.put("account/a", "100")
     accepted = restore(cluster)
     lease_with("other")
+    come_and_go(cluster, learner=False)
     for number in range(TILE):
         cluster.put("pruned/counter", str(number))
     ok(cluster, "prune", "--yes")
@@ -109,6 +122,9 @@ def fill(cluster):
         puts = [{"put": key, "value": ""} for key in MANY[first:first + 100]]
         ok(cluster, "txn", stdin=json.dumps({"then": puts}).encode())
     ok(cluster, "del", "many/", "--prefix")
+
+    come_and_go(cluster, learner=True)
+    come_and_go(cluster, learner=False)
 
     cluster.kill(3)
     shutil.rmtree(cluster[3].data)
@@ -141,7 +157,7 @@ def pack(cluster, recorded, path):
     root = cluster.directory
     files = {
         "cluster.toml": re.sub(r"(?m)^(\w+_port) = \d+$", r"\1 = 0",
-                               cluster.config.read_text()).encode(),
+                               cluster.config.read_text().replace(ADDRESS, "127.0.0.1")).encode(),
         "recorded.json": json.dumps(recorded, indent=1).encode(),
     }
     for file in sorted([*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof",
@@ -165,7 +181,7 @@ def main():
     path = HERE / "clusters" / f"{parser.parse_args().name}.tar.xz"
     if path.exists():
         sys.exit(f"{path} exists, and the sample of a release stays as it is.")
-    cluster = Cluster(3, name="upgrade")
+    cluster = Cluster(3, name="upgrade", host=ADDRESS)
     cluster.wrap_of = lambda node: RENAMED
     cluster.server_words = ("--cluster-version", "1")
     try:
