@@ -6,6 +6,7 @@ import sys
 import time
 
 import drill_disks
+import drill_members
 import drill_proofs
 import drill_pruning
 import drill_stops
@@ -30,6 +31,7 @@ DRILLS = {
     "upgrade": drill_upkeep.upgrade,
     "restore": drill_upkeep.restore,
     "prune": drill_pruning.prune,
+    "replace": drill_members.replace,
 }
 
 

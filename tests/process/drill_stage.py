@@ -159,7 +159,7 @@ class Stage:
             done = self.cluster.cairn("verify", str(node.data))
             assert done.code == 0, f"the chain of node {node.id} does not verify: {done.err}"
             tips.add(done.text.split("tip")[-1])
-            if node.id == 1:
+            if node.id == min(self.cluster.nodes):
                 self.show(done.text.replace(f"{node.data}: ", ""))
         assert len(tips) == 1, f"the chains end differently: {tips}"
         self.note("The other four say the same, down to the last hash.")

@@ -5,6 +5,7 @@ import re
 import time
 
 import power_loss
+from case import report_of
 from cluster import wait_until
 
 _DIARY = re.compile(r"LOCK$|/LOG")
@@ -121,17 +122,17 @@ def partition(stage):
     stage.step(f"The side with three nodes elects node {new} ({took:.1f} s) and goes on.")
     stage.cairn("put", "color", "red", "--node", new)
     stage.cairn("get", "color", "--node", new)
-    stage.step(f"A client that reaches only the side of node {old} is refused.")
-    _minority_file(stage, others)
-    side = ("--config", stage.cluster.directory / "minority.toml", "--node", old, "--timeout", 3)
-    stage.cairn("put", *side, "color", "blue", code=4)
-    stage.cairn("get", *side, "color", code=4)
+    stage.step(f"A client that reaches only node {old} is refused.")
+    wait_until(f"node {old} steps down", lambda: report_of(stage.cluster, old)["role"] != "leader")
+    for name, line in (("put-blue", "put color blue"), ("get-color", "get color")):
+        (stage.cluster.directory / name).write_text(line + "\n", "utf-8")
+        stage.cairn("client", old, "--only", "--timeout", 3, stdin=name, code=4)
     stage.note(
         "A write there could not get a majority, and a read could be old without anybody knowing"
         " it: so both are refused, and surely not applied. Who wants to see what that node has, old"
         " or not, asks for it by name:"
     )
-    stage.cairn("get", *side, "--stale", "color")
+    stage.cairn("get", "--stale", "--node", old, "color")
     stage.step("The links are mended; the two that were cut off learn what was decided without them.")
     for here in (old, friend):
         for there in others:
@@ -143,16 +144,6 @@ def partition(stage):
     stage.acknowledged.append("put color red")
     stage.end()
     return f"node {new} led after {took:.1f} s; the cut side refused; one chain at the end"
-
-
-def _minority_file(stage, unreachable):
-    """The cluster file of a client whose network does not reach these nodes."""
-    text = stage.cluster.config.read_text("utf-8")
-    for node_id in unreachable:
-        text = text.replace(
-            f"client_port = {stage.cluster.client_port(node_id)}\n", f"client_port = {node_id}\n"
-        )
-    (stage.cluster.directory / "minority.toml").write_text(text, "utf-8")
 
 
 def all_down(stage):

@@ -51,7 +51,7 @@ class Drill(unittest.TestCase):
         self.assert_plays("forgotten", "no majority that knows the chain", r"Red\. Node \d leads")
 
     def test_upgrade(self):
-        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 3 from slot",
+        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 4 from slot",
                           "None of the clients' .* writes has failed")
 
     def test_restore(self):
@@ -60,6 +60,11 @@ class Drill(unittest.TestCase):
     def test_prune(self):
         self.assert_plays("prune", r"pruned? the blocks below slot", r"\(exit code 3\)",
                           r"\| receipt holds", r"\| base: slot \d+ at node")
+
+    def test_replace(self):
+        self.assert_plays("replace", r"\| node 6 is joining", r"\| node 6 votes",
+                          r"\| node \d may be switched off", r"\| contract.proof holds",
+                          "None of the clients' .* writes has failed")
 
     def test_full_disk(self):
         done = play("full-disk")

@@ -67,7 +67,7 @@ def upgrade(stage):
     assert not stage.refused, f"writes failed: {stage.refused[:3]}"
     stage.note(f"None of the clients' {len(stage.acknowledged):,} writes has failed.")
     stage.end()
-    return f"cluster version 3 from slot {int(slot):,}; no write failed"
+    return f"cluster version 4 from slot {int(slot):,}; no write failed"
 
 
 def _takes_over(stage, node_id):

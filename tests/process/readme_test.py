@@ -135,7 +135,7 @@ class Exercises(ProcessTest):
         for command, expected in steps_of(exercise, "### begin"):
             # Ids of nodes are digits that stand alone, but for these.
             meant = re.sub(
-                r"(?<!timeout )(?<!from )(?<!-n )(?<!&)\b[1-5]\b(?! s)",
+                r"(?<!timeout )(?<!from )(?<!-n )(?<!&)\b[1-5]\b(?! s|>)",
                 lambda digit: names.get(digit[0], digit[0]),
                 command,
             )
@@ -162,16 +162,20 @@ class Exercises(ProcessTest):
 
         if len(self.cluster.running()) < 3:
             wait_until("no node leads", lambda: not leaders())
+        elif "failLink" in command and len(self.cluster.status()["nodes"]) == 4:
+            wait_until("neither half has a leader", lambda: not leaders())
         elif "failLink" in command:
             majority = [{names.get(node, node)} for node in "123"]
             wait_until("only the larger side has a leader", lambda: leaders() in majority)
-        elif re.search("failProcess|pause|fixLink|delay|release", command):
+        elif "fixLink" in command:
+            steady_leader(self.cluster)
+        elif re.search("failProcess|pause|delay|release", command):
             self.cluster.leader()
 
     def test_each_exercise_ends_as_its_text_says(self):
-        text = EXERCISES.read_text("utf-8").split("## Eight exercises\n")[1].split("\n## ")[0]
+        text = EXERCISES.read_text("utf-8").split("## Nine exercises\n")[1].split("\n## ")[0]
         exercises = re.split(r"(?m)^\*\*\d\. ", text)[1:]
-        self.assertEqual(len(exercises), 8)
+        self.assertEqual(len(exercises), 9)
         for exercise in exercises:
             for command, expected, said in self.play("### begin\n" + exercise):
                 # Whichever node has heard of the last decision first is compared with the others.
