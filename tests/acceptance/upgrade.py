@@ -402,7 +402,7 @@ class Growth(Story):
         self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
 
     def visit(self, first, cluster_key):
-        """`first`: the cluster as its first file has it. All three nodes of that file are members."""
+        """`first`: the cluster as its first file has it. All nodes of that file are members."""
         visitor = OldClient(first, version=NEWEST)
         visitor.put_and_get()
         visitor.delete_and_watch(visitor.old)
@@ -442,8 +442,9 @@ class Growth(Story):
         refused = cluster.cairn("receipt", "--of", "asked", "-o", cluster.directory / "none.proof",
                                 "--timeout", "30")
         assert refused.code == 2 and "too old" in refused.err, refused
-        cluster.ok("prove", "verify", self.make_receipt("new"), "--cluster-key", cluster_key, kind="new")
-        self.say("no first node is left: the old client works with a new file, and the key is the same")
+        receipt = self.make_receipt("new")
+        cluster.ok("prove", "verify", receipt, "--cluster-key", cluster_key, kind="new")
+        self.say("no first node is left: the old client works with a new file, and the key holds")
         self.verify([old_receipt], cluster_key, readers=("new",))
 
 

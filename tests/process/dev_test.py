@@ -38,7 +38,8 @@ class Dev(ProcessTest):
         self.assertEqual(self.dev.wait(PATIENCE), 0)
 
     def await_words(self, words, after=0):
-        wait_until(f"cairn dev says '{words}'", lambda: words.encode() in self.said.read_bytes()[after:])
+        wait_until(f"cairn dev says '{words}'",
+                   lambda: words.encode() in self.said.read_bytes()[after:])
 
     def answers(self, line, words):
         before = self.said.stat().st_size

@@ -25,22 +25,23 @@ def replace(stage):
     stage.cairn("member", "list", *TIMEOUT)
     _add_without_a_vote(stage)
 
-    stage.step(f"Node {NEW} is started with an empty directory. It catches up, and then gets its vote.")
+    stage.step(f"Node {NEW} starts with an empty directory. It catches up, and then gets its vote.")
     stage.start(NEW)
     stage.cairn("member", "promote", NEW, *TIMEOUT)
-    stage.step(f"Only now is node {dead} removed. That is a second change, with a block of its own.")
+    stage.step(f"Only now is node {dead} removed. That is a change of its own.")
     stage.cairn("member", "remove", dead, *TIMEOUT)
     cluster.delist(dead)
     stage.note(
-        "The majority was 3 of 5, then 4 of 6, and is 3 of 5 again. Among six nodes, any three share a"
-        " node with any four, so a node that has missed a change can't decide against those that know"
-        f" it. A swap of node {dead} for node {NEW} in one step would allow that: the three nodes of an"
-        " old majority and the three of a new one need not share any (R12 in src/paxos/rules.h)."
+        "The majority was 3 of 5, then 4 of 6, and is 3 of 5 again. Among six nodes, any three"
+        " share a node with any four, so the majorities before and after a change always meet."
+        f" With a swap of node {dead} for node {NEW} in one step, the three nodes of an old"
+        " majority and the three of a new one need not share any."
     )
 
     moved = _keep_the_id(stage)
     stage.step("The first cluster file and the first cluster key still work.")
-    stage.cairn("put", "--config", old_file, "contract", "signed", "--receipt", "contract.proof", *TIMEOUT)
+    stage.cairn("put", "--config", old_file, "contract", "signed", "--receipt", "contract.proof",
+                *TIMEOUT)
     stage.cairn("prove", "verify", "contract.proof", "--cluster-key", key)
     stage.progress(100)
     stage.stop_writing()
@@ -60,8 +61,8 @@ def _kill(stage, node_id):
 def _add_without_a_vote(stage):
     cluster = stage.cluster
     stage.step(
-        f"Node {NEW} is written into the cluster file, with the cluster key, and is added. Its machine"
-        " is not ready yet, so it is only joining."
+        f"Node {NEW} is written into the cluster file, with the cluster key, and is added. Its"
+        " machine is not ready yet, so it is only joining."
     )
     cluster.enlist(NEW)
     stage.cairn("member", "add", NEW, "--no-wait", *TIMEOUT)
@@ -71,9 +72,9 @@ def _add_without_a_vote(stage):
     _kill(stage, second)
     stage.progress(100)
     stage.cairn("member", "list", *TIMEOUT)
-    stage.note(f"Had node {NEW} got its vote at once, four of six would be needed, and nothing would be decided.")
+    stage.note(f"Had node {NEW} got its vote at once, four of six would be needed.")
     wrong = cluster.follower()
-    stage.step(f"Somebody mixes up the numbers, and removes node {wrong}, which runs. That is refused.")
+    stage.step(f"By mistake somebody removes node {wrong}, which runs. That is refused.")
     refused = stage.cairn("member", "remove", wrong, *TIMEOUT, code=4)
     assert "no quorum" in refused.err, refused
     stage.start(second)
@@ -85,14 +86,14 @@ def _keep_the_id(stage):
     stage.settle()
     node_id = min(cluster.nodes)
     stage.step(
-        f"There is a shorter way, which bears one failure less meanwhile. Node {node_id} is stopped,"
-        " and an empty machine at another address takes its id."
+        f"There is a shorter way, which bears one failure less meanwhile. Node {node_id} is"
+        " stopped, and an empty machine at another address takes its id."
     )
     stage.stop(node_id)
     cluster.enlist(node_id)
     stage.start(node_id)
     stage.cairn("member", "replace", node_id, *TIMEOUT)
-    stage.note("That is one change, too: the old directory has no vote left, and a block readmits the new one.")
+    stage.note("That is one change, too: a block moves the vote from the lost disk to the new one.")
     stage.settle()
     stage.cairn("member", "list", *TIMEOUT)
     return node_id

@@ -26,8 +26,8 @@ from cluster import Cluster, wait_until  # noqa: E402
 # own, in a namespace.
 HOST = "sample"
 RENAMED = ("unshare", "--map-root-user", "--uts", "sh", "-c", f'hostname {HOST} && exec "$@"', "-")
-# The chain keeps the nodes' addresses, and nodes dial them. No test listens at this one, so a run of
-# the sample reaches no other cluster. It finds its own nodes by the cluster file, as after a move.
+# The chain keeps the nodes' addresses, and nodes dial them. No test listens at this one, so a run
+# of the sample reaches no other cluster. It finds its nodes by the cluster file, as after a move.
 ADDRESS = "127.4.4.4"
 # Logs of RocksDB name paths, and locks a process. No start needs them.
 LEFT_OUT = re.compile(r"LOG(\.old\..*)?|LOCK")

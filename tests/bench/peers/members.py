@@ -1,4 +1,4 @@
-"""What clients notice while one node grows to three and all three are replaced, with keys and pruning."""
+"""Writes while one node grows to three and all three are replaced, with keys and pruning."""
 
 import time
 
@@ -8,7 +8,7 @@ from system import run
 
 CLIENTS = 16
 KEYS = 100_000
-# The changes must end before the load does. If they do not, the trial is repeated with a longer load.
+# The changes must end before the load does. Otherwise the trial is repeated with a longer one.
 LEAST_SECONDS = 4
 SECONDS_A_RUN = 4
 STEPS = (("add", 2), ("add", 3), ("add", 4), ("remove", 1), ("add", 5), ("remove", 2),
@@ -61,7 +61,8 @@ def members(bench):
             seconds, repeats = 2 * took, True
             return
         bench.record("members", system, trial=trial, keys=keys, seconds=round(took, 2),
-                     gap_ms=figures["longest_gap_us"] / 1000, failed=sum(figures["errors"].values()),
+                     gap_ms=figures["longest_gap_us"] / 1000,
+                     failed=sum(figures["errors"].values()),
                      **{name: figures[name] for name in ("operations", "throughput", "errors")})
 
     for trial in range(1, bench.trials + 1):
