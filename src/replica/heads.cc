@@ -65,7 +65,8 @@ std::string Heads::Awaited() const {
   if (missing_ != 0) {
     return "the repair of block " + std::to_string(missing_) + ", which names signing keys";
   }
-  if (IsNamingSigners(core_) || RequestToRegroup(core_)) {
+  if (IsNamingSigners(core_) ||
+      RequestToRegroup(core_, core_.log().IncarnationsAt(core_.log().tip()))) {
     return "the block that names the signing keys of the voters";
   }
   const Slot list = succession_.regrouped_at();

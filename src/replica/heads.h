@@ -16,7 +16,7 @@
 // only after that head is kept (newcomers.h). If a majority of the keys is gone all the same, nobody can
 // lead there: the node says so, and an operator asks for a recovery (chain/recovery.h).
 //
-// M3: after a change of voters the leader seals a list of version 3. The change is settled when a quorum of
+// M3: a change of voters brings a list of version 3. The change is settled when a quorum of
 // the new voters has stored a head that covers this list. A removed voter may have to sign that head.
 //
 // M4: a client below cluster version 4 refuses such lists. It takes a head that a majority of the last list

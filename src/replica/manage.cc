@@ -114,8 +114,9 @@ void Replica::ProposeMembers() {
   if (!core_.leader || !changes_.HasWork() || handover_.active() || !disks_.MayUseReserve()) {
     return;
   }
-  if (std::optional<Request> record = changes_.NextRecord()) {
-    ExtendForCluster(*std::move(record));
+  if (std::vector<Request> requests = changes_.NextBlock(); !requests.empty()) {
+    core_.acceptor.Extend(Seal(std::move(requests)));
+    AskAll();
   }
 }
 

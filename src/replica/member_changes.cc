@@ -16,8 +16,12 @@ MemberChanges::Step Fulfilled(NodeId node, const std::string& state, Slot slot) 
   return {.answer = api::Answer{Code::kOk, {}, slot, "node " + std::to_string(node) + state, 0}};
 }
 
+Request RecordOfTable(const Members& after, const Author& author = {}) {
+  return MembersRequest({after.changed, after.all}, author);
+}
+
 MemberChanges::Step Recording(const Members& after, const Author& author) {
-  return {.record = MembersRequest({after.changed, after.all}, author)};
+  return {.record = RecordOfTable(after, author)};
 }
 
 /// Requires: the table has the node.
@@ -182,10 +186,13 @@ bool MemberChanges::HasWork() const {
          std::ranges::find(table.all, MemberRole::kJoining, &Member::role) != table.all.end();
 }
 
-std::optional<Request> MemberChanges::NextRecord() {
+std::vector<Request> MemberChanges::NextBlock() {
   const Members& table = core_.members();
   if (table.open) {
-    return MaySealTable() && heads_.IsSettled() ? Recording(table, {}).record : std::nullopt;
+    if (MaySealTable() && heads_.IsSettled()) {
+      return {RecordOfTable(table)};
+    }
+    return {};
   }
   for (const Member& member : table.all) {
     if (member.role != MemberRole::kJoining || !core_.election.Linked(member.id, core_.now)) {
@@ -197,10 +204,14 @@ std::optional<Request> MemberChanges::NextRecord() {
       continue;
     }
     if (const Members after = WithVote(member.id); MakeReady(after, member.id)) {
-      return Recording(after, {}).record;
+      std::vector<Request> requests = {RecordOfTable(after)};
+      if (std::optional<Request> list = RequestToRegroup(core_, after.incarnations())) {
+        requests.push_back(*std::move(list));
+      }
+      return requests;
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 bool MemberChanges::HasQuorumToReadmit(NodeId node) {

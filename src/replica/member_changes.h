@@ -4,7 +4,8 @@
 //
 //   add       one record: the node is joining, or a learner
 //   promote   one record makes a learner joining. A joining node gets its vote by another one, as soon as
-//             it and a quorum of the new voters have all decided blocks
+//             it and a quorum of the new voters have all decided blocks. That block also names its signing
+//             key, which the next leader may never hear
 //   update    one record
 //   remove    one record; for a voter, as soon as a quorum of the rest has all decided blocks
 //
@@ -16,6 +17,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/answer.h"
 #include "api/manage.h"
@@ -42,9 +44,9 @@ class MemberChanges {
 
   /// Whether a change is open, or a node is joining.
   [[nodiscard]] bool HasWork() const;
-  /// The record that closes the open change, or gives a joining node its vote, if it is due. Requires: this
-  /// node leads.
-  [[nodiscard]] std::optional<Request> NextRecord();
+  /// The requests of the block that closes the open change, or gives a joining node its vote; none unless it
+  /// is due. Requires: this node leads.
+  [[nodiscard]] std::vector<Request> NextBlock();
   /// Whether a quorum of the voters has all decided blocks, if that node counts in its present life. Always
   /// true below the gate. Requires: this node leads.
   [[nodiscard]] bool HasQuorumToReadmit(NodeId node);

@@ -26,6 +26,11 @@ SignerKey LastKeyOf(const Core& core, NodeId node, Incarnation incarnation) {
   return last != nullptr ? last->signer_key : SignerKey{};
 }
 
+/// `who`: the voters by the leader's next block.
+bool IsAcceptableFor(const Core& core, const Request& request, const Incarnations& who) {
+  return CheckIdentify(core.machine->signers(), core.log().tip() + 1, request.value, who).ok();
+}
+
 }  // namespace
 
 SignerKey KeyOf(const Core& core, NodeId node, Incarnation incarnation) {
@@ -42,9 +47,7 @@ bool IsNamingSigners(const Core& core) {
 }
 
 std::optional<Request> IfAcceptable(const Core& core, Request request) {
-  const Slot tip = core.log().tip();
-  const Incarnations who = core.log().IncarnationsAt(tip);
-  return CheckIdentify(core.machine->signers(), tip + 1, request.value, who).ok()
+  return IsAcceptableFor(core, request, core.log().IncarnationsAt(core.log().tip()))
              ? std::optional(std::move(request))
              : std::nullopt;
 }
@@ -53,9 +56,8 @@ std::optional<Request> RequestToName(const Core& core, const Signers& named) {
   return IfAcceptable(core, MakeIdentifyRequest(core.machine->signers().last, named));
 }
 
-std::optional<Request> RequestToRegroup(const Core& core) {
+std::optional<Request> RequestToRegroup(const Core& core, const Incarnations& who) {
   const SignerList& known = core.machine->signers();
-  const Incarnations who = core.log().IncarnationsAt(core.log().tip());
   if (known.last == 0 || HaveSameNodes(known.signers, who)) {
     return std::nullopt;
   }
@@ -69,15 +71,16 @@ std::optional<Request> RequestToRegroup(const Core& core) {
     if (all.contains(node)) {
       continue;
     }
-    // A voter that is silent for good, or has an unusable key, must not keep its change open.
+    // A voter without a usable key must not keep its change open.
     all[node] = {incarnation, LastKeyOf(core, node, incarnation)};
-    if (!IfAcceptable(core, MakeRegroupRequest(known.last, all))) {
+    if (!IsAcceptableFor(core, MakeRegroupRequest(known.last, all), who)) {
       all.erase(node);
     }
   }
-  return HaveSameNodes(known.signers, all)
-             ? std::nullopt
-             : IfAcceptable(core, MakeRegroupRequest(known.last, all));
+  Request request = MakeRegroupRequest(known.last, all);
+  return !HaveSameNodes(known.signers, all) && IsAcceptableFor(core, request, who)
+             ? std::optional(std::move(request))
+             : std::nullopt;
 }
 
 std::optional<Incarnation> Newcomers::Of(NodeId node) const {

@@ -23,9 +23,9 @@ namespace cairn::replica {
 [[nodiscard]] std::optional<Request> IfAcceptable(const Core& core, Request request);
 /// The same for the list of version 2 that names these signers.
 [[nodiscard]] std::optional<Request> RequestToName(const Core& core, const Signers& named);
-/// The list of version 3 that is due (M3): all voters of the log whose keys this node knows. Nothing if
+/// The list of version 3 that is due (M3): all of these voters whose keys this node knows. Nothing if
 /// those are the nodes of the applied list, or if the chain names no signers.
-[[nodiscard]] std::optional<Request> RequestToRegroup(const Core& core);
+[[nodiscard]] std::optional<Request> RequestToRegroup(const Core& core, const Incarnations& who);
 
 class Newcomers {
  public:

@@ -81,7 +81,7 @@ void Replica::ProposeSigners() {
   }
   // Changed keys come first: the shorter list may have no majority without them.
   if (!request && HaveSameNodes(who, core_.machine->incarnations())) {
-    request = RequestToRegroup(core_);
+    request = RequestToRegroup(core_, who);
   }
   if (request && !IsNamingSigners(core_)) {  // one list at a time
     ExtendForCluster(*std::move(request));

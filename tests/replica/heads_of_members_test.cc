@@ -13,13 +13,16 @@
 namespace cairn::replica {
 namespace {
 
-/// Node 1 leads, and a change of voters at slot 3 is open.
+/// Node 1 leads, and slot 3 has changed the members.
 class HeadsOfMembersTest : public ::testing::Test {
  protected:
   static chain::SignerSeed SecretOf(NodeId node) { return chain::SeedOf(std::to_string(node)); }
 
   /// The voters were the nodes up to `before`, and are those up to `after`. `keyless` tells no key.
   void Begin(NodeId before, NodeId after, NodeId keyless = 0) {
+    BeginWithTable(before, VotersOf(paxos::Roster(after)).all, keyless);
+  }
+  void BeginWithTable(NodeId before, const std::vector<Member>& after, NodeId keyless = 0) {
     Signers signers;
     for (NodeId id = 1; id <= before; ++id) {
       signers[id] = {LifeOf(id), chain::PublicHalf(SecretOf(id))};
@@ -31,7 +34,7 @@ class HeadsOfMembersTest : public ::testing::Test {
     append({MakeFormRequest(paxos::Roster(before)), VersionRequest(kFourthVersion),
             MembersRequest({0, VotersOf(paxos::Roster(before)).all})});
     append({MakeIdentifyRequest(0, signers)});
-    append({MembersRequest({1, VotersOf(paxos::Roster(after)).all})});
+    append({MembersRequest({1, after})});
     node_ = std::make_unique<OneNode>(OneNode::Made{
         .chain = blocks, .decided = 3, .nodes = 4, .key = chain::PublicHalf(SecretOf(1))});
     heads().KnowSigners(ReadSigners(2, [&blocks](Slot slot) { return blocks.at(slot); }));
@@ -39,7 +42,7 @@ class HeadsOfMembersTest : public ::testing::Test {
       node_->Peer(id).speaks = node_->Peer(id).version = kFourthVersion;
       node_->Peer(id).signer_key = id == keyless ? SignerKey{} : chain::PublicHalf(SecretOf(id));
     }
-    ASSERT_TRUE(node_->machine().members().open);
+    ASSERT_EQ(node_->machine().members().changed, 3U);
     ballot_ = node_->Lead();
     Decide();
   }
@@ -97,6 +100,21 @@ TEST_F(HeadsOfMembersTest, AHeadThatCouldNotBeWrittenDoesNotCount) {
   Decide();
   EXPECT_FALSE(heads().IsSettled());
   heads().SetUnstored(false);
+  Decide();
+  EXPECT_TRUE(IsDone()) << heads().Awaited();
+}
+
+TEST_F(HeadsOfMembersTest, TheBlockThatGivesAVoteNamesTheKeyToo) {
+  std::vector<Member> table = VotersOf(paxos::Roster(3)).all;
+  table.push_back(paxos::EntryAs(4, MemberRole::kJoining));
+  BeginWithTable(3, table);
+  ASSERT_EQ(node_->machine().members().voters_changed, 4U);
+  ASSERT_EQ(node_->machine().signers().last, 4U);
+  EXPECT_EQ(node_->machine().signers().signers.at(4).key, chain::PublicHalf(SecretOf(4)));
+  node_->Lose(4);
+  Sign({1, 2, 3});
+  EXPECT_FALSE(IsDone());
+  node_->Peer(2).kept = node_->Peer(3).kept = 5;
   Decide();
   EXPECT_TRUE(IsDone()) << heads().Awaited();
 }

@@ -45,8 +45,6 @@ class Roll {
   [[nodiscard]] const Member* Find(NodeId node) const;
   /// The slot of the change of voters that is not done; 0: there is none.
   [[nodiscard]] Slot open() const { return open_; }
-  /// The nodes in the last list of signers.
-  [[nodiscard]] const NodeSet& signers() const { return signers_; }
   /// By slot, since the last recovery.
   [[nodiscard]] const std::map<Slot, Removal>& removals() const { return removals_; }
   /// Whether the product's table has these members, and has retired the keys that have left.
@@ -63,7 +61,7 @@ class Roll {
   Slot table_at_ = 0;
   Slot open_ = 0;
   std::map<Slot, Removal> removals_;
-  NodeSet signers_;
+  NodeSet signers_;                 // of the last list
   std::vector<LinkKey> keys_gone_;  // oldest first
 };
 

@@ -411,8 +411,7 @@ class World {
   // Members (world_members.cc).
   void BeginChanges();
   void RenewFile(NodeId id);
-  /// The present voters, those before an open change, those of each change that may still be decided, and
-  /// the signers.
+  /// The present voters, those before an open change, and those of each change that may still be decided.
   [[nodiscard]] std::vector<NodeSet> VotersThatMayCount() const;
   /// Whether a majority of each of these remains if some more disks are lost, and some more nodes leave.
   [[nodiscard]] bool Bears(NodeSet lost, NodeSet leaving) const;

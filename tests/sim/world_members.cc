@@ -113,9 +113,6 @@ std::vector<NodeSet> World::VotersThatMayCount() const {
   if (roll().open() != 0) {
     sets.push_back(NodesIn(roll().VotersAt(roll().open() - 1)));
   }
-  if (changes_.begun && roll().signers().any()) {
-    sets.push_back(roll().signers());  // It may lack a new voter that is silent.
-  }
   for (const auto& [slot, voters] : changes_.proposed) {
     if (slot > decided()) {
       sets.push_back(voters);
