@@ -82,7 +82,9 @@ std::string Heads::Awaited() const {
   const std::vector<NodeId> nodes = YetToSign();
   return (nodes.empty() ? "the voters" : text::NodesText(nodes)) +
          " to sign the head that leads verifiers to the new voters" +
-         (lost_ ? "; if the keys are gone, run `cairn key recover`" : "");
+         (lost_
+              ? "; if their keys are gone, the change stays open until you run `cairn key recover`"
+              : "");
 }
 
 std::vector<NodeId> Heads::YetToSign() const {

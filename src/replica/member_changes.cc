@@ -317,6 +317,9 @@ std::string MemberChanges::Waits() const {
     return name + " to run at " + ClientAddressOf(joining.address) +
            (is_reused ? ", begun with an empty data directory" : "");
   }
+  if (heads_.lost()) {
+    return "a majority of the keys that verifiers know; if they are gone, run `cairn key recover`";
+  }
   const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
   if (last != nullptr && last->full) {
     return "room on the disk of " + name;

@@ -67,10 +67,25 @@ class HeadsOfMembersTest : public ::testing::Test {
     }
     node_->Turns();
   }
+  /// Makes the call, and lets node 2 confirm the leader. Returns the refusal, if one comes.
+  api::ChangeRefusal Ask(api::ManageCall::Kind kind, NodeId id) {
+    node_->Forget();
+    (*node_)->Manage(++token_, {.kind = kind, .node = id, .address = paxos::EntryAs(id).address});
+    node_->Pass(20'000);
+    for (const paxos::Probe& probe : node_->Said<paxos::Probe>(2)) {
+      node_->Hear(2, paxos::ProbeAck{ballot_, probe.number});
+    }
+    node_->Turns();
+    return node_->answers.empty() ? api::ChangeRefusal::kNone : node_->answers[0].answer.refusal;
+  }
+  [[nodiscard]] bool SendsToRecovery() const {
+    return (*node_)->ReportMembers().waits.find("`cairn key recover`") != std::string::npos;
+  }
   [[nodiscard]] bool IsDone() const { return !node_->machine().members().open; }
 
   std::unique_ptr<OneNode> node_;
   Ballot ballot_;
+  Token token_ = 100;
 };
 
 TEST_F(HeadsOfMembersTest, ARemovalIsDoneWhenAQuorumStoresAHeadThatTheOldListSigned) {
@@ -130,9 +145,11 @@ TEST_F(HeadsOfMembersTest, AVoterWhoseKeyIsNotKnownIsNamedLater) {
 
 TEST_F(HeadsOfMembersTest, ARecoveryEndsAChangeWhoseOldSignersAreGone) {
   Begin(4, 3);
+  EXPECT_FALSE(SendsToRecovery());
   node_->Lose(3);
   node_->Lose(4);
   node_->Pass(5'000'000);
+  EXPECT_TRUE(SendsToRecovery());
   ASSERT_EQ(heads().lost(), (api::LostProofs{{1, 2}, {}, {3, 4}}));
   EXPECT_NE(api::Describe(*heads().lost()).find("nodes 3 and 4 are silent"), std::string::npos);
   heads().WantRecovery();
@@ -144,6 +161,34 @@ TEST_F(HeadsOfMembersTest, ARecoveryEndsAChangeWhoseOldSignersAreGone) {
   Decide();
   EXPECT_EQ(heads().lost(), std::nullopt);
   EXPECT_TRUE(IsDone()) << heads().Awaited();
+}
+
+TEST_F(HeadsOfMembersTest, AJoiningNodeGetsNoVoteWhileProofsAreLost) {
+  std::vector<Member> table = VotersOf(paxos::Roster(2)).all;
+  table.push_back(paxos::EntryAs(3, MemberRole::kLearner));
+  BeginWithTable(2, table);
+  node_->Peer(2).signer_key = chain::PublicHalf(SecretOf(20));
+  node_->Pass(5'000'000);
+  ASSERT_TRUE(heads().lost().has_value());
+  EXPECT_EQ(Ask(api::ManageCall::Kind::kPromote, 3), api::ChangeRefusal::kChangeOpen);
+  EXPECT_EQ(Ask(api::ManageCall::Kind::kAdd, 4), api::ChangeRefusal::kNone);
+  Decide();
+  node_->Hear(4, paxos::Accepted{ballot_, node_->Tip()});
+  Decide();
+  EXPECT_EQ(node_->machine().members().CountVoters(), 2U);
+  EXPECT_TRUE(SendsToRecovery());
+}
+
+TEST_F(HeadsOfMembersTest, AnOpenChangeAllowsOnlyUpdates) {
+  using Kind = api::ManageCall::Kind;
+  Begin(4, 3);
+  EXPECT_EQ(Ask(Kind::kAdd, 5), api::ChangeRefusal::kChangeOpen);
+  EXPECT_EQ(Ask(Kind::kRemove, 2), api::ChangeRefusal::kChangeOpen);
+  EXPECT_EQ(node_->Tip(), 4U);
+  EXPECT_EQ(Ask(Kind::kUpdate, 2), api::ChangeRefusal::kNone);
+  Decide();
+  EXPECT_EQ(node_->machine().members().Find(2)->address.host, "db2");
+  EXPECT_FALSE(IsDone());
 }
 
 TEST_F(HeadsOfMembersTest, AnOlderClientWaitsForAMajorityOfTheLastListThatItKnows) {
