@@ -49,10 +49,11 @@ bool IsDialable(const MemberAddress& address) {
          address.peer_port != 0 && std::ranges::none_of(PortsOfMember(address), is_twice);
 }
 
-/// Whether an earlier transmission of the call, or the same command before it, may have made the entry.
+/// Whether an earlier transmission of the call, or the same command before it, may have made the entry. No
+/// call has added a node of the first table.
 bool IsAsWanted(const Member& member, const api::ManageCall& call) {
   return member.address == call.address && (member.role == MemberRole::kLearner) == call.learner &&
-         (!member.votes() || member.admitted > call.slot);
+         (!member.votes() || member.admitted != 0);
 }
 
 }  // namespace

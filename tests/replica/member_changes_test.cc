@@ -91,6 +91,11 @@ TEST_F(MemberChangesTest, ANewNodeVotesOnlyWhenItHasAllDecidedBlocks) {
   Accept({4});
   EXPECT_FALSE(table().open);
   EXPECT_EQ(node()->Report().voters, 4U);
+  Ask({.kind = Kind::kAdd, .node = 4, .slot = 4, .address = paxos::EntryAs(4).address});
+  node().Hear(3, paxos::ProbeAck{ballot_, node().Said<paxos::Probe>(2).back().number});
+  node().Turns();
+  EXPECT_EQ(Answer().value, "node 4 votes");
+  EXPECT_EQ(node().Tip(), 4U);
 }
 
 TEST_F(MemberChangesTest, ANodeThatNeverComesBlocksNothing) {

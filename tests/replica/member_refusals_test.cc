@@ -51,7 +51,11 @@ TEST_F(MemberRefusalsTest, ACallThatIsSentTwiceFindsItsOwnEntry) {
   call.slot = 6;
   EXPECT_EQ(Refused(call), Why::kNone);
   call.slot = 7;
+  EXPECT_EQ(Refused(call), Why::kNone) << "the command is repeated after the node has its vote";
+  EXPECT_EQ(Refused(Adding(3, 4)), Why::kIdInUse);
+  call.learner = true;
   EXPECT_EQ(Refused(call), Why::kIdInUse);
+  call.learner = false;
   table_.former = {{table_.all[2], 9, true}};
   table_.all.pop_back();
   EXPECT_EQ(Refused(call), Why::kNoSuchMember) << "a late call brings no removed node back";
