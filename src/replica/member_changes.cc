@@ -11,6 +11,8 @@ namespace {
 
 /// A leader holds its blocks back for one part in so many of its time, at most.
 constexpr Micros kHoldsOneIn = 10;
+/// It does so for a node that lacks at most so many times Options::recent_blocks.
+constexpr Slot kHoldsWithin = 16;
 
 MemberChanges::Step Fulfilled(NodeId node, const std::string& state, Slot slot) {
   return {.answer = api::Answer{Code::kOk, {}, slot, "node " + std::to_string(node) + state, 0}};
@@ -199,8 +201,7 @@ std::vector<Request> MemberChanges::NextBlock() {
       continue;
     }
     const paxos::Heartbeat& last = *core_.election.Last(member.id);
-    if (last.full || last.leaving || !HasLog(member.id, core_.options.recent_blocks) ||
-        !MayChangeVoters()) {
+    if (last.full || last.leaving || !IsNear(member.id) || !MayChangeVoters()) {
       continue;
     }
     if (const Members after = WithVote(member.id); MakeReady(after, member.id)) {
@@ -220,7 +221,7 @@ bool MemberChanges::HasQuorumToReadmit(NodeId node) {
   }
   const Members after = WithVote(node);
   AskAgain(after);
-  return HaveLog(after, node, 0);
+  return HaveLog(after, node);
 }
 
 // --- R12
@@ -244,19 +245,29 @@ bool MemberChanges::HasLog(NodeId node, Slot slack) const {
          core_.leader->AcceptedBy(node, life) + slack >= core_.log().decided();
 }
 
-bool MemberChanges::HaveLog(const Members& after, NodeId added, Slot slack) const {
-  return (added == 0 || (core_.IsThere(added) && HasLog(added, slack))) &&
-         core_.HasQuorum(after, [&](NodeId node) { return HasLog(node, slack); });
+bool MemberChanges::IsNear(NodeId node) const {
+  const Slot recent = core_.options.recent_blocks;
+  const paxos::Heartbeat* const last = core_.election.Last(node);
+  // A node that fetches sends no Accepted, and a fast leader's recent blocks pass within a heartbeat.
+  return HasLog(node, recent) ||
+         (last != nullptr && !last->full && last->decided >= core_.members().Find(node)->admitted &&
+          last->decided + kHoldsWithin * recent >= core_.log().decided());
+}
+
+bool MemberChanges::HaveLog(const Members& after, NodeId added) const {
+  return (added == 0 || (core_.IsThere(added) && HasLog(added, 0))) &&
+         core_.HasQuorum(after, [this](NodeId node) { return HasLog(node, 0); });
 }
 
 bool MemberChanges::MakeReady(const Members& after, NodeId added) {
-  if (HaveLog(after, added, 0)) {
+  if (HaveLog(after, added)) {
     holds_until_ = 0;
     return true;
   }
   AskAgain(after);
   // Under load a node that is slower than the quorum is always some blocks behind.
-  if (core_.now >= next_hold_ && HaveLog(after, added, core_.options.recent_blocks)) {
+  if (core_.now >= next_hold_ &&
+      core_.HasQuorum(after, [this](NodeId node) { return IsNear(node); })) {
     Micros slowest = core_.options.timing.heartbeat;
     for (const Member& member : after.all) {
       if (member.votes() && core_.election.Linked(member.id, core_.now)) {

@@ -72,9 +72,11 @@ class MemberChanges {
   [[nodiscard]] bool MayChangeVoters() const;
   /// Whether the node has accepted this leader's log up to the decided slot, but for `slack` blocks.
   [[nodiscard]] bool HasLog(NodeId node, Slot slack) const;
+  /// Whether a pause in the writes helps the member to get there.
+  [[nodiscard]] bool IsNear(NodeId node) const;
   /// R12: whether a quorum of `after` is there and has the log, and also `added` unless that is 0.
-  [[nodiscard]] bool HaveLog(const Members& after, NodeId added, Slot slack) const;
-  /// The same without slack. If it is false, the leader helps it to become true.
+  [[nodiscard]] bool HaveLog(const Members& after, NodeId added) const;
+  /// The same. If it is false, the leader helps it to become true. Requires: `added` is 0 or IsNear.
   [[nodiscard]] bool MakeReady(const Members& after, NodeId added);
   /// Has voters repeat an Accepted that may have been lost.
   void AskAgain(const Members& after);

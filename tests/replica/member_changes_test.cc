@@ -145,6 +145,27 @@ TEST_F(MemberChangesTest, WritesWaitAMomentForANodeThatIsJustBehind) {
   EXPECT_EQ(node().Tip(), 3U);
 }
 
+TEST_F(MemberChangesTest, WritesAlsoWaitForANodeThatStillFetchesTheLastBlocks) {
+  std::vector<Member> all = paxos::VotersAs({1, 2, 3});
+  all.push_back(paxos::EntryAs(4, MemberRole::kJoining));
+  all.back().admitted = 2;
+  const auto chain = paxos::Grow(paxos::Regroup(paxos::ChainWithTable(), all), 598);
+  const auto holds_for = [&](Slot fetched) {
+    Lead({.chain = chain, .decided = 600});
+    node().Start(4, 2);
+    node().Peer(4).tip = node().Peer(4).decided = fetched;
+    node().Pass(20'000);
+    node()->Submit(1, PutOf(7000, 1));
+    node().Pass(20'000);
+    return node().Tip() == 600;
+  };
+  EXPECT_FALSE(holds_for(1)) << "it has not even reached its admission";
+  EXPECT_TRUE(holds_for(200));
+  node().Pass(100'000);
+  EXPECT_EQ(node().Tip(), 601U);
+  EXPECT_FALSE(proposed().HasVoter(4));
+}
+
 TEST_F(MemberChangesTest, ARemovalIsAnsweredWhenTheRestKnowsItAsDecided) {
   Ask(Kind::kRemove, 3);
   Accept({3});
