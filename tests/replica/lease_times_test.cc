@@ -108,6 +108,24 @@ TEST(AgesTest, TheLeadersAgesDoNotReplaceAKeepAliveThatHasOvertakenThem) {
   EXPECT_EQ(follower.Age(), 0U);
 }
 
+// L7.
+TEST(AgesTest, AFollowerForgetsItsAgesWhenAVoterGoes) {
+  Ager follower;
+  const auto learn = [&follower](std::vector<Request> requests) {
+    const paxos::Log& log = follower.node->log();
+    const BlockPtr block = chain::Seal(log.tip() + 1, log.tip_hash(), 3000, std::move(requests));
+    follower.node->acceptor.Learn({&block, 1});
+  };
+  follower.Pass(10'000);
+  follower.Answer(3, 20 * kSecond);
+  learn({VersionRequest(kFourthVersion), MembersRequest({0, paxos::VotersAs({1, 2, 3})})});
+  EXPECT_EQ(follower.Age(), 20 * kSecond);
+  learn({MembersRequest({3, paxos::VotersAs({1, 3})})});
+  EXPECT_EQ(follower.Tells().covers, Ballot{});
+  follower.Pass(10'000);
+  EXPECT_EQ(follower.Age(), 0U);
+}
+
 TEST(AgesTest, AnAnswerToAnEarlierQuestionDoesNotCount) {
   Ager follower;
   follower.Pass(kSecond);

@@ -225,6 +225,22 @@ TEST_F(MemberChangesTest, ARemovalWaitsForAQuorumOfTheRestAndAsksForLostAnswers)
   EXPECT_EQ(proposed().Find(3), nullptr);
 }
 
+// L7.
+TEST_F(MemberChangesTest, ALeaderChangesNoVoterBeforeItKnowsTheAgesOfLeases) {
+  std::vector<BlockPtr> chain = paxos::ChainWithTable();
+  const Request grant{7, 1, 1, 0, Op::kLease, {}, api::EncodeGrant({1, 100})};
+  chain.push_back(chain::Seal(2, chain.back()->hash, 2000, {grant}));
+  Lead({.chain = chain, .decided = 2});
+  Ask(Kind::kRemove, 3);
+  node().Pass(kSecond);
+  EXPECT_EQ(node().Tip(), 2U);
+  ASSERT_FALSE(node().Said<AskAges>(2).empty());
+  const AskAges ask = node().Said<AskAges>(2).back();
+  node().Hear(2, TellAges{ask.ballot, ask.number, {}, {}, {}});
+  node().Pass(kSecond);
+  EXPECT_EQ(proposed().Find(3), nullptr);
+}
+
 TEST_F(MemberChangesTest, ALeaderHandsOverInsteadOfRemovingItself) {
   Ask(Kind::kRemove, 1);
   EXPECT_EQ(node().Tip(), 1U);

@@ -54,6 +54,20 @@ TEST_F(GateTest, AClusterFormsAtTheVersionThatAllNodesWant) {
   EXPECT_EQ(Formed(kSecondVersion, kFirstVersion).size(), 1U);
 }
 
+TEST_F(GateTest, AClusterThatFormsAtVersionFourHasItsTableInBlockOne) {
+  for (const ClusterVersion third : {kThirdVersion, kFourthVersion}) {
+    OneNode node({.chain = {paxos::Genesis()}, .decided = 0});
+    node->SetListed(paxos::VotersAs({1, 2, 3, 4}));
+    node.Peer(2).speaks = node.Peer(2).version = kFourthVersion;
+    node.Peer(3).speaks = node.Peer(3).version = third;
+    AcceptAll(node, node.Lead());
+    EXPECT_EQ(node.machine().version(), third);
+    const Members with_table{.all = paxos::VotersAs({1, 2, 3}), .changed = 1};
+    EXPECT_EQ(node.machine().members(),
+              third == kFourthVersion ? with_table : VotersOf(paxos::Roster(3)));
+  }
+}
+
 TEST_F(GateTest, NewProgramsAloneRaiseNoVersion) {
   LeadNewPrograms();
   node_.Pass(kSecond);
