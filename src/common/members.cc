@@ -120,12 +120,18 @@ Status CheckStep(const Members& before, const Members& after, Slot previous) {
              : Status::Integrity("a table of members changes more than one voter at a time");
 }
 
+/// What was not known before is not replaced.
+bool ReplacesAddressOrKey(const MemberAddress& was, const MemberAddress& is) {
+  const bool has_moved =
+      was.host != is.host || was.client_port != is.client_port || was.peer_port != is.peer_port;
+  return (!was.host.empty() && has_moved) || (was.key != LinkKey{} && was.key != is.key);
+}
+
 std::vector<FormerMember> FormerAfter(const Members& before, const Members& after) {
   std::vector<FormerMember> former = before.former;
   for (const Member& member : before.all) {
     const Member* const now = after.Find(member.id);
-    if (now == nullptr ||
-        (member.address.key != LinkKey{} && member.address.key != now->address.key)) {
+    if (now == nullptr || ReplacesAddressOrKey(member.address, now->address)) {
       former.push_back({member, after.changed, now == nullptr});
     }
   }
@@ -206,6 +212,14 @@ bool Members::IsRetired(const LinkKey& key) const {
   const FormerMember* const leaving = Leaving();
   return key != LinkKey{} && std::ranges::any_of(former, has_it, &FormerMember::member) &&
          std::ranges::none_of(all, has_it) && (leaving == nullptr || !has_it(leaving->member));
+}
+
+bool Members::IsUntouched(NodeId id) const {
+  const Member* const member = Find(id);
+  const auto is_it = [id](const FormerMember& each) { return each.member.id == id; };
+  // A full list may have dropped the change.
+  return member != nullptr && member->admitted == 0 && former.size() < kMaxFormerMembers &&
+         std::ranges::none_of(former, is_it);
 }
 
 Members Founders(const std::vector<NodeId>& nodes) {

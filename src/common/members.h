@@ -74,11 +74,11 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// An entry as it was before a record removed it, or replaced its key.
+/// An entry as it was before a record removed it, moved it, or replaced its key.
 struct FormerMember {
   Member member = {};
   Slot until = 0;        ///< The slot of that record.
-  bool removed = false;  ///< False: only its key was replaced.
+  bool removed = false;  ///< False: only its address or its key was replaced.
 
   friend bool operator==(const FormerMember&, const FormerMember&) = default;
 };
@@ -107,6 +107,8 @@ struct Members {
   [[nodiscard]] const FormerMember* RemovalOf(NodeId id) const;
   /// Whether a former member had the key, and neither a member nor the leaving voter has it.
   [[nodiscard]] bool IsRetired(const LinkKey& key) const;
+  /// Whether the node is a member since the first table, and is known to have its first address and key.
+  [[nodiscard]] bool IsUntouched(NodeId id) const;
 
   friend bool operator==(const Members&, const Members&) = default;
 };

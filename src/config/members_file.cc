@@ -126,6 +126,10 @@ NodeAddress AddressOf(const Member& member) {
   return node;
 }
 
+const NodeAddress* OverridingEntry(const Members& members, NodeId node, const Cluster& file) {
+  return members.IsUntouched(node) ? file.Find(node) : nullptr;
+}
+
 std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file) {
   std::vector<NodeAddress> nodes;
   for (const Member& member : members.all) {

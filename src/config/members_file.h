@@ -15,6 +15,11 @@ namespace cairn::config {
 [[nodiscard]] std::vector<Member> TableEntriesOf(const Cluster& file);
 [[nodiscard]] NodeAddress AddressOf(const Member& member);
 
+/// The file's entry of the node, if that takes the place of the table's; else null. An untouched entry is
+/// only what the first leader's file said. Another file may name a proxy, a copy of the cluster, or a new key.
+[[nodiscard]] const NodeAddress* OverridingEntry(const Members& members, NodeId node,
+                                                 const Cluster& file);
+
 /// The members, ascending. The file adds what the table lacks: certificates, URLs, and keys that were
 /// given later. A member whose address neither of them has is left out.
 [[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);

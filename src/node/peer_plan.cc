@@ -18,6 +18,12 @@ MaybeKey UnlessRetired(const Members& members, const MaybeKey& key) {
   return key && members.IsRetired(key->bytes) ? std::nullopt : key;
 }
 
+/// The contact, with the address and key that come first for a node with this file.
+Member EntryInUse(const Members& members, const Member& contact, const config::Cluster& file) {
+  const config::NodeAddress* const own = config::OverridingEntry(members, contact.id, file);
+  return own != nullptr ? config::MemberOf(*own) : contact;
+}
+
 std::vector<net::FormerPeer> FormerPeersOf(const Members& members, const config::Cluster& file) {
   std::vector<net::FormerPeer> peers;
   for (const FormerMember& former : members.former) {
@@ -75,9 +81,9 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
                 "the chain has no key of node {}: `cairn member update {}` records the file's", id,
                 id)
           : fmt::format(
-                "the cluster file has another key of node {} than the chain, and both are "
-                "admitted: `cairn member update {}` records the file's, and retires the other",
-                id, id));
+                "the cluster file has another key of node {} than the chain{}: `cairn member "
+                "update {}` records the file's, and retires the other",
+                id, members.IsUntouched(id) ? "" : ", and both are admitted", id));
 }
 
 }  // namespace
@@ -98,7 +104,8 @@ PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& fil
   PeerPlan plan;
   // These come last, so that a key of the table speaks for the node that the table names.
   std::vector<net::PeerAddress> of_the_file;
-  for (const Member& peer : contacts.peers) {
+  for (const Member& contact : contacts.peers) {
+    const Member peer = EntryInUse(members, contact, file);
     const config::NodeAddress* const listed = file.Find(peer.id);
     const MaybeKey key = usable(LinkKeyOf(peer));
     const MaybeKey listed_key = listed == nullptr ? std::nullopt : usable(listed->key);
@@ -137,7 +144,7 @@ std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members, const confi
     }
   };
   for (const Member& member : members.all) {
-    add(LinkKeyOf(member), member.id);
+    add(LinkKeyOf(EntryInUse(members, member, file)), member.id);
   }
   for (const config::NodeAddress& node : file.nodes) {
     add(node.key, node.id);

@@ -90,14 +90,23 @@ TEST_F(ClientMembersTest, TheStatusIsThatOfTheMembers) {
   EXPECT_EQ(client.nodes().size(), 2U) << "an older table is ignored";
 }
 
+TEST_F(ClientMembersTest, TheFileOfACopyNeverLeadsToTheOriginal) {
+  file_.nodes[1].client_port = 6002;
+  Client client(file_, {}, fake_.MakeEnvironment());
+  EXPECT_EQ(IdsOf(client.StatusOfAll()), (std::vector<NodeId>{1, 3, 4}));
+  EXPECT_FALSE(client.link(2).TryOtherAddress());
+}
+
 TEST_F(ClientMembersTest, ANodeThatHasMovedIsFoundAtTheAddressOfTheTable) {
   file_.nodes[1].client_port = 6002;
+  report_.members.table.former.push_back({config::MemberOf(file_.nodes[1]), 20, false});
   Client client(file_, {}, fake_.MakeEnvironment());
   EXPECT_EQ(IdsOf(client.StatusOfAll()), (std::vector<NodeId>{1, 2, 3, 4}));
   EXPECT_EQ(client.link(2).address().client_port, 5002);
 }
 
 TEST_F(ClientMembersTest, TheAddressOfTheFileStaysWhileItWorks) {
+  report_.members.table.all[0].admitted = 20;
   report_.members.table.all[0].address.client_port = 6001;
   Client client(file_, {.preferred = 1, .only_preferred = true}, fake_.MakeEnvironment());
   client.LearnMembers();

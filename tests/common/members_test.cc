@@ -125,6 +125,23 @@ TEST_F(MembersTest, ReplacedKeysAreRetiredAndOnlyTheLastOnesAreRemembered) {
   EXPECT_EQ(table_.RemovalOf(2, 12), nullptr);
 }
 
+TEST_F(MembersTest, AFounderIsUntouchedUntilItsAddressOrKeyIsReplaced) {
+  Form();
+  Member moved = Entry(2);
+  ++moved.address.peer_port;
+  Member added = Entry(4, MemberRole::kLearner);
+  added.admitted = 2;
+  ASSERT_TRUE(Record({Entry(1), moved, Entry(3), added}));
+  EXPECT_TRUE(table_.IsUntouched(1));
+  EXPECT_FALSE(table_.IsUntouched(2) || table_.IsUntouched(4) || table_.IsUntouched(5));
+  EXPECT_FALSE(table_.IsRetired(moved.address.key));
+  for (std::size_t i = 0; i < kMaxFormerMembers; ++i) {
+    ++added.address.key[1];
+    ASSERT_TRUE(Record({Entry(1), moved, Entry(3), added}));
+  }
+  EXPECT_FALSE(table_.IsUntouched(2)) << "although its move is forgotten";
+}
+
 TEST_F(MembersTest, ARecoveryNamesAnyVotersAndLeavesNothingOpen) {
   Form();
   const Request recover = MakeRecoverRequest({{5, 15}});

@@ -51,7 +51,17 @@ class PeerPlanTest : public ::testing::Test {
   Members table_;
 };
 
-TEST_F(PeerPlanTest, TheTablesAddressComesBeforeTheFiles) {
+TEST_F(PeerPlanTest, OnlyTheFileCountsForANodeThatNoCommandHasTouched) {
+  file_.nodes[1].host = "proxy";
+  file_.nodes[2].key = Key(7);
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "proxy", 2), Way(3, "old", 7)}));
+  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(3)));
+  file_.nodes.pop_back();
+  EXPECT_EQ(Plan().peers.back(), Way(3, "old", 3));
+}
+
+TEST_F(PeerPlanTest, TheAddressThatACommandHasRecordedComesBeforeTheFiles) {
+  table_.all[1].admitted = 1;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_EQ(Differences(), "");
   file_.nodes[1].host = "new";
@@ -59,6 +69,7 @@ TEST_F(PeerPlanTest, TheTablesAddressComesBeforeTheFiles) {
 }
 
 TEST_F(PeerPlanTest, AKeyOfTheFileIsAdmittedUntilTheTableRetiresIt) {
+  table_.all[1].admitted = 1;
   table_.all[1].address.key = Key(7).bytes;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 7), Way(3, "old", 3), Way(2, "old", 2)}));
   EXPECT_TRUE(NodeKeysOf(table_, file_).contains(Key(2)));

@@ -34,8 +34,6 @@ class SlowNet:
 
     def __init__(self, cluster, delay=0.0, jitter=0.0, loss=0.0, bandwidth=0.0):
         self.cluster = cluster
-        # With a table of members, the nodes would dial the leader's own address, past its proxies.
-        cluster.server_words = ("--cluster-version", "3")
         pairs = [(a, b) for a in cluster.nodes for b in cluster.nodes if a != b]
         self._ports = Ports(len(pairs))
         port_of = {pair: self._ports[i] for i, pair in enumerate(pairs)}

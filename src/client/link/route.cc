@@ -27,6 +27,9 @@ void FollowMembers(const Environment* environment, ClusterView* view, Links* lin
   const config::Cluster& file = *view->file;
   const Members& table = view->members->table;
   for (config::NodeAddress& node : config::NodesOf(table, file)) {
+    if (const config::NodeAddress* const own = config::OverridingEntry(table, node.id, file)) {
+      node = *own;
+    }
     if (!file.has_keys()) {
       node.key.reset();
     }

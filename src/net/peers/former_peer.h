@@ -1,5 +1,5 @@
 #pragma once
-// A node that the chain has removed, or whose key it has replaced.
+// A node that the chain has removed, or whose address or key it has replaced.
 
 #include "common/types.h"
 #include "net/wire/endpoint.h"
@@ -10,7 +10,7 @@ struct FormerPeer {
   PeerAddress address = {};     ///< The last one, with the key that it had.
   Incarnation incarnation = 0;  ///< In which it voted; 0: none that is refused.
   Slot until = 0;               ///< The slot of the change.
-  bool removed = true;          ///< False: only its key was replaced.
+  bool removed = true;          ///< False: it is still a member.
 };
 
 }  // namespace cairn::net
