@@ -1,4 +1,4 @@
-"""`cairn member` at real clusters: the procedures of docs/operate/members.md, and what is refused."""
+"""`cairn member` at real clusters: the procedures of docs/operate/members.md, and refusals."""
 
 import signal
 import subprocess
@@ -26,7 +26,8 @@ def await_margin(cluster, failures):
 def refusal(cluster, code, *words, config=None):
     """The words of a refused `cairn member …`, which must leave the table as it is."""
     def table():
-        return [(each["id"], each["role"], each["peer_port"]) for each in listing(cluster)["members"]]
+        members = listing(cluster)["members"]
+        return [(each["id"], each["role"], each["peer_port"]) for each in members]
 
     before = table()
     done = cairn(cluster, "member", *words, code=code, config=config)
@@ -54,6 +55,7 @@ class MemberProcedures(ProcessTest):
         writer.wait_for(3)  # A node that does not come costs no quorum.
         cluster.start(2)
         self.assertRegex(cluster.member("promote", 2).text, "^node 2 votes; ")
+        self.assertRegex(cluster.member("add", 2).text, "^node 2 votes; ")  # It may be repeated.
         cluster.add(3, learner=True)
         self.assertEqual(cluster.members(), {1: "voter", 2: "voter", 3: "learner"})
         cluster.member("promote", 3)
@@ -146,7 +148,8 @@ class MemberRefusals(ProcessTest):
         self.assertIn("has no node 7", refusal(cluster, 2, "remove", 7))
 
         cluster.kill(3)
-        wait_until("the leader misses node 3", lambda: not listing(cluster)["members"][2]["connected"])
+        wait_until("the leader misses node 3",
+                   lambda: not listing(cluster)["members"][2]["connected"])
         self.assertIn("First start or remove node 3", refusal(cluster, 4, "remove", 2))
         self.assertIn("no majority would be left", refusal(cluster, 2, "replace", 2))
 

@@ -1,4 +1,4 @@
-"""`restore` and `recover` of a cluster whose members have changed, and into one with other members."""
+"""`restore` and `recover` after the members have changed, and into other members."""
 
 import shutil
 
