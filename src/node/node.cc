@@ -267,6 +267,11 @@ api::StatusReport Node::Report() const {
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
   report.members = replica_.ReportMembers();
+  // The members send their notice only once the change is done, and no longer the block that says so.
+  if (dismissed_at_ != 0 && dismissed_at_ == report.replica.removed) {
+    report.members.table.open = false;
+    report.members.waits.clear();
+  }
   settings_.Describe(&report);
   for (const Member& peer : replica_.contacts().peers) {
     // A node without a vote also dials nodes of its file that are no members.
@@ -407,6 +412,7 @@ void Node::SayWhatChanged() {
   }
   if (const Slot removed = peers_->TakeRemoved(); removed != 0) {
     replica_.NoteRemoved(removed);
+    dismissed_at_ = removed;
   }
   member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();

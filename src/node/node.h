@@ -124,6 +124,7 @@ class Node {
   News news_;
   MemberNews member_news_;
   std::optional<Hash> formed_;  // the hash of block 1, once it is decided
+  Slot dismissed_at_ = 0;       // the slot of its removal, by the last notice of a member
   ClockWatch clock_;
   PeerWatch watch_;
   OneWayWatch one_way_{self_};

@@ -58,13 +58,6 @@ Refusal RefusalOfChange(const api::Answer& answer) {
                                            : RefusalOf(Status(answer.code, answer.message));
 }
 
-/// Whether a node that has applied its own removal is needed no longer. The members stop talking to it
-/// once the change is done, so it may never learn the record that says so.
-bool MayBeSwitchedOff(const api::StatusReport& report) {
-  return report.replica.removed != 0 &&
-         (!report.members.table.open || report.members.linked.empty());
-}
-
 Refusal OrderChange(Job* job, const api::ManageCall& call, const AfterChange& then,
                     Micros until = net::http::Loop::now() + kChangePatience) {
   // A node gets no answer to its own removal, so it looks at its status between the tries.
@@ -82,7 +75,14 @@ Refusal OrderChange(Job* job, const api::ManageCall& call, const AfterChange& th
       return RefusalOfChange(answer);
     }
     return job->Ask<api::StatusReport>(api::StatusCall{}, [=](const api::StatusReport& report) {
-      return MayBeSwitchedOff(report) ? then(report) : OrderChange(job, call, then, until);
+      if (report.replica.removed == 0 || report.members.table.open) {
+        return OrderChange(job, call, then, until);
+      }
+      // It may know of its removal only by a member's notice.
+      api::StatusReport after = report;
+      std::erase_if(after.members.table.all,
+                    [&call](const Member& member) { return member.id == call.node; });
+      return then(after);
     });
   });
 }

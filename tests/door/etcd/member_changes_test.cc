@@ -10,7 +10,9 @@
 #include <variant>
 #include <vector>
 
+#include "proto/etcd/etcd.pb.h"
 #include "tests/door/etcd/open_door.h"
+#include "tests/net/grpc/grpc_client.h"
 #include "tests/net/http/test_client.h"
 #include "text/json.h"
 
@@ -31,9 +33,11 @@ class MemberChangesTest : public ::testing::Test {
         calls_.push_back(*manage);
         return instead_ ? instead_() : Obey(*manage);
       }
-      return std::holds_alternative<api::StatusCall>(call.body)
-                 ? std::optional<api::ReplyBody>(report_)
-                 : std::nullopt;
+      if (!std::holds_alternative<api::StatusCall>(call.body)) {
+        return std::nullopt;
+      }
+      has_reported_open_ = has_reported_open_ || report_.members.table.open;
+      return api::ReplyBody(report_);
     });
   }
 
@@ -61,7 +65,10 @@ class MemberChangesTest : public ::testing::Test {
     instead_ = std::move(instead);
   }
 
+  [[nodiscard]] std::uint16_t port() const { return door_.port(); }
+
   api::StatusReport report_ = testing::MemoryNode::ReportForTests();
+  bool has_reported_open_ = false;
 
  private:
   api::Answer Obey(const api::ManageCall& call) {
@@ -146,6 +153,45 @@ TEST_F(MemberChangesTest, AnUpdateKeepsTheIdAndASuccessorHasAnotherOne) {
   EXPECT_TRUE(TakeCalls().empty());
 }
 
+TEST_F(MemberChangesTest, AllChangesAreServedOverGrpc) {
+  net::grpc::testing::GrpcClient grpc(port());
+  const auto call = [&](const std::string& name, const google::protobuf::Message& request,
+                        google::protobuf::Message* response) {
+    const auto reply = grpc.Call("/etcdserverpb.Cluster/" + name, request.SerializeAsString());
+    return reply.code == "0" && response->ParseFromString(reply.messages.at(0))
+               ? std::string()
+               : reply.code + " " + reply.text;
+  };
+  etcdserverpb::MemberAddRequest add;
+  add.add_peerurls("http://listed:1");
+  add.set_islearner(true);
+  etcdserverpb::MemberAddResponse added;
+  ASSERT_EQ(call("MemberAdd", add, &added), "");
+  EXPECT_TRUE(added.member().islearner());
+
+  etcdserverpb::MemberPromoteRequest promote;
+  promote.set_id(added.member().id());
+  etcdserverpb::MemberPromoteResponse promoted;
+  ASSERT_EQ(call("MemberPromote", promote, &promoted), "");
+  ASSERT_EQ(promoted.members_size(), 3);
+  EXPECT_FALSE(promoted.members(2).islearner());
+
+  etcdserverpb::MemberUpdateRequest update;
+  update.set_id(added.member().id());
+  update.add_peerurls("http://c:9");
+  etcdserverpb::MemberUpdateResponse updated;
+  ASSERT_EQ(call("MemberUpdate", update, &updated), "");
+  ASSERT_EQ(updated.members_size(), 3);
+  EXPECT_EQ(updated.members(2).peerurls(0), "http://c:9");
+
+  etcdserverpb::MemberRemoveRequest removal;
+  removal.set_id(added.member().id());
+  etcdserverpb::MemberRemoveResponse removed;
+  ASSERT_EQ(call("MemberRemove", removal, &removed), "");
+  EXPECT_EQ(removed.members_size(), 2);
+  EXPECT_EQ(call("MemberRemove", removal, &removed), "5 etcdserver: member not found");
+}
+
 TEST_F(MemberChangesTest, BadUrlsNeverReachTheLeader) {
   for (const Json& urls :
        {Json::array(), Json::array({"c"}), Json::array({"http://c:1", "http://d:1"})}) {
@@ -174,14 +220,16 @@ TEST_F(MemberChangesTest, ARefusalOfTheLeaderIsFinalAndHasTheWordsOfEtcd) {
   }
 }
 
-TEST_F(MemberChangesTest, ANodeAnswersItsOwnRemovalAndThenSendsClientsOn) {
+TEST_F(MemberChangesTest, ANodeAnswersItsOwnRemovalOnceThatIsDoneAndThenSendsClientsOn) {
   const Json id = IdAt(0);
   AnswerWith([this] {
-    std::erase_if(report_.members.table.all, [](const Member& member) { return member.id == 1; });
+    report_.members.table.open = !has_reported_open_;
     report_.replica.removed = 41;
     return api::Answer{.code = Code::kUnavailable, .message = "it was removed", .value = {}};
   });
   Json left = Change("remove", {{"ID", id}})["members"];
+  EXPECT_FALSE(TakeCalls().empty());
+  EXPECT_FALSE(report_.members.table.open) << "a node that hears nobody may be cut off";
   ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(left[0]["name"], "node2");
   EXPECT_EQ(Said(Change("list", Json::object())), "14 etcdserver: server stopped");
