@@ -51,6 +51,7 @@ replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableSta
     options.checkpoint_bytes = surroundings.checkpoint_bytes;
   }
   options.was_member = identity.formed.has_value();
+  options.joins = memory.joins;
   options.key = chain::PublicHalf(memory.seed);
   return options;
 }

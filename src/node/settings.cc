@@ -146,6 +146,13 @@ void Settings::Describe(api::StatusReport* report) const {
         cluster_.own->link.public_key.bytes;  // A reload may have read its next one.
   }
   report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
+  const std::string& of_chain = replica_->heads().origin();
+  if (!cluster_.cluster_key.empty() && !of_chain.empty() && cluster_.cluster_key != of_chain) {
+    report->differences.push_back(
+        "the cluster file has the cluster key " + cluster_.cluster_key +
+        ", and this node's blocks have " + of_chain +
+        ": correct the file, or stop the node if it is in the wrong cluster");
+  }
 }
 
 Result<std::string> Settings::Reload() {
@@ -196,6 +203,7 @@ bool Settings::TakeNodes(const config::Cluster& cluster) {
   own.key = cluster.Find(self)->key;
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;
+  cluster_.cluster_key = cluster.cluster_key;
   cluster_.plain_links = cluster.plain_links;
   replica_->SetListed(config::TableEntriesOf(cluster_));
   Follow(cluster_.has_keys());

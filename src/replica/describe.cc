@@ -39,7 +39,8 @@ api::Situation Replica::Assess() const {
   there.speaks = core_.options.speaks;
   there.needed = UnspokenVersion(core_).value_or(0);
   const Member* const own = core_.members().Find(there.node);
-  const bool joins = own == nullptr || own->role == MemberRole::kJoining;
+  const bool joins = own == nullptr || own->role == MemberRole::kJoining ||
+                     (core_.options.joins && core_.MustNotForm());
   there.kind = there.removed != 0                                  ? Kind::kRemoved
                : there.needed != 0                                 ? Kind::kTooOld
                : install_->replaces_log()                          ? Kind::kInstalling

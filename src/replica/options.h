@@ -32,6 +32,7 @@ struct Options {
   /// This node's directory belonged to a formed cluster, or is to join one: whatever it has lost
   /// since, it never takes part in forming another one.
   bool was_member = false;
+  bool joins = false;  ///< It has just found that cluster. Only its status says so.
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
   ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.

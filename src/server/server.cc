@@ -223,7 +223,8 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
                            keeper.Restore();
                            start::RestartNow(why);
                          },
-                         [](const std::string& line) { spdlog::info(line); }});
+                         [](const std::string& line) { spdlog::info(line); },
+                         [manager](const std::string& line) { manager->Waiting(line); }});
 }
 
 /// Who can change the cluster file can let anybody in.

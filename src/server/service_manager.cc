@@ -69,6 +69,12 @@ void ServiceManager::Alive() {
   }
 }
 
+void ServiceManager::Waiting(const std::string& why) {
+  Alive();
+  // The reason quotes other nodes, and a newline would begin another assignment.
+  (void)Send("STATUS=not ready: " + why.substr(0, why.find('\n')));
+}
+
 void ServiceManager::Serving(const std::function<api::StatusReport()>& report) {
   if (socket_ < 0) {
     return;

@@ -24,6 +24,8 @@ class ServiceManager {
   /// The same from the node's loop, which also tells whether the node is ready. `report` is called
   /// once a second at most.
   void Serving(const std::function<api::StatusReport()>& report);
+  /// The start waits for other nodes or for a person.
+  void Waiting(const std::string& why);
   void Stopping() const { (void)Send("STOPPING=1"); }
 
  private:

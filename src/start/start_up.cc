@@ -395,6 +395,16 @@ Status MadeForOtherNodes(const node::DurableState& memory, const std::string& in
       memory.directory.path(), text::NodesText(memory.genesis.nodes), instead));
 }
 
+Result<Founding> AwaitFoundingAloud(const config::Cluster& cluster, NodeId self,
+                                    const StartUpTalk& talk) {
+  return AwaitFounding(cluster, self, [&talk](const std::string& line) {
+    talk.say(line);
+    if (talk.waits) {
+      talk.waits(line);
+    }
+  });
+}
+
 Status Join(node::DurableState* memory, const Founding& founding, const StartUpTalk& talk) {
   if (founding.genesis->hash != memory->directory.identity().cluster) {
     return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
@@ -416,7 +426,7 @@ Result<node::DurableState> OpenDirectory(const std::string& path, const config::
   const std::optional<Hash> known = storage::DataDirectory::PeekGenesis(path);
   const bool joins = !known && !cluster.cluster_key.empty();
   const Result<Founding> founding =
-      joins ? AwaitFounding(cluster, self, talk.say)
+      joins ? AwaitFoundingAloud(cluster, self, talk)
             : Result<Founding>(Founding{GenesisWithHash(known, cluster)});
   if (!founding.ok()) {
     return founding.status();
@@ -448,7 +458,7 @@ Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& clust
     return Status::Ok();
   }
   if (!cluster.cluster_key.empty()) {
-    const Result<Founding> founding = AwaitFounding(cluster, identity.node, talk.say);
+    const Result<Founding> founding = AwaitFoundingAloud(cluster, identity.node, talk);
     return founding.ok() ? Join(memory, founding.value(), talk) : founding.status();
   }
   return memory->genesis == config::ParametersOf(cluster)

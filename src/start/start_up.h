@@ -22,6 +22,8 @@ struct StartUpTalk {
   };
   /// Receives the lines of an ordinary start. Null: `say` does.
   std::function<void(const std::string& line)> inform = nullptr;
+  /// Also receives each line that says why the node still waits to join. May be null.
+  std::function<void(const std::string& line)> waits = nullptr;
 };
 
 /// Errors: those of the storage classes, and Integrity if the chain does not verify (the message

@@ -48,6 +48,21 @@ TEST(FollowingTest, ANodeThatHasMovedIsNamedAndThenFoundByAReload) {
   EXPECT_NE(differences[0].find("`cairn member update 2`"), std::string::npos) << differences[0];
 }
 
+TEST(FollowingTest, ANodeComparesItsBlocksWithTheClusterKeyOfItsFile) {
+  Nodes nodes;
+  nodes.Start();
+  ASSERT_TRUE(nodes.RunUntil(
+      [&] { return nodes[1].Report().formed && !nodes[1].Report().cluster_key.empty(); }));
+  nodes.Crash(1);
+  config::Cluster file = nodes.cluster();
+  file.cluster_key = "cairn/other";
+  auto memory = testing::Recall(nodes.DirectoryOf(1), file, 1);
+  const auto again = Node::Open(file, 1, &*memory).value();
+  ASSERT_TRUE(testing::Until([&] { return !again->Report().differences.empty(); },
+                             [&] { again->RunOnce({}); }));
+  EXPECT_NE(again->Report().differences[0].find("cluster key cairn/other"), std::string::npos);
+}
+
 TEST(FollowingTest, AReloadRefusesToMoveTheNodeItself) {
   Nodes nodes;
   nodes.Start();

@@ -93,6 +93,10 @@ class Http(ProcessTest):
         self.cluster.status()  # The turn in which it first tried is over.
         self.told("STATUS=not ready: no majority")
 
+    def test_the_service_manager_learns_why_a_new_node_waits(self):
+        self.cluster.enlist(4).start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}"])
+        self.told("STATUS=not ready: waits to join")
+
     def test_strangers_cost_the_loop_nothing(self):
         address = ("127.0.0.1", self.cluster.http_port(1))
         slow = [socket.create_connection(address) for _ in range(SLOW_CONNECTIONS)]

@@ -120,12 +120,15 @@ class WipedFounderTest : public ::testing::Test {
 };
 
 TEST_F(WipedFounderTest, ItTakesTheGenesisAndBlock1OfItsCluster) {
-  const Result<node::DurableState> memory = StartWith(file_);
+  Result<node::DurableState> memory = StartWith(file_);
   ASSERT_TRUE(memory.ok()) << memory.status().message();
   EXPECT_EQ(memory->genesis, config::ParametersOf(nodes_.cluster()));
   EXPECT_EQ(memory->directory.identity().formed, nodes_[1].Report().formed);
   EXPECT_EQ(node::WordsOfALostMember(memory.value()), "");
   EXPECT_TRUE(said_.Has("joins the cluster"));
+  node::DurableState opened = std::move(memory).value();
+  const std::string words = node::Node::Open(file_, 3, &opened).value()->Report().replica.words;
+  EXPECT_TRUE(words.starts_with("node 3 joins the cluster")) << words;
 }
 
 TEST_F(WipedFounderTest, ADirectoryThatWasMadeWithoutTheKeyIsNamed) {
