@@ -310,9 +310,8 @@ Shell::Reply Shell::RunMember(const Arguments& arguments) {
   const bool learner = std::erase(rest, "--learner") > 0;
   const bool no_wait = std::erase(rest, "--no-wait") > 0;
   const std::string name = rest.empty() ? "" : text::Lower(rest.front());
-  const std::optional<std::uint64_t> node =
-      rest.size() == 2 ? terminal::ParseNumber(rest.back(), std::numeric_limits<NodeId>::max())
-                       : std::nullopt;
+  const std::optional<std::uint64_t> node = terminal::ParseNumber(
+      rest.size() == 2 ? rest.back() : "", std::numeric_limits<NodeId>::max());
   const auto change =
       std::ranges::find_if(kMemberVerbs, [&](const MemberVerb& verb) { return name == verb.name; });
   const bool changes = change != kMemberVerbs.end() && node;
