@@ -101,11 +101,11 @@ class TwoErasTest : public AnswerCheckTest {
     Put(1, "kept");
     Put(2, "lost");
     AddEra({.end = 100});
-    chain_.back() =
-        chain::SealClosing(
-            *chain_.front(),
-            {.members = Founders({1}), .nodes = Founders({1}).all, .keys = {{1, {7, {}}}}}, 1000)
-            .value();
+    chain::Closing closing;
+    closing.members = Founders({1});
+    closing.nodes = closing.members.all;
+    closing.keys = {{1, {7, {}}}};
+    chain_.back() = chain::SealClosing(*chain_.front(), closing, 1000).value();
     Put(3, "new");
     AddEra({.begin = 100, .closing = 2});
   }
