@@ -58,6 +58,12 @@ def _kill(stage, node_id):
         report_of(cluster, other)["links"][str(node_id)] != "up" for other in cluster.running()))
 
 
+def _await_links(cluster):
+    """Clients write meanwhile, so the nodes never rest at one tip."""
+    wait_until("all nodes hear each other", lambda: all(
+        set(report_of(cluster, node)["links"].values()) == {"up"} for node in cluster.nodes))
+
+
 def _add_without_a_vote(stage):
     cluster = stage.cluster
     stage.step(
@@ -83,7 +89,7 @@ def _add_without_a_vote(stage):
 def _keep_the_id(stage):
     """Returns the node."""
     cluster = stage.cluster
-    stage.settle()
+    _await_links(cluster)
     node_id = min(cluster.nodes)
     stage.step(
         f"There is a shorter way, which bears one failure less meanwhile. Node {node_id} is"
@@ -94,6 +100,6 @@ def _keep_the_id(stage):
     stage.start(node_id)
     stage.cairn("member", "replace", node_id, *TIMEOUT)
     stage.note("That is one change, too: a block moves the vote from the lost disk to the new one.")
-    stage.settle()
+    _await_links(cluster)
     stage.cairn("member", "list", *TIMEOUT)
     return node_id
