@@ -17,8 +17,8 @@ constexpr Micros kTracePatience = 1'000'000;
 }  // namespace
 
 TraceFeed::TraceFeed(const config::Cluster& cluster, const std::vector<NodeId>& nodes,
-                     std::uint32_t kinds, Environment environment)
-    : environment_(std::move(environment)), kinds_(kinds), began_(environment_.now()) {
+                     std::uint32_t kinds, Environment environment, Micros began)
+    : environment_(std::move(environment)), kinds_(kinds), began_(began) {
   view_.formed = environment_.formed;
   view_.kept_at = environment_.kept_at;
   for (const NodeId node : nodes) {

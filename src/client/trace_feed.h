@@ -14,9 +14,9 @@ namespace cairn::client {
 
 class TraceFeed {
  public:
-  /// Collects events of these kinds (api/trace.h) from these nodes of the cluster.
+  /// Collects events of these kinds (api/trace.h) from these nodes of the cluster, since `began`.
   TraceFeed(const config::Cluster& cluster, const std::vector<NodeId>& nodes, std::uint32_t kinds,
-            Environment environment);
+            Environment environment, Micros began);
   TraceFeed(const TraceFeed&) = delete;
   TraceFeed& operator=(const TraceFeed&) = delete;
 

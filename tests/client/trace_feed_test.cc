@@ -34,7 +34,8 @@ class TraceFeedTest : public ::testing::Test {
   std::uint64_t life_ = 77;
   std::uint64_t last_ = 100;
   std::vector<api::TraceCall> asked_;
-  TraceFeed feed_{fake_.cluster, {1}, api::kTraceAll, fake_.MakeEnvironment()};
+  TraceFeed feed_{
+      fake_.cluster, {1}, api::kTraceAll, fake_.MakeEnvironment(), fake_.MakeEnvironment().now()};
 };
 
 TEST_F(TraceFeedTest, EachQuestionGoesOnWhereTheLastAnswerEnded) {

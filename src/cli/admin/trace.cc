@@ -67,6 +67,7 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
   }
   timeout_ = timeout.value();
   client::Environment environment = streams_.environment(cluster.value());
+  const Micros began = environment.now();  // Nodes may start while the members are learned.
   client::Client asker(std::move(cluster).value(), {.timeout = timeout_}, environment);
   asker.LearnMembers();
   cluster_ = client::WithMembers(asker);
@@ -83,8 +84,8 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
     }
   }
   now_ = environment.now;
-  feed_ =
-      std::make_unique<client::TraceFeed>(cluster_, nodes_, kinds.value(), std::move(environment));
+  feed_ = std::make_unique<client::TraceFeed>(cluster_, nodes_, kinds.value(),
+                                              std::move(environment), began);
   return Status::Ok();
 }
 
