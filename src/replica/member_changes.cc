@@ -26,6 +26,11 @@ MemberChanges::Step Recording(const Members& after, const Author& author) {
   return {.record = RecordOfTable(after, author)};
 }
 
+/// Whether peers dial and admit the node in the same way.
+bool IsReachedAlike(const MemberAddress& one, const MemberAddress& other) {
+  return one.host == other.host && one.peer_port == other.peer_port && one.key == other.key;
+}
+
 /// Requires: the table has the node.
 Member& EntryOf(Members* table, NodeId node) {
   return *std::ranges::find(table->all, node, &Member::id);
@@ -116,6 +121,14 @@ MemberChanges::Step MemberChanges::Update(const api::ManageCall& call, const Aut
   }
   if (member->address == call.address) {
     return Fulfilled(call.node, " is at " + ClientAddressOf(call.address), table.changed);
+  }
+  if (member->votes() && !IsReachedAlike(member->address, call.address) &&
+      !core_.HasQuorum(table, [&](NodeId voter) { return voter != call.node; })) {
+    // The leader dials and admits the entries of its own file, too.
+    const auto listed = std::ranges::find(core_.listed(), call.node, &Member::id);
+    if (listed == core_.listed().end() || !IsReachedAlike(listed->address, call.address)) {
+      return {.answer = RefuseUnconfirmedMove(call.node, core_.options.self)};
+    }
   }
   // An open change is no obstacle: it may wait for this very node.
   Members after = table;

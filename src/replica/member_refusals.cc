@@ -73,10 +73,12 @@ std::optional<api::Answer> RefuseToAdd(const Members& table, const api::ManageCa
         promotes ? MemberCommand("promote", call.node) + " gives it a vote"
         : table.all.size() == kMaxNodes
             ? "all 9 ids are, and a cluster has no more nodes: remove one first"
-            : "take a free id, or move that node with " + MemberCommand("update", call.node);
+            : "take a free id, or give that node the file's address and key with " +
+                  MemberCommand("update", call.node);
     return RefusedChange(ChangeRefusal::kIdInUse,
                          "the id " + std::to_string(call.node) + " is in use, by the " +
-                             (member->votes() ? "voter" : "learner") + " at " +
+                             std::string(NameOfRole(member->role)) +
+                             (member->role == MemberRole::kJoining ? " node at " : " at ") +
                              ClientAddressOf(member->address) + "; " + next);
   }
   if (const FormerMember* const removal = table.RemovalOf(call.node);
@@ -108,6 +110,12 @@ std::optional<api::Answer> RefuseAddress(const Members& table, const api::Manage
                          MemberNamed(call.node) +
                              " needs a host's name or address, a client port and a peer port, and "
                              "no port twice: correct its entry in the cluster file");
+  }
+  if (address.key != LinkKey{} && table.IsRetired(address.key)) {
+    return RefusedChange(ChangeRefusal::kAddressInUse,
+                         "the chain has retired this key of " + MemberNamed(call.node) +
+                             ": compare the cluster file with `cairn member list --toml`, or make "
+                             "a new key with `cairn keys new`");
   }
   for (const Member& other : table.all) {
     if (other.id == call.node) {
@@ -182,6 +190,17 @@ api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,
                            " voters would be connected, and " +
                            std::to_string(paxos::QuorumSize(after)) +
                            " would be needed. First start or remove " + names);
+}
+
+api::Answer RefuseUnconfirmedMove(NodeId node, NodeId leader) {
+  return RefusedChange(ChangeRefusal::kNoQuorumLeft,
+                       "the majority needs " + MemberNamed(node) +
+                           ", and a wrong address or key would cut it off. The cluster file of the "
+                           "leader, " +
+                           MemberNamed(leader) +
+                           ", does not confirm the new entry: give the file to all nodes, run "
+                           "`cairn keys reload`, and restart " +
+                           MemberNamed(node) + " with it first");
 }
 
 api::Answer RefuseWithoutProofs() {

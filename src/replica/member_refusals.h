@@ -31,6 +31,8 @@ namespace cairn::replica {
 /// `after` is the table without the node, and `absent` are those of its voters that are not there.
 [[nodiscard]] api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,
                                               const std::vector<NodeId>& absent);
+/// A quorum needs the node, and nothing shows that the new address and key are right.
+[[nodiscard]] api::Answer RefuseUnconfirmedMove(NodeId node, NodeId leader);
 [[nodiscard]] api::Answer RefuseWithoutProofs();
 
 }  // namespace cairn::replica

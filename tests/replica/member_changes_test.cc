@@ -110,6 +110,23 @@ TEST_F(MemberChangesTest, ANodeThatNeverComesBlocksNothing) {
   EXPECT_EQ(node()->Report().missing, std::vector<NodeId>{});
 }
 
+TEST_F(MemberChangesTest, AVoterThatTheQuorumNeedsMovesOnlyAsTheLeadersFileSays) {
+  node().Lose(3);
+  node().Pass(2 * kSecond);
+  Member moved = paxos::EntryAs(2);
+  moved.address.peer_port = 5102;
+  Ask({.kind = Kind::kUpdate, .node = 2, .address = moved.address});
+  EXPECT_EQ(Answer().refusal, Why::kNoQuorumLeft);
+  EXPECT_EQ(node().Tip(), 1U);
+  node()->SetListed({moved});
+  Ask({.kind = Kind::kUpdate, .node = 2, .address = moved.address});
+  Accept({2});
+  EXPECT_EQ(table().Find(2)->address, moved.address);
+  Ask({.kind = Kind::kUpdate, .node = 3, .address = paxos::EntryAs(8).address});
+  Accept({2});
+  EXPECT_EQ(Answer().value, "node 3 is at db8:5001") << "the quorum does without node 3";
+}
+
 TEST_F(MemberChangesTest, ALearnerGetsBlocksAndItsVoteOnlyOnRequest) {
   Add(4, true);
   Ask({.kind = Kind::kPromote, .node = 4, .if_ready = true});

@@ -36,6 +36,15 @@ TEST_F(MemberRefusalsTest, IdsAddressesAndKeysAreUsedOnce) {
   EXPECT_EQ(Refused(call), Why::kAddressInUse);
 }
 
+TEST_F(MemberRefusalsTest, ARetiredKeyDoesNotComeBack) {
+  api::ManageCall call = Adding(4, 4);
+  call.address.key[0] = 4;
+  table_.former.push_back({{.id = 4, .address = call.address}, 1, true});
+  EXPECT_EQ(Refused(call), Why::kAddressInUse);
+  call.address.key[0] = 5;
+  EXPECT_EQ(Refused(call), Why::kNone);
+}
+
 TEST_F(MemberRefusalsTest, AnAddressCanBeDialed) {
   for (const MemberAddress& address : {MemberAddress{"", 1, 2}, MemberAddress{"a b", 1, 2},
                                        MemberAddress{"a", 1, 0}, MemberAddress{"a", 1, 1}}) {
