@@ -59,12 +59,16 @@ std::string PlaceText(const MemberAddress& address) {
 void CompareEntry(const Members& members, const Member& member, const Member& listed, NodeId self,
                   std::vector<std::string>* sentences) {
   const NodeId id = member.id;
+  // Only a node's own entry is known to be true. An update from a stale file would undo a move.
+  const std::string advice =
+      id == self ? fmt::format("`cairn member update {}` with its file records that", id)
+                 : "if the file is out of date, replace it by what `cairn member list --toml` "
+                   "prints, and run `cairn keys reload`";
   const std::string ours = PlaceText(listed.address);
   if (const std::string theirs = PlaceText(member.address); ours != theirs) {
-    sentences->push_back(fmt::format(
-        "node {} {} {}, and the chain knows it at {}: `cairn member update {}` records the file's "
-        "address",
-        id, id == self ? "runs at" : "is in the cluster file at", ours, theirs, id));
+    sentences->push_back(fmt::format("node {} {} {}, and the chain knows it at {}: {}", id,
+                                     id == self ? "runs at" : "is in the cluster file at", ours,
+                                     theirs, advice));
   }
   const LinkKey& key = listed.address.key;
   if (key == member.address.key || key == LinkKey{}) {
@@ -80,10 +84,8 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
           ? fmt::format(
                 "the chain has no key of node {}: `cairn member update {}` records the file's", id,
                 id)
-          : fmt::format(
-                "the cluster file has another key of node {} than the chain{}: `cairn member "
-                "update {}` records the file's, and retires the other",
-                id, members.IsUntouched(id) ? "" : ", and both are admitted", id));
+          : fmt::format("the cluster file has another key of node {} than the chain{}: {}", id,
+                        members.IsUntouched(id) ? "" : ", and both are admitted", advice));
 }
 
 }  // namespace

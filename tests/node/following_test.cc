@@ -45,7 +45,10 @@ TEST(FollowingTest, ANodeThatHasMovedIsNamedAndThenFoundByAReload) {
   EXPECT_TRUE(testing::Until([&] { return moved->Report().replica.quorum && !is_noted(); }, turn));
   const std::vector<std::string> differences = nodes[1].Report().differences;
   ASSERT_EQ(differences.size(), 1U);
-  EXPECT_NE(differences[0].find("`cairn member update 2`"), std::string::npos) << differences[0];
+  EXPECT_EQ(differences[0].find("member update"), std::string::npos) << "its file may be stale";
+  const std::vector<std::string> own = moved->Report().differences;
+  ASSERT_EQ(own.size(), 1U);
+  EXPECT_NE(own[0].find("`cairn member update 2`"), std::string::npos) << own[0];
 }
 
 TEST(FollowingTest, ANodeComparesItsBlocksWithTheClusterKeyOfItsFile) {
