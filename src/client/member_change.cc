@@ -17,6 +17,8 @@ constexpr Micros kChangePause = 100'000;
 /// A leader holds a call until its change is done. After this time the client looks at the progress.
 constexpr Micros kLongestChangeCall = 2 * kSecond;
 constexpr Micros kChangeNewsEvery = kSecond;
+/// After an update, the links to the node are made anew, or found to be dead, within this time.
+constexpr Micros kRelinkTime = 3 * kSecond;
 
 api::ManageCall::Kind CallKindOf(OrderKind kind) {
   using Kind = api::ManageCall::Kind;
@@ -80,17 +82,22 @@ class FollowedChange {
              .address = order_.address,
              .learner = order_.learner};
     const MemberState* const state = roll_.Find(order_.node);
+    if (state != nullptr) {
+      before_ = *state;
+    }
     if (state == nullptr || order_.kind != OrderKind::kReplace) {
       return Status::Ok();
     }
     replaced_life_ = state->member.incarnation;
+    const std::string next =
+        roll_.table.CountVoters() > 2 ? "start the voters that are down, or " : "";
     // The leader sees only an update, and can't know that the node's vote is about to be lost.
     const std::size_t others = roll_.CountServing() - (state->counts ? 1 : 0);
     return others >= QuorumOf(roll_.table.CountVoters())
                ? Status::Ok()
                : Status::Usage("without " + name_ +
-                               " no majority would be left to readmit its successor: start the "
-                               "voters that are down, or add the new machine under another id and "
+                               " no majority would be left to readmit its successor: " + next +
+                               "add the new machine under another id and "
                                "then remove " +
                                name_);
   }
@@ -130,8 +137,11 @@ class FollowedChange {
       Tell("waits for the leader to take the order");
       return std::nullopt;
     }
-    if (!std::exchange(recorded_, true) && watcher_.recorded) {
-      watcher_.recorded(roll_);
+    if (!std::exchange(recorded_, true)) {
+      recorded_at_ = Now();
+      if (watcher_.recorded) {
+        watcher_.recorded(roll_);
+      }
     }
     if (order_.kind == OrderKind::kRemove) {
       const FormerMember* const leaving = roll_.table.Leaving();
@@ -147,7 +157,11 @@ class FollowedChange {
     const Member& member = state->member;
     if (order_.kind == OrderKind::kUpdate ||
         (order_.kind == OrderKind::kReplace && !order_.waits)) {
-      return Done(" is at " + HostAndPort(member.address.host, member.address.client_port));
+      if (order_.kind == OrderKind::kUpdate && !IsRelinked(*state)) {
+        return std::nullopt;
+      }
+      return Done(" is at " + HostAndPort(member.address.host, member.address.client_port) +
+                  (member.address.key != before_.member.address.key ? ", with a new key" : ""));
     }
     const std::string step = StepOf(*state);
     if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() &&
@@ -170,6 +184,14 @@ class FollowedChange {
     }
     return order_.kind == OrderKind::kPromote && state != nullptr &&
            state->member.role != MemberRole::kLearner;
+  }
+
+  /// Whether the roll tells the truth about an updated node. The leader notices a cut only after a while.
+  [[nodiscard]] bool IsRelinked(const MemberState& state) const {
+    const api::StatusReport* const own = ReportOf(reports_, order_.node);
+    const bool is_there = state.connected && own != nullptr && own->listens == state.member.address;
+    const bool is_down = own == nullptr && !state.connected;
+    return is_there || is_down || Now() >= recorded_at_ + kRelinkTime;
   }
 
   /// What the node's arrival waits for; empty if it is there.
@@ -198,6 +220,11 @@ class FollowedChange {
     if (state.counts && !runs_there) {
       return "the old " + name_ + " still runs: stop it, and start the new one at " +
              HostAndPort(address.host, address.client_port);
+    }
+    if (!state.connected && runs_there && own->replica.removed != 0) {
+      return name_ +
+             " runs on the directory from before its removal: stop it, and start it with an empty "
+             "one";
     }
     if (!state.connected) {
       return runs_there ? name_ + " runs; waits for the leader to reach it at " +
@@ -247,7 +274,9 @@ class FollowedChange {
   const ChangeWatcher& watcher_;
   const std::string name_;
   api::ManageCall call_;
+  MemberState before_;  // of the node, when the command began
   Incarnation replaced_life_ = 0;
+  Micros recorded_at_ = 0;
   std::optional<Slot> answered_at_;  // the slot in the leader's answer
   bool recorded_ = false;            // roll_ shows the order
   std::vector<NodeReport> reports_;

@@ -66,8 +66,8 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
   const bool needs_start = order.kind == MemberKind::kAdd || order.kind == MemberKind::kReplace;
   if (needs_start && state != nullptr && !state->connected) {
     advice.push_back("start node " + id +
-                     " with this file and an empty data directory: cairn server " + id +
-                     " --config " + file.path);
+                     " with this file and an empty data directory, unless it runs: cairn server " +
+                     id + " --config " + file.path);
   }
   if (order.kind == MemberKind::kAdd) {
     advice.emplace_back(

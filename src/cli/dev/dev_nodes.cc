@@ -39,9 +39,8 @@ namespace fs = std::filesystem;
 }
 
 std::string DescribeEnd(int status) {
-  return WIFSIGNALED(status)
-             ? "its process was ended by SIG" + std::string(sigabbrev_np(WTERMSIG(status)))
-             : "its process ended with exit code " + std::to_string(WEXITSTATUS(status));
+  return WIFSIGNALED(status) ? "was ended by SIG" + std::string(sigabbrev_np(WTERMSIG(status)))
+                             : "ended with exit code " + std::to_string(WEXITSTATUS(status));
 }
 
 /// The file of the ledger that holds most of its blocks.
