@@ -2,10 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <condition_variable>
 #include <mutex>
-#include <thread>
 
 #include "tests/storage/state/state_life.h"
 
@@ -98,9 +96,10 @@ int UseWhileHeldAt(int change, std::size_t value_bytes) {
   if (change != Gate::kNobody) {
     gate.WaitForSomebody();
   } else {
-    while (!life.state().WriteUpTo(life.state().generation())) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
+    // The active overlay is empty, so this only waits for the writer.
+    const std::uint64_t generation = life.state().generation();
+    EXPECT_TRUE(life.state().Flush().ok());
+    EXPECT_EQ(life.state().generation(), generation);
   }
   const int changes = gate.passed();
   for (int round = 0; round < 5; ++round) {
