@@ -89,6 +89,9 @@ class DropHashes(ProcessTest):
 
         self.assert_holds(old)
         self.assertIn("dropped the hashes", self.ask("receipt", "refresh", old, code=3).err)
+        self.assertIn("pruned with its hash", self.ask("receipt", "--of", "old", code=3).err)
+        # The last write of this key shares its tile with the base, so its hash stays.
+        self.assertIn("receipt refresh", self.ask("receipt", "--of", "small", code=3).err)
         self.assert_holds(old)
         self.assert_all_nodes_prove()
 

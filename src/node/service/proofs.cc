@@ -211,8 +211,7 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
   const bool needs_effects = call.sequence == 0 && !call.key.empty() && call.slot > 0;
   if (block.status().code() == Code::kCompacted ||
       (needs_effects && call.slot <= durable_->ledger->base())) {
-    const kv::Retention& retention = durable_->machine->retention();
-    const bool has_hash = call.slot <= retention.gate || call.slot >= retention.hashes_from;
+    const bool has_hash = durable_->history->tiles().Covers(call.slot);
     return Status(Code::kCompacted,
                   "the request at slot " + std::to_string(call.slot) +
                       (has_hash ? " is pruned, so it gets no new receipt without --archive DIR; "
