@@ -2,9 +2,11 @@
 disks take writes again."""
 
 import itertools
+import json
 import random
 import re
 import unittest
+import urllib.error
 import urllib.request
 
 from case import ProcessTest, report_of
@@ -196,7 +198,7 @@ class PruningOfFullDisks(Writes, ProcessTest):
             raise unittest.SkipTest(f"no small disks here: {reason}") from None
 
     def form(self, size):
-        self.cluster = self.make_cluster(size, http=True)
+        self.cluster = self.make_cluster(size, http=True, etcd=True)
         self.disks = [SmallDisk(node.data, 500) for node in self.cluster.nodes.values()]
         for disk in self.disks:
             self.addCleanup(disk.unmount)
@@ -214,6 +216,13 @@ class PruningOfFullDisks(Writes, ProcessTest):
         self.assertTrue(done.code == 0 or done.json["error"] == "full", done)
         return done.code == 0
 
+    def etcd_refusal(self, node_id, revision):
+        url = f"http://127.0.0.1:{self.cluster.etcd_port(node_id)}/v3/kv/compaction"
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            urllib.request.urlopen(url, json.dumps({"revision": revision}).encode(), PATIENCE)
+        with refused.exception as reply:
+            return json.load(reply)["message"]
+
     def test_a_cluster_below_the_reserve_compacts_prunes_and_takes_writes_again(self):
         self.form(3)
         self.write(90, 1_000_000)
@@ -223,6 +232,9 @@ class PruningOfFullDisks(Writes, ProcessTest):
         for first, error in ((revision, "compacted"), (revision + 1000, "future_revision")):
             done = self.cluster.cairn("compact", str(first), "--json", *TIMEOUT)
             self.assertEqual(done.json["error"], error, done)
+        for node_id in self.cluster.nodes:
+            self.assertIn("has been compacted", self.etcd_refusal(node_id, revision))
+            self.assertIn("a future revision", self.etcd_refusal(node_id, revision + 1000))
         self.assertFalse(self.takes_writes())
         self.ok("retain", "compacted")
         wait_until("writes go on", self.takes_writes)

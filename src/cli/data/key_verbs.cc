@@ -7,6 +7,7 @@
 #include "api/answer.h"
 #include "api/compaction.h"
 #include "common/limits.h"
+#include "door/full_compaction.h"
 #include "json/entry_json.h"
 #include "render/entry_text.h"
 #include "text/text.h"
@@ -177,12 +178,12 @@ int RunHistory(const Invocation& verb, const std::string& key, std::uint64_t lim
 int RunCompact(const Invocation& verb, Revision first) {
   client::OperationResult result =
       verb.client->Do({Op::kCompact, {}, api::EncodeCompaction(first)});
-  // Full disks take only a compaction that advances. A read tells whether room would have helped.
   if (result.code == Code::kFull) {
     const client::OperationResult now = verb.client->ReadRevision("compact");
-    if (now.ok() && (first <= now.range.compacted || first > now.revision)) {
+    const Code cause = now.ok() ? door::CauseOfFullCompaction(first, now.range) : Code::kFull;
+    if (cause != Code::kFull) {
       result = now;
-      result.code = first <= now.range.compacted ? Code::kCompacted : Code::kFutureRevision;
+      result.code = cause;
       result.message = api::DescribeOutcome(result.code);
     }
   }

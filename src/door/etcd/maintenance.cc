@@ -6,7 +6,10 @@
 #include "chain/sha256.h"
 #include "common/coding.h"
 #include "door/etcd/keys.h"
+#include "door/full_compaction.h"
+#include "ops/query.h"
 #include "ops/scan.h"
+#include "ops/write.h"
 
 namespace cairn::door::etcd {
 namespace {
@@ -44,13 +47,31 @@ void AdviseOnRetention(Port* port) {
   }
 }
 
+/// Follows a compaction to `first` that was refused as kFull. If the read fails, that refusal stands.
+Refusal RefuseFullCompaction(Job* job, Revision first) {
+  auto* const read = job->Make<ops::Call>(ops::RevisionCall("compact"));
+  return job->Run(nullptr, [read, first] {
+    const auto* const now =
+        read->status().ok() ? std::get_if<api::RangePart>(&read->reply()) : nullptr;
+    return RefusalOf(Status(now != nullptr ? CauseOfFullCompaction(first, *now) : Code::kFull, {}));
+  });
+}
+
 }  // namespace
 
 Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response) {
   AdviseOnRetention(&job->port());
-  return job->Write(Op::kCompact, {}, api::EncodeCompaction(NotNegative(request.revision())),
-                    response->mutable_header());
+  const Revision first = NotNegative(request.revision());
+  auto* const write = job->Make<ops::Write>(
+      job->session(), Request{.op = Op::kCompact, .value = api::EncodeCompaction(first)});
+  return job->Run(nullptr, [job, write, first, response] {
+    if (write->status().code() == Code::kFull) {
+      return RefuseFullCompaction(job, first);
+    }
+    job->Head(write->answer().revision, response->mutable_header());
+    return RefusalOf(write->status());
+  });
 }
 
 Refusal Serve(Job* /*job*/, const etcdserverpb::AlarmRequest& request,
