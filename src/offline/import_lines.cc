@@ -19,6 +19,8 @@ namespace {
 static_assert(ImportLines::kLineBytes > 6 * (kMaxKeyBytes + kMaxValueBytes) + 1024);
 
 constexpr std::size_t kImportPieceBytes = std::size_t{64} << 10;
+/// Bytes of a line outside its strings. A line that `cairn export` prints has fewer than 100.
+constexpr std::size_t kImportSyntaxBytes = 1024;
 constexpr std::uint64_t kExportFormat = 1;
 constexpr std::string_view kExportIsCut =
     R"(the export is incomplete: it lacks its last line, {"end":COUNT}. Export or copy it again.)";
@@ -133,7 +135,7 @@ Result<bool> ImportLines::Advance() {
 
 Result<text::Json> ImportLines::Parse() {
   std::size_t wrong_at = 0;
-  Result<text::Json> parsed = text::ParseJson(line_.text, &wrong_at);
+  Result<text::Json> parsed = text::ParseJson(line_.text, &wrong_at, kImportSyntaxBytes);
   if (parsed.ok()) {
     return parsed->is_object() ? std::move(parsed)
                                : Wrong("each line of an export is one JSON object, in { }");

@@ -12,12 +12,19 @@ namespace cairn::text {
 namespace {
 
 /// What the parser does not mind. Fields are compared as they are written.
-Status CheckShape(std::string_view text, std::size_t* wrong_at) {
+Status CheckShape(std::string_view text, std::size_t* wrong_at, std::size_t most_syntax) {
   std::vector<std::set<std::string_view>> open;
   std::size_t begin = 0;  // of the last string
   std::string_view last;
+  std::size_t syntax = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     const char c = text[at];
+    // Tabs count, because an error of the parser quotes each as eight bytes.
+    if (c != ' ' && c != '"' && ++syntax > most_syntax) {
+      *wrong_at = at;
+      return Status::Usage("this JSON has more than " + std::to_string(most_syntax) +
+                           " bytes outside its strings; write it with fewer elements");
+    }
     if (c == '"') {
       for (begin = at++; at < text.size() && text[at] != '"'; ++at) {
         at += text[at] == '\\' ? 1 : 0;
@@ -50,8 +57,8 @@ std::string Reason(std::string_view what) {
 
 }  // namespace
 
-Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at) {
-  if (Status status = CheckShape(text, wrong_at); !status.ok()) {
+Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t most_syntax) {
+  if (Status status = CheckShape(text, wrong_at, most_syntax); !status.ok()) {
     return status;
   }
   std::string why;

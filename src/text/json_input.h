@@ -2,6 +2,7 @@
 // Reads JSON that a person wrote, and says where it is wrong.
 
 #include <cstddef>
+#include <limits>
 #include <string_view>
 
 #include "common/status.h"
@@ -13,7 +14,11 @@ namespace cairn::text {
 inline constexpr std::size_t kMaxJsonDepth = 512;
 
 /// Usage, with a sentence and the place in `wrong_at`, if the text is no JSON, is too deep, or has
-/// one field twice in an object, of which one would be ignored.
-[[nodiscard]] Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at);
+/// one field twice in an object, of which one would be ignored. Also if it has more than `most_syntax`
+/// bytes outside its strings, not counting spaces. Each element needs such a byte, so this bounds the
+/// memory that the parser takes beyond that for strings.
+[[nodiscard]] Result<Json> ParseJson(
+    std::string_view text, std::size_t* wrong_at,
+    std::size_t most_syntax = std::numeric_limits<std::size_t>::max());
 
 }  // namespace cairn::text

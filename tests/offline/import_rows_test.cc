@@ -139,6 +139,17 @@ TEST_F(ImportRowsTest, AMistakeOfFormNamesItsLine) {
   ExpectRefused(ExportOf({}) + ExportOf({}), "line 3: the file goes on");
 }
 
+TEST_F(ImportRowsTest, ALineWithManyElementsIsRefusedBeforeItIsParsed) {
+  for (const char* element : {"0,", "[],", R"("",)", "\t"}) {
+    std::string line = R"({"key":[)";
+    for (int i = 0; i < 2000; ++i) {
+      line += element;
+    }
+    ExpectRefused(ExportOf({line + "0]}"}), "more than 1024 bytes outside its strings");
+  }
+  EXPECT_TRUE(Fill(ExportOf({KeyLine("a", {{"value", std::string(2000, ',')}})})).ok());
+}
+
 TEST_F(ImportRowsTest, OtherFilesAreCalledByTheirNames) {
   ExpectRefused("\n", "keys.jsonl is empty");
   ExpectRefused("cairnbak\1", "`cairn restore` reads it");
