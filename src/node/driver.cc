@@ -39,6 +39,7 @@ void Driver::Turn() {
     replica_->SetAnswerRoom(peer, peers_->AnswerRoom(peer));
   }
   replica_->Apply(&effects);
+  hooks_.on_apply();
   Send(effects.after_apply);
   for (replica::LocalAnswer& answer : effects.answers) {
     hooks_.on_answer(std::move(answer));

@@ -36,6 +36,8 @@ class Driver {
     };
     /// A block on the disk can't be read or does not verify.
     std::function<void(const Status&)> on_damage = [](const Status&) {};
+    /// Runs in each turn after decided blocks are applied, and before anything is answered from them.
+    std::function<void()> on_apply = [] {};
   };
   /// Owns none of the pointers; everything must outlive the driver.
   Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,

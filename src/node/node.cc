@@ -15,6 +15,7 @@
 #include "common/limits.h"
 #include "config/members_file.h"
 #include "node/http.h"
+#include "node/joined_key.h"
 #include "node/observe/unheeded.h"
 #include "node/service/shares.h"
 #include "replica/lane.h"
@@ -60,6 +61,10 @@ replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableSta
 
 Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId self,
                                          DurableState* memory, const Surroundings& surroundings) {
+  if (Status same = ConfirmJoinedKey(memory->directory, memory->recovered.heads.origin);
+      !same.ok()) {
+    return same;
+  }
   auto peers = net::PeerNetwork::Open(PeerOptions(cluster, memory->directory.identity()));
   if (!peers.ok()) {
     return peers.status();
@@ -128,8 +133,10 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
            .on_files = [this](replica::Effects* effects) { return pruner_.Work(effects); },
            .on_damage =
-               [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); }}) {
+               [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
+           .on_apply = [this] { CheckClusterKey(); }}) {
   settings_.FollowMembers();
+  key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
   memory->recovered.blocks.clear();
   peers_->SetEra(replica_.era());
   LearnIdentity();
@@ -454,6 +461,17 @@ void Node::LearnIdentity() {
   peers_->SetFormed(*formed_);
   door_->SetFormed(*formed_);
   spdlog::info("belongs to the cluster \"{}\" whose block 1 is {}", cluster().name, formed_->Hex());
+}
+
+void Node::CheckClusterKey() {
+  const std::string& of_chain = replica_.heads().origin();
+  if (key_checked_ || of_chain.empty()) {
+    return;
+  }
+  if (Status same = ConfirmJoinedKey(memory_->directory, of_chain); !same.ok()) {
+    StopNow(same);
+  }
+  key_checked_ = true;
 }
 
 std::vector<std::string> Node::Notes() const {

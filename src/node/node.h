@@ -35,8 +35,8 @@ namespace cairn::node {
 
 class Node {
  public:
-  /// Binds the ports. Errors: those of PeerNetwork::Open and ClientDoor::Open. If the port for HTTP
-  /// is taken, the node works without it. `memory` must outlive the node.
+  /// Binds the ports. Errors: those of ConfirmJoinedKey, PeerNetwork::Open and ClientDoor::Open. If the
+  /// port for HTTP is taken, the node works without it. `memory` must outlive the node.
   static Result<std::unique_ptr<Node>> Open(const config::Cluster& cluster, NodeId self,
                                             DurableState* memory,
                                             const Surroundings& surroundings = {});
@@ -98,6 +98,8 @@ class Node {
   /// Once block 1 is durably known as decided, its hash identifies this cluster, on the wire and in
   /// the data directory. From then on the directory is that of a member.
   void LearnIdentity();
+  /// Ends the process if the chain shows another cluster key than the node has joined by.
+  void CheckClusterKey();
   /// Once a tick: updates the metrics.
   void Measure(const api::ReplicaStatus& status);
   void SayWhoIsSilent();
@@ -125,6 +127,7 @@ class Node {
   MemberNews member_news_;
   std::optional<Hash> formed_;  // the hash of block 1, once it is decided
   Slot dismissed_at_ = 0;       // the slot of its removal, by the last notice of a member
+  bool key_checked_ = false;
   ClockWatch clock_;
   PeerWatch watch_;
   OneWayWatch one_way_{self_};

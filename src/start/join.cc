@@ -91,7 +91,8 @@ Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& no
         "node {} is of the cluster {}: write that name into {}, and run the same program",
         node.node, text::Quote(parameters->name), client->cluster().path));
   }
-  return Founding{genesis.value(), first.value()->hash, node.node, node.report->replica.decided};
+  return Founding{genesis.value(), first.value()->hash, node.node, node.report->replica.decided,
+                  node.report->cluster_key};
 }
 
 Status CheckIsMember(const api::StatusReport& report, const Block& genesis, NodeId self) {

@@ -4,8 +4,8 @@
 // it as a member. It takes the genesis block and the hash of block 1 from there. The running node then
 // learns the chain like any that is behind, and only from peers with that block 1.
 //
-// The node believes its peer's word about the key, as it believes its votes: the block that the key names
-// can't be linked to block 1 once the blocks between them are pruned.
+// The key names a later block, so blocks 0 and 1 can't prove it. The node takes its peer's word at first,
+// and stops if the chain that it learns has another key (node/joined_key.h).
 
 #include <functional>
 #include <string>
@@ -19,9 +19,10 @@ namespace cairn::start {
 /// Who a cluster is.
 struct Founding {
   BlockPtr genesis = nullptr;
-  Hash formed = {};  ///< The hash of block 1.
-  NodeId from = 0;   ///< The node that has told it.
-  Slot decided = 0;  ///< At that node.
+  Hash formed = {};      ///< The hash of block 1.
+  NodeId from = 0;       ///< The node that has told it.
+  Slot decided = 0;      ///< At that node.
+  std::string key = {};  ///< The cluster key, by that node's word.
 };
 
 /// Asks the nodes once. An error says what the node waits for. Requires: the client's file has a cluster key.

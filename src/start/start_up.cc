@@ -8,6 +8,7 @@
 
 #include "chain/block_format.h"
 #include "common/fatal.h"
+#include "node/joined_key.h"
 #include "start/fetch_before_replay.h"
 #include "start/join.h"
 #include "start/needs.h"
@@ -409,6 +410,10 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
   if (founding.genesis->hash != memory->directory.identity().cluster) {
     return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
   }
+  // The key comes first: a start that finds block 1 in the identity does not join again.
+  if (Status noted = node::NoteJoinedKey(memory->directory, founding.key); !noted.ok()) {
+    return noted;
+  }
   if (Status noted = memory->directory.NoteFormed(founding.formed); !noted.ok()) {
     return noted;
   }
@@ -461,8 +466,9 @@ Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& clust
     const Result<Founding> founding = AwaitFoundingAloud(cluster, identity.node, talk);
     return founding.ok() ? Join(memory, founding.value(), talk) : founding.status();
   }
+  // A crash in the middle of Join may have left a key, which the file no longer asks for.
   return memory->genesis == config::ParametersOf(cluster)
-             ? Status::Ok()
+             ? node::ForgetJoinedKey(memory->directory)
              : MadeForOtherNodes(*memory, cluster.path +
                                               " names other nodes: use the file that it was made "
                                               "with. Or, if that cluster has never formed");

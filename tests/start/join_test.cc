@@ -131,6 +131,16 @@ TEST_F(WipedFounderTest, ItTakesTheGenesisAndBlock1OfItsCluster) {
   EXPECT_TRUE(words.starts_with("node 3 joins the cluster")) << words;
 }
 
+TEST_F(WipedFounderTest, ItKeepsTheKeyUntilItsOwnChainShowsIt) {
+  ASSERT_TRUE(StartWith(file_).ok());
+  const std::string noted = nodes_.DirectoryOf(3) + "/joined-key";
+  ASSERT_TRUE(std::filesystem::exists(noted));
+  EXPECT_EQ(storage::ReadSmallFile(noted, 100).value(), file_.cluster_key + "\n");
+  nodes_.Start();
+  ASSERT_TRUE(nodes_.RunUntil([&] { return !nodes_[3].Report().cluster_key.empty(); }));
+  EXPECT_FALSE(std::filesystem::exists(noted));
+}
+
 TEST_F(WipedFounderTest, ADirectoryThatWasMadeWithoutTheKeyIsNamed) {
   config::Cluster keyless = file_;
   keyless.cluster_key.clear();
