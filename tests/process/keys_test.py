@@ -51,6 +51,14 @@ class Keys(ProcessTest):
         cluster[1].start()
         cluster[1].says("other users may write .*cluster.toml")
 
+    def test_the_key_of_a_node_comes_with_advice_for_a_node(self):
+        cluster = self.make_cluster(1)
+        for name, is_node in (("node2", True), ("nodes", False)):
+            made = cluster.cairn("keys", "new", name, "--out", cluster.directory / f"{name}.key")
+            self.assertTrue(made.text.startswith(f'[[client]]\nname = "{name}"\n'), made)
+            self.assertEqual("[[node]]" in made.err, is_node, made)
+            self.assertEqual(f"at keys/{name}.key" in made.err, is_node, made)
+
     def test_a_client_with_prefixes_has_locks_and_elections_within_them(self):
         cluster = self.make_cluster(1)
         self.assertEqual(cluster.cairn("keys", "init").code, 0)

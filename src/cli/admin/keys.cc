@@ -56,6 +56,10 @@ Status Init(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
+bool IsNameOfANode(const std::string& name) {
+  return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
+}
+
 Status New(const KeyWords& words, const Streams& streams) {
   if (Status status = keys::CheckName(words.name); !status.ok()) {
     return status;
@@ -72,9 +76,15 @@ Status New(const KeyWords& words, const Streams& streams) {
                         {"key_file", path}});
     return Status::Ok();
   }
-  *streams.err
-      << "The key is in " << path
-      << ". Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
+  *streams.err << "The key is in " << path << ". ";
+  if (IsNameOfANode(words.name)) {
+    *streams.err << "Node " << words.name.back() << " looks for it at keys/" << words.name
+                 << ".key beside the cluster file. A node takes only the line `key` of this table, "
+                    "into its [[node]] table:\n";
+  } else {
+    *streams.err
+        << "Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
+  }
   *streams.out << config::ClientTable(keys.name, keys.link.public_key, words.role);
   return Status::Ok();
 }
