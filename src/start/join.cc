@@ -53,7 +53,8 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
   if (is_denied) {
     return Status::Denied(fmt::format(
         "the nodes do not admit this one. If it is new, run `cairn member add {0}` with this file; "
-        "if it has a new key, `cairn member replace {0}` ({1})",
+        "if it was added with another key, `cairn member update {0}`; if it takes the place of a "
+        "lost machine, `cairn member replace {0}` ({1})",
         self, obstacles));
   }
   return Status::Unavailable(fmt::format("no node shows the cluster key of its file ({}). {}",

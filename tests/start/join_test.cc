@@ -80,6 +80,7 @@ TEST_F(AskForFoundingTest, ANodeThatIsNoMemberIsToldTheNextStep) {
     node.refuses = {Code::kDenied, "the key is unknown", 0, "", 0};
   }
   EXPECT_TRUE(Contains(Ask().status(), "run `cairn member add 3`"));
+  EXPECT_TRUE(Contains(Ask().status(), "added with another key, `cairn member update 3`"));
 }
 
 TEST(JoinTest, AFileWithAKeyAndOneNodeNeverForms) {
