@@ -78,6 +78,7 @@ struct PeerNetwork::Impl {
   [[nodiscard]] PeerHeader OwnHeader() const;
 
   void Drop(const std::string& why);
+  void DropRemoved(const FormerPeer& removed, const std::string& remote);
   void Deny(const std::string& remote, const keys::PublicKey& key);
   /// Tells the sender if it was removed. Returns whether that is why its frame is dropped.
   bool RefuseRemoved(const PeerHeader& header, const std::string& remote, bool is_peer);
@@ -106,6 +107,7 @@ struct PeerNetwork::Impl {
   bool replaced = false;                                        // according to a peer
   Slot removed_at = 0;                                          // likewise
   std::unordered_map<std::string, Clock::time_point> answered;  // last answers to unknown senders
+  std::map<Slot, Clock::time_point> first_refused;  // removed nodes, by the slot of the removal
   PeerEncoder peer_encoder;
   std::map<NodeId, std::vector<std::string>> askers;  // the last connections that asked for an echo
   Clock::time_point sign_of_life_at;
@@ -188,7 +190,7 @@ void PeerNetwork::Impl::Deny(const std::string& remote, const keys::PublicKey& k
     Drop(DeniedText(remote, "peer port", key));
   } else if (owner->removed) {
     farewells->Meet(*owner);
-    Drop(WordsOfRemoval(*owner, remote));
+    DropRemoved(*owner, remote);
   } else {
     Drop("refused a connection from " + remote + " to the peer port: it has the key that node " +
          std::to_string(owner->address.id) + " had until slot " + std::to_string(owner->until) +
@@ -215,13 +217,21 @@ bool PeerNetwork::Impl::RefuseRemoved(const PeerHeader& header, const std::strin
   if (voter == nullptr && is_peer) {
     return false;
   }
-  Drop(WordsOfRemoval(*removed, remote));
+  DropRemoved(*removed, remote);
   return true;
 }
 
 void PeerNetwork::Impl::Drop(const std::string& why) {
   ++dropped;
   limiter.Warn(why);
+}
+
+void PeerNetwork::Impl::DropRemoved(const FormerPeer& removed, const std::string& remote) {
+  ++dropped;
+  const Clock::time_point now = Clock::now();
+  if (now - first_refused.try_emplace(removed.until, now).first->second >= options.removal_grace) {
+    limiter.Warn(WordsOfRemoval(removed, remote));
+  }
 }
 
 std::optional<replica::Inbound> PeerNetwork::Impl::NextFromPeer() {

@@ -22,6 +22,7 @@
 // the socket and below the replica. A message that passes a cut link tells the other end as soon as
 // there is a connection.
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -56,6 +57,8 @@ struct PeerNetworkOptions {
   bool allow_faults = true;
   /// Writes a line to the log; called at a bounded rate.
   std::function<void(const std::string&)> warn;
+  /// A node that was just removed still runs. It gets a warning only this long after its first refusal.
+  std::chrono::seconds removal_grace = std::chrono::seconds(30);
 };
 
 class PeerNetwork final : public Port {

@@ -15,6 +15,7 @@ class ChangingPeersTest : public ::testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     nodes_.emplace(3, [this](Nodes::Options& options) {
+      options.removal_grace = std::chrono::hours(options.self == 1 ? 0 : 1);
       if (GetParam()) {
         options.key = pairs_.at(options.self);
         for (PeerAddress& peer : options.peers) {
@@ -124,6 +125,18 @@ TEST_P(ChangingPeersTest, ARemovedNodeIsRefusedAndToldAlsoAfterItsRestart) {
   EXPECT_FALSE(nodes()[3].peers->TakeReplaced());
   EXPECT_TRUE(std::ranges::any_of(nodes()[1].warnings, [](const std::string& line) {
     return line.starts_with("node 3 at 127.0.0.1 was removed at slot 42");
+  }));
+}
+
+TEST_P(ChangingPeersTest, ANodeThatWasJustRemovedIsToldWithoutAWarning) {
+  const std::vector<PeerAddress> known = nodes()[2].options.peers;
+  nodes()[2].peers->SetPeers({known.at(0)}, {{known.at(1), nodes()[3].options.incarnation, 42}});
+  EXPECT_TRUE(nodes().RunUntil([&] {
+    nodes().Send(3, 2, 1);
+    return nodes()[3].peers->TakeRemoved() == 42;
+  }));
+  EXPECT_TRUE(std::ranges::none_of(nodes()[2].warnings, [](const std::string& line) {
+    return line.find("still runs") != std::string::npos;
   }));
 }
 
