@@ -425,9 +425,8 @@ void Node::SayWhatChanged() {
   member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();
   changed_(status);
-  if (status.words != last_words_) {
+  if (situation_news_.Look(status, replica_now_)) {
     spdlog::info(status.words);
-    last_words_ = status.words;
   }
   news_.Look({.status = status,
               .leadership = replica_.leadership(),

@@ -25,6 +25,7 @@
 #include "node/observe/member_news.h"
 #include "node/observe/metrics.h"
 #include "node/observe/news.h"
+#include "node/observe/situation_news.h"
 #include "node/observe/trace.h"
 #include "node/service/service.h"
 #include "node/settings.h"
@@ -141,7 +142,7 @@ class Node {
   Departure departure_{&replica_, &service_};
   NodeId ticked_leader_ = 0;  // the leader at the last tick
   Micros longest_turn_ = 0;   // in processor time
-  std::string last_words_;
+  SituationNews situation_news_;
 };
 
 }  // namespace cairn::node

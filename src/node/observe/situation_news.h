@@ -1,0 +1,22 @@
+#pragma once
+// Picks the sentences about a node's situation that go into its log. During a handover every node is
+// without a leader for a moment, while it hears all voters. That is news only if it lasts.
+
+#include <optional>
+#include <string>
+
+#include "api/status_report.h"
+
+namespace cairn::node {
+
+class SituationNews {
+ public:
+  /// Whether to log `status.words` now. Call it often; `now` is monotonic.
+  [[nodiscard]] bool Look(const api::ReplicaStatus& status, Micros now);
+
+ private:
+  std::string said_;
+  std::optional<Micros> led_at_;  // when the node last knew a leader
+};
+
+}  // namespace cairn::node
