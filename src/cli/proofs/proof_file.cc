@@ -105,7 +105,8 @@ std::string HeadText(const chain::Proven& proven) {
     nodes.push_back(node);
   }
   return text::CountText(proven.head.head.size) + " blocks, signed by " + text::NodesText(nodes) +
-         " of " + std::to_string(proven.signers.size()) + " members, " +
+         " of " + std::to_string(proven.signers.size()) +
+         (proven.signers.size() == 1 ? " member, " : " members, ") +
          text::TimeText(proven.head.Time() * kSecond);
 }
 

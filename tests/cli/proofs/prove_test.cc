@@ -84,6 +84,13 @@ TEST_F(ProveVerbTest, AReceiptThatHoldsSaysWhatItShows) {
   EXPECT_TRUE(Contains(Run({"prove", "verify", "--json", path}).out, R"("key":"key 3")"));
 }
 
+TEST(HeadTextTest, OneMemberIsSingular) {
+  chain::Proven proven;
+  proven.head.signed_at[1] = 1;
+  proven.signers[1] = {};
+  EXPECT_TRUE(Contains(HeadText(proven), "signed by node 1 of 1 member, ")) << HeadText(proven);
+}
+
 TEST_F(ProveVerbTest, AReceiptIsOfTheKeyValueSlotAndTimeThatAreDemanded) {
   const std::string path = KeepReceipt(Stage().HeadOf(40, {1, 4, 5}), false);
   const std::string value = Keep("value", "value");
