@@ -255,7 +255,14 @@ void World::CheckRecords(NodeId id, const Block& block) {
     }
     // An overtaken leader may not know that a later checkpoint is decided, for which the others have given
     // up this one. CheckBase fails if such a record ever moves a base.
-    if (!roll().IsQuorumSince(prune->slot, pruning_.holders[prune->digest]) &&
+    const std::set<NodeId>& holders = pruning_.holders[prune->digest];
+    // The roll learns only at the end of this turn of a change that the leader has just decided.
+    const Members& table = replica(id).members();
+    const auto votes = [&table](NodeId node) { return table.HasVoter(node); };
+    const bool is_new_quorum =
+        table.changed > decided() &&
+        2 * static_cast<std::size_t>(std::ranges::count_if(holders, votes)) > table.CountVoters();
+    if (!is_new_quorum && !roll().IsQuorumSince(prune->slot, holders) &&
         !OrdersOneAbove(invariants_.chain(), prune->slot)) {
       Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");
     }
