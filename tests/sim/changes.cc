@@ -206,6 +206,7 @@ void AmbushChanges(World* world, std::uint64_t dice) {
 }
 
 std::optional<std::string> AddVoter(World* world, NodeId node) {
+  world->RenewKeyIfOff(node);
   world->SwitchOn(node);
   if (auto breach = InsistOn(world, OrderKind::kAdd, node, "added")) {
     return breach;
