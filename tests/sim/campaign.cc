@@ -11,6 +11,7 @@
 #include "sim/doors.h"
 #include "sim/full_disks.h"
 #include "sim/history.h"
+#include "sim/insist.h"
 #include "sim/judge.h"
 #include "sim/load.h"
 #include "sim/lost_ledgers.h"
@@ -61,8 +62,9 @@ bool Settles(World& world, const Clients& clients) {
     client->Stop();
   }
   const auto idle = [](const auto& client) { return client->idle(); };
-  return world.RunUntil([&] { return std::ranges::all_of(clients, idle) && world.Converged(); },
-                        20 * kSecond);
+  return AwaitCatchingUp(
+      &world, [&] { return std::ranges::all_of(clients, idle) && world.Converged(); },
+      20 * kSecond);
 }
 
 /// Heals everything, then waits for progress and for one chain everywhere (R8).

@@ -124,8 +124,8 @@ std::optional<std::string> InsistOn(World* world, OrderKind kind, NodeId node, c
 }
 
 std::optional<std::string> AwaitMembers(World* world) {
-  if (world->RunUntil([world] { return world->Converged() && world->Leader() != 0; },
-                      20 * kSecond)) {
+  if (AwaitCatchingUp(
+          world, [world] { return world->Converged() && world->Leader() != 0; }, 20 * kSecond)) {
     return std::nullopt;
   }
   return world->failure().value_or("R12: the members do not come to one chain within 20 s");

@@ -1,6 +1,7 @@
 #pragma once
 // Calls that an operator repeats at any node until they are settled.
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -33,7 +34,31 @@ inline void KeepAsking(World* world, const AskAtNode& ask, std::optional<Situati
   });
 }
 
-/// Asks any node until an answer settles the call, for 30 s at most.
+/// Repeats a wait that has failed, if nodes have made up for many blocks meanwhile. Some plans fetch two
+/// blocks in a round trip, so no fixed time suffices for a long chain.
+inline bool RepeatWhileCatchingUp(const World& world, const std::function<bool()>& wait) {
+  constexpr Slot kManyBlocks = 100;
+  const auto lag = [&world] {
+    Slot sum = 0;
+    for (const NodeId id : world.ids()) {
+      sum += world.decided() - std::min(world.decided(), world.disk(id).head().decided);
+    }
+    return sum;
+  };
+  for (Slot before = lag(); !wait(); before = lag()) {
+    if (world.failure() || lag() + kManyBlocks > before) {
+      return false;
+    }
+  }
+  return true;
+}
+
+/// World::RunUntil, but the limit begins anew while nodes catch up.
+inline bool AwaitCatchingUp(World* world, const std::function<bool()>& done, Micros limit) {
+  return RepeatWhileCatchingUp(*world, [&] { return world->RunUntil(done, limit); });
+}
+
+/// Asks any node until an answer settles the call, for 30 s and while nodes catch up.
 inline std::optional<api::Answer> Insist(World* world, const AskAtNode& ask,
                                          const std::function<bool(Code)>& settles) {
   const auto settled = std::make_shared<std::optional<api::Answer>>();
@@ -42,10 +67,13 @@ inline std::optional<api::Answer> Insist(World* world, const AskAtNode& ask,
       *settled = answer;
     }
   };
-  for (int tries = 0; tries < 60 && !*settled && !world->failure(); ++tries) {
-    ask(AnyNodeOf(*world, world->random()), take);
-    world->RunUntil([&] { return settled->has_value(); }, kSecond / 2);
-  }
+  RepeatWhileCatchingUp(*world, [&] {
+    for (int tries = 0; tries < 60 && !*settled && !world->failure(); ++tries) {
+      ask(AnyNodeOf(*world, world->random()), take);
+      world->RunUntil([&] { return settled->has_value(); }, kSecond / 2);
+    }
+    return settled->has_value();
+  });
   return *settled;
 }
 
