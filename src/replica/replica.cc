@@ -147,11 +147,6 @@ void Replica::OnDurable(Effects* effects) {
   if (effects->write.needed) {
     pruning_->OnDurable(effects->write.head.decided);
   }
-  if (ack_to_ != 0 && !Doubted()) {
-    accepted_.Said({core_.acceptor.accepted(), core_.acceptor.matched()}, RepeatAfter(), core_.now);
-    core_.Send(std::exchange(ack_to_, 0),
-               paxos::Accepted{core_.acceptor.accepted(), core_.acceptor.matched()});
-  }
   if (core_.leader) {
     core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, core_.log().tip());
     CountVotes();
@@ -163,6 +158,12 @@ void Replica::OnDurable(Effects* effects) {
         core_.options.self, core_.options.incarnation,
         {candidate_->ballot(), core_.acceptor.accepted(), log.tip(), log.decided(), {}}, log);
     WeighPromises();
+  }
+  // A node that has just become leader says nothing about a log that its next write replaces.
+  if (ack_to_ != 0 && !Doubted() && !core_.acceptor.changed()) {
+    accepted_.Said({core_.acceptor.accepted(), core_.acceptor.matched()}, RepeatAfter(), core_.now);
+    core_.Send(std::exchange(ack_to_, 0),
+               paxos::Accepted{core_.acceptor.accepted(), core_.acceptor.matched()});
   }
   FollowMembers();
   HandOver(effects, &effects->after_sync);
