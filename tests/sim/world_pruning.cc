@@ -36,14 +36,6 @@ bool AgreesOn(std::span<const BlockPtr> blocks, const replica::Base& base) {
   return LastPruneIn(blocks, names_it).has_value();
 }
 
-/// Whether one of the blocks has ordered a checkpoint above that slot.
-bool OrdersOneAbove(std::span<const BlockPtr> blocks, Slot slot) {
-  return std::ranges::any_of(blocks, [slot](const BlockPtr& block) {
-    return block->slot() > slot &&
-           std::ranges::count(block->requests, Op::kCheckpoint, &Request::op) > 0;
-  });
-}
-
 /// The time of work in the background: mostly less than a round of messages, or many heartbeats.
 Micros WorkTime(Random& random) { return random.Below(random.Chance(0.4) ? 400'000 : 5'000); }
 
@@ -253,8 +245,13 @@ void World::CheckRecords(NodeId id, const Block& block) {
     if (!prune || !pruning_.checked.insert(block.hash).second) {
       continue;
     }
-    // An overtaken leader may not know that a later checkpoint is decided, for which the others have given
-    // up this one. CheckBase fails if such a record ever moves a base.
+    // The others may have given the file up by a block that an overtaken leader lacks. Its own block can
+    // then never be decided.
+    const Slot last = std::min(block.slot(), decided());
+    if (!replica(id).acceptor().log().Has(last, invariants_.chain()[last]->hash) &&
+        last >= replica(id).acceptor().log().decided()) {
+      continue;
+    }
     const std::set<NodeId>& holders = pruning_.holders[prune->digest];
     // The roll learns only at the end of this turn of a change that the leader has just decided.
     const Members& table = replica(id).members();
@@ -262,8 +259,7 @@ void World::CheckRecords(NodeId id, const Block& block) {
     const bool is_new_quorum =
         table.changed > decided() &&
         2 * static_cast<std::size_t>(std::ranges::count_if(holders, votes)) > table.CountVoters();
-    if (!is_new_quorum && !roll().IsQuorumSince(prune->slot, holders) &&
-        !OrdersOneAbove(invariants_.chain(), prune->slot)) {
+    if (!is_new_quorum && !roll().IsQuorumSince(prune->slot, holders)) {
       Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");
     }
   }
