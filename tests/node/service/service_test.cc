@@ -152,8 +152,9 @@ TEST_F(ServiceTest, AWriteThatThisNodeNeverAppliesIsStillAnsweredAsApplied) {
 TEST_F(ServiceTest, ADoorHasTheFactsBeforeTheReplyThatRestsOnThem) {
   Write(Op::kPut, "a", "1");
   const api::Answer put = Write(Op::kPut, "a", "2");
-  EXPECT_EQ(door_.replies.at(last_id_).facts,
-            (door::NodeFacts{replica_.Report().ballot.round, 1, put.revision, 0, false, true}));
+  EXPECT_EQ(
+      door_.replies.at(last_id_).facts,
+      (door::NodeFacts{replica_.Report().ballot.round, 1, put.revision, 0, false, true, 0, 1}));
   Write(Op::kCompact, "", api::EncodeCompaction(put.revision));
   EXPECT_EQ(door_.replies.at(last_id_).facts.compacted, put.revision);
 }
