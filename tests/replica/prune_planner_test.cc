@@ -110,8 +110,12 @@ TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
   Vote(2, kRight);
   Vote(3, kRight);
   node().Pass(50'000);
-  Retain(kUntilCompacted);
   ASSERT_EQ(Newest(), PruneRequest({4, kRight, 1}));
+  Settle();
+  EXPECT_TRUE(node().discards.empty());
+  Order(5);
+  Retain(kUntilCompacted);
+  ASSERT_EQ(Newest().op, Op::kCheckpoint);
   node().Hear(2, paxos::Accepted{ballot_, node().Tip()});
   node().Turn();
   ASSERT_EQ(Newest(), RetainRequest(kUntilCompacted, kAdmin));

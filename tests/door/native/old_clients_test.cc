@@ -26,9 +26,12 @@ TEST(OldClientsTest, TheChainEndsBeforeABlockWithAnAuthor) {
 
 TEST(OldClientsTest, TheRecordsOfPruningAreHiddenBelowVersionThree) {
   const api::ChainPart part{.blocks = {chain::Seal(2, {}, 0, {RetainRequest({}), SkipRequest(7)})}};
-  EXPECT_FALSE(InOlderTerms({.speaks = kThirdVersion}, part));
-  const BlockPtr block =
-      std::get<api::ChainPart>(InOlderTerms({.speaks = kSecondVersion}, part).value()).blocks.at(0);
+  const auto shown = [&part](ClusterVersion speaks) {
+    return std::get<api::ChainPart>(InOlderTerms({.speaks = speaks}, part).value()).blocks.at(0);
+  };
+  EXPECT_FALSE(InOlderTerms({.speaks = kNewestVersion}, part));
+  EXPECT_EQ(shown(kThirdVersion)->requests, part.blocks[0]->requests);
+  const BlockPtr block = shown(kSecondVersion);
   EXPECT_EQ(block->requests.at(0).op, Op::kHidden);
   EXPECT_EQ(block->requests.at(1).op, Op::kSkip);
 }
