@@ -84,8 +84,9 @@ std::string RollText(const client::Roll& roll) {
          (roll.table.changed == 0
               ? "the chain has no table yet, so the members are fixed: `cairn upgrade` records it\n"
               : "") +
-         (roll.leader == 0 ? "no node leads, so the state of the links is not known"
-                           : BearsText(roll)) +
+         (roll.leader == 0 && roll.CountServing() >= QuorumOf(roll.table.CountVoters())
+              ? "no node leads, so the state of the links is not known"
+              : BearsText(roll)) +
          "\n";
 }
 
