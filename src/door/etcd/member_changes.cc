@@ -94,7 +94,7 @@ AfterChange ListingMembers(Job* job, Response* response) {
 
 /// Gives `then` the member with this id of etcd, and the node's status.
 template <typename Then>
-Refusal WithMember(Job* job, std::uint64_t id, Then then) {
+Refusal WithMember(Job* job, std::uint64_t id, const Then& then) {
   return AskForMembers(job, [=](const api::StatusReport& report) {
     const Member* const member = FindMember(job->port(), report.members.table, id);
     return member == nullptr ? NoSuchMember() : then(*member, report);

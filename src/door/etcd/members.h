@@ -30,7 +30,7 @@ Refusal ListMembers(Job* job, const api::StatusReport& report, Response* respons
 }
 /// Gives `then` the node's status. A removed node refuses, because its table gets old.
 template <typename Then>
-Refusal AskForMembers(Job* job, Then then) {
+Refusal AskForMembers(Job* job, const Then& then) {
   return job->Ask<api::StatusReport>(api::StatusCall{}, [then](const api::StatusReport& report) {
     return report.replica.removed == 0 ? then(report)
                                        : Refuse(GrpcCode::kUnavailable, "server stopped");
