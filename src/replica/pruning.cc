@@ -46,11 +46,13 @@ void Pruning::OnTaken(const HeldFile& file) {
 void Pruning::Run() {
   const Slot base = core_.base.slot;
   files_.erase(files_.begin(), files_.lower_bound(base));
-  if (target_ && (target_->base.slot <= base || !HasOrTakes(target_->base.slot))) {
+  if (target_ && (target_->base.slot <= base || !HasOrTakes(target_->base.slot) ||
+                  IsOrphan(target_->base.slot, target_->agreed_at))) {
     target_.reset();
   }
   const Base agreed = Agreed();
-  if (!target_ && agreed.slot > base && HasOrTakes(agreed.slot)) {
+  if (!target_ && agreed.slot > base && HasOrTakes(agreed.slot) &&
+      !IsOrphan(agreed.slot, retention().agreed_at)) {
     target_ = Target{agreed, retention().agreed_at, core_.now};
   }
   Compare(agreed.slot, agreed.digest);
@@ -73,13 +75,13 @@ void Pruning::Run() {
 
 bool Pruning::MustFetch() const {
   const Slot slot = retention().agreed.slot;
-  if (slot <= core_.base.slot || HasOrTakes(slot)) {
-    return false;
-  }
-  // A restore or recovery keeps no file but that of the base.
+  return slot > core_.base.slot && !HasOrTakes(slot) && core_.GreatestBase() <= slot &&
+         !IsOrphan(slot, retention().agreed_at);
+}
+
+bool Pruning::IsOrphan(Slot slot, Slot agreed_at) const {
   const std::vector<kv::Skip>& skips = core_.machine->skips().all();
-  const bool is_of_old_era = !skips.empty() && skips.back().slot >= retention().agreed_at;
-  return is_of_old_era ? core_.GreatestBase() == slot : core_.GreatestBase() <= slot;
+  return !skips.empty() && skips.back().slot >= agreed_at && core_.GreatestBase() < slot;
 }
 
 void Pruning::Compare(Slot slot, const Hash& agreed) {

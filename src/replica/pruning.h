@@ -67,6 +67,9 @@ class Pruning {
   [[nodiscard]] Base Agreed() const;
   /// Whether the node needs the agreed file, and a peer may have it.
   [[nodiscard]] bool MustFetch() const;
+  /// Whether the quorum that had this file was lost with an earlier era. A restore or recovery keeps no
+  /// file but that of the base, so no peer could repair a copy that this node has written in its replay.
+  [[nodiscard]] bool IsOrphan(Slot slot, Slot agreed_at) const;
   /// Without a digest if the file is not here.
   [[nodiscard]] HeldFile FileAt(Slot slot) const;
   [[nodiscard]] bool HasOrTakes(Slot slot) const {

@@ -209,6 +209,21 @@ TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNotAskedFor) {
   EXPECT_EQ(Waits(), "");
 }
 
+TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNoBaseUnlessAPeerHasIt) {
+  Append(CheckpointRequest());
+  Append(PruneRequest({2, kRight, 1}));
+  Append(SkipRequest(1000));
+  Follow({.files = {{2, kRight, 1}}});
+  for (const NodeId id : {2U, 3U}) {
+    node().Peer(id).tip = node().Peer(id).decided = 4;
+  }
+  node().Pass(kSecond);
+  EXPECT_EQ(Movable(), 0U);
+  node().Peer(2).base = 2;
+  node().Pass(kSecond);
+  EXPECT_EQ(Movable(), 2U);
+}
+
 TEST_F(PruningTest, FilesOfAnEarlierLifeAreUsedOrDiscarded) {
   Append(CheckpointRequest());
   Append(CheckpointRequest());
