@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "replica/upgrade.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -53,7 +54,8 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
   replica::Replica& replica = *node.replica;
   const bool has_era = !replica.era().IsZero() || replica.acceptor().log().tip() > 0;
   const bool has_ended = replica.forgotten() || replica.installed() || replica.differs() != 0;
-  const bool crosses = has_era && inbound.era != replica.era() && !has_ended;
+  const bool is_read = replica::VersionToRead(inbound.message) <= node.speaks;
+  const bool crosses = has_era && inbound.era != replica.era() && !has_ended && is_read;
   replica.Step(inbound);
   if (crosses && replica.refusal() != api::Refusal::kReplaced) {
     Fail("D3: node " + std::to_string(IdOf(id)) + " heeds node " + std::to_string(inbound.from) +
