@@ -96,6 +96,10 @@ bool World::TakesEra(NodeId id) {
 void World::WriteAtLostEra(NodeId id, const Request& request) {
   const NodeId place = id + kCopies;
   if (era() > 0 && nodes_.contains(place) && Up(place) && random_.Chance(0.3)) {
+    // An empty copy may join the present era. There the client would not know of this second try.
+    if (const Disk& copy = disk(place); copy.head().tip == 0 || copy.era() == era_hash_) {
+      return;
+    }
     const replica::Token token = next_token_++;
     nodes_.at(place).calls[token] = [](const api::Answer&) {};
     Happen(
