@@ -154,6 +154,11 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
     if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->StampOf(0).life, dice)) {
       return;
     }
+    // A digest is a vote. The word of the only voter is that of a quorum, so nobody can tell it from the truth.
+    auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+    if (beat != nullptr && told.replica->members().CountVoters() == 1) {
+      beat->digest = std::get<paxos::Heartbeat>(message.message).digest;
+    }
   }
   if (const std::optional<Micros> arrival = ArrivalOf(from, message)) {
     At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {
