@@ -43,6 +43,28 @@ std::optional<std::string> Late(const World& world, const std::string& what) {
   return world.failure() ? world.failure() : what;
 }
 
+/// What each node believes of the voters and their keys. No message shows that.
+void TraceMembers(const World& world, std::ostream& trace) {
+  for (const NodeId id : world.ids()) {
+    if (!world.Up(id)) {
+      continue;
+    }
+    const replica::Replica& replica = world.replica(id);
+    std::string line =
+        "node " + std::to_string(id) + (replica.IsVoter() ? " votes" : " has no vote");
+    for (const SignerList& list : replica.heads().lists()) {
+      line += "; signers of slot " + std::to_string(list.last) + ":";
+      for (const auto& [node, signer] : list.signers) {
+        line += " " + std::to_string(node) + "=" + std::to_string(signer.key.bytes[0]);
+      }
+    }
+    for (const auto& head : replica.heads().kept()) {
+      line += "; kept head " + std::to_string(head.size);
+    }
+    trace << line << "; waits for: " << replica.ReportMembers().waits << '\n';
+  }
+}
+
 /// Checks that the clients get answers again: some for each of them.
 bool Serves(World& world, const Clients& clients) {
   const auto acknowledged = [&] {
@@ -280,6 +302,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure && plan.lose_ledgers) {
     report.failure = NeverFormsAnew(&world);
+  }
+  if (report.failure && trace != nullptr) {
+    TraceMembers(world, *trace);
   }
   report.digest = world.trace_digest();
   report.events = world.events();
