@@ -373,6 +373,8 @@ class World {
   bool TakesEra(NodeId id);
   /// Now and then a client's write also reaches the node's copy from a lost era.
   void WriteAtLostEra(NodeId id, const Request& request);
+  /// Whether a copy of the node was empty, and so has joined the present era or may do so.
+  [[nodiscard]] bool HasTwin(NodeId id) const;
   /// False if the node's program refuses its disk. Then it soon gets the new program.
   bool MayStart(NodeId id);
   /// Once a disk needs a newer program than a node has, that node gets the newest one.

@@ -93,12 +93,17 @@ bool World::TakesEra(NodeId id) {
   return false;
 }
 
+bool World::HasTwin(NodeId id) const {
+  const NodeId place = id + kCopies;
+  return era() > 0 && nodes_.contains(place) && Up(place) &&
+         (disk(place).head().tip == 0 || disk(place).era() == era_hash_);
+}
+
 void World::WriteAtLostEra(NodeId id, const Request& request) {
   const NodeId place = id + kCopies;
   if (era() > 0 && nodes_.contains(place) && Up(place) && random_.Chance(0.3)) {
-    // An empty copy may join the present era. There the client would not know of this second try.
-    if (const Disk& copy = disk(place); copy.head().tip == 0 || copy.era() == era_hash_) {
-      return;
+    if (HasTwin(id)) {
+      return;  // It would forward a second try, which the client does not know of.
     }
     const replica::Token token = next_token_++;
     nodes_.at(place).calls[token] = [](const api::Answer&) {};

@@ -208,7 +208,12 @@ void World::BeginAnew(NodeId id) {
 }
 
 bool World::LoseDisk(NodeId id) {
-  if (nodes_.at(id).off || !Bears(NodeSet().set(id), {})) {
+  NodeSet lost = NodeSet().set(id);
+  // The chain may name the signing key of a twin, which is lost when the twin stops.
+  for (const NodeId other : ids_) {
+    lost[other] = lost[other] || HasTwin(other);
+  }
+  if (nodes_.at(id).off || !Bears(lost, {})) {
     return false;
   }
   WipeDisk(id);
