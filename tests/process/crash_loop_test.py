@@ -30,7 +30,7 @@ def processes_of(directory):
     return found
 
 
-class CrashLoop(unittest.TestCase):
+class _CrashLoopCase(unittest.TestCase):
     def start(self, *words, environment=None):
         process = subprocess.Popen(
             [*DRIVER, *words],
@@ -47,6 +47,8 @@ class CrashLoop(unittest.TestCase):
     def directory_in(self, text):
         return pathlib.Path(re.search(r"^directory (.+)$", text, re.MULTILINE).group(1))
 
+
+class CrashLoop(_CrashLoopCase):
     def test_a_short_run_is_green_and_what_it_left_is_refused_when_it_is_doctored(self):
         faults = "all,leader,replay,catch-up,rot,bare-majority"
         process = self.start("6", "--seed", "7", "--keep", "--faults", faults, "--retain", "all")
@@ -76,23 +78,6 @@ class CrashLoop(unittest.TestCase):
         self.assertEqual(process.wait(), 0, text)
         self.assertEqual(len(re.findall(r"ok  the history against the chain", text)), 2, text)
         self.assertIn("no revision repeats", text)
-
-    def test_a_run_with_crashes_during_checkpoints_pruning_and_installs_is_green(self):
-        faults = "checkpoint,base,install,rot,replay"
-        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
-        text = process.stdout.read()
-        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
-        self.assertEqual(process.wait(), 0, text)
-        self.assertIn("their bases are at slots", text)
-
-    def test_a_run_with_crashes_during_changes_of_members_is_green(self):
-        faults = "members,replace,members,restore,members"
-        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
-        text = process.stdout.read()
-        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
-        self.assertEqual(process.wait(), 0, text)
-        self.assertEqual([len(re.findall(rf"{verb} \d: ", text)) for verb in ("add", "remove", "replace")],
-                         [3, 3, 1], text)
 
     def lose_a_write(self, chain):
         """Takes the first put that a client made out of the chain."""
@@ -142,3 +127,22 @@ class CrashLoop(unittest.TestCase):
             """
         )
         program.chmod(0o755)
+
+
+class CrashLoopUpkeep(_CrashLoopCase):
+    def test_a_run_with_crashes_during_checkpoints_pruning_and_installs_is_green(self):
+        faults = "checkpoint,base,install,rot,replay"
+        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
+        text = process.stdout.read()
+        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
+        self.assertEqual(process.wait(), 0, text)
+        self.assertIn("their bases are at slots", text)
+
+    def test_a_run_with_crashes_during_changes_of_members_is_green(self):
+        faults = "members,replace,members,restore,members"
+        process = self.start("5", "--seed", "7", "--nodes", "3", "--faults", faults)
+        text = process.stdout.read()
+        self.addCleanup(shutil.rmtree, self.directory_in(text), ignore_errors=True)
+        self.assertEqual(process.wait(), 0, text)
+        self.assertEqual([len(re.findall(rf"{verb} \d: ", text)) for verb in ("add", "remove", "replace")],
+                         [3, 3, 1], text)
