@@ -266,7 +266,7 @@ class DriverWithChainTest : public DriverTest {
  protected:
   std::optional<node::DurableState> Recall() override {
     {
-      testing::ChainMaker maker(dir_.Sub("node1"), cluster_);
+      testing::ChainMaker maker(dir_.Sub("node1"), cluster_, {{2, kPeerLife}});
       maker.PutUpTo(8);
       maker.Write(8);
       chain_ = maker.chain();

@@ -147,13 +147,16 @@ inline std::optional<node::DurableState> Recall(const std::string& directory,
 /// Builds chains of a one-node cluster and writes them to a directory, as a node would.
 class ChainMaker {
  public:
-  ChainMaker(const std::string& directory, const config::Cluster& cluster) {
+  /// `founders`: the voters beside node 1.
+  ChainMaker(const std::string& directory, const config::Cluster& cluster,
+             Incarnations founders = {}) {
     auto memory = Recall(directory, cluster);
     incarnation_ = memory->directory.identity().incarnation;
     ledger_ = std::move(memory->ledger);
     directory_.emplace(std::move(memory->directory));
     chain_ = {GenesisOf(cluster)};
-    Add({MakeFormRequest({{1, incarnation_}})});
+    founders[1] = incarnation_;
+    Add({MakeFormRequest(founders)});
   }
 
   [[nodiscard]] const std::vector<BlockPtr>& chain() const { return chain_; }
