@@ -8,6 +8,7 @@
 //   plain_links = false     # true: accept links without keys, too, while a cluster is given keys
 //   key = "cairn/…"         # what `cairn key` prints: proofs are checked against it, and a node with an
 //                           # empty directory joins that cluster and never forms one
+//   etcd_progress_seconds = 600  # optional: the interval of `progress_notify` at etcd_port
 //   http_cert = "http.pem"  # optional: HTTP with TLS; files beside this one, or absolute paths. A node's
 //   http_key = "http.key"   # table can have its own
 //
@@ -69,6 +70,8 @@ struct Cluster {
   std::shared_ptr<const keys::KeyFile> own = nullptr;
   /// Where this process listens instead of at its node's host (listen.h); empty: there.
   std::string listen = {};
+  /// How often a quiet watch of etcd's API with `progress_notify` is told its revision.
+  std::optional<std::uint32_t> etcd_progress_seconds = std::nullopt;
 
   [[nodiscard]] bool has_keys() const;
 
