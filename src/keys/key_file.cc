@@ -103,17 +103,29 @@ Result<KeyFile> Parse(std::string_view text, const std::string& path) {
   return keys;
 }
 
+bool IsOursOrRoots(const struct stat& info) {
+  return info.st_uid == ::geteuid() || info.st_uid == 0;
+}
+
+/// systemd's credentials and the secrets of Kubernetes have mode 0440. No umask gives that mode, so
+/// somebody has chosen the group; 0640 is what a copy gets by accident.
+bool IsPrivate(mode_t mode) { return (mode & 077) == 0 || (mode & 0777) == 0440; }
+
 Status CheckAccess(int file, const std::string& path) {
   struct stat info{};
+  if (::lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode) && !IsOursOrRoots(info)) {
+    return Status::Usage("the key file " + path +
+                         " is a symbolic link that another user has made; name the file itself");
+  }
   if (::fstat(file, &info) != 0 || !S_ISREG(info.st_mode)) {
     return Status::Usage(path + " is no file; name a key file with --key");
   }
-  if (info.st_uid != ::geteuid() && info.st_uid != 0) {
+  if (!IsOursOrRoots(info)) {
     return Status::Usage(
         "the key file " + path +
         " belongs to another user, who could read it; copy it, so that it is yours");
   }
-  if ((info.st_mode & 077) != 0) {
+  if (!IsPrivate(info.st_mode)) {
     return Status::Usage("others can read or write the key file " + path +
                          "; run chmod 600 on it, and if others may have read it, make a new key");
   }
@@ -143,15 +155,10 @@ KeyFile NewKeyFile(const std::string& name) {
 }
 
 Result<KeyFile> LoadKeyFile(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0 && errno == ENOENT) {
     return Status::Usage("there is no key file " + path +
                          "; `cairn keys new NAME` makes a key, and --key FILE names another file");
-  }
-  if (file < 0 && errno == ELOOP) {
-    return Status::Usage(
-        "the key file " + path +
-        " is a symbolic link, which others may have put there; name the file itself");
   }
   if (file < 0) {
     return Status::Usage("can't read the key file " + path + ": " + std::strerror(errno) +

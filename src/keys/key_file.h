@@ -1,6 +1,6 @@
 #pragma once
 // A key file: the identity of one node or client. Who can read it can speak as its owner, so only
-// the owner may read it (mode 0600). Text, one field a line:
+// the owner may read it (mode 0600 or 0400), or also its group (0440). Text, one field a line:
 //
 //   cairn-key 1                 the format's version
 //   name node1
@@ -31,8 +31,8 @@ struct KeyFile {
 /// Usage if it is no such name.
 [[nodiscard]] Status CheckName(std::string_view name);
 
-/// Reads a key file. Usage, with what to do, if it does not exist, is no key file, is a symbolic
-/// link, belongs to another user, or can be read or written by others.
+/// Reads a key file. Usage, with what to do, if it does not exist, is no key file, or is open to
+/// others, or if it or a symbolic link in its place belongs neither to this user nor to root.
 [[nodiscard]] Result<KeyFile> LoadKeyFile(const std::string& path);
 /// Creates the file with mode 0600. Usage if there is one already: a lost key can't be made again.
 [[nodiscard]] Status SaveKeyFile(const std::string& path, const KeyFile& keys);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -50,15 +51,43 @@ TEST_F(KeyFileTest, AFileThatOthersCanReadIsRefused) {
   struct stat info{};
   ASSERT_EQ(::stat(path_.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600U);
-  ASSERT_EQ(::chmod(path_.c_str(), 0640), 0);
-  EXPECT_NE(Refusal(path_).find("chmod 600"), std::string::npos);
+  for (const mode_t mode : {0640U, 0644U, 0604U, 0444U, 0404U, 0460U, 0620U, 0442U}) {
+    ASSERT_EQ(::chmod(path_.c_str(), mode), 0);
+    EXPECT_NE(Refusal(path_).find("chmod 600"), std::string::npos) << std::oct << mode;
+  }
+}
+
+TEST_F(KeyFileTest, TheModesOfCredentialsAreAccepted) {
+  for (const mode_t mode : {0400U, 0440U}) {
+    ASSERT_EQ(::chmod(path_.c_str(), mode), 0);
+    EXPECT_EQ(Refusal(path_), "") << std::oct << mode;
+  }
+}
+
+// Kubernetes mounts a secret as NAME -> ..data/NAME, where ..data is a link to a folder.
+TEST_F(KeyFileTest, ALinkIsFollowedAndItsFileIsChecked) {
+  const std::string link = directory_.Sub("link.key");
+  std::filesystem::create_directory_symlink(".", directory_.Sub("..data"));
+  std::filesystem::create_symlink("..data/node1.key", link);
+  EXPECT_EQ(Refusal(link), "");
+  ASSERT_EQ(::chmod(path_.c_str(), 0644), 0);
+  EXPECT_NE(Refusal(link).find("chmod 600"), std::string::npos);
 }
 
 // Attack 20.
-TEST_F(KeyFileTest, ALinkIsRefused) {
+TEST_F(KeyFileTest, ALinkOrAFileOfAnotherUserIsRefused) {
   const std::string link = directory_.Sub("link.key");
   std::filesystem::create_symlink(path_, link);
-  EXPECT_NE(Refusal(link).find("symbolic link"), std::string::npos);
+  const uid_t other = ::geteuid() + 1;
+  if (::lchown(link.c_str(), other, ::getegid()) != 0) {
+    GTEST_SKIP() << "only root can give a file away";
+  }
+  EXPECT_NE(Refusal(link).find("symbolic link that another user"), std::string::npos);
+  ASSERT_EQ(::chown(path_.c_str(), other, ::getegid()), 0);
+  EXPECT_NE(Refusal(path_).find("belongs to another user"), std::string::npos);
+}
+
+TEST_F(KeyFileTest, WhatIsNoFileIsRefused) {
   EXPECT_NE(Refusal(directory_.path()).find("is no file"), std::string::npos);
   EXPECT_NE(Refusal(directory_.Sub("none")).find("cairn keys new"), std::string::npos);
 }
