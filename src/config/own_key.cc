@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "keys/credential.h"
 #include "system/home.h"
 
 namespace cairn::config {
@@ -52,8 +53,13 @@ Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& fla
     return cluster;
   }
   const std::string named = Named(flag);
-  const std::string path =
-      named.empty() ? BesideClusterFile(cluster, "node" + std::to_string(node) + ".key") : named;
+  const Result<std::string> readable = keys::OrCredential(
+      named.empty() ? BesideClusterFile(cluster, "node" + std::to_string(node) + ".key") : named,
+      keys::kNodeCredential);
+  if (!readable.ok()) {
+    return readable.status();
+  }
+  const std::string& path = readable.value();
   Result<Cluster> loaded = Load(std::move(cluster), path);
   if (!loaded.ok()) {
     return loaded;

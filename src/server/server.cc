@@ -169,15 +169,18 @@ bool AnswerConsole(ConsoleChannel* channel, Console* console) {
 }
 
 /// Handles signals while a node starts, even if the start is blocked. A start may end at any
-/// instruction, as by kill -9, without loss of data.
+/// instruction, as by kill -9, without loss of data. It also feeds the watchdog: a start may salvage
+/// a ledger or wait for other nodes, and no limit on that time would be right.
 class SignalsDuringStart {
  public:
-  SignalsDuringStart(Signals& signals, const TerminalKeeper& keeper)
+  SignalsDuringStart(Signals& signals, const TerminalKeeper& keeper, ServiceManager* manager)
       : over_(::eventfd(0, EFD_CLOEXEC)) {
     CAIRN_CHECK(over_ >= 0, "a start has descriptors to spare");
-    thread_ = std::thread([this, &signals, &keeper] {
+    thread_ = std::thread([this, &signals, &keeper, manager] {
       std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {over_, POLLIN, 0}}};
-      while (::poll(items.data(), items.size(), -1) < 0 || items[1].revents == 0) {
+      while (::poll(items.data(), items.size(), manager->patience_ms()) < 0 ||
+             items[1].revents == 0) {
+        manager->Alive();
         if (signals.TakeStop()) {
           keeper.Restore();
           spdlog::info("stops cleanly, before its start was over");
@@ -209,16 +212,13 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
                                         const config::Cluster& cluster,
                                         const TerminalKeeper& keeper, Signals& signals,
                                         ServiceManager* manager) {
-  const SignalsDuringStart obeyed(signals, keeper);
+  const SignalsDuringStart obeyed(signals, keeper, manager);
   const std::string directory =
       command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
   ProgressBar bar;
   return start::StartUp(directory, cluster, command.id,
                         {[](const std::string& line) { spdlog::warn(line); },
-                         [&](Slot done, Slot all) {
-                           bar.Show(done, all);
-                           manager->Alive();
-                         },
+                         [&bar](Slot done, Slot all) { bar.Show(done, all); },
                          [&keeper](const std::string& why) {
                            keeper.Restore();
                            start::RestartNow(why);
@@ -288,8 +288,8 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
     const bool called = node->RunOnce({signals.fd(), channel->fd()});
     manager->Serving([node] { return node->Report(); });
     leave = called && (signals.TakeStop() || AnswerConsole(channel, &console));
-    if (signals.TakeReload()) {  // perhaps told during the start
-      (void)node->Reload();      // it logs what it did
+    if (signals.TakeReload()) {                // perhaps told during the start
+      manager->Reloaded(node->Reload().ok());  // it logs what it did
     }
     for (const api::TraceEvent& event : node->trace().TakeForConsole()) {
       LogTrace(event);

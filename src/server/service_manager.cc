@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
+#include <fstream>
 #include <string_view>
 
 #include "api/readiness.h"
@@ -24,7 +25,7 @@ std::string_view Variable(const char* name) {
 
 }  // namespace
 
-ServiceManager::ServiceManager() {
+ServiceManager::ServiceManager() : reload_answer_(Variable("CAIRN_RELOAD_ANSWER")) {
   const std::string_view path = Variable("NOTIFY_SOCKET");
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -69,8 +70,18 @@ void ServiceManager::Alive() {
   }
 }
 
-void ServiceManager::Waiting(const std::string& why) {
-  Alive();
+int ServiceManager::patience_ms() const {
+  return socket_ < 0 || watchdog_ == 0 ? -1
+                                       : static_cast<int>(std::min(watchdog_, kSecond) / 1000 + 1);
+}
+
+void ServiceManager::Reloaded(bool ok) const {
+  if (!reload_answer_.empty()) {
+    std::ofstream(reload_answer_) << (ok ? "ok\n" : "failed\n");
+  }
+}
+
+void ServiceManager::Waiting(const std::string& why) const {
   // The reason quotes other nodes, and a newline would begin another assignment.
   (void)Send("STATUS=not ready: " + why.substr(0, why.find('\n')));
 }

@@ -97,6 +97,26 @@ class Http(ProcessTest):
         self.cluster.enlist(4).start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}"])
         self.told("STATUS=not ready: waits to join")
 
+    def test_the_watchdog_is_fed_while_a_start_says_nothing(self):
+        self.cluster.enlist(4)
+        self.cluster.kill()
+        self.cluster[4].start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}", "WATCHDOG_USEC=30000"])
+        self.told("STATUS=not ready: waits to join")
+        wait_until("signs of life follow each other",
+                   lambda: {self.manager.recv(4096) for _ in range(5)} == {b"WATCHDOG=1"})
+
+    def test_the_service_manager_learns_how_a_reload_has_ended(self):
+        answer = self.cluster.directory / "answer"
+        self.cluster.kill(2)
+        self.cluster[2].start(["env", f"CAIRN_RELOAD_ANSWER={answer}"])
+        self.cluster[2].says("listens on")
+        text = self.cluster.config.read_text("utf-8")
+        for added, expected in (("nonsense\n", "failed\n"), ("", "ok\n")):
+            answer.write_text("")
+            self.cluster.config.write_text(text + added, "utf-8")
+            self.cluster[2].signal(signal.SIGHUP)
+            self.assertEqual(wait_until("it answers", answer.read_text), expected)
+
     def test_strangers_cost_the_loop_nothing(self):
         address = ("127.0.0.1", self.cluster.http_port(1))
         slow = [socket.create_connection(address) for _ in range(SLOW_CONNECTIONS)]
