@@ -156,6 +156,14 @@ cairn_library(cli src/cli cairn_server cairn_offline cairn_load CLI11::CLI11)
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+add_custom_target(cairn_release
+                  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${PROJECT_BINARY_DIR}
+                          -DVERSION=${PROJECT_VERSION} -P ${PROJECT_SOURCE_DIR}/cmake/release.cmake
+                  BYPRODUCTS release.cc package_version.cmake COMMENT "Reading the commit" VERBATIM)
+add_dependencies(cairn cairn_release)
+target_sources(cairn PRIVATE ${PROJECT_BINARY_DIR}/release.cc)
+set_source_files_properties(${PROJECT_BINARY_DIR}/release.cc PROPERTIES
+                            SKIP_UNITY_BUILD_INCLUSION ON)
 # The allocator. Requests are allocated and freed by the hundred, which exceeds glibc's per-thread
 # cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
 # mimalloc 3.0 (Debian 13) is left out: with it, a node that serves values of 1 MiB grows to 1 GiB
@@ -166,11 +174,7 @@ if(NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
   target_compile_definitions(cairn PRIVATE CAIRN_MIMALLOC)
 endif()
 
-# The client library for other programs, in one archive. `cmake --install build --prefix DIR`
-# installs it with its header, a CMake package (find_package(cairn), cairn::client) and a pkg-config
-# file.
-include(GNUInstallDirs)
-include(CMakePackageConfigHelpers)
+# The client library for other programs, in one archive.
 set(library_objects)
 foreach(part common api ops text system keys chain config proto codec wire client)
   list(APPEND library_objects $<TARGET_OBJECTS:cairn_${part}>)
@@ -185,22 +189,9 @@ target_include_directories(cairn_library INTERFACE $<INSTALL_INTERFACE:include>)
 target_link_libraries(cairn_library INTERFACE protobuf::libprotobuf-lite OpenSSL::Crypto
                       Threads::Threads)
 target_compile_features(cairn_library INTERFACE cxx_std_20)
-install(TARGETS cairn)
-install(TARGETS cairn_library EXPORT cairnTargets)
-install(FILES src/client/cairn/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/cairn)
-install(EXPORT cairnTargets NAMESPACE cairn:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/cairn)
-configure_package_config_file(src/client/cairn/cairnConfig.cmake.in
-                              ${PROJECT_BINARY_DIR}/cairnConfig.cmake
-                              INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/cairn)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/cairnConfigVersion.cmake
-                                 COMPATIBILITY SameMinorVersion)
-# The paths are relative to the file's own place, so that any prefix works.
-file(RELATIVE_PATH CAIRN_INCLUDE_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig
-     /${CMAKE_INSTALL_INCLUDEDIR})
-configure_file(src/client/cairn/cairn.pc.in ${PROJECT_BINARY_DIR}/cairn.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/cairnConfig.cmake ${PROJECT_BINARY_DIR}/cairnConfigVersion.cmake
-        DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/cairn)
-install(FILES ${PROJECT_BINARY_DIR}/cairn.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+
+include(cmake/install.cmake)
+include(cmake/package.cmake)
 
 enable_testing()
 add_subdirectory(tests)

@@ -9,6 +9,8 @@ build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev l
   cppzmq-dev libsodium-dev libprotobuf-dev protobuf-compiler libssl-dev libgtest-dev libcli11-dev
   libtomlplusplus-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libedit-dev libmimalloc-dev
   libnghttp2-dev libxxhash-dev libboost-dev)
+# Also needed to make its Debian packages.
+packaging_packages=(dpkg-dev file git)
 # Also needed to check it. The sanitizers' builds use clang++, which compiles them in half of the time
 # that g++ takes.
 # clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because

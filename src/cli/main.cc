@@ -20,6 +20,7 @@
 #include "cli/invocation.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
+#include "cli/release.h"
 #include "cli/usage.h"
 #include "codec/wire.h"
 #include "keys/key.h"
@@ -184,10 +185,12 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
   });
 }
 
-/// The versions that decide whether two programs understand each other, and each other's data.
+/// The versions that decide whether two programs understand each other and each other's data, and
+/// then the release. Scripts match the beginning of the line.
 std::string Version() {
   return "cairn: protocol version " + std::to_string(cairn::net::kWireVersion) +
-         ", block format version " + std::to_string(cairn::chain::kBlockVersion);
+         ", block format version " + std::to_string(cairn::chain::kBlockVersion) + ", " +
+         cairn::cli::ReleaseWords();
 }
 
 /// Checks what every verb needs, before anything is opened. Returns the exit code if something is

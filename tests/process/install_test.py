@@ -1,5 +1,6 @@
-"""The client library as others get it: installed, built against, and run."""
+"""The program and the client library as others get them: installed, built against, and run."""
 
+import gzip
 import pathlib
 import re
 import subprocess
@@ -8,7 +9,8 @@ import tempfile
 from case import SharedClusterTest
 from cluster import PROGRAM
 
-EXAMPLE = pathlib.Path(__file__).resolve().parents[1] / "example"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+EXAMPLE = ROOT / "tests" / "example"
 BUILD = pathlib.Path(PROGRAM).parent
 
 
@@ -69,5 +71,40 @@ class Install(SharedClusterTest):
         self.assertIn("cairn::Client::Open", symbols)
         self.assertEqual(re.findall(r"cairn::(?:paxos|kv|replica)::\w+", symbols), [])
 
-    def test_the_program_is_installed_too(self):
-        self.assertIn("cairn", self.run_here(self.prefix / "bin" / "cairn", "--version"))
+    def test_the_program_comes_with_its_help_its_files_and_the_notices(self):
+        self.assertRegex(self.run_here(self.prefix / "bin" / "cairn", "--version"),
+                         r", release \d+\.\d+\.\d+, commit ([0-9a-f]{12,}(-modified)?|unknown)\n$")
+        share = self.prefix / "share"
+        for page in ("cairn", "cairn-put"):
+            self.assertIn(b".TH ", gzip.decompress((share / f"man/man1/{page}.1.gz").read_bytes()))
+        self.assertIn("complete ", self.run_here("bash", "-c", "source $0; complete -p cairn",
+                                                 share / "bash-completion/completions/cairn"))
+        self.assertRegex((share / "zsh/site-functions/_cairn").read_text("utf-8"), "^#compdef cairn")
+        for installed, source in (("lib/systemd/system/cairn@.service", "data/systemd/cairn@.service"),
+                                  ("share/cairn/examples/cluster.toml", "data/cluster.toml"),
+                                  ("share/cairn/monitoring/alerts.yaml", "data/monitoring/alerts.yaml")):
+            self.assertEqual((self.prefix / installed).read_bytes(), (ROOT / source).read_bytes())
+        self.run_here("protoc", f"-I{share}/cairn", "-o/dev/null", "proto/client.proto", "proto/etcd/etcd.proto")
+        if pathlib.Path("/etc/debian_version").exists():
+            for library in ("rocksdb", "boost", "CLI11", "cppzmq", "nlohmann-json", "tomlplusplus"):
+                self.assertIn(b"Copyright", (share / "doc/cairn/notices" / library).read_bytes())
+
+    def test_the_release_names_the_commit_of_its_own_tree_only(self):
+        def recorded(source):
+            self.run_here("cmake", f"-DSOURCE={self.directory / source}", f"-DOUT={self.directory}",
+                          "-DVERSION=1.2.3", "-P", ROOT / "cmake" / "release.cmake")
+            file = self.directory / "release.cc"
+            return re.search('"release 1.2.3, commit (.*)"', file.read_text("utf-8"))[1], file.stat().st_mtime_ns
+
+        git = ("git", "-C", "clone", "-c", "user.name=test", "-c", "user.email=test@localhost")
+        (self.directory / "clone" / "unpacked").mkdir(parents=True)
+        (self.directory / "clone" / "file").write_text("old")
+        for words in (["init"], ["add", "file"], ["commit", "--no-gpg-sign", "-m", "first"]):
+            self.run_here(*git, *words)
+        commit = self.run_here(*git, "rev-parse", "HEAD")[:12]
+        first = recorded("clone")
+        self.assertEqual(first[0], commit)
+        self.assertEqual(recorded("clone"), first, "the same commit must compile nothing")
+        (self.directory / "clone" / "file").write_text("changed")
+        self.assertEqual(recorded("clone")[0], f"{commit}-modified")
+        self.assertEqual(recorded("clone/unpacked")[0], "unknown")
