@@ -1,9 +1,11 @@
-"""A node as a service of a real systemd, which runs in namespaces of its own: data/systemd/cairn@.service
-starts it, says how it is, and starts it again when it was killed or hangs. Needs root.
+"""Nodes as services of a real systemd, which runs in namespaces of its own. data/systemd/cairn@.service
+starts a node without keys, and starts it again however it ends. It also runs a cluster with keys and
+certificates through reloads, a long start and a restore. Needs root.
 
-packages: systemd
+packages: systemd curl
 """
 
+import argparse
 import pathlib
 import shutil
 import subprocess
@@ -18,8 +20,8 @@ sys.path[0] = str(HERE.parent / "process")
 from cluster import PROGRAM  # noqa: E402
 
 UNIT = HERE.parents[1] / "data" / "systemd" / "cairn@.service"
-# Seconds: the watchdog alone waits for a minute.
-PATIENCE = 600
+PATIENCE = 600  # seconds
+WATCHDOG = 8  # seconds, in the place of the unit's minute
 
 CLUSTER = """[cluster]
 name = "service"
@@ -38,12 +40,12 @@ StandardOutput=file:/out/said
 StandardError=file:/out/complaints
 """
 
-# Makes a root file system: this machine's, with everything that is written kept in memory. Then it
+# Makes a root file system: that in $2, with everything that is written kept in memory. Then it
 # becomes systemd. Of the machine's services only the log runs.
 BOOT = r"""set -e
 mount -t tmpfs tmpfs "$1/memory"
 mkdir "$1"/memory/{upper,work,root}
-mount -t overlay overlay -o "lowerdir=/,upperdir=$1/memory/upper,workdir=$1/memory/work" "$1/memory/root"
+mount -t overlay overlay -o "lowerdir=$2,upperdir=$1/memory/upper,workdir=$1/memory/work" "$1/memory/root"
 cd "$1/memory/root"
 mount -t proc proc proc
 mount --bind proc/sys proc/sys
@@ -67,50 +69,176 @@ for unit in lib/systemd/system/{sysinit,sockets,local-fs}.target.wants/*; do
 done
 : >etc/fstab
 : >etc/machine-id
-mkdir -p etc/cairn out old
+rm -rf etc/cairn var/lib/cairn var/lib/private/cairn
+mkdir -p out old
 mount --bind "$1/out" out
-cp out/cairn usr/local/bin/
-cp out/cluster.toml etc/cairn/
-cp out/*.service etc/systemd/system/
+[[ ! -e out/cairn ]] || cp out/cairn usr/local/bin/
+cp -r out/*.service out/*.service.d etc/systemd/system/
 pivot_root . old
 umount -l /old
 exec env -i container=other PATH="$PATH" /lib/systemd/systemd --unit=steps.service --log-target=journal \
   --show-status=false </dev/null
 """
 
-STEPS = r"""of() { systemctl show cairn@1 --property "$1" --value; }
-cairn() { command cairn "$@" --config /etc/cairn/cluster.toml; }
-systemctl start cairn@1 # returns when the node is ready
-echo "started: $(of ActiveState), $(of StatusText)"
-cairn put key value
-grep -E '^(NoNewPrivs|CapEff)' "/proc/$(of MainPID)/status"
-await_restart() {
-  until [[ $(of NRestarts) == "$1" && $(of ActiveState) == active ]]; do sleep 0.2; done
-  echo "restarted: $(cairn get key)"
+PRELUDE = r"""end() {
+  journalctl --unit 'cairn@*' --output cat >/out/log
+  systemctl poweroff --force --force
 }
-kill -KILL "$(of MainPID)"
-await_restart 1
-kill -STOP "$(of MainPID)"
-await_restart 2
+trap end EXIT
+set -e
+export HOME=/root CAIRN_CONFIG=/etc/cairn/cluster.toml CAIRN_TIMEOUT=60
+of() { systemctl show "cairn@$1" --property "$2" --value; }
+await() { # CONDITION
+  local last=$((SECONDS + 120))
+  until eval "$1"; do
+    ((SECONDS < last)) || { echo "waited in vain: $1"; exit; }
+    sleep 0.2
+  done
+}
+reload() { if systemctl reload cairn@1; then echo "reload: ok"; else echo "reload: failed"; fi; }
+"""
+
+WITHOUT_KEYS = r"""install -D -m 644 /out/cluster.toml /etc/cairn/cluster.toml
+systemctl start cairn@1 # returns when the node is ready
+echo "started: $(of 1 ActiveState), $(of 1 StatusText)"
+cairn put key value
+grep -E '^(NoNewPrivs|CapEff)' "/proc/$(of 1 MainPID)/status"
+reload
+kill -KILL "$(of 1 MainPID)"
+await '[[ $(of 1 NRestarts) == 1 && $(of 1 ActiveState) == active ]]'
+echo "after a kill: $(cairn get key)"
+kill -STOP "$(of 1 MainPID)"
+await '[[ $(of 1 NRestarts) == 2 && $(of 1 ActiveState) == active ]]'
+echo "after a hang: $(cairn get key)"
 journalctl --unit cairn@1 --output cat --grep 'Watchdog timeout'
+
+# By default systemd gives up after five starts in ten seconds.
+echo nonsense >>/etc/cairn/cluster.toml
+kill -KILL "$(of 1 MainPID)"
+await '(($(of 1 NRestarts) >= 9))'
+cp /out/cluster.toml /etc/cairn/
+await '[[ $(of 1 ActiveState) == active ]]'
+echo "after many failures: $(cairn get key)"
 systemctl stop cairn@1
-echo "stopped: $(of Result)"
-journalctl --unit cairn@1 --output cat >/out/log
-systemctl poweroff --force --force
+echo "stopped: $(of 1 Result)"
+"""
+
+WITH_KEYS = r"""cd /root
+{
+  cairn init /etc/cairn --nodes 3 --keys
+  cairn keys certs app
+} >&2
+certs=/etc/cairn/certs
+stat -c '%U %a' /etc/cairn/keys/node1.key $certs/node1.key
+systemctl start cairn@{1,2,3}
+cairn put key value
+nsenter --target "$(of 1 MainPID)" --mount --setuid "$(of 1 UID)" --setgid "$(of 1 GID)" \
+  test -r /etc/cairn/keys/client.key || echo "the node can't read the admin's key"
+
+port=$(sed -n 's/^http_port = //p' $CAIRN_CONFIG | head -n 1)
+ask() { curl -sS --cacert $certs/ca.pem --cert $certs/app.pem --key $certs/app.key "$@"; }
+serves_its_certificate() {
+  ask -o /dev/null -w '%{certs}' "https://127.0.0.1:$port/livez" | grep -qF "$(tail -n 3 $certs/node1.pem | head -n 1)"
+}
+echo "over TLS: $(ask "https://127.0.0.1:$port/keys?prefix=key" | grep -o '"value": *"value"' | tr -d " ")"
+
+pid=$(of 1 MainPID)
+cp $CAIRN_CONFIG good.toml
+cairn keys new late >>$CAIRN_CONFIG
+reload
+echo "a new client: $(cairn get key --key late.key --stale --node 1)"
+echo nonsense >>$CAIRN_CONFIG
+reload
+cp good.toml $CAIRN_CONFIG
+cairn keys certs --renew >&2
+serves_its_certificate || echo "the certificate is renewed"
+reload
+serves_its_certificate && echo "the node serves it"
+rm $certs/node1.{key,pem}
+cairn keys certs >&2
+reload
+journalctl --sync
+journalctl --unit cairn@1 --output cat | grep -om 1 'restart the service'
+[[ $(of 1 MainPID) == "$pid" ]] && echo "no reload has ended the node"
+systemctl restart cairn@1
+serves_its_certificate && echo "a restart takes the new private key"
+
+# A node with an empty directory waits for the others.
+cairn backup backup.cairn >&2
+key=$(cairn key)
+systemctl stop cairn@{1,2,3}
+rm -r /var/lib/cairn/node{1,2,3}
+sed -i "/^\[cluster\]/a key = \"$key\"" $CAIRN_CONFIG
+systemctl start --no-block cairn@3
+await '[[ $(of 3 StatusText) == *"waits to join"* ]]'
+await '(($(of 3 WatchdogTimestampMonotonic) - $(of 3 ExecMainStartTimestampMonotonic) > WATCHDOG * 1200000))'
+echo "a long start: $(of 3 ActiveState), $(of 3 NRestarts) restarts"
+systemctl stop cairn@3
+
+rm -r /var/lib/cairn/node3
+cairn restore backup.cairn --out restored --cluster-key "$key" >&2
+cp -r restored/node{1,2,3} /var/lib/cairn/
+systemctl start cairn@{1,2,3}
+echo "restored: $(cairn get key)"
+
+mv /etc/cairn/keys/node1.key .
+systemctl restart cairn@1 || echo "no start without its key"
+await 'journalctl --unit cairn@1 --output cat | grep -om 1 "LoadCredential=[^,]*"'
 """
 
 
 class Service(unittest.TestCase):
-    def test_systemd_starts_watches_and_ends_a_node(self):
+    maxDiff = None
+    root = None  # a system that has the package; None: this one, with the program and the unit of the tree
+
+    def test_systemd_starts_watches_and_ends_a_node_without_keys(self):
+        self.check(WITHOUT_KEYS, [
+            "started: active, ready: node 1 leads",
+            "CapEff:\t0000000000000000",
+            "NoNewPrivs:\t1",
+            "reload: ok",
+            "after a kill: value",
+            "after a hang: value",
+            f"cairn@1.service: Watchdog timeout (limit {WATCHDOG}s)!",
+            "after many failures: value",
+            "stopped: success",
+        ])
+
+    def test_systemd_runs_a_cluster_with_keys_and_certificates(self):
+        self.check(WITH_KEYS, [
+            "root 600",
+            "root 600",
+            "the node can't read the admin's key",
+            'over TLS: "value":"value"',
+            "reload: ok",
+            "a new client: value",
+            "reload: failed",
+            "the certificate is renewed",
+            "reload: ok",
+            "the node serves it",
+            "reload: failed",
+            "restart the service",
+            "no reload has ended the node",
+            "a restart takes the new private key",
+            "a long start: activating, 0 restarts",
+            "restored: value",
+            "no start without its key",
+            "LoadCredential=node.key:/etc/cairn/keys/node1.key",
+        ])
+
+    def check(self, steps, expected):
+        """Boots a system that runs the steps, and compares what they print."""
         folder = pathlib.Path(tempfile.mkdtemp(prefix="cairn-service-"))
         self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
         out = folder / "out"
-        out.mkdir()
+        (out / "cairn@.service.d").mkdir(parents=True)
         (folder / "memory").mkdir()
-        shutil.copy(PROGRAM, out / "cairn")
-        shutil.copy(UNIT, out)
-        for name, text in (("cluster.toml", CLUSTER), ("steps", STEPS), ("steps.service", STEPS_UNIT),
-                           ("boot", BOOT)):
+        if not self.root:
+            shutil.copy(PROGRAM, out / "cairn")
+            shutil.copy(UNIT, out)
+        for name, text in (("cluster.toml", CLUSTER), ("steps", f"WATCHDOG={WATCHDOG}\n{PRELUDE}{steps}"),
+                           ("steps.service", STEPS_UNIT), ("boot", BOOT),
+                           ("cairn@.service.d/quick.conf", f"[Service]\nWatchdogSec={WATCHDOG}\n")):
             (out / name).write_text(text, "utf-8")
         # A control group of its own, or systemd would tidy up the one that this test is in.
         where = subprocess.run(["findmnt", "-t", "cgroup2", "-no", "TARGET"], check=True,
@@ -120,18 +248,12 @@ class Service(unittest.TestCase):
         self.addCleanup(self.remove, group)
         subprocess.run(
             ["bash", "-c", 'echo $$ >"$0/cgroup.procs"; exec unshare --cgroup --pid --fork --kill-child --mount '
-             '--uts --ipc --net --propagation private bash "$1/out/boot" "$1"', group, folder],
+             '--uts --ipc --net --propagation private bash "$1/out/boot" "$1" "$2"', group, folder,
+             self.root or "/"],
             timeout=PATIENCE, check=False)
         log = (out / "log").read_text("utf-8") if (out / "log").exists() else ""
-        self.assertEqual((out / "said").read_text("utf-8").splitlines(), [
-            "started: active, ready: node 1 leads",
-            "CapEff:\t0000000000000000",
-            "NoNewPrivs:\t1",
-            "restarted: value",
-            "restarted: value",
-            "cairn@1.service: Watchdog timeout (limit 1min)!",
-            "stopped: success",
-        ], log + (out / "complaints").read_text("utf-8"))
+        self.assertEqual((out / "said").read_text("utf-8").splitlines(), expected,
+                         log + (out / "complaints").read_text("utf-8"))
 
     @staticmethod
     def remove(group):
@@ -142,4 +264,9 @@ class Service(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--root", type=pathlib.Path, metavar="DIR",
+                        help="boot the system in DIR, which has the packages cairn, systemd and curl")
+    options, rest = parser.parse_known_args()
+    Service.root = options.root
+    unittest.main(argv=[sys.argv[0], *rest])
