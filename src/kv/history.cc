@@ -19,11 +19,6 @@ Status IndexLags() { return Status::Unavailable("the index of versions has not c
 
 std::size_t SizeOf(const Entry& entry) { return entry.key.size() + entry.value.size(); }
 
-Entry WithoutValue(std::string_view key, const Version& version) {
-  return {std::string(key), {},           version.slot, version.revision, version.created,
-          version.version,  version.lease};
-}
-
 Entry Shown(const api::RangeCall& call, Entry entry) {
   if (call.keys_only) {
     entry.value.clear();
@@ -116,11 +111,20 @@ Result<Entry> History::EntryOf(std::string_view key, const Version& version) {
   if (version.slot <= base().slot) {
     return base_.Get(key, &read_bytes_);
   }
+  Entry entry = version.Head(key);
+  if (const auto& place = version.value; place && read_some_ && !told_.contains(version.slot)) {
+    entry.value.resize(place->length);
+    read_bytes_ += read_some_(version.slot, place->offset, entry.value);
+    if (place->Fits(entry.value)) {
+      entry.time = place->time;
+      entry.author = place->author;
+      return entry;
+    }
+  }
   const Result<Told*> told = Tell(version.slot);
   if (!told.ok()) {
     return told.status();
   }
-  Entry entry = WithoutValue(key, version);
   entry.time = told.value()->block->header.time;
   const Changes& changes = told.value()->changes;
   const std::vector<Change>& all = changes.all();
@@ -170,8 +174,7 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
     if (call.count_only) {
       return true;
     }
-    Result<Entry> then =
-        with_values && !is_newest ? EntryOf(key, version) : WithoutValue(key, version);
+    Result<Entry> then = with_values && !is_newest ? EntryOf(key, version) : version.Head(key);
     if (!then.ok()) {
       status = then.status();
       return false;
@@ -338,7 +341,7 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>
   }
   std::size_t bytes = 0;
   std::size_t n = 0;
-  for (; n < found.size() && bytes < limits_.bytes; ++n) {
+  for (; n < found.size() && bytes < 2 * limits_.bytes; ++n) {
     if (n > 0 && replaced[n].exists && !replaced[n].place && HasToldEnough()) {
       break;
     }

@@ -8,6 +8,8 @@
 // key has now, or had when it was next deleted, less the puts since. What a change has
 // replaced needs no index either if a recent block has put it, or if that put created the key.
 //
+// An older value is read alone if the index has its place, and else with its whole block.
+//
 // A base (base.h) stands for the blocks up to its slot. The store can be read as it was at the base's
 // revision and later, and changes can be read after that revision. A version that the base has comes
 // without time and author.
@@ -17,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -36,9 +39,17 @@ namespace cairn::kv {
 class History {
  public:
   using ReadBlock = std::function<Result<BlockPtr>(Slot slot)>;
-  /// Owns none of them. `read` returns decided blocks.
-  History(const StateMachine* machine, const VersionIndex* index, ReadBlock read)
-      : machine_(machine), index_(index), read_(std::move(read)) {}
+  /// Fills `bytes` from that offset of a decided, encoded block, as far as it can; it need not verify them.
+  /// Returns what the read counts for in PartLimits::block_bytes.
+  using ReadBytes =
+      std::function<std::size_t(Slot slot, std::size_t offset, std::span<char> bytes)>;
+  /// Owns none of them. `read` returns decided blocks. Without `read_bytes` it reads whole blocks only.
+  History(const StateMachine* machine, const VersionIndex* index, ReadBlock read,
+          ReadBytes read_bytes = nullptr)
+      : machine_(machine),
+        index_(index),
+        read_(std::move(read)),
+        read_some_(std::move(read_bytes)) {}
 
   /// From now on no block up to the base is read. Requires: the machine has applied it; it does not fall.
   void SetBase(Base base);
@@ -126,6 +137,7 @@ class History {
   const StateMachine* machine_;
   const VersionIndex* index_;
   ReadBlock read_;
+  ReadBytes read_some_;
   BaseEntries base_;
   std::map<Slot, Told> told_;
   std::size_t told_bytes_ = 0;

@@ -1,14 +1,20 @@
 #include "kv/version_index.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
 #include "common/coding.h"
+#include "kv/value_finder.h"
 
 namespace cairn::kv {
 namespace {
 
-constexpr std::uint8_t kFormat = 2;
+constexpr std::uint8_t kFormat = 3;
+constexpr std::uint8_t kFormatWithoutPlaces = 2;
+/// A value gets a place if it has so many bytes, and its block so many others.
+constexpr std::size_t kShortestPlaced = 128;
+constexpr std::size_t kLeastBesidePlaced = 4096;
 constexpr std::string_view kPositionKey = "a";
 constexpr std::string_view kStageKey = "F";
 /// All rows of blocks and keys lie between these two.
@@ -50,6 +56,28 @@ std::string After(const std::string& versions) {
   return versions + std::string(kRevisionBytes + 1, '\xff');
 }
 
+bool IsFormatOfIndex(std::uint8_t format) {
+  return format == kFormat || format == kFormatWithoutPlaces;
+}
+
+std::uint64_t ChecksumOfValue(std::string_view value) {
+  return std::hash<std::string_view>()(value);
+}
+
+std::optional<ValuePlace> PlaceOfValue(const Block& block, const Change& change,
+                                       ValueFinder* finder) {
+  const std::size_t length = change.value.size();
+  const std::optional<std::size_t> offset =
+      length >= kShortestPlaced && block.encoded.size() >= length + kLeastBesidePlaced
+          ? finder->Find(change.value)
+          : std::nullopt;
+  if (!offset) {
+    return std::nullopt;
+  }
+  return ValuePlace{static_cast<std::uint32_t>(*offset), static_cast<std::uint32_t>(length),
+                    ChecksumOfValue(change.value), block.header.time, change.author};
+}
+
 std::string Encode(const Version& version) {
   char bytes[5 * kMaxVarintBytes];
   char* end = bytes;
@@ -58,7 +86,13 @@ std::string Encode(const Version& version) {
         version.version, version.lease}) {
     end = PutVarint(number, end);
   }
-  return {bytes, end};
+  if (!version.value) {
+    return {bytes, end};
+  }
+  const ValuePlace& value = *version.value;
+  Writer w;
+  w.Raw({bytes, end}).U32(value.offset).U32(value.length).U64(value.checksum).U64(value.time);
+  return w.Raw(ViewOf(value.author.bytes)).Take();
 }
 
 Version Decode(std::string_view bytes, Revision revision) {
@@ -70,21 +104,28 @@ Version Decode(std::string_view bytes, Revision revision) {
   version.created = revision - r.Varint();
   version.version = r.Varint();
   version.lease = r.Varint();
+  if (!r.AtEnd()) {
+    version.value = ValuePlace{r.U32(), r.U32(), r.U64(), r.U64()};
+    auto& author = version.value->author.bytes;
+    std::ranges::copy(r.Raw(author.size()), author.begin());
+  }
   CAIRN_CHECK(r.AtEnd(), "a version in the index is whole");
   return version;
 }
 
 }  // namespace
 
+bool ValuePlace::Fits(std::string_view value) const { return ChecksumOfValue(value) == checksum; }
+
 bool VersionIndex::IsKnown(const Table& table) {
   const std::optional<std::string> position = table.Get(kPositionKey);
-  return !position || (!position->empty() && position->front() == static_cast<char>(kFormat));
+  return !position || IsFormatOfIndex(Reader(*position).U8());
 }
 
 VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table) {
   if (const std::optional<std::string> position = table->Get(kPositionKey)) {
     Reader r(*position);
-    CAIRN_CHECK(r.U8() == kFormat, "the index is of this format");
+    CAIRN_CHECK(IsFormatOfIndex(r.U8()), "the index is of this format");
     slot_ = r.U64();
     hash_ = r.Digest();
     revision_ = r.U64();
@@ -115,7 +156,8 @@ bool VersionIndex::Note(std::string_view key) {
   return may_have;
 }
 
-Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t place) {
+Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t place,
+                                const std::optional<ValuePlace>& value) {
   const std::string newest_key = NewestKey(change.key);
   // In a table that has outgrown its memory, this search costs more than all the rest.
   const std::optional<std::string> newest =
@@ -125,7 +167,8 @@ Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t pla
                   .place = static_cast<std::uint32_t>(place),
                   .created = change.revision,
                   .version = change.is_delete ? 0U : 1U,
-                  .lease = change.lease};
+                  .lease = change.lease,
+                  .value = value};
   if (newest) {
     Reader r(*newest);
     const Revision created = r.U64();
@@ -155,8 +198,10 @@ void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
   const std::size_t end = is_last ? changes.all().size() : pieces.at(pieces_).at;
   if (pieces_ == 0 || begin < end) {
     std::string of_block = pieces_ == 0 ? std::string() : table_->Get(BlockKey(slot)).value_or("");
+    ValueFinder finder(block.encoded);
     for (std::size_t place = begin; place < end; ++place) {
-      const Version version = AddChange(changes.all()[place], slot, place);
+      const Change& change = changes.all()[place];
+      const Version version = AddChange(change, slot, place, PlaceOfValue(block, change, &finder));
       char numbers[2 * kMaxVarintBytes];
       char* const middle = PutVarint(version.revision - version.created, numbers);
       of_block.append(numbers, PutVarint(version.version, middle));

@@ -12,7 +12,7 @@
 // In its own table:
 //   "F"                                once it has met a base: u64 slot of that base | u8 Stage | the key at
 //                                      which clearing or seeding goes on
-//   "a"                                u8 format version=2, u64 slot, hash of the block, u64 revision;
+//   "a"                                u8 format version=3, u64 slot, hash of the block, u64 revision;
 //                                      unless it is 0: u32 pieces of the next block that were added
 //   "n" key                            of its newest version: u64 created, or at which it was deleted;
 //                                      u64 version, 0: deleted
@@ -21,7 +21,8 @@
 //   "b" slot (8, BE)                   the versions that the block made: for each of Changes::all()
 //                                      varint revision - created | varint version, 0: deleted
 // A version: varint slot | varint place among the changes of its block | varint revision - created |
-//            varint version, 0: deleted | varint lease
+//            varint version, 0: deleted | varint lease | perhaps a ValuePlace, which format 2 never has:
+//            u32 offset | u32 length | u64 checksum | u64 time | 16 bytes author
 
 #include <cstdint>
 #include <functional>
@@ -30,6 +31,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/range.h"
 #include "kv/base.h"
 #include "kv/changes.h"
 #include "kv/effects_sweep.h"
@@ -39,6 +41,20 @@
 
 namespace cairn::kv {
 
+/// Where a value lies in its encoded block, and what else that block says of it. Reading and verifying a
+/// block of many requests takes as long as reading dozens of single values.
+struct ValuePlace {
+  std::uint32_t offset = 0;
+  std::uint32_t length = 0;
+  std::uint64_t checksum = 0;
+  Micros time = 0;
+  Author author = {};
+
+  /// If not, the disk is damaged or another program has made the checksum: read the whole block.
+  [[nodiscard]] bool Fits(std::string_view value) const;
+  friend bool operator==(const ValuePlace&, const ValuePlace&) = default;
+};
+
 struct Version {
   Revision revision = 0;
   Slot slot = 0;
@@ -46,8 +62,14 @@ struct Version {
   Revision created = 0;
   std::uint64_t version = 0;  ///< 0: the key was deleted.
   std::uint64_t lease = 0;
+  std::optional<ValuePlace> value =
+      {};  ///< Not for short values, nor if the block has little else.
 
   [[nodiscard]] bool deleted() const { return version == 0; }
+  /// Its entry, without value, time and author.
+  [[nodiscard]] api::Entry Head(std::string_view key) const {
+    return {std::string(key), {}, slot, revision, created, version, lease};
+  }
   friend bool operator==(const Version&, const Version&) = default;
 };
 
@@ -114,7 +136,8 @@ class VersionIndex {
   void SaveStage();
   /// False if the index surely does not have the key yet.
   bool Note(std::string_view key);
-  Version AddChange(const Change& change, Slot slot, std::size_t place);
+  Version AddChange(const Change& change, Slot slot, std::size_t place,
+                    const std::optional<ValuePlace>& value = {});
 
   Table* table_;
   std::vector<bool> filter_;  // of all keys in the index; empty: there is none

@@ -290,9 +290,15 @@ bool Ledger::HasInAFile(const Block& block) const {
 }
 
 Status Ledger::ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const {
-  std::string record;
-  rocksdb::Status status = impl_->db->Get({}, BlockKey(slot), &record);
-  status = status.ok() ? impl_->large->ReadPart(record, offset, bytes) : status;
+  rocksdb::PinnableSlice found;
+  rocksdb::Status status =
+      impl_->db->Get({}, impl_->db->DefaultColumnFamily(), BlockKey(slot), &found);
+  const std::string_view record = found.ToStringView();
+  if (status.ok() && !LargeBlocks::IsPlace(record) && offset + bytes.size() < record.size()) {
+    record.copy(bytes.data(), bytes.size(), 1 + offset);  // The record begins with its version.
+  } else if (status.ok()) {
+    status = impl_->large->ReadPart(record, offset, bytes);
+  }
   if (impl_->Pruned(slot)) {  // After the read: the base may move meanwhile.
     return impl_->Compacted(slot);
   }

@@ -173,7 +173,7 @@ class Ledger {
 
   /// Whether this very block is durable in a file beside the database (large_blocks.h).
   [[nodiscard]] bool HasInAFile(const Block& block) const;
-  /// Reads a part of such a block in its encoded form. The caller must verify the bytes. Integrity if they
+  /// Reads a part of a block in its encoded form. The caller must verify the bytes. Integrity if they
   /// are not there; Other if the disk can't be read.
   [[nodiscard]] Status ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const;
 

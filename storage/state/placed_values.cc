@@ -15,8 +15,6 @@ namespace {
 
 /// A larger value is read from the page cache faster than it is copied into and out of another one.
 constexpr std::size_t kLargestCached = std::size_t{32} << 10;
-/// A search looks for so many bytes of a value, and then compares the rest.
-constexpr std::size_t kSearchedBytes = 32;
 
 struct PlacedRecord {
   explicit PlacedRecord(std::string_view record) {
@@ -63,32 +61,12 @@ Result<std::string> RecordFromBase(const CheckpointFile& file, std::string_view 
 
 void PlacedValues::BeginBlock(const Block& block) {
   const bool is_durable = ledger_ != nullptr && ledger_->HasInAFile(block);
-  block_ = is_durable ? block.encoded : std::string_view();
-  searched_ = 0;
-}
-
-// Puts, also those of transactions, are applied in the order of their bytes, and each value follows its
-// length. So one pass over the block finds their values, whatever else the requests hold.
-std::optional<std::size_t> PlacedValues::Find(std::string_view value) {
-  const std::string begin = Writer()
-                                .U32(static_cast<std::uint32_t>(value.size()))
-                                .Raw(value.substr(0, kSearchedBytes))
-                                .Take();
-  while (searched_ < block_.size()) {
-    const std::size_t found = block_.find(begin, searched_);
-    const std::size_t at = found == block_.npos ? block_.size() : found + sizeof(std::uint32_t);
-    const std::string_view there = block_.substr(at, value.size());
-    if (there == value) {
-      searched_ = at + value.size();
-      return at;
-    }
-    searched_ = static_cast<std::size_t>(std::ranges::mismatch(there, value).in1 - block_.begin());
-  }
-  return std::nullopt;
+  finder_ = kv::ValueFinder(is_durable ? block.encoded : std::string_view());
 }
 
 std::optional<std::string> PlacedValues::Place(std::string_view value) {
-  const std::optional<std::size_t> offset = value.size() < kLargeValue ? std::nullopt : Find(value);
+  const std::optional<std::size_t> offset =
+      value.size() < kLargeValue ? std::nullopt : finder_.Find(value);
   return offset ? std::optional(PlaceAt(*offset, value)) : std::nullopt;
 }
 

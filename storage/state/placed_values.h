@@ -17,6 +17,7 @@
 #include <string_view>
 #include <utility>
 
+#include "kv/value_finder.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state_overlay.h"
@@ -33,7 +34,7 @@ class PlacedValues {
 
   /// The following records come from this block, which must live until EndBlock.
   void BeginBlock(const Block& block);
-  void EndBlock() { block_ = {}; }
+  void EndBlock() { finder_ = kv::ValueFinder(); }
   /// The place of the value; nothing if the value must stay in its record.
   [[nodiscard]] std::optional<std::string> Place(std::string_view value);
   /// The same for a value that the base has.
@@ -51,15 +52,11 @@ class PlacedValues {
   [[nodiscard]] std::shared_ptr<CheckpointFile> FileOf(std::string_view record) const;
 
  private:
-  /// The offset of the value in the block, after the one that was found last.
-  [[nodiscard]] std::optional<std::size_t> Find(std::string_view value);
-
   const Ledger* ledger_;
   std::shared_ptr<const BaseFile> base_;
   std::size_t cache_bytes_;
   Overlay cache_;           // from records with places to records with values
-  std::string_view block_;  // encoded; empty: its values are not placed
-  std::size_t searched_ = 0;
+  kv::ValueFinder finder_;  // finds nothing in a block whose values are not placed
 };
 
 }  // namespace cairn::storage

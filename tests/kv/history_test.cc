@@ -440,6 +440,81 @@ TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
   }
 }
 
+/// Eight blocks of conditional updates, and then one block that updates a key of each.
+class PlacedValuesOfHistoryTest : public HistoryTest {
+ protected:
+  PlacedValuesOfHistoryTest() {
+    for (int block = 0; block < 8; ++block) {
+      std::vector<Request> updates;
+      for (int i = 0; i < 32; ++i) {
+        updates.push_back(Update(8 * i + block, 'a'));
+      }
+      Add(updates);
+    }
+    before_ = machine_.revision();
+    std::vector<Request> updates;
+    for (int key = 0; key < 100; ++key) {
+      updates.push_back(Update(key, 'b'));
+    }
+    Add(updates);
+  }
+
+  Request Update(int key, char letter) {
+    const std::string name = std::to_string(key);
+    api::Transaction update;
+    update.then.emplace_back(api::TxnPut{.key = name, .value = std::string(2'000, letter) + name});
+    ++sequence_;
+    Request request{1, sequence_, sequence_, 0, Op::kTxn, {}, api::EncodeTransaction(update)};
+    request.author.bytes.fill(static_cast<std::uint8_t>(key));
+    return request;
+  }
+  History::ReadBlock CountedBlocks() {
+    return [this](Slot slot) { return ++blocks_, chain_.at(slot - 1); };
+  }
+  History::ReadBytes Bytes(bool rotten) {
+    return [this, rotten](Slot slot, std::size_t offset, std::span<char> bytes) {
+      chain_.at(slot - 1)->encoded.copy(bytes.data(), bytes.size(), offset);
+      bytes.back() = rotten ? '?' : bytes.back();
+      return bytes.size();
+    };
+  }
+
+  Sequence sequence_ = 0;
+  Revision before_ = 0;
+  int blocks_ = 0;
+};
+
+TEST_F(PlacedValuesOfHistoryTest, OnePartHasAllPreviousValuesAndReadsNoneOfTheirBlocks) {
+  History history(&machine_, &index_, CountedBlocks(), Bytes(false));
+  const api::RangePart part =
+      history.Read({.view = api::View::kChanges, .revision = before_, .with_previous = true})
+          .value();
+  EXPECT_EQ(blocks_, 1);
+  ASSERT_EQ(part.previous.size(), 100U);
+  for (std::size_t key = 0; key < 100; ++key) {
+    EXPECT_EQ(part.previous[key].value, std::string(2'000, 'a') + std::to_string(key));
+    EXPECT_EQ(part.previous[key].version, 1U);
+  }
+}
+
+TEST_F(PlacedValuesOfHistoryTest, AnOldVersionIsTheSameAsInItsBlockAlsoIfItsBytesAreRotten) {
+  const api::RangeCall versions{.from = "7", .view = api::View::kVersions};
+  const Entries expected = history_.Read(versions).value().entries;
+  ASSERT_EQ(expected.size(), 2U);
+  for (const bool rotten : {false, true}) {
+    History history(&machine_, &index_, CountedBlocks(), Bytes(rotten));
+    EXPECT_EQ(history.Read(versions).value().entries, expected);
+    EXPECT_EQ(blocks_, rotten ? 2 : 0);
+  }
+}
+
+TEST_F(HistoryTest, AnIndexOfTheFormatWithoutPlacesStaysInUse) {
+  Build(5, 20);
+  index_table_.Put("a", "\x02" + index_table_.Get("a").value().substr(1));
+  ASSERT_TRUE(VersionIndex::IsKnown(index_table_));
+  EXPECT_EQ(VersionIndex(&index_table_).slot(), index_.slot());
+}
+
 /// The parameter: the keys of a piece of effects.
 class PiecesTest : public HistoryTest, public ::testing::WithParamInterface<std::size_t> {
  protected:

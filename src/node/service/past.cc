@@ -13,6 +13,7 @@
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
+#include "system/clock.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -37,6 +38,9 @@ constexpr Revision kManyRevisions = 25'000;
 /// While it sweeps, the index takes one step for so many revisions that it adds, or its garbage could grow
 /// faster than the sweep goes.
 constexpr Revision kRevisionsAStep = kv::kSweptRows / 4;
+
+/// Bytes of blocks that a node reads and verifies in a microsecond, rounded down.
+constexpr std::size_t kVerifiedBytesAMicro = 128;
 
 /// The index is derived, and need not survive damage.
 storage::State::Options TableOptions(const DurableState* durable) {
@@ -91,6 +95,18 @@ Result<BlockPtr> Past::Read(Slot slot) const {
   return recent != nullptr ? Result<BlockPtr>(recent) : durable_->ledger->Read(slot);
 }
 
+// The cost depends on where the ledger keeps the block, so it is measured. If the read fails, the history
+// finds a wrong checksum and reads the whole block, which names the damage.
+std::size_t Past::ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes) const {
+  const Micros began = system::MonotonicNow();
+  if (const BlockPtr recent = recent_(slot); recent == nullptr) {
+    (void)durable_->ledger->ReadPart(slot, offset, bytes);
+  } else if (offset < recent->encoded.size()) {
+    recent->encoded.copy(bytes.data(), bytes.size(), offset);
+  }
+  return (1 + system::MonotonicNow() - began) * kVerifiedBytesAMicro;
+}
+
 Status Past::Open() {
   if (deleting_.valid()) {
     return Status::Unavailable(
@@ -120,7 +136,8 @@ Status Past::Open() {
         table_ = std::move(table).value();
         index_ = std::move(index);
         history_ = std::make_unique<kv::History>(durable_->machine.get(), index_.get(),
-                                                 [this](Slot at) { return Read(at); });
+                                                 std::bind_front(&Past::Read, this),
+                                                 std::bind_front(&Past::ReadBytes, this));
         return Status::Ok();
       }
     }

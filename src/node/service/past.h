@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -88,6 +89,8 @@ class Past {
   [[nodiscard]] bool Follows(Micros now) const { return !watches_.empty() || now < follows_until_; }
   [[nodiscard]] bool Lags(const Status& read) const;
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
+  /// See kv::History::ReadBytes.
+  std::size_t ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes) const;
   /// `first`: the revision that an answer names if it says kCompacted.
   void Refuse(const door::ReturnAddress& to, const Status& why, Revision first = 0);
   void Keep(door::InboundCall call, Micros until);
