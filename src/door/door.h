@@ -49,6 +49,8 @@ struct InboundCall {
   /// A write or a change of the members is answered once this node has applied it, so that a stale read here sees it. A node that
   /// can't apply it in time sends the same answer nevertheless.
   bool awaits_apply = false;
+  /// The client names a block 1, and the node does not know its own yet: it may be of another cluster.
+  bool may_be_astray = false;
 };
 
 /// The state of a node that a door reports in the headers of its responses.

@@ -1,7 +1,10 @@
 """Two clusters of one name and one file, as the template makes them, and a wrong address."""
 
+import concurrent.futures
+import shutil
+
 from case import ProcessTest, steady_leader
-from cluster import wait_until
+from cluster import clean_environment, run_cairn, wait_until
 
 
 class TwoClusters(ProcessTest):
@@ -69,3 +72,26 @@ class TwoClusters(ProcessTest):
         self.assertIn("another cluster", said.text + said.err)
         self.b.stop()
         return {node["ballot"] for node in self.a.settle()} == ballots
+
+
+class ClusterFormsAnew(ProcessTest):
+    def test_a_put_for_the_old_cluster_is_not_applied_by_one_that_forms_at_its_ports(self):
+        cluster = self.make_cluster(2).form()
+        environment = clean_environment(CAIRN_CONFIG=cluster.config, XDG_STATE_HOME=cluster.directory / "known")
+
+        def put(key, seconds):
+            return run_cairn("put", key, "1", "--node", "1", "--timeout", seconds, environment=environment)
+
+        self.assertEqual(put("old", "30").code, 0)  # The client now knows block 1.
+        cluster.kill()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        cluster.start(1)
+        wait_until("node 1 says whom it waits for", lambda: "node 2" in put("early", "1").err)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            puts = [pool.submit(put, f"astray {number}", "3") for number in range(2)]
+            cluster.start(2)
+            self.assertNotIn(0, [each.result().code for each in puts])
+        cluster.leader()
+        for key in ("early", "astray 0", "astray 1"):
+            self.assertIsNone(cluster.get(key), key)

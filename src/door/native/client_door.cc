@@ -181,6 +181,7 @@ void ClientDoor::OpenFrame() {
   }
   said_.old_client = opened->version == net::kOldClientVersion;
   said_.speaks = opened->speaks;
+  may_be_astray_ = opened->cluster.formed && !membership_.cluster.formed;
   Status allowed = net::ClientAllowed(opened.value(), membership_);
   if (allowed.ok() && decoder_.left() == 0) {
     allowed = Status::Usage("it holds no call");
@@ -221,6 +222,7 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
   taken->address = client;
   taken->body = std::move(call.body).value();
   taken->caller = caller_;
+  taken->may_be_astray = may_be_astray_;
   if (caller_ != nullptr) {
     taken->remote = remote_;
   }

@@ -97,6 +97,7 @@ class ClientDoor final : public Door {
   net::CallDecoder decoder_;
   // Describes the frame whose calls the decoder returns.
   ReturnAddress said_;
+  bool may_be_astray_ = false;
   std::string remote_;
   std::shared_ptr<const api::Caller> caller_;
   std::unordered_map<std::uint64_t, Account> accounts_;

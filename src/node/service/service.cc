@@ -43,6 +43,16 @@ bool NeedsAMember(const api::CallBody& call) {
          std::holds_alternative<api::BackupCall>(call);
 }
 
+/// Whether the replica keeps the call until there is a leader, so that it could outlast the forming of a
+/// cluster.
+bool AwaitsALeader(const api::CallBody& call) {
+  const auto* const range = std::get_if<api::RangeCall>(&call);
+  return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
+         std::holds_alternative<api::LeaseCall>(call) ||
+         std::holds_alternative<api::ManageCall>(call) ||
+         std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
+}
+
 /// Hides what the caller may not see of blocks.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -112,7 +122,8 @@ void Service::Handle(door::InboundCall&& call) {
     door_->Reply(call.address, ErrorAnswer(allowed));
     return;
   }
-  if (NeedsAMember(call.body) && replica_->removed() != 0) {
+  if ((NeedsAMember(call.body) && replica_->removed() != 0) ||
+      (call.may_be_astray && AwaitsALeader(call.body))) {
     door_->Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
