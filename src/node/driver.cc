@@ -38,7 +38,11 @@ void Driver::Turn() {
   for (const NodeId peer : peers_->peers()) {
     replica_->SetAnswerRoom(peer, peers_->AnswerRoom(peer));
   }
+  const Micros began = system::MonotonicNow();
   replica_->Apply(&effects);
+  if (!effects.applied.empty()) {
+    hooks_.on_applied(system::MonotonicNow() - began);
+  }
   hooks_.on_apply();
   Send(effects.after_apply);
   for (replica::LocalAnswer& answer : effects.answers) {

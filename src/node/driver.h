@@ -38,6 +38,8 @@ class Driver {
     std::function<void(const Status&)> on_damage = [](const Status&) {};
     /// Runs in each turn after decided blocks are applied, and before anything is answered from them.
     std::function<void()> on_apply = [] {};
+    /// Called if a turn has applied blocks, with the time that it took.
+    std::function<void(Micros)> on_applied = [](Micros) {};
   };
   /// Owns none of the pointers; everything must outlive the driver.
   Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,

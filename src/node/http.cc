@@ -45,11 +45,14 @@ Result<Member> LookUpInFile(const std::string& path, const std::string& host,
 
 door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
                               const storage::DataDirectory& directory,
-                              const std::shared_ptr<Metrics>& metrics) {
-  door::etcd::Facts facts{.self = self,
-                          .cluster = directory.identity().cluster,
-                          .look_up = std::bind_front(LookUpInFile, cluster.path),
-                          .metrics = [metrics] { return metrics->Text(); }};
+                              const std::shared_ptr<Metrics>& metrics,
+                              const std::shared_ptr<EtcdMetrics>& of_etcd) {
+  door::etcd::Facts facts{
+      .self = self,
+      .cluster = directory.identity().cluster,
+      .look_up = std::bind_front(LookUpInFile, cluster.path),
+      .metrics = [metrics, of_etcd] { return metrics->Text() + of_etcd->Text(); },
+      .quota = [of_etcd] { return of_etcd->quota(); }};
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     // A node that the file lacks is taken to be set up like this one.
     if (cluster.Find(cluster.Find(node) != nullptr ? node : self)->tls.any()) {
@@ -76,10 +79,17 @@ door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16
   return facts;
 }
 
+std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
+                                             const Hash& cluster) {
+  return std::make_shared<EtcdMetrics>(std::move(own),
+                                       std::bind_front(door::etcd::MemberIdIn, cluster));
+}
+
 std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                          const config::Cluster& cluster, NodeId self,
                                          const storage::DataDirectory& directory,
                                          const std::shared_ptr<Metrics>& metrics,
+                                         const std::shared_ptr<EtcdMetrics>& of_etcd,
                                          const Surroundings& surroundings) {
   const config::NodeAddress& address = *cluster.Find(self);
   const ConnectionLimits limits = ShareDescriptors(address, net::FileLimit());
@@ -98,8 +108,8 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   if (address.etcd_port != 0) {
     const door::EtcdDoor::Place place{config::ListenHost(cluster, self), address.etcd_port,
                                       cluster.has_keys(), address.tls, limits.etcd};
-    doors.push_back(std::make_unique<door::EtcdDoor>(EtcdFactsOf(cluster, self, directory, metrics),
-                                                     place, warn));
+    doors.push_back(std::make_unique<door::EtcdDoor>(
+        EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
   }
   return doors.size() == 1 ? std::move(doors.front())
                            : std::make_unique<door::Doors>(std::move(doors));

@@ -10,6 +10,7 @@
 #include "config/cluster.h"
 #include "door/door.h"
 #include "door/http/node_facts.h"
+#include "node/observe/etcd_metrics.h"
 #include "node/observe/metrics.h"
 #include "storage/directory/data_directory.h"
 
@@ -34,11 +35,16 @@ struct Surroundings {
 [[nodiscard]] door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self,
                                       std::uint16_t dev_port);
 
+/// `cluster`: the hash of the genesis block.
+[[nodiscard]] std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
+                                                           const Hash& cluster);
+
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
 [[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                                        const config::Cluster& cluster, NodeId self,
                                                        const storage::DataDirectory& directory,
                                                        const std::shared_ptr<Metrics>& metrics,
+                                                       const std::shared_ptr<EtcdMetrics>& of_etcd,
                                                        const Surroundings& surroundings);
 
 }  // namespace cairn::node

@@ -69,31 +69,35 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   if (!peers.ok()) {
     return peers.status();
   }
-  // A node that knows its block 1 takes blocks of no other cluster, even while it has none itself.
-  if (const Hash known = memory->directory.identity().formed.value_or(Hash{}); !known.IsZero()) {
-    peers.value()->SetFormed(known);
-  }
   auto door = door::ClientDoor::Open(DoorOptions(cluster, memory->directory.identity()));
   if (!door.ok()) {
     return door.status();
+  }
+  // A node that knows its block 1 takes blocks and calls of no other cluster, even while it has no blocks.
+  if (const Hash known = memory->directory.identity().formed.value_or(Hash{}); !known.IsZero()) {
+    peers.value()->SetFormed(known);
+    door.value()->SetFormed(known);
   }
   if (const std::string words = WordsOfALostMember(*memory); !words.empty()) {
     spdlog::error(words);
   }
   const auto metrics = std::make_shared<Metrics>(memory->directory.path());
+  const auto of_etcd = MakeEtcdMetrics(metrics, memory->directory.identity().cluster);
   std::unique_ptr<door::Door> all = AddHttpDoors(std::move(door).value(), cluster, self,
-                                                 memory->directory, metrics, surroundings);
+                                                 memory->directory, metrics, of_etcd, surroundings);
   return std::unique_ptr<Node>(new Node(cluster, self, memory, std::move(peers).value(),
-                                        std::move(all), metrics, surroundings));
+                                        std::move(all), metrics, of_etcd, surroundings));
 }
 
 Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
-           std::shared_ptr<Metrics> metrics, const Surroundings& surroundings)
+           std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
+           const Surroundings& surroundings)
     : self_(self),
       memory_(memory),
       changed_(surroundings.changed),
       metrics_(std::move(metrics)),
+      of_etcd_(std::move(of_etcd)),
       peers_(std::move(peers)),
       door_(std::move(door)),
       last_turn_(system::MonotonicNow()),
@@ -134,7 +138,8 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            .on_files = [this](replica::Effects* effects) { return pruner_.Work(effects); },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
-           .on_apply = [this] { CheckClusterKey(); }}) {
+           .on_apply = [this] { CheckClusterKey(); },
+           .on_applied = [this](Micros took) { of_etcd_->Applied(took); }}) {
   settings_.FollowMembers();
   key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
   memory->recovered.blocks.clear();
@@ -249,6 +254,9 @@ void Node::TakeMessages(Micros began) {
     bytes += replica::SizeOf(message->message);
     replica_.Step(*message);
     trace_.Took(*message);
+    if (const auto* const beat = std::get_if<paxos::Heartbeat>(&message->message)) {
+      of_etcd_->Heard(message->from, *beat, began_, replica_now_);
+    }
   }
   service_.TakeCalls(kMessagesATurn, [&] { return time_is_up(kPeersTime + kClientsTime); });
 }
@@ -525,6 +533,12 @@ void Node::Measure(const api::ReplicaStatus& status) {
   measured_at_ = last_turn_;
   const api::StatusReport report = Report();
   metrics_->Set(report);
+  of_etcd_->Set(report, {.open_writes = service_.CountOpenWrites(),
+                         .free = memory_watch_.disk().free_bytes(),
+                         .kept = pruner_.RoomToKeep(),
+                         .revision = machine().revision(),
+                         .compacted = machine().compacted(),
+                         .pruned = machine().retention().agreed.revision});
   const auto set = [this](Figure figure, auto value) {
     metrics_->Set(figure, static_cast<double>(value));
   };
@@ -558,6 +572,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kScrubBlocks, memory_watch_.scrub().all());
   metrics_->Set(Figure::kLongestTurn, static_cast<double>(longest_turn_) * 1e-6);
   for (const api::LinkStatus& link : report.links) {
+    of_etcd_->Set(link.peer, peers_->TrafficWith(link.peer));
     const paxos::Heartbeat* const last = replica_.LastOf(link.peer);
     const auto fetched = replica_.fetched().find(link.peer);
     metrics_->Set(link.peer,

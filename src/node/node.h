@@ -87,7 +87,8 @@ class Node {
  private:
   Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
        std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
-       std::shared_ptr<Metrics> metrics, const Surroundings& surroundings);
+       std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
+       const Surroundings& surroundings);
 
   /// `began`: the turn, by the thread's clock.
   void TakeMessages(Micros began);
@@ -113,6 +114,7 @@ class Node {
   DurableState* memory_;
   std::function<void(const api::ReplicaStatus&)> changed_;
   std::shared_ptr<Metrics> metrics_;  // also that of the threads which render them
+  std::shared_ptr<EtcdMetrics> of_etcd_;
   Micros measured_at_ = 0;
   std::uint64_t scrub_passes_ = 0;
   Ballot won_;              // the last election that this node has won,
@@ -122,6 +124,7 @@ class Node {
   Micros last_turn_;      // by the machine's clock
   Micros replica_now_;    // by the replica's clock, which skips time when this process was held up
   Micros last_tick_ = 0;  // by the replica's clock
+  const Micros began_ = last_turn_;
   replica::Replica replica_;
   Trace trace_;
   News news_;

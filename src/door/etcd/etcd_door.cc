@@ -2,6 +2,7 @@
 
 #include "door/etcd/gateway.h"
 #include "door/etcd/json_channel.h"
+#include "door/etcd/methods.h"
 #include "door/etcd/remote_api.h"
 #include "net/grpc/call.h"
 
@@ -25,6 +26,7 @@ EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
                    const std::function<void(const std::string&)>& warn)
     : ServerDoor({.has_keys = place.has_keys, .awaits_apply = true}),
       port_{.runner = runner(), .facts = facts, .warn = warn} {
+  etcd::AddMethodsTo(&port_.calls);
   Listen({.host = place.host,
           .port = place.port,
           .serve =

@@ -85,8 +85,9 @@ void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
   if (!refusal.ok()) {
     return exchange->Send(ErrorReply(refusal));
   }
-  const auto channel = std::make_shared<JsonChannel>(std::move(context), &port->bridge().loop(),
-                                                     exchange, is_stream);
+  const auto channel =
+      std::make_shared<JsonChannel>(std::move(context), &port->bridge().loop(), exchange, is_stream,
+                                    port->calls.Of(CountedName(method)));
   if (method == nullptr) {
     channel->Flush();
   }
@@ -107,6 +108,9 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
                            : path == "/version" || path == "/health" || path == "/metrics";
   Channel::Context context{.is_gateway = true};
   if (const Refusal refusal = Admit(port->bridge(), request, is_open, &context); !refusal.ok()) {
+    if (method != nullptr) {
+      CountedCall(port->calls.Of(CountedName(method))).End(static_cast<int>(refusal.code));
+    }
     exchange->Send(ErrorReply(refusal));
   } else if (path == "/version") {
     exchange->Send(
@@ -114,8 +118,8 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
   } else if (path == "/health") {
     TellHealth(port, exchange);
   } else if (path == "/metrics") {
-    exchange->Send(
-        {.type = "text/plain; version=0.0.4; charset=utf-8", .body = port->facts.metrics()});
+    exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
+                    .body = port->facts.metrics() + port->calls.Text()});
   } else if (!procedure.empty() && request.method != "POST") {
     exchange->Send({.status = 405,
                     .type = kPlainText,

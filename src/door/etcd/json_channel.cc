@@ -34,11 +34,12 @@ net::http::Reply ErrorReply(const Refusal& refusal) {
 }
 
 JsonChannel::JsonChannel(Context context, net::http::Loop* loop, net::http::ExchangePtr exchange,
-                         bool is_stream)
+                         bool is_stream, std::shared_ptr<MethodCounts> counts)
     : Channel(std::move(context)),
       loop_(loop),
       exchange_(std::move(exchange)),
-      is_stream_(is_stream) {}
+      is_stream_(is_stream),
+      counted_(std::move(counts)) {}
 
 void JsonChannel::Serve(const std::shared_ptr<Receiver>& receiver,
                         const std::vector<std::string_view>& requests) {
@@ -106,6 +107,7 @@ void JsonChannel::End(const Refusal& status) {
     return;
   }
   deadline_.Cancel();
+  counted_.End(static_cast<int>(status.code));
   loop_->Defer([receiver = std::exchange(receiver_, nullptr)] { receiver->Cancel(); });
   if (pieces_.is_open()) {
     exchange_->Abort();

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "door/etcd/call_counts.h"
 #include "door/etcd/channel.h"
 #include "door/etcd/message_json.h"
 #include "net/http/exchange.h"
@@ -20,7 +21,7 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
  public:
   /// `is_stream`: each message is a line `{"result":…}`, and an error is the last line.
   JsonChannel(Context context, net::http::Loop* loop, net::http::ExchangePtr exchange,
-              bool is_stream);
+              bool is_stream, std::shared_ptr<MethodCounts> counts = nullptr);
 
   /// Hands the requests to the receiver, and keeps it until the call is over.
   void Serve(const std::shared_ptr<Receiver>& receiver,
@@ -40,6 +41,7 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
   net::http::Loop* const loop_;
   const net::http::ExchangePtr exchange_;
   const bool is_stream_;
+  CountedCall counted_;
   std::shared_ptr<Receiver> receiver_;  // null: the call is over
   net::http::Loop::Timer deadline_;
   std::string text_;  // that is not sent yet

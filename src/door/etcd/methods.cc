@@ -147,6 +147,23 @@ std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
   return std::make_shared<MethodCall>(method, port, std::move(channel));
 }
 
+void AddMethodsTo(CallCounts* calls) {
+  calls->Add(CountedName(nullptr), "bidi_stream");
+  for (const Method& method : Methods()) {
+    calls->Add(CountedName(&method),
+               method.kind == Method::Kind::kStream ? "bidi_stream" : "unary");
+  }
+}
+
+std::string_view CountedName(const Method* method) {
+  if (method == nullptr) {
+    return "Watch/Watch";
+  }
+  // An older name follows the row that it stands for.
+  return method->rpc.empty() ? std::ranges::find(Methods(), method->serve, &Method::serve)->rpc
+                             : method->rpc;
+}
+
 const Method* FindMethod(std::string_view path) { return Find(path, &Method::path); }
 
 const Method* FindRpc(std::string_view rpc) { return Find(rpc, &Method::rpc); }

@@ -29,6 +29,11 @@ struct Method {
 [[nodiscard]] const Method* FindMethod(std::string_view path);
 [[nodiscard]] const Method* FindRpc(std::string_view rpc);
 
+/// Adds all that is served, watches included.
+void AddMethodsTo(CallCounts* calls);
+/// Under which name a call of the method is counted. Null: a watch.
+[[nodiscard]] std::string_view CountedName(const Method* method);
+
 /// Returns the receiver for a call of the method. It serves the requests one after the other.
 [[nodiscard]] std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
                                                   std::shared_ptr<Channel> channel);

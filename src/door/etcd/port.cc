@@ -15,9 +15,13 @@ std::uint64_t NumberAt(const Hash& hash, std::size_t place) {
 
 }  // namespace
 
-std::uint64_t Port::MemberIdOf(NodeId node, Slot admitted) const {
+std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted) {
   // The lowest four bits have room for every node.
-  return ((NumberAt(facts.cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;
+  return ((NumberAt(cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;
+}
+
+std::uint64_t Port::MemberIdOf(NodeId node, Slot admitted) const {
+  return MemberIdIn(facts.cluster, node, admitted);
 }
 
 void Port::Head(Revision revision, etcdserverpb::ResponseHeader* header) const {

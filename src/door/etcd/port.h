@@ -10,6 +10,7 @@
 #include <string>
 
 #include "common/members.h"
+#include "door/etcd/call_counts.h"
 #include "door/etcd/places.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
@@ -29,7 +30,12 @@ struct Facts {
   std::function<Result<Member>(const std::string& host, std::uint16_t peer_port)> look_up = {};
   /// The node's metrics in Prometheus' text format.
   std::function<std::string()> metrics = [] { return std::string(); };
+  /// The size at which the node's data would leave no room for new blocks, in bytes.
+  std::function<std::uint64_t()> quota = [] { return std::uint64_t{0}; };
 };
+
+/// As Port::MemberIdOf. `cluster`: the hash of the genesis block.
+[[nodiscard]] std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted);
 
 struct Port {
   Runner* runner = nullptr;
@@ -43,6 +49,7 @@ struct Port {
   Places results = Places(64);
   /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
   Places sorts = Places(16);
+  CallCounts calls = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
   /// A number that names the member among those of all clusters, also among earlier ones with its id.

@@ -18,15 +18,22 @@ constexpr std::string_view kPackage = "/etcdserverpb.";
 
 class GrpcChannel final : public Channel {
  public:
-  GrpcChannel(Context context, std::shared_ptr<net::grpc::Call> call)
-      : Channel(std::move(context)), call_(std::move(call)) {}
+  GrpcChannel(Context context, std::shared_ptr<net::grpc::Call> call,
+              std::shared_ptr<MethodCounts> counts)
+      : Channel(std::move(context)), call_(std::move(call)), counted_(std::move(counts)) {}
+  ~GrpcChannel() override { counted_.End(call_->code()); }
 
   Refusal Parse(const Incoming& request, Message* message) const override {
+    counted_.Received(request.bytes.size());
     return ReadMessage(request.bytes, message)
                ? Refusal()
                : Refuse(GrpcCode::kInvalidArgument, "can't read the request");
   }
-  void Send(const Message& message) override { call_->Send(message.SerializeAsString()); }
+  void Send(const Message& message) override {
+    const std::string bytes = message.SerializeAsString();
+    counted_.Sent(bytes.size());
+    call_->Send(bytes);
+  }
   void Open(std::size_t bytes, const google::protobuf::FieldDescriptor* field) override {
     ++depth_;
     if (field == nullptr) {
@@ -52,11 +59,13 @@ class GrpcChannel final : public Channel {
  private:
   void Flush() {
     if (!pieces_.empty()) {
+      counted_.Sent(pieces_.size());
       call_->Write(std::exchange(pieces_, {}));
     }
   }
 
   const std::shared_ptr<net::grpc::Call> call_;
+  CountedCall counted_;
   std::string pieces_;  // that are not written yet
   std::size_t depth_ = 0;
 };
@@ -71,7 +80,7 @@ std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::
           ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
           : Admit(port->bridge(), call->request(),
                   method != nullptr && method->kind == Method::Kind::kLogIn, &context);
-  auto channel = std::make_shared<GrpcChannel>(std::move(context), call);
+  auto channel = std::make_shared<GrpcChannel>(std::move(context), call, port->calls.Of(rpc));
   if (!refusal.ok()) {
     channel->End(refusal);
     return nullptr;

@@ -157,6 +157,7 @@ void Call::End(const Status& status) {
   if (std::shared_ptr<Receiver> receiver = Finish()) {
     loop_->Defer([receiver = std::move(receiver)] { receiver->Cancel(); });
   }
+  code_ = missing_ > 0 && status.code == 0 ? kInternal : status.code;
   http::Headers trailers = {{"grpc-status", std::to_string(status.code)}};
   if (!status.message.empty()) {
     trailers.emplace_back("grpc-message", EncodeText(status.message));

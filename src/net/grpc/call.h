@@ -74,6 +74,8 @@ class Call : public std::enable_shared_from_this<Call> {
   void WhenRoom(std::function<void()> then, std::size_t bytes = 0);
   /// Sends the status. Within an incomplete message it resets the stream instead.
   void End(const Status& status);
+  /// The status code with which the call has ended. CANCELLED until then, and if the client has left it.
+  [[nodiscard]] int code() const { return code_; }
 
  private:
   /// Sets the deadline. False: the call has ended.
@@ -96,6 +98,7 @@ class Call : public std::enable_shared_from_this<Call> {
   bool has_last_ = false;    // the body has ended, and the receiver does not know yet
   bool has_begun_ = false;   // the reply
   bool is_over_ = false;
+  int code_ = 1;
 };
 
 }  // namespace cairn::net::grpc

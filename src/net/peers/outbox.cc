@@ -301,6 +301,7 @@ bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) 
     return false;
   }
   traffic_.sent += bytes;
+  sent_[peer.id].bytes += bytes;
   if (!peer.echoes) {
     return true;
   }
@@ -370,7 +371,9 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
     for (const replica::Lane lane : {replica::Lane::kQuick, replica::Lane::kLarge}) {
       if (!batches_[Index(lane)].empty()) {
         header_.seen = seen_of(id);
+        const std::uint64_t before = unsent_;
         SendBatch(peer, peer.DealerOf(lane), batches_[Index(lane)]);
+        sent_[id].unsent += unsent_ - before;
       }
     }
   }

@@ -78,6 +78,12 @@ class Outbox {
   /// Messages that could not be sent: no connection, a full queue, too large.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
   [[nodiscard]] const Traffic& traffic() const { return traffic_; }
+  /// One peer's share of these two.
+  struct Sent {
+    std::uint64_t bytes = 0;
+    std::uint64_t unsent = 0;
+  };
+  [[nodiscard]] Sent SentTo(NodeId id) const { return sent_.contains(id) ? sent_.at(id) : Sent{}; }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
@@ -149,6 +155,7 @@ class Outbox {
   std::array<Batch, 2> batches_;  // For one peer, by lane.
   std::uint64_t unsent_ = 0;
   Traffic traffic_;
+  std::map<NodeId, Sent> sent_;
 };
 
 }  // namespace cairn::net

@@ -103,6 +103,7 @@ struct PeerNetwork::Impl {
   Links links;
   WarnLimiter limiter;
   std::uint64_t dropped = 0;
+  std::map<NodeId, std::uint64_t> received;                     // bytes
   std::vector<NodeId> left_out;                                 // by the last Reconnect
   bool replaced = false;                                        // according to a peer
   Slot removed_at = 0;                                          // likewise
@@ -269,6 +270,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
     return;
   }
   said = std::move(opened).value();
+  received[said.from] += router->body().size();
   router->Trust();
   outbox->Heard(said.from, said.echoes);
   links.Met(said.from, said.stamp.life);
@@ -492,6 +494,10 @@ Slot PeerNetwork::TakeRemoved() { return std::exchange(impl_->removed_at, 0); }
 
 Traffic PeerNetwork::traffic() const {
   return impl_->router->traffic() += impl_->outbox->traffic();
+}
+PeerTraffic PeerNetwork::TrafficWith(NodeId peer) const {
+  const Outbox::Sent sent = impl_->outbox->SentTo(peer);
+  return {.sent = sent.bytes, .received = impl_->received[peer], .unsent = sent.unsent};
 }
 std::uint64_t PeerNetwork::dropped() const { return impl_->dropped; }
 std::uint64_t PeerNetwork::unsent() const { return impl_->outbox->unsent(); }

@@ -61,6 +61,13 @@ struct PeerNetworkOptions {
   std::chrono::seconds removal_grace = std::chrono::seconds(30);
 };
 
+/// What has passed between this node and one peer since the start.
+struct PeerTraffic {
+  std::uint64_t sent = 0;  ///< Bytes, like the next.
+  std::uint64_t received = 0;
+  std::uint64_t unsent = 0;  ///< Messages, as PeerNetwork::unsent.
+};
+
 class PeerNetwork final : public Port {
  public:
   /// Binds the port and starts to connect to all peers. Other, with the address and what to do, if
@@ -132,6 +139,7 @@ class PeerNetwork final : public Port {
   [[nodiscard]] Slot TakeRemoved();
 
   [[nodiscard]] Traffic traffic() const override;
+  [[nodiscard]] PeerTraffic TrafficWith(NodeId peer) const;
   /// Messages that were invalid, or not meant for this node or its cluster.
   [[nodiscard]] std::uint64_t dropped() const;
   /// Messages that could not be sent: no connection, a full queue, too large.

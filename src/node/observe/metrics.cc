@@ -1,19 +1,14 @@
 #include "node/observe/metrics.h"
 
-#include <fmt/core.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <filesystem>
 #include <fstream>
-#include <initializer_list>
-#include <string_view>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 #include "api/readiness.h"
 #include "chain/block_format.h"
@@ -23,10 +18,6 @@
 namespace cairn::node {
 namespace {
 
-struct Label {
-  std::string_view name;
-  std::string_view value;  ///< Without quotation marks, backslashes and line feeds.
-};
 struct Row {
   Figure figure;
   const char* type;
@@ -34,9 +25,6 @@ struct Row {
   const char* help;
   Label label = {};  ///< Rows of one name follow each other.
 };
-
-constexpr const char* kGauge = "gauge";
-constexpr const char* kCounter = "counter";
 
 constexpr auto kRows = std::to_array<Row>({
     {Figure::kIsLeader, kGauge, "cairn_is_leader", "Whether this node leads."},
@@ -216,14 +204,6 @@ double ProcessorSeconds() {
 
 }  // namespace
 
-void Distribution::Note(std::uint64_t value) {
-  const std::uint64_t steps = value <= first_ ? 0 : (value - 1) / first_;
-  auto& count = counts_.at(
-      std::min<std::size_t>(static_cast<std::size_t>(std::bit_width(steps)), kBuckets - 1));
-  count.store(count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
-  sum_.store(sum_.load(std::memory_order_relaxed) + value, std::memory_order_relaxed);
-}
-
 Metrics::Metrics(std::string directory)
     : directory_(std::move(directory)), turned_at_(system::MonotonicNow()) {}
 
@@ -294,69 +274,28 @@ void Metrics::Answered(Asked what, Code code, Micros took) {
   request_.at(row).Note(took);
 }
 
-/// Writes metrics in Prometheus' text format. Metrics of one name must follow each other.
-struct Metrics::Renderer {
-  std::string text = {};
+Micros Metrics::Stalled() const {
+  const Micros turned_at = turned_at_;
+  return std::max(system::MonotonicNow(), turned_at) - turned_at;
+}
 
-  void Add(const char* name, const char* help, const char* type, double value,
-           std::initializer_list<Label> labels = {}) {
-    Begin(name, help, type);
-    Line(name, "", labels, value);
-  }
+bool Metrics::Hangs() const { return Stalled() >= api::kLoopHangs; }
 
-  void Add(const char* name, const char* help, const Distribution& values,
-           std::initializer_list<Label> labels = {}) {
-    Begin(name, help, "histogram");
-    std::uint64_t count = 0;
-    for (std::size_t i = 0; i < Distribution::kBuckets; ++i) {
-      count += values.CountOf(i);
-      const bool is_last = i + 1 == Distribution::kBuckets;
-      const std::string end = is_last ? "+Inf" : fmt::format("{}", values.EndOf(i));
-      std::vector<Label> with_end = labels;
-      with_end.push_back({"le", end});
-      Line(name, "_bucket", with_end, static_cast<double>(count));
-    }
-    Line(name, "_sum", labels, values.sum());
-    Line(name, "_count", labels, static_cast<double>(count));
-  }
-
- private:
-  void Begin(std::string_view name, std::string_view help, std::string_view type) {
-    if (std::exchange(last_, name) != name) {
-      text.append("# HELP ").append(name).append(" ").append(help);
-      text.append("\n# TYPE ").append(name).append(" ").append(type).append("\n");
-    }
-  }
-
-  void Line(std::string_view name, std::string_view suffix, const std::vector<Label>& labels,
-            double value) {
-    text.append(name).append(suffix);
-    char before = '{';
-    for (const Label& label : labels) {
-      text.append(1, std::exchange(before, ',')).append(label.name);
-      text.append("=\"").append(label.value).append("\"");
-    }
-    text.append(labels.empty() ? " " : "} ").append(fmt::format("{}", value)).append("\n");
-  }
-
-  std::string_view last_;
-};
+double Metrics::Get(Figure figure) const {
+  return NeedsTheLoop(figure) && Hangs() ? 0 : figures_.at(static_cast<std::size_t>(figure)).load();
+}
 
 std::string Metrics::Text() const {
-  const Micros turned_at = turned_at_;
-  const Micros stalled = std::max(system::MonotonicNow(), turned_at) - turned_at;
-  const bool hangs = stalled >= api::kLoopHangs;
-  Renderer all;
+  const bool hangs = Hangs();
+  Exposition all;
   all.Add("cairn_build_info", "Versions of the protocol and of the block format.", kGauge, 1,
           {{"protocol", std::to_string(net::kWireVersion)},
            {"block_format", std::to_string(chain::kBlockVersion)}});
   all.Add("cairn_loop_stalled_seconds",
           "Time since its loop last ended a turn: it grows while a sync hangs.", kGauge,
-          static_cast<double>(stalled) * 1e-6);
+          static_cast<double>(Stalled()) * 1e-6);
   for (const Row& row : kRows) {
-    const double value = hangs && NeedsTheLoop(row.figure)
-                             ? 0
-                             : figures_.at(static_cast<std::size_t>(row.figure)).load();
+    const double value = Get(row.figure);
     if (row.label.name.empty()) {
       all.Add(row.name, row.help, row.type, value);
     } else {
@@ -396,7 +335,7 @@ std::string Metrics::Text() const {
           ProcessorSeconds());
   all.Add("process_resident_memory_bytes", "Resident memory of the process.", kGauge,
           ResidentBytes());
-  return std::move(all.text);
+  return all.Take();
 }
 
 }  // namespace cairn::node

@@ -11,6 +11,7 @@
 #include "api/status_report.h"
 #include "common/status.h"
 #include "common/types.h"
+#include "node/observe/exposition.h"
 
 namespace cairn::node {
 
@@ -86,29 +87,6 @@ enum class Figure : std::uint8_t {
 /// What clients ask for, as far as it is measured.
 enum class Asked : std::uint8_t { kWrite, kRead, kLease, kLast = kLease };
 
-/// Counts values by size, in buckets of powers of two: from `first` on, each is twice as large.
-class Distribution {
- public:
-  static constexpr std::size_t kBuckets = 20;  ///< The last one has no upper end.
-
-  /// `unit`: what a value of 1 is, in the metric's unit.
-  Distribution(std::uint64_t first, double unit) : first_(first), unit_(unit) {}
-
-  void Note(std::uint64_t value);
-  /// Upper end of a bucket, inclusive. Requires: it is not the last one.
-  [[nodiscard]] double EndOf(std::size_t bucket) const {
-    return static_cast<double>(first_ << bucket) * unit_;
-  }
-  [[nodiscard]] std::uint64_t CountOf(std::size_t bucket) const { return counts_.at(bucket); }
-  [[nodiscard]] double sum() const { return static_cast<double>(sum_) * unit_; }
-
- private:
-  std::uint64_t first_;
-  double unit_;
-  std::array<std::atomic<std::uint64_t>, kBuckets> counts_{};
-  std::atomic<std::uint64_t> sum_ = 0;
-};
-
 class Metrics {
  public:
   /// `directory`: the node's data directory, whose quarantine is counted.
@@ -145,13 +123,20 @@ class Metrics {
   /// All metrics in Prometheus' text format, version 0.0.4. Any thread may call it. While the loop
   /// hangs (api/readiness.h), the node does not count as leader, ready, or in touch with anybody.
   [[nodiscard]] std::string Text() const;
+  // Single values of that text.
+  [[nodiscard]] double Get(Figure figure) const;
+  [[nodiscard]] bool Hangs() const;
+  [[nodiscard]] std::uint64_t answers(Asked what, Code code) const {
+    return answers_.at(static_cast<std::size_t>(what)).at(static_cast<std::size_t>(code));
+  }
+  [[nodiscard]] const Distribution& syncs() const { return sync_; }
 
  private:
   static constexpr std::size_t kAsked = static_cast<std::size_t>(Asked::kLast) + 1;
   static constexpr std::size_t kCodes = static_cast<std::size_t>(Code::kLast) + 1;
   static constexpr std::uint64_t kFirstMicros = 16;
 
-  struct Renderer;
+  [[nodiscard]] Micros Stalled() const;
 
   std::string directory_;
   std::atomic<Micros> turned_at_;

@@ -174,6 +174,11 @@ bool Service::HasOpenCalls() const {
          door_->IsDraining() || !replica_->Queue().empty();
 }
 
+std::size_t Service::CountOpenWrites() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      calls_, [](const auto& call) { return call.second.what == Asked::kWrite; }));
+}
+
 void Service::BeginRead(door::InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
   // The current value shows how much room the answer will need.

@@ -63,6 +63,7 @@ class Service {
   void Answer(replica::LocalAnswer answer);
   /// Requests that wait for an answer of the replica; watches that wait for a change.
   [[nodiscard]] std::size_t open_requests() const { return calls_.size(); }
+  [[nodiscard]] std::size_t CountOpenWrites() const;
   [[nodiscard]] std::size_t watches() const { return past_.watches(); }
   [[nodiscard]] Slot watches_behind() const { return past_.behind(); }
   /// Calls that the key of their client does not allow.

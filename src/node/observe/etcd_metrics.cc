@@ -1,0 +1,169 @@
+#include "node/observe/etcd_metrics.h"
+
+#include <fmt/core.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "common/limits.h"
+
+namespace cairn::node {
+namespace {
+
+std::uint64_t LessOrZero(std::uint64_t from, std::uint64_t less) {
+  return from - std::min(from, less);
+}
+
+/// About the bytes that would come back if the cluster pruned what its clients have compacted. None if it
+/// prunes by itself: then there is nothing for an operator to do. All revisions are taken to be of one size.
+std::uint64_t ReclaimableBytes(const api::StatusReport& report, const EtcdMetrics::Beside& beside) {
+  if (report.replica.policy.kind != RetentionPolicy::Kind::kAll ||
+      beside.compacted <= beside.pruned || beside.revision < beside.compacted) {
+    return 0;
+  }
+  const double share = static_cast<double>(beside.compacted - beside.pruned) /
+                       static_cast<double>(beside.revision - beside.pruned);
+  const api::DiskUse& disk = report.disk;
+  const auto blocks = static_cast<std::uint64_t>(share * static_cast<double>(disk.ledger));
+  return LessOrZero(blocks,
+                    LessOrZero(disk.live, disk.checkpoints));  // A checkpoint replaces them.
+}
+
+std::size_t CountOpenDescriptors() {
+  constexpr char kFolder[] = "/proc/self/fd";
+  // Linux tells the number as the size of the folder since 6.2.
+  if (struct stat folder{}; ::stat(kFolder, &folder) == 0 && folder.st_size > 0) {
+    return static_cast<std::size_t>(folder.st_size);
+  }
+  std::error_code error;
+  std::size_t count = 0;
+  for (std::filesystem::directory_iterator entry(kFolder, error), end; !error && entry != end;
+       entry.increment(error)) {
+    ++count;
+  }
+  return count;
+}
+
+std::string MemberLabel(std::uint64_t id) { return fmt::format("{:x}", id); }
+
+}  // namespace
+
+void EtcdMetrics::Set(const api::StatusReport& report, const Beside& beside) {
+  const Members& table = report.members.table;
+  const auto id_of = [&](NodeId node) {
+    const Member* const member = table.Find(node);
+    return member_id_(node, member == nullptr ? 0 : member->admitted);
+  };
+  const Member* const self = table.Find(report.replica.node);
+  id_ = id_of(report.replica.node);
+  is_learner_ = self != nullptr && self->role == MemberRole::kLearner;
+  open_writes_ = beside.open_writes;
+  const std::uint64_t size = report.disk.total;
+  size_ = size;
+  size_in_use_ = LessOrZero(size, ReclaimableBytes(report, beside));
+  quota_ =
+      size + (report.replica.full ? 0 : LessOrZero(beside.free, kDiskReserveBytes + beside.kept));
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    const auto link = std::ranges::find(report.links, node, &api::LinkStatus::peer);
+    peers_.at(node).up = link != report.links.end() && link->state == "up";
+    peers_.at(node).id = link == report.links.end() ? 0 : id_of(node);
+  }
+}
+
+void EtcdMetrics::Set(NodeId peer, const net::PeerTraffic& traffic) {
+  Peer& row = peers_.at(peer);
+  row.sent = traffic.sent;
+  row.received = traffic.received;
+  row.unsent = traffic.unsent;
+}
+
+void EtcdMetrics::Heard(NodeId peer, const paxos::Heartbeat& beat, Micros began, Micros now) {
+  Peer& row = peers_.at(peer);
+  // A node that waits for its disk repeats its last heartbeat.
+  const bool is_new = std::exchange(row.last_beat, beat.sent) != beat.sent;
+  if (is_new && beat.echo >= began && beat.echo <= now && beat.held <= now - beat.echo) {
+    row.round_trips.Note(now - beat.echo - beat.held);
+  }
+}
+
+void EtcdMetrics::AddServer(Exposition* all) const {
+  const auto gauge = [all](const char* name, const char* help, auto value) {
+    all->Add(name, help, kGauge, static_cast<double>(value));
+  };
+  if (id_ != 0) {
+    all->Add("etcd_server_id", "The id of this member.", kGauge, 1,
+             {{"server_id", MemberLabel(id_)}});
+  }
+  gauge("etcd_server_has_leader", "Whether this node leads or hears a leader with a majority.",
+        own_->Get(Figure::kHasQuorum));
+  gauge("etcd_server_is_leader", "Whether this node leads.", own_->Get(Figure::kIsLeader));
+  gauge("etcd_server_is_learner", "Whether this node is a learner.", is_learner_.load());
+  all->Add("etcd_server_leader_changes_seen_total", "Changes of the leader that it follows.",
+           kCounter, own_->Get(Figure::kLeaderChanges));
+  gauge("etcd_server_proposals_committed_total", "Blocks that it knows as decided.",
+        own_->Get(Figure::kDecidedSlot));
+  gauge("etcd_server_proposals_applied_total", "Blocks that it has applied.",
+        own_->Get(Figure::kAppliedSlot));
+  gauge("etcd_server_proposals_pending", "Writes of its clients that wait for a decision.",
+        open_writes_.load());
+  all->Add("etcd_server_proposals_failed_total",
+           "Attempts at a write that found no leader or got no decision in time.", kCounter,
+           static_cast<double>(own_->answers(Asked::kWrite, Code::kUnavailable) +
+                               own_->answers(Asked::kWrite, Code::kUnknownOutcome)));
+  gauge("etcd_server_quota_backend_bytes",
+        "Size of its data at which the disk takes no new blocks.", quota_.load());
+  gauge("etcd_mvcc_db_total_size_in_bytes", "Space that its data take on the disk.", size_.load());
+  gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
+        "That space without what `cairn retain compacted` would give back.", size_in_use_.load());
+  all->Add("etcd_disk_wal_fsync_duration_seconds", "Time until a commit to the ledger was durable.",
+           own_->syncs());
+  all->Add("etcd_disk_backend_commit_duration_seconds",
+           "Time to apply decided blocks to the state, with any wait for its files.", applies_);
+  gauge("process_open_fds", "Open file descriptors.", CountOpenDescriptors());
+  if (rlimit most{}; ::getrlimit(RLIMIT_NOFILE, &most) == 0) {
+    gauge("process_max_fds", "The limit of open file descriptors.", most.rlim_cur);
+  }
+}
+
+void EtcdMetrics::AddPeers(Exposition* all) const {
+  const auto each = [this](const auto& add) {
+    for (const Peer& peer : peers_) {
+      if (const std::uint64_t id = peer.id; id != 0) {
+        add(peer, MemberLabel(id));
+      }
+    }
+  };
+  const auto count = [&](const char* name, const char* help, const char* label,
+                         Number Peer::* field) {
+    each([&](const Peer& peer, const std::string& id) {
+      all->Add(name, help, kCounter, static_cast<double>((peer.*field).load()), {{label, id}});
+    });
+  };
+  each([&](const Peer& peer, const std::string& id) {
+    all->Add("etcd_network_active_peers", "Whether this node hears the other one.", kGauge,
+             peer.up && !own_->Hangs() ? 1 : 0, {{"Local", MemberLabel(id_)}, {"Remote", id}});
+  });
+  count("etcd_network_peer_sent_bytes_total", "Bytes that were sent to the other node.", "To",
+        &Peer::sent);
+  count("etcd_network_peer_received_bytes_total", "Bytes that have come from the other node.",
+        "From", &Peer::received);
+  count("etcd_network_peer_sent_failures_total",
+        "Messages that were dropped because the other node is gone or too slow.", "To",
+        &Peer::unsent);
+  each([&](const Peer& peer, const std::string& id) {
+    all->Add("etcd_network_peer_round_trip_time_seconds", "Round trips of heartbeats.",
+             peer.round_trips, {{"To", id}});
+  });
+}
+
+std::string EtcdMetrics::Text() const {
+  Exposition all;
+  AddServer(&all);
+  AddPeers(&all);
+  return all.Take();
+}
+
+}  // namespace cairn::node

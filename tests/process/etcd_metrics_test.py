@@ -1,0 +1,81 @@
+"""The series that etcd's dashboard and alert rules read follow what happens to a real cluster."""
+
+import json
+import os
+import re
+import subprocess
+import urllib.request
+
+from case import ProcessTest
+from cluster import PATIENCE, wait_until
+from manual_test import page, section
+
+PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
+
+
+class EtcdMetrics(ProcessTest):
+    def text(self, node):
+        url = f"http://127.0.0.1:{self.cluster.etcd_port(node)}/metrics"
+        with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
+            return reply.read().decode()
+
+    def series(self, node):
+        return {name: float(value) for name, value in re.findall(r"(?m)^(\w\S*) (\S+)$", self.text(node))}
+
+    def reaches(self, node, name, condition):
+        wait_until(name, lambda: name in (now := self.series(node)) and condition(now[name]))
+
+    def ctl(self, node, *words):
+        return subprocess.run(["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}",
+                               "--dial-timeout=60s", "--command-timeout=60s", *words],
+                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True,
+                              timeout=120, check=False)
+
+    def test_the_series_follow_a_write_a_failed_call_and_the_death_of_nodes(self):
+        self.cluster = self.make_cluster(3, etcd=True).form()
+        leader = self.cluster.leader()
+        node, third = (other for other in (1, 2, 3) if other != leader)
+        members = json.loads(self.ctl(node, "member", "list", "-w", "json").stdout)["members"]
+        ids = {int(member["name"].removeprefix("node")): f"{member['ID']:x}" for member in members}
+        self.reaches(node, "etcd_server_has_leader", bool)
+        self.reaches(node, f'etcd_network_peer_round_trip_time_seconds_count{{To="{ids[leader]}"}}', bool)
+        before = self.series(node)
+        self.assertIn(f'etcd_server_id{{server_id="{ids[node]}"}}', before)
+
+        self.assertEqual(self.ctl(node, "put", "key", "v" * 10_000).returncode, 0)
+        self.assertIn("lease not found", self.ctl(node, "put", "key", "v", "--lease=1234").stderr)
+        for name, more in {
+            f"grpc_server_started_total{{{PUT}}}": 2,
+            f'grpc_server_handled_total{{grpc_code="OK",{PUT}}}': 1,
+            f'grpc_server_handled_total{{grpc_code="NotFound",{PUT}}}': 1,
+            f"grpc_server_handling_seconds_count{{{PUT}}}": 2,
+            "etcd_network_client_grpc_received_bytes_total": 10_000,
+            "etcd_network_client_grpc_sent_bytes_total": 1,
+            f'etcd_network_peer_sent_bytes_total{{To="{ids[leader]}"}}': 10_000,
+            f'etcd_network_peer_received_bytes_total{{From="{ids[leader]}"}}': 10_000,
+            "etcd_server_proposals_committed_total": 1,
+            "etcd_server_proposals_applied_total": 1,
+            "etcd_disk_wal_fsync_duration_seconds_count": 1,
+            "etcd_disk_backend_commit_duration_seconds_count": 1,
+        }.items():
+            self.reaches(node, name, lambda value, least=before.get(name, 0) + more: value >= least)
+        now = self.series(node)
+        self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
+        self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"], now["etcd_server_quota_backend_bytes"])
+        manual = section(page("operate/monitoring.md"), "etcd's dashboard and alerts")
+        self.assertCountEqual(
+            re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|", manual),
+            re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)", self.text(node)))
+
+        self.cluster.kill(leader)
+        for name in ("etcd_server_leader_changes_seen_total",
+                     f'etcd_network_peer_sent_failures_total{{To="{ids[leader]}"}}'):
+            self.reaches(node, name, lambda value, least=now[name]: value > least)
+        self.reaches(node, f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}',
+                     lambda value: value == 0)
+
+        self.cluster.kill(third)
+        self.reaches(node, "etcd_server_has_leader", lambda value: value == 0)
+        self.cluster.start_client("put", "key", "in vain", "--node", str(node), "--timeout", "60")
+        self.reaches(node, "etcd_server_proposals_pending", bool)
+        self.reaches(node, "etcd_server_proposals_failed_total", bool)
