@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "chain/sha256.h"
 #include "common/limits.h"
 #include "keys/key_file.h"
 
@@ -71,7 +72,7 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
                              "token, and prints this line");
 }
 
-Result<Client> ReadClient(const toml::table& table, const TableReader& reader) {
+Result<Client> ReadClient(const toml::table& table, const TableReader& reader, bool has_authority) {
   if (Status status =
           reader.CheckKeys(table, kTable, {"name", "key", "role", "prefixes", "token_sha256"});
       !status.ok()) {
@@ -89,10 +90,11 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader) {
   if (!key.ok()) {
     return key.status();
   }
-  if (!key.value()) {
+  if (!key.value() && !has_authority && !table.contains("token_sha256")) {
     return reader.Wrong(table, "client " + Quoted(name.value()) +
                                    " has no key; write key = \"…\", as `cairn keys new " +
-                                   name.value() + "` prints it");
+                                   name.value() + "` prints it, or run `cairn keys certs " +
+                                   name.value() + "` to give it a certificate");
   }
   const Result<api::Role> role = ReadRole(table, reader);
   if (!role.ok()) {
@@ -106,15 +108,21 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader) {
   if (!token.ok()) {
     return token.status();
   }
-  return Client{*key.value(),
-                {name.value(), role.value(), std::move(prefixes).value(),
-                 keys::AuthorOf(*key.value()), token.value()}};
+  const keys::PublicKey own = key.value().value_or(KeyOfName(name.value()));
+  return Client{own,
+                {name.value(), role.value(), std::move(prefixes).value(), keys::AuthorOf(own),
+                 token.value()}};
 }
 
 }  // namespace
 
+keys::PublicKey KeyOfName(const std::string& name) {
+  return {chain::Sha256("cairn client " + name).bytes};
+}
+
 Result<std::vector<Client>> ReadClients(const toml::table& root, const TableReader& reader,
-                                        const std::vector<keys::PublicKey>& taken) {
+                                        const std::vector<keys::PublicKey>& taken,
+                                        bool has_authority) {
   std::vector<Client> clients;
   const toml::node* node = root.get("client");
   if (node == nullptr) {
@@ -132,7 +140,7 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
     if (!each.is_table()) {
       return reader.Wrong(each, "a client is a table [[client]] with name, key and role");
     }
-    Result<Client> client = ReadClient(*each.as_table(), reader);
+    Result<Client> client = ReadClient(*each.as_table(), reader, has_authority);
     if (!client.ok()) {
       return client.status();
     }

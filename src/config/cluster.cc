@@ -59,9 +59,9 @@ class FileReader : private TableReader {
   }
 
   Result<Cluster> Read() {
-    for (const auto step :
-         {&FileReader::ReadTop, &FileReader::ReadCluster, &FileReader::ReadNodes,
-          &FileReader::CheckAddresses, &FileReader::ReadKeys, &FileReader::CheckHttp}) {
+    for (const auto step : {&FileReader::ReadTop, &FileReader::ReadCluster, &FileReader::ReadNodes,
+                            &FileReader::CheckAddresses, &FileReader::ReadKeys,
+                            &FileReader::CheckHttp, &FileReader::CheckAuthority}) {
       if (Status status = (this->*step)(); !status.ok()) {
         return status;
       }
@@ -101,9 +101,9 @@ class FileReader : private TableReader {
 
   Status ReadCluster() {
     const toml::table& table = *root_.get("cluster")->as_table();
-    if (Status status = CheckKeys(
-            table, "[cluster]",
-            {"name", "allow_faults", "insecure", "plain_links", "key", "http_cert", "http_key"});
+    if (Status status = CheckKeys(table, "[cluster]",
+                                  {"name", "allow_faults", "insecure", "plain_links", "key",
+                                   "http_cert", "http_key", "http_client_ca"});
         !status.ok()) {
       return status;
     }
@@ -112,6 +112,11 @@ class FileReader : private TableReader {
       return tls.status();
     }
     tls_ = std::move(tls).value();
+    const Result<std::string> authority = ReadClientAuthority(table, *this, Folder());
+    if (!authority.ok()) {
+      return authority.status();
+    }
+    tls_.client_ca = authority.value();
     const Result<std::string> name =
         Need<std::string>(table, "[cluster]", "name", "\"a name for this cluster\"");
     if (!name.ok()) {
@@ -216,6 +221,7 @@ class FileReader : private TableReader {
       return tls.status();
     }
     node.tls = tls->any() ? tls.value() : tls_;
+    node.tls.client_ca = tls_.client_ca;
     Result<std::vector<std::string>> urls = ReadHttpUrls(table, *this);
     if (!urls.ok()) {
       return urls.status();
@@ -264,7 +270,8 @@ class FileReader : private TableReader {
         return status;
       }
     }
-    Result<std::vector<Client>> clients = ReadClients(root_, *this, taken);
+    Result<std::vector<Client>> clients =
+        ReadClients(root_, *this, taken, lenient_ || !tls_.client_ca.empty());
     if (!clients.ok()) {
       return clients.status();
     }
@@ -307,9 +314,31 @@ class FileReader : private TableReader {
       if (open && !lenient_ && !IsLoopback(node.host) && !(node.key && node.tls.any())) {
         return Wrong(lines_[node.id],
                      "HTTP is served beyond loopback addresses only with keys and a certificate; "
-                     "run `cairn keys init` and write http_cert and http_key, or take " +
+                     "run `cairn keys init` and write http_cert and http_key (`cairn keys certs` "
+                     "does that), or take " +
                          std::string(node.http_port != 0 ? "http_port" : "etcd_port") +
                          " out of node " + std::to_string(node.id));
+      }
+    }
+    return Status::Ok();
+  }
+
+  /// Who asks for clients' certificates must not get ports that serve everybody.
+  Status CheckAuthority() {
+    if (lenient_ || tls_.client_ca.empty()) {
+      return Status::Ok();
+    }
+    const toml::node& where = *root_["cluster"]["http_client_ca"].node();
+    if (!cluster_.has_keys()) {
+      return Wrong(where,
+                   "http_client_ca needs a cluster with keys, because only that has clients; run "
+                   "`cairn keys init`, or take the line out");
+    }
+    for (const NodeAddress& node : cluster_.nodes) {
+      if ((node.http_port != 0 || node.etcd_port != 0) && !node.tls.any()) {
+        return Wrong(where, "http_client_ca needs TLS, and node " + std::to_string(node.id) +
+                                " has no certificate; write http_cert and http_key, or run `cairn "
+                                "keys certs`");
       }
     }
     return Status::Ok();

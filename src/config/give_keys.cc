@@ -1,19 +1,15 @@
 #include "config/give_keys.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <regex>
 #include <system_error>
 #include <utility>
 
 #include "config/cluster.h"
+#include "config/file_edit.h"
 #include "keys/key_file.h"
-#include "system/read_all.h"
 #include "text/lines.h"
 
 namespace cairn::config {
@@ -21,7 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kMostBytes = 1024 * 1024;
 constexpr std::size_t kMatchedBytes = 200;
 
 /// Writes `key = "…"` below the id of each node. Empty if a node's id is not found.
@@ -50,63 +45,6 @@ std::string WithKeys(const std::string& text, const std::map<NodeId, keys::Publi
     }
   }
   return given == keys.size() ? result : "";
-}
-
-/// Ends the lines of the text with CR LF if those of the original end so.
-std::string WithEndsOf(const std::string& original, const std::string& text) {
-  const bool has_cr = original.find('\r') != std::string::npos;
-  std::string result;
-  for (const char c : text) {
-    result.append(has_cr && c == '\n' ? "\r" : "").push_back(c);
-  }
-  return result;
-}
-
-Status Write(const std::string& path, const std::string& text, mode_t mode) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  const bool whole = file >= 0 &&
-                     ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                     ::fsync(file) == 0;
-  const int error = errno;
-  if (file >= 0) {
-    ::close(file);
-  }
-  return whole ? Status::Ok() : Status::Other("can't write " + path + ": " + std::strerror(error));
-}
-
-Result<std::string> ReadText(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) {
-    return Status::Usage("can't read " + path + ": " + std::strerror(errno));
-  }
-  Result<std::string> text = system::ReadAll(file, kMostBytes);
-  ::close(file);
-  return text;
-}
-
-/// Puts the text in the place of the file, which is kept under the name `old`. Nothing has changed if
-/// the new text is no cluster file with keys.
-Status Replace(const std::string& path, const std::string& text, const std::string& old) {
-  const std::string draft = path + ".new";
-  struct stat info{};
-  (void)::stat(path.c_str(), &info);
-  if (Status status = Write(draft, text, info.st_mode & 0777); !status.ok()) {
-    return status;
-  }
-  const Result<Cluster> read = LoadCluster(draft);
-  std::error_code error;
-  if (read.ok() && read->has_keys()) {
-    fs::create_hard_link(path, old, error);
-    if (!error) {
-      fs::rename(draft, path, error);
-    }
-  }
-  if (!read.ok() || !read->has_keys() || error) {
-    ::unlink(draft.c_str());
-    return !read.ok() ? read.status()
-                      : Status::Other("can't replace " + path + ": " + error.message());
-  }
-  return Status::Ok();
 }
 
 }  // namespace
@@ -166,11 +104,10 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
   }
   if (status.ok()) {
     status =
-        Replace(cluster->path,
-                WithEndsOf(text.value(),
+        ReplaceClusterFile(cluster->path,
                            with_keys + "\n# Who may connect, besides the nodes.\n" +
-                               ClientTable("admin", files.back().second.link.public_key, "admin")),
-                given.old_file);
+                               ClientTable("admin", files.back().second.link.public_key, "admin"),
+                           given.old_file);
   } else {
     --saved;  // the last one was not written
   }

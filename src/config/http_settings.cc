@@ -44,6 +44,12 @@ std::optional<std::string> PlainUrl(const std::string& url) {
   return origin + (port == standard ? "" : ":" + std::to_string(port)) + path;
 }
 
+std::string PathFrom(const std::string& folder, const std::string& path) {
+  // A home that is unknown here may be on another machine. The node that needs the file will miss it.
+  const Result<std::string> meant = system::ExpandHome(path, folder);
+  return std::filesystem::path(folder) / (meant.ok() ? meant.value() : path);
+}
+
 }  // namespace
 
 Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
@@ -58,11 +64,19 @@ Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string&
     if (!path.ok()) {
       return path.status();
     }
-    // A home that is unknown here may be on another machine. The node that needs the file will miss it.
-    const Result<std::string> meant = system::ExpandHome(path.value(), folder);
-    *file = (std::filesystem::path(folder) / (meant.ok() ? meant : path).value()).string();
+    *file = PathFrom(folder, path.value());
   }
   return files;
+}
+
+Result<std::string> ReadClientAuthority(const toml::table& table, const TableReader& reader,
+                                        const std::string& folder) {
+  if (!table.contains("http_client_ca")) {
+    return std::string();
+  }
+  Result<std::string> path =
+      reader.Need<std::string>(table, "[cluster]", "http_client_ca", "\"certs/ca.pem\"");
+  return path.ok() ? Result<std::string>(PathFrom(folder, path.value())) : path;
 }
 
 Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const TableReader& reader) {

@@ -15,6 +15,11 @@ namespace cairn::config {
                                                   const TableReader& reader,
                                                   const std::string& folder);
 
+/// The path in `http_client_ca`; empty if the table has none.
+[[nodiscard]] Result<std::string> ReadClientAuthority(const toml::table& table,
+                                                      const TableReader& reader,
+                                                      const std::string& folder);
+
 /// The `http_urls` of a node, as a browser spells them: scheme and host in lower case, without a standard
 /// port and a last slash.
 [[nodiscard]] Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table,

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/clients.h"
 #include "config/host.h"
 
 namespace cairn::config {
@@ -47,14 +48,15 @@ std::string ListLine(const std::string& name, const std::vector<std::string>& te
 }
 
 /// Paths below the folder of the cluster file are relative, so that they fit on other machines.
-std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
+std::string PathLine(const std::string& name, const std::string& path, const Cluster& file) {
   const std::string folder = std::filesystem::path(file.path).parent_path().string() + "/";
-  const auto beside = [&folder](const std::string& path) {
-    return path.starts_with(folder) ? path.substr(folder.size()) : path;
-  };
-  return tls.any() ? TextLine("http_cert", beside(tls.certificate)) +
-                         TextLine("http_key", beside(tls.key))
-                   : "";
+  return TextLine(name, path.starts_with(folder) ? path.substr(folder.size()) : path);
+}
+
+std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
+  return tls.any()
+             ? PathLine("http_cert", tls.certificate, file) + PathLine("http_key", tls.key, file)
+             : "";
 }
 
 /// The certificate that all nodes of the file have; none if they differ.
@@ -71,7 +73,8 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
                      TextLine("host", node.host) + PortLine("client_port", node.client_port) +
                      PortLine("peer_port", node.peer_port);
   // LoadCluster refuses a file that serves HTTP over a network without a key and a certificate.
-  const bool may_serve = IsLoopback(node.host) || (node.key && (shares_tls || node.tls.any()));
+  const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
+  const bool may_serve = !needs_tls || (node.key && (shares_tls || node.tls.any()));
   for (const auto& [name, port] :
        {std::pair("http_port", node.http_port), std::pair("etcd_port", node.etcd_port)}) {
     if (port != 0) {
@@ -89,7 +92,8 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
 
 std::string ClientSection(const Client& client) {
   const api::Caller& caller = client.caller;
-  return "\n[[client]]\n" + TextLine("name", caller.name) + TextLine("key", client.key.Text()) +
+  return "\n[[client]]\n" + TextLine("name", caller.name) +
+         (client.key == KeyOfName(caller.name) ? "" : TextLine("key", client.key.Text())) +
          TextLine("role", api::NameOf(caller.role)) + ListLine("prefixes", caller.prefixes) +
          (caller.token.IsZero() ? "" : TextLine("token_sha256", caller.token.Hex()));
 }
@@ -160,6 +164,9 @@ std::string FormatCluster(const Cluster& file, const Members& members,
   text += file.plain_links ? "plain_links = true\n" : "";
   const keys::TlsFiles shared = SharedTls(file);
   text += TlsLines(shared, file);
+  if (const std::string& authority = file.nodes.front().tls.client_ca; !authority.empty()) {
+    text += PathLine("http_client_ca", authority, file);
+  }
   for (const NodeAddress& node : NodesOf(members, file)) {
     text += NodeSection(node, file, shared.any());
   }

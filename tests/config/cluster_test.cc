@@ -73,9 +73,10 @@ TEST_F(ClusterTest, SuggestsTheNearestKnownKeyWithItsLine) {
 }
 
 TEST_F(ClusterTest, NamesTheKnownKeysWhenNoneIsNear) {
-  EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\nzzzzzzzzz = 1\n") + kNode1),
-            ":3: unknown key \"zzzzzzzzz\" in [cluster]; known here: \"name\", \"allow_faults\", "
-            "\"insecure\", \"plain_links\", \"key\", \"http_cert\", \"http_key\"");
+  EXPECT_EQ(
+      ErrorOf(std::string("[cluster]\nname = \"x\"\nzzzzzzzzz = 1\n") + kNode1),
+      ":3: unknown key \"zzzzzzzzz\" in [cluster]; known here: \"name\", \"allow_faults\", "
+      "\"insecure\", \"plain_links\", \"key\", \"http_cert\", \"http_key\", \"http_client_ca\"");
 }
 
 TEST_F(ClusterTest, TheClusterKeyIsTakenInItsOwnFormOnly) {
@@ -206,7 +207,8 @@ TEST_F(ClusterTest, ServesHttpAndClientsOfEtcdOnLoopbackOnly) {
     EXPECT_TRUE(Load(with("127.0.0.1", port)).ok());
     EXPECT_EQ(ErrorOf(with("10.0.0.1", port)),
               ":4: HTTP is served beyond loopback addresses only with keys and a certificate; run "
-              "`cairn keys init` and write http_cert and http_key, or take " +
+              "`cairn keys init` and write http_cert and http_key (`cairn keys certs` does that), "
+              "or take " +
                   port + " out of node 1");
   }
 }

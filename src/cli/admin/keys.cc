@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "chain/sha256.h"
+#include "cli/admin/certificates.h"
 #include "cli/verb.h"
 #include "client/admin.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
 #include "keys/key_file.h"
+#include "keys/node_name.h"
 #include "text/json.h"
 
 namespace cairn::cli {
@@ -53,11 +55,10 @@ Status Init(const KeyWords& words, const Streams& streams) {
   }
   *streams.out << given->client
                << "\n  for the machine from which you work: it may do everything\n";
+  if (!config::LoadCluster(file.value()).ok()) {
+    *streams.out << "Next: `cairn keys certs` makes the certificates that the HTTP ports need.\n";
+  }
   return Status::Ok();
-}
-
-bool IsNameOfANode(const std::string& name) {
-  return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
 }
 
 Status New(const KeyWords& words, const Streams& streams) {
@@ -77,7 +78,7 @@ Status New(const KeyWords& words, const Streams& streams) {
     return Status::Ok();
   }
   *streams.err << "The key is in " << path << ". ";
-  if (IsNameOfANode(words.name)) {
+  if (keys::IsNameOfANode(words.name)) {
     *streams.err << "Node " << words.name.back() << " looks for it at keys/" << words.name
                  << ".key beside the cluster file. A node takes only the line `key` of this table, "
                     "into its [[node]] table:\n";
@@ -167,6 +168,7 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
       ->check(CLI::IsMember({"reader", "writer", "admin"}));
   make->add_option("--out", words->file, "the new key file (NAME.key)")->type_name("FILE");
   add("token", "Make a token, with which a client uses the page, HTTP and the API of etcd", Token);
+  AddCertificates(verb, exit_code, streams);
   add("show", "Print the public half of a key file", Show)
       ->add_option("FILE", words->file, "the key file")
       ->required();

@@ -1,0 +1,13 @@
+#pragma once
+// `cairn keys certs`: makes an authority and certificates (config/give_certificates.h).
+
+#include <CLI/CLI.hpp>
+
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+/// Adds the verb below `cairn keys`. The pointers must stay valid until the parsing ends.
+void AddCertificates(CLI::App* keys, int* exit_code, Streams streams);
+
+}  // namespace cairn::cli

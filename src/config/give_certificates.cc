@@ -1,0 +1,350 @@
+#include "config/give_certificates.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "config/cluster.h"
+#include "config/file_edit.h"
+#include "config/host.h"
+#include "config/table_reader.h"
+#include "keys/authority.h"
+#include "keys/node_name.h"
+#include "system/clock.h"
+#include "text/lines.h"
+#include "text/text.h"
+
+namespace cairn::config {
+namespace {
+
+constexpr std::int64_t kSecondsADay = 86'400;
+// A certificate is valid from so long ago, for machines whose clocks are behind.
+constexpr std::int64_t kBackdatedSeconds = 3600;
+
+bool IsThere(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+Status CheckOrder(const CertificateOrder& order) {
+  for (const std::string& name : order.clients) {
+    if (const Status status = keys::CheckName(name); !status.ok()) {
+      return Status::Usage(Quoted(name) + " can't be a client: " + status.message());
+    }
+    if (name == "ca" || keys::IsNameOfANode(name)) {
+      return Status::Usage(Quoted(name) +
+                           " can't be a client: the authority and the nodes get their "
+                           "certificates without being named; leave it out, or use another name");
+    }
+  }
+  for (const std::string& host : order.hosts) {
+    if (!IsHostName(host) || !PlainHost(host).empty()) {
+      return Status::Usage(Quoted(host) +
+                           " is no host; give a name or an IP address, without a port");
+    }
+  }
+  return order.days >= 1 && order.days <= kAuthorityDays
+             ? Status::Ok()
+             : Status::Usage("a certificate lasts 1 to " + std::to_string(kAuthorityDays) +
+                             " days");
+}
+
+/// Plans all files in memory, and writes them only if nothing is in the way.
+class Certifier {
+ public:
+  Certifier(Cluster cluster, const CertificateOrder& order)
+      : cluster_(std::move(cluster)),
+        order_(order),
+        folder_(std::filesystem::path(cluster_.path).parent_path() / "certs"),
+        now_(static_cast<std::int64_t>(system::WallNow() / kSecond)) {}
+
+  Result<GivenCertificates> Give() {
+    for (const auto step : {&Certifier::PlanAuthority, &Certifier::PlanNodes,
+                            &Certifier::PlanClients, &Certifier::PlanText, &Certifier::Write}) {
+      if (Status status = (this->*step)(); !status.ok()) {
+        return status;
+      }
+    }
+    return given_;
+  }
+
+ private:
+  [[nodiscard]] std::string PathOf(const std::string& file) const { return folder_ + "/" + file; }
+  [[nodiscard]] bool Means(const std::string& path, const std::string& file) const {
+    return std::filesystem::path(path).lexically_normal() == PathOf(file);
+  }
+
+  Status PlanAuthority() {
+    const std::string& certificate = given_.authority = PathOf("ca.pem");
+    const std::string& key = given_.authority_key = PathOf("ca.key");
+    const std::string& named = cluster_.nodes.front().tls.client_ca;
+    if (!named.empty() && !Means(named, "ca.pem")) {
+      return Status::Usage("the cluster has another authority, " + named +
+                           "; get certificates from that one, or take http_client_ca out of " +
+                           cluster_.path + " to make a new one");
+    }
+    keys::CertifiedKey texts;
+    if (named.empty() && !IsThere(certificate) && !IsThere(key)) {
+      texts =
+          keys::Authority::Found("cairn authority " + text::ClientText(system::RandomBits()),
+                                 {now_ - kBackdatedSeconds, now_ + kAuthorityDays * kSecondsADay});
+      created_ = {{key, texts.key}, {certificate, texts.certificate}};
+      given_.is_new_authority = true;
+    }
+    for (const auto& [path, text] :
+         {std::pair(certificate, &texts.certificate), std::pair(key, &texts.key)}) {
+      const Result<std::string> read = text->empty() ? ReadText(path) : *text;
+      if (!read.ok()) {
+        return Status::Usage(read.status().message() +
+                             "; run this where both files of the authority are. " + StartAnew());
+      }
+      *text = read.value();
+    }
+    const Result<keys::Authority> authority = keys::Authority::Open(texts);
+    if (!authority.ok() || authority->validity().until <= now_) {
+      return Status::Usage("can't sign with " + certificate + " and " + key + ": " +
+                           (authority.ok() ? "it has expired" : authority.status().message()) +
+                           ". " + StartAnew());
+    }
+    authority_ = authority.value();
+    if (named.empty()) {
+      lines_[0] = "http_client_ca = \"certs/ca.pem\"\n";
+    }
+    return Status::Ok();
+  }
+
+  [[nodiscard]] std::string StartAnew() const {
+    return "For a new authority, move " + folder_ +
+           " away and take http_client_ca out of the cluster file";
+  }
+
+  /// What the certificate of this name says, if the authority has made one.
+  [[nodiscard]] std::optional<keys::Subject> Issued(const std::string& name) const {
+    const Result<std::string> text = ReadText(PathOf(name + ".pem"));
+    const std::optional<keys::Subject> subject =
+        text.ok() ? authority_->Read(text.value()) : std::nullopt;
+    return subject && subject->name == name ? subject : std::nullopt;
+  }
+
+  Result<GivenCertificate> PlanCertificate(const std::string& name, std::set<std::string> hosts) {
+    GivenCertificate given{.certificate = PathOf(name + ".pem"), .key = PathOf(name + ".key")};
+    const std::optional<keys::Subject> old = Issued(name);
+    for (const std::string& path : {given.certificate, given.key}) {
+      if (!old && IsThere(path)) {
+        return Status::Usage(path + " is in the way: it is not part of a certificate that " +
+                             given_.authority + " has signed for " + name + "; move it away");
+      }
+    }
+    if (old) {
+      hosts.insert(old->hosts.begin(), old->hosts.end());
+      const keys::Validity was = old->validity;
+      const bool has_time = was.from <= now_ && 3 * (was.until - now_) > was.until - was.from;
+      if (!order_.renew && has_time && hosts.size() == old->hosts.size()) {
+        given.until = was.until;
+        return given;
+      }
+    }
+    given.until = std::min(now_ + order_.days * kSecondsADay - kBackdatedSeconds,
+                           authority_->validity().until);
+    const keys::Subject subject{
+        name, {hosts.begin(), hosts.end()}, {now_ - kBackdatedSeconds, given.until}};
+    if (old) {
+      const Result<std::string> text = ReadText(given.certificate);
+      if (!text.ok()) {
+        return text.status();
+      }
+      renewed_.emplace_back(given.certificate, authority_->Renew(text.value(), subject));
+    } else {
+      const keys::CertifiedKey made = authority_->Issue(subject);
+      created_.emplace_back(given.key, made.key);
+      created_.emplace_back(given.certificate, made.certificate);
+    }
+    given.state = old ? GivenCertificate::State::kRenewed : GivenCertificate::State::kNew;
+    return given;
+  }
+
+  Status PlanNodes() {
+    for (const NodeAddress& node : cluster_.nodes) {
+      const std::string name = "node" + std::to_string(node.id);
+      if (!node.tls.any()) {
+        lines_[node.id] =
+            "http_cert = \"certs/" + name + ".pem\"\nhttp_key = \"certs/" + name + ".key\"\n";
+      } else if (!Means(node.tls.certificate, name + ".pem")) {
+        given_.nodes[node.id] = {node.tls.certificate, node.tls.key,
+                                 GivenCertificate::State::kForeign};
+        continue;
+      }
+      std::set<std::string> hosts = {keys::HostInCertificates(node.host), "localhost", "127.0.0.1",
+                                     "::1"};
+      for (const std::string& host : order_.hosts) {
+        hosts.insert(keys::HostInCertificates(host));
+      }
+      const Result<GivenCertificate> given = PlanCertificate(name, std::move(hosts));
+      if (!given.ok()) {
+        return given.status();
+      }
+      given_.nodes[node.id] = given.value();
+    }
+    return Status::Ok();
+  }
+
+  Status PlanClients() {
+    std::set<std::string> names(order_.clients.begin(), order_.clients.end());
+    std::set<std::string> without_table = names;
+    for (const Client& client : cluster_.clients) {
+      const std::string& name = client.caller.name;
+      const std::string role(api::NameOf(client.caller.role));
+      if (without_table.erase(name) == 0) {
+        if (!keys::IsNameOfANode(name) && Issued(name)) {
+          names.insert(name);
+        }
+      } else if (!order_.role.empty() && order_.role != role) {
+        return Status::Usage("client " + Quoted(name) + " has the role " + role + " in " +
+                             cluster_.path + "; change it there, or leave --role out");
+      }
+    }
+    for (const std::string& name : without_table) {
+      tables_ += "\n[[client]]\nname = \"" + name + "\"\nrole = \"" +
+                 (order_.role.empty() ? "writer" : order_.role) + "\"\n";
+    }
+    for (const std::string& name : names) {
+      const Result<GivenCertificate> given = PlanCertificate(name, {});
+      if (!given.ok()) {
+        return given.status();
+      }
+      given_.clients[name] = given.value();
+    }
+    return Status::Ok();
+  }
+
+  /// Puts the new lines behind the last values of their tables, and the new tables at the end.
+  Status PlanText() {
+    given_.edited_file = !lines_.empty() || !tables_.empty();
+    const Result<std::string> bytes = ReadText(cluster_.path);
+    const Result<toml::table> root =
+        bytes.ok() ? ParseToml(bytes.value(), cluster_.path) : Result<toml::table>(bytes.status());
+    if (!root.ok()) {
+      return root.status();
+    }
+    std::map<std::size_t, std::string> behind;  // by the number of a line
+    for (const auto& [id, lines] : lines_) {
+      const toml::table* const table = TableOf(root.value(), id);
+      if (table == nullptr || table->is_inline()) {
+        return Status::Usage(cluster_.path +
+                             " must have a table [cluster], and a table [[node]] for each node");
+      }
+      std::size_t last = 0;
+      for (const auto& [key, value] : *table) {
+        last = std::max<std::size_t>(last, value.source().end.line);
+      }
+      behind[last] = lines;
+    }
+    text::LineReader reader(bytes.value());
+    while (const std::optional<text::Line> line = reader.Next()) {
+      text_.append(line->text).append("\n").append(behind[line->number]);
+    }
+    text_ += tables_;
+    return Status::Ok();
+  }
+
+  /// The table of a node, or [cluster] for 0.
+  static const toml::table* TableOf(const toml::table& root, NodeId id) {
+    if (id == 0) {
+      return root["cluster"].as_table();
+    }
+    for (std::size_t i = 0; root["node"][i]; ++i) {
+      if (root["node"][i]["id"].value_or(0) == static_cast<int>(id)) {
+        return root["node"][i].as_table();
+      }
+    }
+    return nullptr;
+  }
+
+  Status Write() {
+    // The user of a node's service must reach the certificates.
+    const bool is_new_folder = ::mkdir(folder_.c_str(), 0755) == 0;
+    if (is_new_folder) {
+      (void)::chmod(folder_.c_str(), 0755);
+    }
+    Status status;
+    std::vector<std::string> written;
+    for (const auto& [path, text] : created_) {
+      status = CreateText(path, text, path.ends_with(".key") ? 0600 : 0644);
+      if (!status.ok()) {
+        break;
+      }
+      written.push_back(path);
+    }
+    for (const auto& [path, text] : renewed_) {
+      status = status.ok() ? ReplaceText(path, text) : status;
+    }
+    if (status.ok() && given_.edited_file) {
+      status = ReplaceClusterFile(cluster_.path, text_, "");
+    }
+    if (!status.ok()) {
+      for (const std::string& path : written) {
+        ::unlink(path.c_str());
+      }
+      if (is_new_folder) {
+        ::rmdir(folder_.c_str());
+      }
+    }
+    return status;
+  }
+
+  const Cluster cluster_;
+  const CertificateOrder& order_;
+  const std::string folder_;
+  const std::int64_t now_;
+  std::optional<keys::Authority> authority_;
+  GivenCertificates given_;
+  std::vector<std::pair<std::string, std::string>> created_;  // paths and texts
+  std::vector<std::pair<std::string, std::string>> renewed_;
+  std::map<NodeId, std::string> lines_;  // for the tables of nodes; 0: for [cluster]
+  std::string tables_;                   // of new clients
+  std::string text_;                     // of the new cluster file
+};
+
+Result<GivenCertificates> GiveAlone(const std::string& cluster_file,
+                                    const CertificateOrder& order) {
+  Result<Cluster> cluster = LoadClusterToGiveKeys(cluster_file);
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (!cluster->has_keys()) {
+    return Status::Usage(cluster->path +
+                         " has no keys, and without them a cluster knows no clients; run `cairn "
+                         "keys init` first");
+  }
+  return Certifier(std::move(cluster).value(), order).Give();
+}
+
+}  // namespace
+
+Result<GivenCertificates> GiveCertificates(const std::string& cluster_file,
+                                           const CertificateOrder& order) {
+  if (Status status = CheckOrder(order); !status.ok()) {
+    return status;
+  }
+  // Two runs at once would lose each other's tables.
+  const std::string folder = std::filesystem::path(cluster_file).parent_path() / ".";
+  const int lock = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (lock >= 0) {
+    (void)::flock(lock, LOCK_EX);
+  }
+  Result<GivenCertificates> given = GiveAlone(cluster_file, order);
+  if (lock >= 0) {
+    ::close(lock);
+  }
+  return given;
+}
+
+}  // namespace cairn::config
