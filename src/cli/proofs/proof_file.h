@@ -28,6 +28,7 @@ struct ProofFile {
   chain::Proof proof;
   chain::Proven proven;
   std::string memory = {};  ///< How it agrees with the head that this user remembers; may be empty.
+  std::string author = {};  ///< The name that the request's author was shown to have; may be empty.
 };
 /// A proof, evidence or signatures, as they were before mail or an editor touched them
 /// (text::BareText). Usage if the file can't be read; Integrity if it is no text.

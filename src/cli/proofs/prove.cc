@@ -15,6 +15,7 @@
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
 #include "common/limits.h"
+#include "config/clients.h"
 #include "config/cluster.h"
 #include "json/block_json.h"
 #include "render/render.h"
@@ -35,6 +36,7 @@ struct ProveWords {
   std::optional<Slot> slot;
   std::optional<std::uint64_t> max_age;  // seconds
   std::string witness;
+  std::optional<std::string> author;
 };
 
 Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
@@ -63,6 +65,18 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
                                  words.value_file);
 }
 
+/// `who`: the public key of a client, or the name of one whose table has no key.
+Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
+  if (!proven.request) {
+    return Status::Usage("--author is of a receipt, and this is a head");
+  }
+  const std::optional<keys::PublicKey> key = keys::ParsePublicKey(who);
+  return proven.request->request.author == keys::AuthorOf(key.value_or(config::KeyOfName(who)))
+             ? Status::Ok()
+             : Status::Integrity("the request is not by " + text::Quote(who) +
+                                 (key ? "" : "; if that client has a key, give the key instead"));
+}
+
 Status CheckDemands(const ProveWords& words, const ProofFile& file) {
   if (words.slot && *words.slot != file.proof.slot) {
     return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
@@ -82,14 +96,23 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
       return Status::Integrity("the witness " + witness->name + " did not sign its head");
     }
   }
+  if (words.author) {
+    if (Status status = CheckAuthor(*words.author, file.proven); !status.ok()) {
+      return status;
+    }
+  }
   return CheckRequest(words, file.proven);
 }
 
-std::string AuthorOf(const Request& request) { return config::AuthorText({}, request.author); }
+std::string AuthorOf(const ProofFile& file) {
+  return file.author.empty() ? config::AuthorText({}, file.proven.request->request.author)
+                             : file.author;
+}
 
-std::string WhatText(const chain::ProvenRequest& proven) {
+std::string WhatText(const ProofFile& file) {
+  const chain::ProvenRequest& proven = *file.proven.request;
   return proven.shown
-             ? RequestText(proven.request, AuthorOf(proven.request))
+             ? RequestText(proven.request, AuthorOf(file))
              : api::NameOf(proven.request.op) + " " + text::Quote(proven.request.key) +
                    ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
 }
@@ -122,7 +145,7 @@ std::string ProvenText(const std::string& path, const ProofFile& file) {
   const chain::Proven& proven = file.proven;
   std::string text = path + " holds\n";
   if (proven.request) {
-    text += "  request  " + WhatText(*proven.request) + "\n";
+    text += "  request  " + WhatText(file) + "\n";
   }
   return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
          text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
@@ -146,8 +169,7 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
   json["time"] = proven.block.time;
   json["request"] = nullptr;
   if (proven.request) {
-    text::Json request =
-        json::RequestJson(proven.request->request, AuthorOf(proven.request->request));
+    text::Json request = json::RequestJson(proven.request->request, AuthorOf(file.value()));
     if (!proven.request->shown) {
       request["value"] = nullptr;
     }
@@ -194,6 +216,7 @@ Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
   }
   ProofFile judged = std::move(file).value();
   judged.memory = std::move(memory).value();
+  judged.author = words.author.value_or("");
   return judged;
 }
 
@@ -232,6 +255,9 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_option("--key", words->key, "the receipt must be for this key")->type_name("KEY");
   verb->add_option("--value", words->value_file, "and for the value in this file")
       ->type_name("FILE");
+  verb->add_option("--author", words->author,
+                   "and written by this client: its public key, or its name if it has no key")
+      ->type_name("CLIENT");
   verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
   verb->add_option("--max-age", words->max_age, "the head must not be signed longer ago than this")
       ->type_name("SECONDS");
