@@ -11,6 +11,9 @@
 #include "chain/sha256.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "door/certified_name.h"
+#include "keys/node_name.h"
+#include "net/http/tls.h"
 #include "ops/op.h"
 #include "system/clock.h"
 
@@ -114,6 +117,21 @@ Micros Bridge::SinceLastTurn() const {
 }
 
 // The thread of the loop.
+
+Result<CallerPtr> Bridge::WhoShows(const net::http::Request& request) const {
+  const Result<std::string> name = CertifiedName(request);
+  if (name.ok()) {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = certified_.find(name.value()); found != certified_.end()) {
+      return found->second;
+    }
+  }
+  const std::string line = net::http::RefusalLine(
+      *request.peer, name.ok() ? "no [[client]] table of the node's cluster file has this name"
+                               : name.status().message());
+  refusals_.Warn(line);
+  return Status::Denied(line);
+}
 
 Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
                             Receiver* receiver) {
@@ -256,9 +274,16 @@ void Bridge::Deliver() {
 void Bridge::SetCallers(Callers callers, bool /*plain_links*/) {
   const std::lock_guard lock(mutex_);
   callers_.clear();
+  certified_.clear();
   for (const auto& [key, caller] : callers) {
     if (!caller->token.IsZero()) {
       callers_.emplace(caller->token, caller);
+    }
+    if (!keys::IsNameOfANode(caller->name)) {
+      api::Caller by_certificate = *caller;
+      by_certificate.token = {};
+      certified_.emplace(caller->name,
+                         std::make_shared<const api::Caller>(std::move(by_certificate)));
     }
   }
 }
@@ -301,15 +326,26 @@ void Bridge::Collect() {
   node_.mail.notices.clear();
 }
 
+const CallerPtr& Bridge::PresentSelfOf(const CallerPtr& caller) const {
+  const CallerPtr& nobody = CallerWithoutRights();
+  if (caller == nullptr || caller == nobody) {
+    return nobody;
+  }
+  if (caller->token.IsZero()) {
+    const auto found = certified_.find(caller->name);
+    return found == certified_.end() ? nobody : found->second;
+  }
+  const auto found = callers_.find(caller->token);
+  return found == callers_.end() ? nobody : found->second;
+}
+
 bool Bridge::Admit(InboundCall* call) {
   if (node_.open[call->address.connection].withdrawn) {
     Return(call->address, api::Answer{});
     return false;
   }
   if (options_.has_keys && call->caller != ThisProgram()) {
-    const auto found =
-        call->caller == nullptr ? callers_.end() : callers_.find(call->caller->token);
-    call->caller = found == callers_.end() ? CallerWithoutRights() : found->second;
+    call->caller = PresentSelfOf(call->caller);
   }
   return true;
 }

@@ -20,6 +20,8 @@
 
 #include "door/door.h"
 #include "net/http/loop.h"
+#include "net/http/message.h"
+#include "net/wire/warn_limiter.h"
 
 namespace cairn::door {
 
@@ -37,6 +39,7 @@ class Bridge : public Door {
     std::size_t most_write_bytes = std::size_t{32} << 20;  ///< Of the writes that the node has.
     std::size_t most_reply_bytes = std::size_t{64}
                                    << 20;  ///< Of the replies that are not released.
+    std::function<void(const std::string&)> warn = nullptr;  ///< Writes a line to the log.
   };
   /// Takes the reply to a call.
   class Receiver {
@@ -64,6 +67,9 @@ class Bridge : public Door {
   [[nodiscard]] Micros SinceLastTurn() const;
 
   // For the thread of loop().
+  /// The client that the request's certificate names. Otherwise Denied, with a sentence that the log gets,
+  /// too. Requires: the request has a peer.
+  [[nodiscard]] Result<CallerPtr> WhoShows(const net::http::Request& request) const;
   /// The node serves the call with the rights that the caller has then. `has_room`: the receiver has made
   /// room for the reply, so the call does not wait for other receivers, which may be waiting for that room.
   [[nodiscard]] Ticket Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
@@ -157,6 +163,8 @@ class Bridge : public Door {
 
   void Collect();
   [[nodiscard]] bool IsAhead() const;
+  /// What the token or the certificate of a caller stands for now.
+  [[nodiscard]] const CallerPtr& PresentSelfOf(const CallerPtr& caller) const;
   /// Gives the call the present rights of its caller. False: nobody waits for it, and it is answered.
   [[nodiscard]] bool Admit(InboundCall* call);
   void Return(const ReturnAddress& to, api::ReplyBody&& reply);
@@ -171,11 +179,13 @@ class Bridge : public Door {
   std::atomic<std::uint64_t> unsent_ = 0;
   std::atomic<Micros> last_turn_;
   std::atomic<bool> has_mail_ = false;
-  mutable std::mutex mutex_;  // for the next four
+  mutable std::mutex mutex_;  // for the next five
   Mail mail_;
   std::vector<Returned> replies_;
   NodeFacts facts_;
   std::map<Hash, CallerPtr> callers_;  // by the hashes of their tokens; the node's thread writes it
+  std::map<std::string, CallerPtr> certified_;  // the same by their names, and without their tokens
+  mutable net::WarnLimiter refusals_{options_.warn};  // for the thread of the loop
   net::http::Loop loop_;
 };
 

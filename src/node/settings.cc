@@ -227,6 +227,9 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
     }
     use.value()();  // nothing below can fail
     more = "; the certificate is that of " + file.tls.certificate;
+    if (!file.tls.client_ca.empty()) {
+      more += "; clients' certificates are verified by " + file.tls.client_ca;
+    }
   }
   std::vector<std::string> left = LeftForTheNextStart(runs, file);
   if (cluster.allow_faults != cluster_.allow_faults) {

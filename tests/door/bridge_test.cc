@@ -192,6 +192,38 @@ TEST(BridgeTest, WhoseTokenIsTakenAwayIsNobodyFromThenOn) {
   EXPECT_EQ(postponed.End().code(), Code::kDenied);
 }
 
+TEST(BridgeTest, ACertificateOutlastsATokenButNotItsTable) {
+  Bridge bridge({.has_keys = true});
+  Askers askers(&bridge);
+  const auto know = [&bridge](const api::Caller& caller) {
+    bridge.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(caller)}}, false);
+  };
+  know({.name = "ann", .token = chain::Sha256("ann's")});
+  CallerPtr ann;
+  bridge.loop().Call([&] {
+    ann = bridge.WhoShows({.peer = std::make_shared<net::http::Peer>(net::http::Peer{"ann", 1})})
+              .value();
+  });
+  know({.name = "ann"});
+  askers.Ask(api::Read{"key"}, ann);
+  EXPECT_TRUE(api::CheckPermission(*AwaitCall(&bridge).caller, api::Read{"key"}).ok());
+
+  know({.name = "nobody", .role = api::Role::kAdmin});
+  auto& postponed = askers.Ask(api::Read{"key"}, ann);
+  const InboundCall call = AwaitCall(&bridge);
+  EXPECT_FALSE(api::CheckPermission(*call.caller, api::Read{"key"}).ok());
+  bridge.Owe(call);
+  bridge.Pay(
+      [&](InboundCall& again) {
+        EXPECT_EQ(again.caller, call.caller) << "it does not become the client of that name";
+        bridge.Reply(again.address, api::Answer{Code::kDenied, "no", 0, {}});
+        return std::size_t{0};
+      },
+      [] { return false; });
+  bridge.Flush();
+  EXPECT_EQ(postponed.End().code(), Code::kDenied);
+}
+
 TEST(BridgeTest, AnOpEndsAtItsDeadlineAndTheLateAnswerIsCounted) {
   Bridge bridge({});
   Askers askers(&bridge);

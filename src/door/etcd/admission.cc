@@ -7,7 +7,17 @@ namespace cairn::door::etcd {
 Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
               Channel::Context* context) {
   if (bridge.has_keys()) {
-    context->caller = bridge.WhoHas(std::string(request.Header("token").value_or(request.token)));
+    const std::string token(request.Header("token").value_or(request.token));
+    if (token.empty() && request.peer != nullptr && !is_open) {
+      const Result<CallerPtr> caller = bridge.WhoShows(request);
+      if (!caller.ok()) {
+        return Refuse(GrpcCode::kPermissionDenied,
+                      "permission denied: " + caller.status().message());
+      }
+      context->caller = caller.value();
+    } else {
+      context->caller = bridge.WhoHas(token);
+    }
     if (context->caller == nullptr && !is_open) {
       return Refuse(GrpcCode::kUnauthenticated, "invalid auth token");
     }

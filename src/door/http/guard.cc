@@ -110,12 +110,20 @@ std::optional<net::http::Reply> Intercept(const net::http::Request& request, con
   if (*caller != nullptr || tokens.is_open(request)) {
     return std::nullopt;
   }
-  net::http::Reply reply = JsonError(
-      kWhoAreYou, "denied",
+  std::string why =
       request.token.empty()
           ? "this cluster has keys: send a client's token in the header Authorization; `cairn "
             "keys token` makes one"
-          : "no [[client]] table of the node's cluster file has the hash of this token");
+          : "no [[client]] table of the node's cluster file has the hash of this token";
+  if (request.token.empty() && request.peer != nullptr && tokens.who_shows) {
+    const auto shown = tokens.who_shows(request);
+    if (shown.ok()) {
+      *caller = shown.value();
+      return std::nullopt;
+    }
+    why = shown.status().message();
+  }
+  net::http::Reply reply = JsonError(kWhoAreYou, "denied", why);
   reply.headers.emplace_back("WWW-Authenticate", "Bearer");
   return WithCors(request, std::move(reply));
 }

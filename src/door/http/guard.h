@@ -8,7 +8,8 @@
 // answer to any name, because load balancers call a node as they like.
 //
 // With keys in the cluster file, a request needs the token of a client, too: its [[client]] table has the
-// hash. Only what machines need that watch (health and metrics) and the files of the page are open.
+// hash. Without a token, the client's certificate counts (door/certified_name.h). Only what machines need
+// that watch (health and metrics) and the files of the page are open.
 
 #include <cstdint>
 #include <functional>
@@ -44,6 +45,9 @@ struct TokenRule {
   /// Null: the cluster has no keys.
   std::function<std::shared_ptr<const api::Caller>(const std::string& token)> who_has = nullptr;
   std::function<bool(const net::http::Request&)> is_open = nullptr;  ///< It needs no token.
+  /// For a request with a certificate and no token; null: certificates count for nothing.
+  std::function<Result<std::shared_ptr<const api::Caller>>(const net::http::Request&)> who_shows =
+      nullptr;
 };
 
 /// `{"error": "usage", "message": why}`, as a reply.
@@ -58,7 +62,7 @@ struct TokenRule {
 /// Denied, with a sentence, if the request names a foreign host or comes from a foreign page.
 [[nodiscard]] Status MayAsk(const net::http::Request& request, const HttpRealm& realm);
 /// Returns the whole reply to a request that is not to be served: 403 by MayAsk, 401 for its token, or 204
-/// for a browser's preflight. Otherwise sets `caller` to the owner of the token, if there is one.
+/// for a browser's preflight. Otherwise sets `caller` to the owner of the token or certificate, if there is one.
 [[nodiscard]] std::optional<net::http::Reply> Intercept(const net::http::Request& request,
                                                         const HttpRealm& realm,
                                                         const TokenRule& tokens,

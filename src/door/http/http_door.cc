@@ -10,13 +10,14 @@
 namespace cairn::door {
 
 HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)>& warn)
-    : ServerDoor({.has_keys = facts.has_keys}),
+    : ServerDoor({.has_keys = facts.has_keys, .warn = warn}),
       http_facts_(std::move(facts)),
       realm_{http_facts_.sites, http_facts_.sites.at(http_facts_.self).port},
       feed_(&http_facts_, runner()),
       site_watch_(runner(), [this](const Members& table) { TakeTable(table); }) {
   if (has_keys()) {
     tokens_.who_has = [this](const std::string& token) { return WhoHas(token); };
+    tokens_.who_shows = [this](const net::http::Request& request) { return WhoShows(request); };
     // Nothing in health, metrics and the files of the page is secret.
     tokens_.is_open = [](const net::http::Request& request) {
       return IsForMachines(request) || FindPageFile(request.path) != nullptr;

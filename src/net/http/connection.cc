@@ -34,7 +34,7 @@ Connection::Connection(Site* site, Shared* shared, int fd, const TlsIdentity& tl
     : shared_(shared),
       client_(site, [this] { Wake(); }),
       socket_(std::in_place, site->loop, fd),
-      tls_(tls == nullptr ? nullptr : std::make_unique<TlsSession>(tls, fd)),
+      tls_(tls == nullptr ? nullptr : std::make_unique<TlsSession>(tls, fd, &shared->warn)),
       protocol_(NewHttp1(&client_)),
       greeting_(""),
       unread_(&client_.replies),
@@ -45,10 +45,22 @@ Connection::Connection(Site* site, Shared* shared, int fd, const TlsIdentity& tl
 void Connection::Run(void (Connection::*step)()) {
   const auto self = shared_from_this();
   try {
+    CheckCertificate();
     if (socket_) {
       (this->*step)();
     }
   } catch (const std::exception&) {
+    Close();
+  }
+}
+
+void Connection::CheckCertificate() {
+  if (tls_ == nullptr || tls_->peer() == nullptr) {
+    return;
+  }
+  client_.peer = tls_->peer();
+  if (const std::string why = tls_->Distrust(shared_->identity()); !why.empty()) {
+    shared_->warn(RefusalLine(*client_.peer, why));
     Close();
   }
 }
@@ -74,6 +86,12 @@ void Connection::Read() {
         tls_ ? tls_->Read(buffer)
              : MovedBy(::recv(socket_->fd(), buffer.data(), buffer.size(), 0), POLLIN);
     read_waits_for_ = moved.waits_for;
+    if (tls_ && tls_->peer() != client_.peer) {
+      CheckCertificate();  // The handshake may have begun before a reload.
+      if (!socket_) {
+        return;
+      }
+    }
     if (moved.bytes == 0) {
       if (moved.waits_for == 0 && !std::exchange(client_ended_, true)) {
         protocol_->ReceiveEnd();
@@ -176,6 +194,7 @@ void Connection::Discard() {
 }
 
 void Connection::CheckTimes(Micros now) {
+  CheckCertificate();
   if (protocol_ != nullptr) {
     protocol_->CheckTimes(now);
   } else if (now > lingers_until_) {

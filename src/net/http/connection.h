@@ -23,6 +23,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   struct Shared {
     std::function<void(Connection*)> closed;
     std::function<void()> flushed;
+    std::function<TlsIdentity()> identity;         ///< The server's present one.
+    std::function<void(const std::string&)> warn;  ///< Writes to the log, at a bounded rate.
     std::array<char, 16 * 1024> in = {};  ///< A whole TLS record, so that OpenSSL holds none back.
     std::string out = {};
     std::atomic<std::uint64_t> received = 0;
@@ -47,6 +49,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
  private:
   /// Runs a step. If there is no memory for it, this connection ends and the others go on.
   void Run(void (Connection::*step)());
+  /// Closes the connection, and says why, if the client's certificate is refused by now.
+  void CheckCertificate();
   void Await(Watcher::For what, void (Connection::*step)());
   void Read();
   void Receive(std::string_view bytes);

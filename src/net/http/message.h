@@ -1,7 +1,9 @@
 #pragma once
 // An HTTP request and its reply as plain data, the same for HTTP/1.x and HTTP/2.
 
+#include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +13,13 @@
 namespace cairn::net::http {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
+
+/// A client whose certificate the server has verified.
+struct Peer {
+  std::string name = {};    ///< The first common name of the certificate: any bytes.
+  std::size_t names = 0;    ///< How many common names it has.
+  std::string remote = {};  ///< The client's IP address.
+};
 
 struct Request {
   std::string method = {};
@@ -22,6 +31,7 @@ struct Request {
   std::string body = {};             ///< Empty if the body is streamed.
   int version = 11;                  ///< 10, 11 or 20.
   const void* connection = nullptr;  ///< The same for all open requests of one connection.
+  std::shared_ptr<const Peer> peer = nullptr;  ///< Null: the client has shown no certificate.
 
   [[nodiscard]] std::optional<std::string> Parameter(const std::string& name) const {
     const auto found = parameters.find(name);

@@ -15,6 +15,7 @@
 
 #include "net/http/connection.h"
 #include "net/wire/tcp.h"
+#include "net/wire/warn_limiter.h"
 
 namespace cairn::net::http {
 namespace {
@@ -37,6 +38,8 @@ class Server::Listener {
   Listener(Loop* loop, ServerOptions options) : site_(loop, std::move(options)) {
     shared_.flushed = [this] { Shed(); };
     shared_.closed = [this](Connection* connection) { Forget(connection); };
+    shared_.identity = [this] { return tls(); };
+    shared_.warn = [this](const std::string& line) { refusals_.Warn(line); };
   }
 
   Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) {
@@ -252,6 +255,7 @@ class Server::Listener {
   }
 
   Site site_;
+  WarnLimiter refusals_{site_.options.warn};
   Connection::Shared shared_;
   std::mutex mutex_;  // for the identity
   TlsIdentity tls_;

@@ -34,8 +34,9 @@ class Server {
   /// Drains, and gives open exchanges a moment from then on to end. Then it ends the rest
   /// (Exchange::OnGone) and closes all connections. No callback runs after it returns.
   void Stop();
-  /// Reads and tests a certificate and its key, and returns a function that puts them to use. Usage
-  /// if they can't be used, or if an expired certificate would replace a good one.
+  /// Reads and tests a certificate, its key and the authorities of clients, and returns a function that
+  /// puts them to use. From then on the clients of other authorities get no more bytes. Usage if the
+  /// files can't be used, or if an expired certificate would replace a good one.
   [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files);
 
   // These are for any thread.

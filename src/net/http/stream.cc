@@ -94,6 +94,7 @@ void Stream::TakeHead(bool last) {
     head_.Refuse(503, "too many connections: try again in a moment");
   }
   head_.Finish();
+  head_.request.peer = client_->peer;
   input_.streamed = request().version == 20 && options.streams && options.streams(request());
   input_.awaited_since = Loop::now();
   if (!input_.streamed && head_.length > options.most_body_bytes) {

@@ -43,9 +43,10 @@ struct Client {
   Pool::Share small_requests;
   Pool::Share large_requests;
   Pool::Share replies;
-  std::size_t working = 0;  ///< Streams that a handler has not finished.
-  Micros idle_since;        ///< When the last of those ended.
-  bool is_surplus = false;  ///< There are too many connections: its requests are refused.
+  std::size_t working = 0;           ///< Streams that a handler has not finished.
+  Micros idle_since;                 ///< When the last of those ended.
+  bool is_surplus = false;           ///< There are too many connections: its requests are refused.
+  std::shared_ptr<const Peer> peer;  ///< As in Request.
 };
 
 /// When a client last read a fair amount, so that a trickle counts as nothing.

@@ -3,8 +3,13 @@
 //
 // OpenSSL works on the socket itself and frees its buffers between records. Asio's TLS stream keeps
 // four buffers of 17 KiB for each connection, which is 680 MB for 10,000 idle ones.
+//
+// With an authority for clients, the server asks for a certificate. A client may show none, but one that
+// does not verify ends the handshake. No session is resumed then, so each connection is verified anew.
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -12,18 +17,23 @@
 
 #include "common/status.h"
 #include "keys/tls_files.h"
+#include "net/http/message.h"
 
-struct ssl_ctx_st;
 struct ssl_st;
+struct x509_store_ctx_st;
 
 namespace cairn::net::http {
 
-/// A server's certificate and key.
-using TlsIdentity = std::shared_ptr<ssl_ctx_st>;
+struct TlsContext;
+/// A server's certificate and key, and the authorities of its clients.
+using TlsIdentity = std::shared_ptr<const TlsContext>;
 /// Usage, with the file and the reason, if the files can't be used. A handshake with them has succeeded.
 [[nodiscard]] Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files);
 /// Whether the time of the certificate is over.
 [[nodiscard]] bool HasExpired(const TlsIdentity& identity);
+
+/// Says that the certificate of this client was refused, and why. The name is quoted.
+[[nodiscard]] std::string RefusalLine(const Peer& peer, const std::string& why);
 
 /// What one attempt to read or write has done.
 struct Moved {
@@ -34,8 +44,9 @@ struct Moved {
 /// The server's side of one connection. No call waits. The handshake is part of the first ones.
 class TlsSession {
  public:
-  /// Does not own the socket.
-  TlsSession(const TlsIdentity& identity, int fd);
+  /// Owns neither the socket nor `warn`, which gets a RefusalLine if the handshake ends for a certificate.
+  TlsSession(const TlsIdentity& identity, int fd,
+             const std::function<void(const std::string&)>* warn);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
@@ -43,10 +54,24 @@ class TlsSession {
   [[nodiscard]] Moved Read(std::span<char> room);
   [[nodiscard]] Moved Write(std::string_view bytes);
 
+  /// Null unless the handshake is over, and the client has shown a certificate.
+  [[nodiscard]] const std::shared_ptr<const Peer>& peer() const { return peer_; }
+  /// Why a server with this identity no longer trusts the peer; empty: it does. It verifies no
+  /// signature, so it is cheap enough for each read and write.
+  [[nodiscard]] std::string Distrust(const TlsIdentity& identity) const;
+
  private:
+  /// OpenSSL's callback for each step of verifying a certificate.
+  static int NoteFlaw(int is_fine, x509_store_ctx_st* step);
+  void TakePeer();
   [[nodiscard]] Moved After(int result);
 
   ssl_st* session_;
+  const TlsIdentity identity_;  // of the handshake
+  const std::function<void(const std::string&)>* const warn_;
+  std::shared_ptr<const Peer> peer_;
+  std::string authority_;   // the fingerprint of the one that vouches for the peer
+  std::int64_t until_ = 0;  // the first end of a certificate in the peer's chain, in Unix time
   bool broken_ = false;
 };
 
