@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,8 @@ struct DurableState {
   /// Of the block at slot 0. Its nodes formed the cluster, and need not be the members.
   chain::GenesisParameters genesis = {};
   bool joins = false;  ///< This start has found the cluster by its key (start/join.h).
+  /// What this start has found damaged or missing (door::StartFacts::repaired).
+  std::set<std::string> repaired = {};
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

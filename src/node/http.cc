@@ -14,6 +14,7 @@
 #include "door/http/http_door.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
+#include "system/clock.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -62,6 +63,14 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
   return facts;
 }
 
+door::StartFacts StartFactsOf(const DurableState& memory) {
+  return {.time = system::WallNow(),
+          .incarnation = memory.directory.identity().incarnation,
+          .tip = memory.ledger->head().tip,
+          .lost_chain = !WordsOfALostMember(memory).empty(),
+          .repaired = memory.repaired};
+}
+
 }  // namespace
 
 door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16_t dev_port) {
@@ -87,10 +96,11 @@ std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
 
 std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                          const config::Cluster& cluster, NodeId self,
-                                         const storage::DataDirectory& directory,
+                                         const DurableState& memory,
                                          const std::shared_ptr<Metrics>& metrics,
                                          const std::shared_ptr<EtcdMetrics>& of_etcd,
                                          const Surroundings& surroundings) {
+  const storage::DataDirectory& directory = memory.directory;
   const config::NodeAddress& address = *cluster.Find(self);
   const ConnectionLimits limits = ShareDescriptors(address, net::FileLimit());
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
@@ -100,6 +110,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     door::HttpFacts facts = FactsOf(cluster, self, surroundings.dev_port);
     facts.metrics = [metrics] { return metrics->Text(); };
     facts.log = surroundings.log;
+    facts.start = StartFactsOf(memory);
     facts.tls = address.tls;
     facts.listen = config::ListenHost(cluster, self);
     facts.most_connections = limits.http;

@@ -10,9 +10,9 @@
 #include "config/cluster.h"
 #include "door/door.h"
 #include "door/http/node_facts.h"
+#include "node/durable_state.h"
 #include "node/observe/etcd_metrics.h"
 #include "node/observe/metrics.h"
-#include "storage/directory/data_directory.h"
 
 namespace cairn::node {
 
@@ -42,7 +42,7 @@ struct Surroundings {
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
 [[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                                        const config::Cluster& cluster, NodeId self,
-                                                       const storage::DataDirectory& directory,
+                                                       const DurableState& memory,
                                                        const std::shared_ptr<Metrics>& metrics,
                                                        const std::shared_ptr<EtcdMetrics>& of_etcd,
                                                        const Surroundings& surroundings);

@@ -83,8 +83,8 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   }
   const auto metrics = std::make_shared<Metrics>(memory->directory.path());
   const auto of_etcd = MakeEtcdMetrics(metrics, memory->directory.identity().cluster);
-  std::unique_ptr<door::Door> all = AddHttpDoors(std::move(door).value(), cluster, self,
-                                                 memory->directory, metrics, of_etcd, surroundings);
+  std::unique_ptr<door::Door> all =
+      AddHttpDoors(std::move(door).value(), cluster, self, *memory, metrics, of_etcd, surroundings);
   return std::unique_ptr<Node>(new Node(cluster, self, memory, std::move(peers).value(),
                                         std::move(all), metrics, of_etcd, surroundings));
 }

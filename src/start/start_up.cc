@@ -91,8 +91,14 @@ Status OpenState(node::DurableState* memory, const config::Cluster& cluster,
     return reloads_at.status();
   }
   memory->reloads_at = reloads_at.value();
+  // A running node moves a damaged state away, and then restarts.
+  if (const Result<bool> there = storage::Exists(memory->directory.Sub("state"));
+      there.ok() && !there.value() && memory->ledger->head().tip > 0) {
+    memory->repaired.insert("state");
+  }
   auto state = storage::State::Open(path, StateOptions(*memory, cluster, talk));
   if (state.status().code() == Code::kIntegrity) {
+    memory->repaired.insert("state");
     state = FreshState(*memory, cluster, state.status().message(), talk);
   }
   if (!state.ok()) {
@@ -164,6 +170,7 @@ Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluste
     return status;
   }
   talk.say(status.message());
+  memory->repaired.insert("checkpoint");
   status = FetchBaseBeforeReplay(cluster, MembersOnDisk(*memory, cluster, talk), memory->directory,
                                  memory->ledger.get(), talk.say);
   if (status.code() == Code::kNotFound) {
@@ -273,11 +280,22 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
     }
     memory->machine.reset();
     memory->state.reset();
+    memory->repaired.insert("state");
     auto fresh = FreshState(*memory, cluster, why, talk);
     if (!fresh.ok()) {
       return fresh.status();
     }
     memory->state = std::move(fresh).value();
+  }
+}
+
+void TakeLedger(storage::OpenedLedger opened, node::DurableState* memory) {
+  memory->ledger = std::move(opened.ledger);
+  if (opened.salvaged) {
+    memory->repaired.insert("ledger");
+  }
+  if (!memory->ledger->holes().empty()) {
+    memory->repaired.insert("blocks");
   }
 }
 
@@ -495,7 +513,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (!recovery.ok()) {
     return recovery.status();
   }
-  memory.ledger = std::move(recovery).value().ledger;
+  TakeLedger(std::move(recovery).value(), &memory);
   const Result<chain::SignerSeed> seed = storage::SigningSeedOf(memory.directory, talk.say);
   if (!seed.ok()) {
     return seed.status();

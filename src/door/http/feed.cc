@@ -75,6 +75,7 @@ void Feed::TakeStatus() {
             {"blocks", Json::array()},
             {"trace", Json::array()},
             {"log", Json::array()}};
+  event_["node"]["start"] = StartJson(facts_->start);
   // A node that is paused answers only questions about itself.
   if (report == nullptr || report->replica.role == "paused") {
     return Tell();

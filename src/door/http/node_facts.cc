@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/roster.h"
+
 namespace cairn::door {
 namespace {
 
@@ -36,6 +38,14 @@ std::vector<HttpAddress> AllSites(const HttpFacts& facts) {
     }
   }
   return sites;
+}
+
+text::Json StartJson(const StartFacts& start) {
+  return {{"time", start.time},
+          {"incarnation", FormatIncarnation(start.incarnation)},
+          {"tip", start.tip},
+          {"lost_chain", start.lost_chain},
+          {"repaired", start.repaired}};
 }
 
 text::Json LogJson(const LogLine& line) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,17 @@ struct LogLine {
   Micros time = 0;           ///< Time of day.
   std::string level;         ///< "info", "warning", "error".
   std::string text;
+};
+
+/// What the node found on its disk when its process started.
+struct StartFacts {
+  Micros time = 0;  ///< Time of day.
+  Incarnation incarnation = 0;
+  Slot tip = 0;
+  bool lost_chain = false;  ///< It was a member, and has no blocks any more.
+  /// What was damaged or missing: "ledger" (built anew from what could be read), "blocks" (fetched from
+  /// other nodes), "checkpoint" (likewise), "state" (rebuilt from the chain).
+  std::set<std::string> repaired = {};
 };
 
 struct HttpFacts {
@@ -43,6 +55,7 @@ struct HttpFacts {
   std::function<std::vector<LogLine>(std::uint64_t after)> log = [](std::uint64_t) {
     return std::vector<LogLine>();
   };
+  StartFacts start = {};
 };
 
 /// For HttpFacts::table_sites. A member that the file lacks is taken to speak TLS if this node does.
@@ -50,6 +63,8 @@ struct HttpFacts {
 /// Those of the file, and then those that only the table has.
 [[nodiscard]] std::vector<HttpAddress> AllSites(const HttpFacts& facts);
 
+/// Fields: time incarnation tip lost_chain repaired.
+[[nodiscard]] text::Json StartJson(const StartFacts& start);
 /// Fields: number time level text.
 [[nodiscard]] text::Json LogJson(const LogLine& line);
 /// Fields: name self allow_faults dev nodes. `dev` is the address of the page of `cairn dev`, or

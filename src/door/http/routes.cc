@@ -164,7 +164,9 @@ void ServeMetrics(Errand& errand) {
 
 void ServeStatus(Errand& errand) {
   AskFor<api::StatusReport>(errand, api::StatusCall{}, [&errand](const api::StatusReport& report) {
-    errand.Send(JsonReply(json::LiveNodeJson(errand.facts().self, &report)));
+    Json node = json::LiveNodeJson(errand.facts().self, &report);
+    node["start"] = StartJson(errand.facts().start);
+    errand.Send(JsonReply(node));
   });
 }
 
