@@ -1,6 +1,7 @@
 #include "json/block_json.h"
 
 #include <utility>
+#include <variant>
 
 #include "api/compaction.h"
 #include "api/lease.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr std::size_t kShownRequests = 4;
 constexpr std::size_t kShownKeyBytes = 60;
+/// A summary decodes no larger transaction.
+constexpr std::size_t kShownTxnBytes = 4096;
 
 text::Json HeaderJson(const Block& block) {
   text::Json json;
@@ -76,6 +79,20 @@ text::Json ValueJson(const Request& request) {
   return text::BytesJson(request.value);
 }
 
+/// The key of a small transaction that is one put under a condition; empty for any other request.
+std::string KeyOfConditionalPut(const Request& request) {
+  if (!api::IsTransaction(request.op) || request.value.size() > kShownTxnBytes) {
+    return {};
+  }
+  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+  if (!transaction.ok() || transaction->compares.empty() || transaction->then.size() != 1 ||
+      !transaction->otherwise.empty()) {
+    return {};
+  }
+  const auto* const put = std::get_if<api::TxnPut>(&transaction->then.front());
+  return put == nullptr ? std::string() : put->key;
+}
+
 }  // namespace
 
 text::Json RequestJson(const Request& request, const std::string& author) {
@@ -103,6 +120,9 @@ text::Json BlockSummary(const Block& block) {
     }
     json["requests"].push_back(
         {{"op", api::NameOf(request.op)}, {"key", text::Quote(request.key, kShownKeyBytes)}});
+    if (const std::string key = KeyOfConditionalPut(request); !key.empty()) {
+      json["requests"].back()["may_put"] = text::Quote(key, kShownKeyBytes);
+    }
   }
   return json;
 }

@@ -20,7 +20,8 @@ namespace cairn::json {
                                    const std::function<std::string(const Author&)>& name_of);
 
 /// A block in a few hundred bytes, for those who watch the chain grow. Fields: slot hash prev_hash
-/// nonce time count bytes requests: op and key of the first ones; a long key is cut.
+/// nonce time count bytes requests: op and key of the first ones; a long key is cut. A
+/// small transaction that is one put under a condition also has may_put, the key of that put.
 [[nodiscard]] text::Json BlockSummary(const Block& block);
 
 }  // namespace cairn::json
