@@ -1,4 +1,4 @@
-"""A person at the page of `cairn dev`: kills the leader, cuts a link, wipes a disk, verifies a block.
+"""A person at the page of `cairn dev`: tries each fault and reads what the page says, writes keys, verifies a block.
 
     tests/acceptance/page.py                  part of scripts/acceptance.sh
     tests/acceptance/page.py --pictures DIR   leaves a screenshot of each state in the folder
@@ -25,13 +25,13 @@ from cluster import (  # noqa: E402
 from ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
-SIZES = {"wide": (1280, 900), "phone": (390, 844)}
+SIZES = {"wide": (1280, 800), "phone": (390, 844)}
 HEADLINE = "return document.querySelector('#situation').textContent"
 
 
-class Page(unittest.TestCase):
+class AtThePage(unittest.TestCase):
+    size = 5
     pictures = None
-    readme = None
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="cairn-page-")
@@ -39,7 +39,7 @@ class Page(unittest.TestCase):
         self.ports = Ports(17)
         self.addCleanup(self.ports.release)
         text = '# Written by `cairn dev`.\n[cluster]\nname = "cairn"\nallow_faults = true\n'
-        for node in range(1, 6):
+        for node in range(1, self.size + 1):
             client, peer, http = self.ports[3 * node - 3 : 3 * node]
             text += (
                 f'\n[[node]]\nid = {node}\nhost = "127.0.0.1"\nclient_port = {client}\n'
@@ -58,7 +58,8 @@ class Page(unittest.TestCase):
         self.addCleanup(self.end)
         self.browser = self.enterContext(Browser(self.ports[16]))
         self.url = f"http://127.0.0.1:{self.ports[15]}/"
-        self.browser.open(self.url)
+        wait_until("the page is served", lambda: b"The page is at" in (self.config.parent / "out").read_bytes())
+        self.browser.open(self.url, *SIZES["wide"])
 
     def end(self):
         self.dev.stdin.close()
@@ -82,9 +83,41 @@ class Page(unittest.TestCase):
             pattern,
         )
 
-    def press(self, label):
-        """A button of the panel of the selected node."""
-        selector = f"#node [data-does='{label}']"
+    def reads(self, selector, pattern):
+        script = "return new RegExp(arguments[1]).test(document.querySelector(arguments[0])?.innerText ?? '')"
+        self.browser.wait(f"{selector} says /{pattern}/", script, selector, pattern)
+
+    def says(self, kind, words, reason=""):
+        """Waits for a headline of this colour, with its reason."""
+        self.browser.wait(
+            f"the headline is {kind}, and says /{words}/ because /{reason}/",
+            """const [situation, reason] = ['situation', 'reason'].map((id) => document.getElementById(id));
+               return situation.className === arguments[0] && new RegExp(arguments[1]).test(situation.textContent)
+                 && new RegExp(arguments[2]).test(reason.textContent)""",
+            kind, words, reason)
+
+    def is_well(self):
+        """Waits until it is, and empties the story. Returns the leader, and the other nodes."""
+        self.says("good", f"all {self.size} nodes are up")
+        self.browser.run("document.querySelector('#events').replaceChildren()")
+        leader = self.leader()
+        return leader, [node for node in range(1, self.size + 1) if node != leader]
+
+    def ring_shows(self, node, word):
+        self.browser.wait(f"the ring shows node {node} as {word}", "return !!document.querySelector(arguments[0])",
+                          f"#stage .node[aria-label='Node {node}: {word}']")
+
+    def write(self, key, value, through=""):
+        self.browser.run("document.querySelector('#write').reset(); document.querySelector('#written').replaceChildren()")
+        self.browser.click(f"#write-node option[value='{through}']")
+        self.browser.type("#write-key", key)
+        self.browser.type("#write-value", value + "\ue007")
+
+    def press(self, label, node=None):
+        """A button for this node, or for the selected one."""
+        if node:
+            self.select(node)
+        selector = f"#faults [data-does='{label}']"
         self.browser.wait(f"there is a button: {label}", "return !!document.querySelector(arguments[0])", selector)
         self.browser.click(selector)
 
@@ -105,60 +138,225 @@ class Page(unittest.TestCase):
     def leader(self):
         return int(re.search(r"Node (\d) leads", self.sees("leads"))[1])
 
-    def test_a_cluster_crashes_and_heals_before_ones_eyes(self):
-        leader = int(re.search(r"Node (\d)", self.sees("all 5 nodes are up"))[1])
-        self.picture("empty")
-        self.cairn("batch", stdin=b"".join(b"put many/%05d x\n" % i for i in range(10_000)))
-        self.cairn("put", "big", "-", stdin=b"v" * (1 << 20))
-        self.cairn("put", "<img src=x onerror=document.title=1>", "<script>document.title=1</script>")
-        self.picture("healthy")
 
-        self.press("Kill it")
-        self.happened(f"Node {leader} does not answer any more")
+class Links(AtThePage):
+    def links(self, order, some, others):
+        for a in some:
+            for b in others:
+                self.cairn("fault", order, str(a), str(b))
+
+    def test_cut_links(self):
+        leader, (a, b, c, d) = self.is_well()
+        link = f"#stage .link[aria-label*='nodes {a} and {b}'] .touch"
+        self.browser.click(link)
+        self.says("busy", f"the link {a}–{b} is cut", "Writes go on")
+        self.happened(f"The link {a}–{b} is cut")
+        self.browser.click(link)
+        self.happened(f"The link {a}–{b} is mended")
+
+        leader, (a, b, c, d) = self.is_well()
+        self.links("failLink", [a], [leader])
+        self.says("busy", f"node {a} does not hear the leader", "can learn blocks through other nodes, but not write")
+        slot = self.cairn("put", "color", "green", "--json").json["slot"]
+        self.browser.wait("it has learned the block", "return document.querySelector(arguments[0]).textContent === arguments[1]",
+                          f"#stage .node[aria-label^='Node {a}:'] .slot", f"block {slot}")
+        self.write("far", "x", through=a)
+        self.reads("#written .bad", "does not hear the leader")
+
+        self.links("failLink", [a], [b, c, d])
+        self.says("busy", f"node {a} is cut off", "Writes go on: node . reaches 4 of 5.*can neither write nor learn")
+        self.happened(f"Node {a} is cut off from nodes")
+        self.ring_shows(a, "cut off")
+        self.picture("cut-off")
+        self.links("fixLink", [a], [leader, b, c, d])
+        self.happened(f"Node {a} is connected again")
+
+        leader, (a, b, c, d) = self.is_well()
+        self.links("failLink", [leader, a], [b, c, d])
+        minority = "nodes {} and {}".format(*sorted([leader, a]))
+        self.says("busy", f"Node [{b}{c}{d}] leads; {minority} are cut off", "reaches 3 of 5")
+        self.happened(f"Node [{b}{c}{d}] leads now")
+        self.links("failLink", [b], [c, d])
+        self.says("bad", "There is no majority; the network is split", "Writes are refused.* 2 of 5")
+        self.happened("There is no majority")
+        self.picture("split")
+
+
+class Processes(AtThePage):
+    size = 3
+
+    def test_deaths_and_restarts(self):
+        leader, _ = self.is_well()
+        self.press("Kill it", leader)
+        self.happened(f"Node {leader} does not answer any more.\\sIt was the leader")
+        self.says("busy", f"leads; node {leader} is down", "Writes go on: node . reaches 2 of 3")
         self.happened("leads now")
-        self.assertNotEqual(self.leader(), leader)
         self.picture("leader-killed")
-        self.press("Start it")
-        self.happened(f"Node {leader} is back")
-        self.sees("all 5 nodes are up")
 
-        self.browser.click("#stage .link[aria-label*='nodes 1 and 2'] .touch")
-        self.happened("The link 1–2 is cut")
-        self.picture("cut")
-        self.browser.click("#stage .link[aria-label*='nodes 1 and 2'] .touch")
-        self.happened("The link 1–2 is mended")
-
-        victim = next(n for n in range(1, 6) if n != self.leader())
-        self.select(victim)
-        self.press("Wipe its disk")
-        self.browser.wait(
-            "its life tells that it was readmitted",
-            "return /readmitted/.test(document.querySelector('#node .line').innerText)",
-        )
-        self.picture("wiped")
-        self.press("Damage a file")
-        self.browser.wait(
-            "the page says what was damaged",
-            "return /bit/.test(document.querySelector('#node [role=status]').innerText)",
-        )
-        self.sees("all 5 nodes are up")
-        self.press("Fill its disk")
-        self.happened(f"Node {victim} has a full disk")
-        self.picture("full-disk")
-        self.press("Free its disk")
-
-        self.verifies_a_block()
-        self.finds_a_history()
-        self.assertNotEqual(self.browser.run("return document.title"), "1", "markup was executed")
-
-        others = [n for n in range(1, 6) if n != self.leader()][:3]
-        for node in others:
-            self.select(node)
-            self.press("Kill it")
-            self.happened(f"Node {node} does not answer any more")
-        self.sees("no majority")
+        second = next(node for node in (1, 2, 3) if node not in (leader, self.leader()))
+        self.cairn("fault", "crash", str(second), "after")
+        self.happened(f"Node {second} has an injected fault.\\sIt reports: dies after its next commit")
+        self.write("last", "words")
+        self.happened(f"Node {second} does not answer any more.\\sThe majority is gone. Writes are refused")
+        self.says("bad", "There is no majority", "1 of 3 voters.*stays on the disks")
         self.picture("no-majority")
 
+        self.press("Start it", leader)
+        self.happened(f"Node {leader} is back.\\sIt started from its own disk")
+        self.happened("There is a majority again")
+
+    def test_pauses_and_delays(self):
+        leader, _ = self.is_well()
+        self.press("Pause it", leader)
+        self.says("busy", f"leads; node {leader} is paused", "Writes go on")
+        self.happened(f"Node {leader} is paused")
+        self.press("Let it go on")
+        self.happened(f"Node {leader} goes on")
+
+        for fault, words in (("delay", "is delayed"), ("slowDisk", "5 ms longer")):
+            _, (node, _) = self.is_well()
+            self.cairn("fault", fault, str(node), "5")
+            self.says("busy", f"node {node} has an injected fault", "Writes go on")
+            self.happened(words)
+            self.cairn("fault", fault, str(node), "0")
+            self.happened(f"Node {node} has no injected fault any more")
+
+        _, others = self.is_well()
+        for node in others:
+            self.cairn("fault", "hold", str(node), "accepted")
+        self.says("busy", "leads, but writes wait", "hold back their votes")
+
+
+class Disks(AtThePage):
+    size = 3
+
+    def test_full_disks(self):
+        _, (a, b) = self.is_well()
+        self.press("Fill its disk", a)
+        self.says("busy", f"node {a} has a full disk", "Writes go on")
+        self.press("Fill its disk", b)
+        self.says("bad", "writes are refused", f"nodes {a} and {b} have full disks")
+        self.write("color", "green")
+        self.reads("#written .bad", "full")
+        self.picture("full-disks")
+        self.press("Free its disk")
+        self.happened(f"Node {b} has room on its disk again.\\sWrites go on")
+
+    def test_damaged_and_wiped_disks(self):
+        _, (a, b) = self.is_well()
+        self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i, b"v" * 3000) for i in range(40)))
+        self.cairn("put", "color", "green", "--node", str(a))
+        self.press("Damage a file", a)
+        self.reads("#faults [role=status]", "bit")
+        # The bit may be one without which the node can't tell what it has promised.
+        self.happened(f"Node {a} (is back, and found damage on its disk.\\sIt built its ledger anew|has lost its disk)")
+        self.picture("repaired")
+
+        _, (a, b) = self.is_well()
+        self.press("Wipe its disk", a)
+        self.happened(f"Node {a} is readmitted[^]*Node {a} has lost its disk, and starts empty")
+        self.assertNotIn(f"Node {a} is back", self.browser.text("#events"))
+        self.reads("#node .line", "readmitted")
+        self.picture("wiped")
+
+        _, (a, b) = self.is_well()
+        self.press("Pause it", b)
+        self.ring_shows(b, "paused")
+        self.press("Wipe its disk", a)
+        self.says("bad", "There is no majority", f"Node {a} waits to be readmitted")
+        self.press("Let it go on", b)
+        self.happened(f"Node {a} is readmitted")
+
+
+class Keys(AtThePage):
+    size = 3
+
+    def test_keys_and_blocks(self):
+        _, (follower, _) = self.is_well()
+        self.watches_a_write(follower)
+        self.asks_before_it_overwrites()
+        self.cairn("batch", stdin=b"".join(b"put many/%05d x\n" % i for i in range(10_000)))
+        self.cairn("put", "big", "-", stdin=b"v" * (1 << 20))
+        self.picture("healthy")
+        self.verifies_a_block()
+        self.finds_a_history()
+        self.assertFalse(self.browser.run("return !!document.querySelector('img[src=x]')"), "text became markup")
+        texts = "return [...document.querySelectorAll(arguments[0])].map((text) => text.textContent).join(' ')"
+        self.assertRegex(self.browser.run(texts, "#plots .unit"), "^requests/s m?s m?s [KM]iB$")
+        self.assertRegex(self.browser.run(texts, "#plots figure:last-child text"), r"iB 0( [\d.,]+){2,4} now −1 min")
+
+    def watches_a_write(self, follower):
+        self.browser.run("""window.marks = new Set();
+            new MutationObserver(() => document.querySelectorAll('#stage .dot').forEach((dot) => marks.add(dot.classList[1])))
+              .observe(document.querySelector('#stage'), { childList: true, subtree: true })""")
+        self.write("fruit", "fig", through=follower)
+        self.reads("#written .good", f"Node {follower} answers: decided in block")
+        self.browser.wait("it has travelled", "return ['request', 'block', 'vote'].every((mark) => marks.has(mark))")
+        self.reads("#blocks", 'put "fruit"\\sconditional')
+        self.write("fruit", "plum")
+        self.reads("#written .good", "decided in block")
+        self.assertEqual(self.cairn("get", "fruit").text, "plum\n")
+        outside = """return [...document.querySelectorAll('#situation, #stage, #controls :is(button, input, select), #events')]
+            .filter((each) => { const box = each.getBoundingClientRect();
+              return box.top < 0 || box.bottom > innerHeight || box.right > innerWidth; }).map((each) => each.outerHTML)"""
+        self.browser.look(1280, 660)  # what a browser's own bars leave of 1280 × 800
+        self.assertEqual(self.browser.run(outside), [])
+        self.browser.look(*SIZES["wide"])
+
+    def asks_before_it_overwrites(self):
+        key, value = "<img src=x onerror=document.title=1>", "<img src=x> first"
+        self.cairn("put", key, value)
+        self.write(key, "from the ring")
+        self.reads("#replace[open]", value)
+        self.picture("replace")
+        self.browser.click("#replace [value=keep]")
+        self.reads("#written", "keeps its value")
+
+        self.browser.type("#key-name", key)
+        self.browser.type("#key-value", "mine")
+        self.browser.click(".detail form button")
+        self.reads("#replace[open]", value)
+        self.cairn("put", key, "second")  # while the person thinks
+        self.browser.click("#replace [value=replace]")
+        self.reads("#replace[open]", "second")
+        self.assertEqual(self.cairn("get", key).text, "second\n")
+        self.browser.click("#replace [value=replace]")
+        self.reads(".detail", "Decided in block")
+        self.assertEqual(self.cairn("get", key).text, "mine\n")
+
+    def verifies_a_block(self):
+        self.browser.type("#wanted", "2\ue007")
+        self.browser.wait("the block is open", "return document.querySelector('#block').open")
+        self.browser.click("#block > button")
+        checks = "return [...document.querySelectorAll('#block .checks li')].map((li) => li.className)"
+        self.browser.wait("all checks are made", f"return (() => {{ {checks} }})().length === 5")
+        self.assertEqual(self.browser.run(checks), ["ok"] * 5, self.browser.text("#block"))
+        self.picture("block")
+        self.browser.click("#block [aria-label=Close]")
+
+    def finds_a_history(self):
+        self.cairn("put", "color", "green")
+        self.cairn("put", "color", "red")
+        self.browser.run("document.querySelector('#wanted').value = ''")
+        self.browser.type("#wanted", "color\ue007")
+        self.browser.wait("both values are there", "return /red[^]*green/.test(document.querySelector('.detail').innerText)")
+        self.browser.run("document.querySelector('#key-value').value = ''")
+        self.browser.type("#key-value", "blue")
+        self.browser.click(".detail form button")
+        self.browser.wait("it is put", "return /3 versions/.test(document.querySelector('.detail').innerText)")
+        self.assertEqual(self.cairn("get", "color").text, "blue\n")
+        self.picture("key")
+        self.cairn("put", "lines", "a\r\nb\r\n")
+        self.browser.run("document.querySelector('#wanted').value = ''")
+        self.browser.type("#wanted", "lines\ue007")
+        self.browser.wait("it is open", "return document.querySelector('.detail h3').innerText === 'lines'")
+        self.browser.type("#key-value", "c\nd")
+        self.browser.click(".detail form button")
+        self.browser.wait("it is put", "return /2 versions/.test(document.querySelector('.detail').innerText)")
+        self.assertEqual(self.cairn("get", "--raw", "lines").out, b"a\r\nb\r\nc\r\nd")
+
+
+class Upkeep(AtThePage):
     def test_a_prune_is_told_and_the_base_verifies(self):
         self.sees("all 5 nodes are up")
         facts = "return new RegExp(arguments[0]).test(document.querySelector('#node dl').innerText)"
@@ -210,54 +408,32 @@ class Page(unittest.TestCase):
         """Whether the headline has them; not while the page is being loaded."""
         return words in self.browser.run("return document.querySelector('#situation')?.textContent ?? ''")
 
-    def show_for_the_readme(self):
-        leader = int(re.search(r"Node (\d)", self.sees("all 5 nodes are up"))[1])
-        load = subprocess.Popen(
-            [PROGRAM, "bench", "--rate", "20", "--keys", "9", "--warmup", "0", "--seconds", "20"],
-            stdout=subprocess.DEVNULL,
-            env=clean_environment(CAIRN_CONFIG=self.config),
-        )
-        for key in ("color", "greeting", "service/web/host", "service/web/port"):
+
+class Readme(AtThePage):
+    file = None
+
+    def show(self):
+        self.is_well()
+        self.browser.open(self.url, *SIZES["wide"])
+        leader, (a, b, c, _) = self.is_well()
+        for key in ("greeting", "service/web/host", "service/web/port", "service/db/host"):
             self.cairn("put", key, "a value")
-        time.sleep(3)
-        self.press("Kill it")
+        self.press("Wipe its disk", a)
+        self.happened("is readmitted")
+        self.press("Kill it", leader)
         self.happened("leads now")
-        time.sleep(2.2)  # until messages travel again
-        self.browser.look(1120, 760)
-        self.browser.picture(self.readme)
-        load.terminate()
-        load.wait()
-
-    def verifies_a_block(self):
-        self.browser.type("#wanted", "2\ue007")
-        self.browser.wait("the block is open", "return document.querySelector('#block').open")
-        self.browser.click("#block > button")
-        checks = "return [...document.querySelectorAll('#block .checks li')].map((li) => li.className)"
-        self.browser.wait("all checks are made", f"return (() => {{ {checks} }})().length === 5")
-        self.assertEqual(self.browser.run(checks), ["ok"] * 5, self.browser.text("#block"))
-        self.picture("block")
-        self.browser.click("#block [aria-label=Close]")
-
-    def finds_a_history(self):
-        self.cairn("put", "color", "green")
-        self.cairn("put", "color", "red")
-        self.browser.run("document.querySelector('#wanted').value = ''")
-        self.browser.type("#wanted", "color\ue007")
-        self.browser.wait("both values are there", "return /red[^]*green/.test(document.querySelector('.detail').innerText)")
-        self.browser.run("document.querySelector('#key-value').value = ''")
-        self.browser.type("#key-value", "blue")
-        self.browser.click(".detail form button")
-        self.browser.wait("it is put", "return /3 versions/.test(document.querySelector('.detail').innerText)")
-        self.assertEqual(self.cairn("get", "color").text, "blue\n")
-        self.picture("key")
-        self.cairn("put", "lines", "a\r\nb\r\n")
-        self.browser.run("document.querySelector('#wanted').value = ''")
-        self.browser.type("#wanted", "lines\ue007")
-        self.browser.wait("it is open", "return document.querySelector('.detail h3').innerText === 'lines'")
-        self.browser.type("#key-value", "c\nd")
-        self.browser.click(".detail form button")
-        self.browser.wait("it is put", "return /2 versions/.test(document.querySelector('.detail').innerText)")
-        self.assertEqual(self.cairn("get", "--raw", "lines").out, b"a\r\nb\r\nc\r\nd")
+        self.select(self.leader())
+        self.write("color", "green", through=b if self.leader() == c else c)
+        self.reads("#written .good", "decided")
+        self.browser.wait("the block is on its way", """
+            const dots = [...document.querySelectorAll('#stage .dot.block')].flatMap((dot) => dot.getAnimations());
+            if (dots.length < 3) return false;
+            const { delay, duration } = dots[0].effect.getTiming();
+            document.querySelector('#stage').getAnimations({ subtree: true })
+              .forEach((each) => { each.pause(); each.currentTime = delay + duration / 2; });
+            return true""")
+        self.reads("#blocks li:last-child", "color")
+        self.browser.picture(self.file)
 
 
 class PageOfAClusterWithKeys(unittest.TestCase):
@@ -288,9 +464,9 @@ class PageOfAClusterWithKeys(unittest.TestCase):
 
 if __name__ == "__main__":
     if "--pictures" in sys.argv:
-        Page.pictures = os.path.abspath(sys.argv.pop())
-        os.makedirs(Page.pictures, exist_ok=True)
+        AtThePage.pictures = os.path.abspath(sys.argv.pop())
+        os.makedirs(AtThePage.pictures, exist_ok=True)
     if "--readme" in sys.argv:
-        Page.readme = os.path.abspath(sys.argv.pop())
-        sys.argv[1:] = ["Page.show_for_the_readme"]
+        Readme.file = os.path.abspath(sys.argv.pop())
+        sys.argv[1:] = ["Readme.show"]
     unittest.main(argv=sys.argv[:1] + [word for word in sys.argv[1:] if not word.startswith("--")])

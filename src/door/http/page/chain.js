@@ -62,13 +62,14 @@ export class Chain {
 
   card(block, isNew) {
     const first = block.requests[0];
-    const what = first && (first.key === '""' ? first.op : `${first.op} ${first.key}`);
+    const what = first && (first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
+    const notes = [first?.may_put && 'conditional', block.count > 1 && `and ${count(block.count - 1)} more`].filter(Boolean);
     return h('li', { 'data-slot': block.slot, class: isNew ? 'new' : null },
       h('button', { onclick: () => this.open(block.slot), 'aria-label': `Block ${block.slot}: ${what}` },
         h('b', {}, count(block.slot)),
         h('time', {}, block.time ? clock(block.time / 1000) : 'the beginning'),
         h('span', { class: 'what' }, what),
-        h('span', { class: 'quiet' }, block.count > 1 ? `and ${count(block.count - 1)} more` : '\u00a0'),
+        h('span', { class: 'quiet' }, notes.join(', ') || '\u00a0'),
         h('span', { class: 'hashes' },
           h('code', { title: 'hash of the block before' }, block.slot ? short(block.prev_hash) : '–'),
           h('code', { title: 'its own hash' }, short(block.hash)))));

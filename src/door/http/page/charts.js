@@ -1,18 +1,22 @@
 // Charts of the last minutes, from the metrics of all nodes.
 
-import { $, bytes, count, duration, h, svg } from './dom.js';
+import { $, bytes, count, duration, h, put, svg } from './dom.js';
+import { UNITS, axisOf } from './axis.js';
 
 const EVERY_MS = 2000;
-const POINTS = 90;
-const [WIDTH, HEIGHT] = [360, 96];
+const MINUTES = 3;
+const SPAN_MS = MINUTES * 60_000;
+const [WIDTH, HEIGHT] = [280, 150];
+const PLOT = { left: 46, right: 266, top: 26, bottom: 128 };
 
-const rate = (value) => (value >= 10 ? count(Math.round(value)) : value.toFixed(1));
+const rate = (value) => `${value >= 10 ? count(Math.round(value)) : value.toFixed(1)}/s`;
+const percentiles = (name) => [['median', (d) => d.quantile(name, 0.5)], ['99th percentile', (d) => d.quantile(name, 0.99)]];
 
 const CHARTS = [
-  { title: 'Requests a second', format: rate, lines: [['writes', (d) => d.sum('cairn_requests_total{operation="write",result="ok"}') / d.seconds], ['reads', (d) => d.sum('cairn_requests_total{operation="read",result="ok"}') / d.seconds]] },
-  { title: 'Time of a write', format: duration, lines: [['half are faster', (d) => d.quantile('cairn_request_seconds_bucket{operation="write",', 0.5)], ['99 of 100', (d) => d.quantile('cairn_request_seconds_bucket{operation="write",', 0.99)]] },
-  { title: 'Time of a sync to disk', format: duration, lines: [['half are faster', (d) => d.quantile('cairn_sync_seconds_bucket{', 0.5)], ['99 of 100', (d) => d.quantile('cairn_sync_seconds_bucket{', 0.99)]] },
-  { title: 'Size of the largest node', format: (size) => bytes(Math.round(size)), lines: [['on disk', (d) => d.largest('cairn_disk_used_bytes')], ['live data', (d) => d.largest('cairn_live_bytes')]] },
+  { title: 'Successful requests', units: UNITS.rate, format: rate, lines: [['writes', (d) => d.sum('cairn_requests_total{operation="write",result="ok"}') / d.seconds], ['reads', (d) => d.sum('cairn_requests_total{operation="read",result="ok"}') / d.seconds]] },
+  { title: 'Time of a write', units: UNITS.time, format: duration, lines: percentiles('cairn_request_seconds_bucket{operation="write",') },
+  { title: 'Time of a sync to disk', units: UNITS.time, format: duration, lines: percentiles('cairn_sync_seconds_bucket{') },
+  { title: 'Size of the largest node', units: UNITS.size, format: (size) => bytes(Math.round(size)), lines: [['on disk', (d) => d.largest('cairn_disk_used_bytes')], ['live data', (d) => d.largest('cairn_live_bytes')]] },
 ];
 
 /** The text of /metrics as a map from each sample's name to its value. */
@@ -67,13 +71,12 @@ export class Charts {
   constructor(cluster) {
     this.cluster = cluster;
     this.charts = CHARTS.map((chart) => {
-      const paths = chart.lines.map((_, i) => svg('path', { class: `series${i}` }));
-      const top = h('small');
+      const plot = svg('svg', { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, role: 'img' });
       const values = chart.lines.map(([name], i) => [h('i', { class: `series${i}` }), h('span', {}, name), h('b', {}, '–')]);
-      $('plots').append(h('figure', {}, h('figcaption', {}, chart.title, h('p', {}, values.map((value) => h('span', {}, value)))),
-        svg('svg', { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' }, paths), top));
-      return { ...chart, paths, values, top, points: chart.lines.map(() => []) };
+      $('plots').append(h('figure', {}, h('figcaption', {}, chart.title, h('p', {}, values.map((value) => h('span', {}, value)))), plot));
+      return { ...chart, plot, values, points: [] };
     });
+    this.charts.forEach((chart) => draw(chart, 0));
     this.measure();
   }
 
@@ -82,43 +85,52 @@ export class Charts {
     if (!document.hidden) {
       const texts = await Promise.all(this.cluster.up.map(async ({ id, url }) => {
         try {
-          return [id, read(await (await fetch(`${url}/metrics`)).text())];
+          return [id, read(await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(EVERY_MS) })).text())];
         } catch {
           return null;
         }
       }));
       const now = new Map(texts.filter(Boolean));
       if (this.time) {
-        this.draw(new Difference(this.before, now, (time - this.time) / 1000));
+        this.add(new Difference(this.before, now, (time - this.time) / 1000), time);
       }
       [this.before, this.time] = [now, time];
     }
     setTimeout(() => this.measure(), EVERY_MS);
   }
 
-  draw(difference) {
-    for (const { lines, points, paths, values, top, format } of this.charts) {
-      lines.forEach(([, value], i) => {
-        points[i] = [...points[i], value(difference)].slice(-POINTS);
-        values[i][2].textContent = format(points[i].at(-1));
-      });
-      const most = Math.max(...points.flat().filter(Number.isFinite), 1e-6) * 1.1;
-      top.textContent = points.flat().some((value) => value > 0) ? format(most) : '';
-      paths.forEach((path, i) => path.setAttribute('d', line(points[i], most)));
+  /** While no node answers, nothing is known: that is a gap, and not a zero. */
+  add(difference, time) {
+    for (const chart of this.charts) {
+      const values = chart.lines.map(([, value]) => (difference.now.size ? value(difference) : NaN));
+      values.forEach((value, i) => { chart.values[i][2].textContent = Number.isFinite(value) ? chart.format(value) : '–'; });
+      chart.points = [...chart.points.filter((point) => time - point.time < SPAN_MS), { time, values }];
+      draw(chart, time);
     }
   }
 }
 
-function line(points, most) {
-  let pen = 'M';
-  return points.map((value, i) => {
-    if (!Number.isFinite(value)) {
-      pen = 'M';
-      return '';
-    }
-    const at = `${pen}${(WIDTH * (POINTS - points.length + i + 1)) / POINTS} ${(HEIGHT - 2 - (value / most) * (HEIGHT - 4)).toFixed(1)}`;
-    const dot = pen === 'M' ? 'h.01' : '';  // seen even if nothing follows
-    pen = 'L';
-    return at + dot;
+function draw({ title, units, lines, points, plot }, now) {
+  const { left, right, top, bottom } = PLOT;
+  const axis = axisOf(Math.max(0, ...points.flatMap(({ values }) => values).filter(Number.isFinite)), units);
+  const x = (ago) => (right - (ago / SPAN_MS) * (right - left)).toFixed(1);
+  const y = (value) => (bottom - (value / axis.top) * (bottom - top)).toFixed(1);
+  const line = (i) => points.map(({ time, values }, at) => {
+    const last = points[at - 1];
+    const goesOn = last && Number.isFinite(last.values[i]) && time - last.time < 4 * EVERY_MS;
+    const place = `${x(now - time)} ${y(values[i])}`;
+    return !Number.isFinite(values[i]) ? '' : goesOn ? `L${place}` : `M${place}h.01`;  // seen even if nothing follows
   }).join('');
+  plot.setAttribute('aria-label', `${title}, in ${axis.unit}, over the last ${MINUTES} minutes`);
+  put(plot,
+    svg('text', { class: 'unit', x: 0, y: 12 }, axis.unit),
+    axis.ticks.map(([value, label]) => [
+      svg('line', { class: value ? 'grid' : 'axis', x1: left - 4, x2: right, y1: y(value), y2: y(value) }),
+      svg('text', { class: 'y', x: left - 7, y: y(value), dy: '0.35em' }, label)]),
+    Array.from({ length: MINUTES + 1 }, (_, minutes) => {
+      const at = x(minutes * 60_000);
+      return [svg('line', { class: 'axis', x1: at, x2: at, y1: minutes === MINUTES ? top : bottom, y2: bottom + 4 }),
+        svg('text', { class: 'x', x: at, y: bottom + 18 }, minutes ? `−${minutes} min` : 'now')];
+    }),
+    lines.map((_, i) => svg('path', { class: `series${i}`, d: line(i) })));
 }

@@ -2,9 +2,11 @@
 // one dies, the others go on telling.
 
 import { eventsOf, request, waitsForToken } from './request.js';
+import { assess, badgeOf, linkName } from './state.js';
 
 const SILENT_MS = 1600;
 const AGAIN_MS = 700;
+const HIDDEN_MS = 3000;
 const KEPT_BLOCKS = 60;
 
 export class Cluster extends EventTarget {
@@ -16,6 +18,7 @@ export class Cluster extends EventTarget {
   changed = false;
   table = null;  // the report with the newest table of members
   known = false;  // every node has answered, or had the time to
+  state = assess([]);  // as of the last 'change'
 
   async begin() {
     await this.learn();
@@ -146,6 +149,14 @@ export class Cluster extends EventTarget {
         node.up = false;
         this.change();
       }
+      // The others hear a node a little longer, and sooner, than this page does.
+      const isHeard = !node.up && this.up.some(({ now }) => now.role !== 'paused' && now.links[node.id] === 'up');
+      node.unseenSince = isHeard ? node.unseenSince ?? Date.now() : null;
+      const hidden = isHeard && (!node.url || Date.now() - node.unseenSince > HIDDEN_MS);
+      if (hidden !== Boolean(node.hidden)) {
+        node.hidden = hidden;
+        this.change();
+      }
     }
   }
 
@@ -155,6 +166,7 @@ export class Cluster extends EventTarget {
       this.changed = true;
       setTimeout(() => {
         this.changed = false;
+        this.state = assess(this.all, this.state);
         this.dispatchEvent(new Event('change'));
       }, 40);
     }
@@ -167,13 +179,15 @@ export class Cluster extends EventTarget {
   get up() { return this.all.filter((node) => node.up); }
   get quorum() { return Math.floor(this.voters.length / 2) + 1; }
   /** The leader with a majority, if there is one. */
-  get leader() {
-    return this.up.find((node) => node.now.role === 'leader' && node.now.quorum) ?? null;
-  }
+  get leader() { return this.up.find((node) => node.id === this.state.leader) ?? null; }
   /** The blocks below this slot are pruned at some node. */
-  get base() { return Math.max(0, ...this.all.map((node) => node.now?.base ?? 0)); }
+  get base() { return this.state.base; }
   /** A node to ask: the leader, or any that answers. */
   get voice() { return this.leader ?? this.up.find((node) => node.now.quorum) ?? this.up.find((node) => node.role) ?? this.up[0] ?? null; }
+
+  /** 'up', 'cut' or 'silent'. */
+  link(a, b) { return this.state.links.get(linkName(a.id, b.id)) ?? 'silent'; }
+  badge(id) { return badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state); }
 
   /** Asks a node, and returns its JSON. The error of a refusal is the node's sentence. */
   async ask(path, options = {}, node = this.voice) {
@@ -197,57 +211,7 @@ export function urlsOf(nodes, origin) {
 async function answer(reply) {
   const json = await reply.json();
   if (!reply.ok) {
-    throw Object.assign(new Error(json.message), { error: json.error });
+    throw Object.assign(new Error(json.message), { error: json.error, status: reply.status });
   }
   return json;
-}
-
-/** What a node is doing: a word for the ring, and whether it needs attention. */
-export function stateOf(node) {
-  if (!node.url && !node.joins) {
-    return { word: 'no page', kind: 'away' };
-  }
-  if (!node.up) {
-    return { word: node.role === 'joining' ? 'awaited' : 'down', kind: 'away' };
-  }
-  if (!node.role) {
-    return { word: node.leaves ? 'leaves' : node.removed ? 'removed' : 'no member', kind: node.leaves ? 'busy' : 'away' };
-  }
-  const now = node.now;
-  const behind = now.goal - now.applied;
-  if (now.role === 'paused') {
-    return { word: 'paused', kind: 'away' };
-  }
-  if (now.installs) {
-    return { word: 'installs', kind: 'busy', part: now.installs.parts_here / Math.max(now.installs.parts, 1) };
-  }
-  if (now.lost > 0) {
-    return { word: 'repairs', kind: 'busy', part: 1 - now.lost / Math.max(now.tip, 1) };
-  }
-  if (node.joins) {
-    return { word: 'joins', kind: 'busy', part: Math.min(now.applied / Math.max(now.goal, 1), 1) };
-  }
-  if (behind > 64) {
-    return { word: 'catches up', kind: 'busy', part: now.applied / now.goal };
-  }
-  if (now.full) {
-    return { word: 'disk full', kind: 'bad' };
-  }
-  if (now.role === 'leader') {
-    return { word: now.quorum ? 'leader' : 'no majority', kind: now.quorum ? 'leader' : 'bad' };
-  }
-  if (node.role === 'learner') {
-    return { word: 'learner', kind: 'good' };
-  }
-  const words = { learner: 'learns', candidate: 'candidate', forming: 'waits' };
-  return { word: words[now.role] ?? now.role, kind: now.role === 'follower' ? 'good' : 'busy' };
-}
-
-/** The state of a link, from both of its ends: 'up', 'cut' or 'silent'. */
-export function linkOf(a, b) {
-  const states = [a.up && a.now.links[b.id], b.up && b.now.links[a.id]].filter(Boolean);
-  if (states.includes('cut')) {
-    return 'cut';
-  }
-  return a.up && b.up && states.every((state) => state === 'up') ? 'up' : 'silent';
 }

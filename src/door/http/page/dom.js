@@ -55,12 +55,10 @@ export function duration(seconds) {
   return `${ms >= 10 ? Math.round(ms) : ms.toFixed(1)} ms`;
 }
 
+/** "a, b and c" */
+export const listed = (words) => (words.length > 1 ? `${words.slice(0, -1).join(', ')} and ${words.at(-1)}` : words.join(''));
 /** "nodes 1, 2 and 3" */
-export function nodes(ids) {
-  const all = ids.map(String);
-  const last = all.pop();
-  return `node${ids.length === 1 ? '' : 's'} ${all.length ? `${all.join(', ')} and ` : ''}${last}`;
-}
+export const nodes = (ids) => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
 
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

@@ -2,6 +2,7 @@
 
 import { $, bytes, clock, count, encoded, h, plural, put, shown } from './dom.js';
 import { lineEndsOf, stored } from './lines.js';
+import { putWithCare } from './write.js';
 
 const SHOWN_TEXT = 120;
 const SHOWN_VALUE = 4000;
@@ -92,11 +93,17 @@ export class Keys {
     const crlf = h('input', { type: 'checkbox', id: 'key-crlf', checked: ends === 'crlf' });
     const value = h('textarea', { id: 'key-value', rows: 3, spellcheck: 'false', onpaste: (event) => paste(event, crlf, said) });
     value.value = editable ? old : '';
-    const path = (verb) => `/${verb}?key=${encoded(key ?? name.value)}${key === undefined ? '' : `&revision=${now && !now.deleted ? now.revision : 0}`}`;
+    const path = (verb) => `/${verb}?key=${encoded(key)}&revision=${now && !now.deleted ? now.revision : 0}`;
     const send = async (verb, body) => {
       try {
-        const done = await this.cluster.ask(path(verb), { method: 'POST', body });
-        await this.open(key ?? name.value);
+        const target = key ?? name.value;
+        const done = await (key === undefined ? putWithCare(this.cluster, target, body)
+          : this.cluster.ask(path(verb), { method: 'POST', body }));
+        if (!done) {
+          said.textContent = 'The key keeps its value.';
+          return;
+        }
+        await this.open(target);
         this.detail.querySelector('[role=status]').textContent = `Decided in block ${count(done.slot)}.`;
         this.load();
       } catch (error) {

@@ -8,12 +8,14 @@ import { Members } from './members.js';
 import { NodePanel } from './node.js';
 import { Chain } from './chain.js';
 import { Keys } from './keys.js';
+import { WriteForm } from './write.js';
 import { Charts } from './charts.js';
 
 const cluster = new Cluster();
 const story = new Story(cluster);
 const members = new Members(cluster);
-const panel = new NodePanel(cluster, story, members);
+const panel = new NodePanel(cluster, members);
+const form = new WriteForm(cluster);
 let selected = 0;
 
 const ring = new Ring(cluster, {
@@ -38,11 +40,13 @@ function update() {
   if (!cluster.all.some((node) => node.id === selected)) {
     selected = cluster.leader?.id ?? 0;
   }
+  const shown = selected || cluster.all[0]?.id;
   ring.build();
-  ring.update(selected);
+  ring.update(shown);
   story.update();
   members.update();
-  panel.update(selected);
+  form.update();
+  panel.update(shown);
   chain.update();
   keys.update();
 }

@@ -1,16 +1,14 @@
 // One node: what it says of itself, how it came back, and what can be done to it.
 
 import { $, bytes, capital, clock, count, h, plural, put } from './dom.js';
-import { stateOf } from './cluster.js';
 
 const LINES = 14;
 
 export class NodePanel {
   drawn = {};
 
-  constructor(cluster, story, members) {
+  constructor(cluster, members) {
     this.cluster = cluster;
-    this.story = story;
     this.members = members;
     this.said = h('p', { class: 'quiet', role: 'status' });
   }
@@ -21,11 +19,16 @@ export class NodePanel {
     if (!node) {
       return;
     }
-    const state = stateOf(node);
+    const state = this.cluster.badge(id);
     if (!this.parts) {
       this.parts = Object.fromEntries(['head', 'facts', 'faults', 'past'].map((name) => [name, h('div', { class: name })]));
-      const { head, ...columns } = this.parts;
-      put($('node'), head, h('div', { class: 'columns' }, Object.values(columns)));
+      const { head, facts, faults, past } = this.parts;
+      put($('node'), head, h('div', { class: 'columns' }, facts, past));
+      put($('faults'), faults);
+    }
+    if (id !== this.shown) {
+      this.shown = id;
+      this.said.textContent = '';
     }
     const { up, now, heard, log } = node;
     this.draw('head', [id, state], () => [h('h2', { id: 'node-title' }, `Node ${id}`), h('span', { class: `state ${state.kind}` }, state.word)]);
@@ -48,7 +51,7 @@ export class NodePanel {
     return true;
   }
 
-  isFull(now) { return Boolean(now?.full || now?.notes.some((note) => note.includes('full'))); }
+  isFull(now) { return Boolean(now?.full || now?.notes.some((note) => note.includes('fullDisk off'))); }
 
   /** A sentence on a node that does not simply vote; else nothing. */
   standing({ role, removed, leaves }) {
@@ -89,7 +92,7 @@ export class NodePanel {
 
   faults(node, state) {
     if (!this.cluster.allowFaults) {
-      return h('div', {}, h('h3', {}, 'Try it'), h('p', { class: 'quiet' },
+      return h('div', {}, h('h2', {}, 'Faults'), h('p', { class: 'quiet' },
         'The cluster file does not allow faults (allow_faults).'));
     }
     const { id, up, now } = node;
@@ -109,7 +112,7 @@ export class NodePanel {
       this.cluster.dev && ['Damage a file', `damage ${id}`, dev('damage')],
       node.role && ['Remove it', `cairn member remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
     ].filter(Boolean);
-    return h('div', {}, h('h3', {}, 'Try it'),
+    return h('div', {}, h('h2', {}, `Try it on node ${id}`),
       h('ul', { class: 'faults' }, rows.map(([label, command, run]) => h('li', {},
         run && h('button', { onclick: run, 'data-does': label, class: 'quiet' }, label), h('code', {}, command)))),
       this.said);

@@ -1,15 +1,16 @@
 // The nodes as a ring, the links between them, and the messages that travel.
 
 import { $, count, h, svg } from './dom.js';
-import { linkOf, stateOf } from './cluster.js';
 
-const TRAVEL_MS = 700;
+const TRAVEL_MS = 550;
 const STILL = matchMedia('(prefers-reduced-motion: reduce)');
+// The mark of a message, and how many others come before it. A write takes a millisecond, so its messages
+// are shown one after the other: request, block, vote, answer.
 const MARKS = {
-  Accept: 'block', AcceptSync: 'block', Blocks: 'block',
-  Accepted: 'vote', Promise: 'vote', ProbeAck: 'vote',
-  Prepare: 'election', Refuse: 'election', TakeOver: 'election',
-  ForwardWrite: 'request', ForwardRead: 'request', ForwardAnswer: 'request', Fetch: 'request',
+  ForwardWrite: ['request', 0], ForwardRead: ['request', 0], Fetch: ['request', 0], ForwardAnswer: ['request', 3],
+  Accept: ['block', 1], AcceptSync: ['block', 2], Blocks: ['block', 1],
+  Accepted: ['vote', 2], Promise: ['vote', 1], ProbeAck: ['vote', 1],
+  Prepare: ['election', 0], Refuse: ['election', 1], TakeOver: ['election', 0],
 };
 
 export class Ring {
@@ -37,8 +38,8 @@ export class Ring {
     }
     this.shape = shape;
     this.places.clear();
-    const radius = width < 480 ? 27 : 36;
-    const reach = Math.min(width / 2 - radius - 26, 190);
+    const radius = width < 400 || all.length > 7 ? 27 : 32;
+    const reach = Math.min(width / 2 - radius - 26, all.length % 2 ? 165 : 150);
     const deep = all.length < 3 ? reach : reach * (1 - Math.cos((Math.PI * 2 * Math.floor(all.length / 2)) / all.length)) / 2;
     const middle = { x: width / 2, y: radius + 10 + reach };
     const height = middle.y + (deep * 2 - reach) + radius + 44;
@@ -63,7 +64,7 @@ export class Ring {
     const group = svg('g', {},
       svg('line', { ...line, class: 'wire' }), svg('line', { ...line, class: 'touch' }),
       svg('path', { class: 'cross', d: 'M-6 -6L6 6M6 -6L-6 6', transform: middle }));
-    const press = () => this.act.link(a, b, linkOf(a, b) === 'cut');
+    const press = () => this.act.link(a, b, this.cluster.link(a, b) === 'cut');
     if (this.cluster.allowFaults) {
       group.setAttribute('role', 'button');
       group.setAttribute('tabindex', '0');
@@ -86,10 +87,10 @@ export class Ring {
 
   hint(a, b) {
     this.hinted = [a, b];
-    const cut = a && linkOf(a, b) === 'cut';
+    const cut = a && this.cluster.link(a, b) === 'cut';
     $('hint').replaceChildren(...(!this.cluster.allowFaults ? []
       : a ? [`${cut ? 'Mend' : 'Cut'} this link: `, h('code', {}, `cairn fault ${cut ? 'fixLink' : 'failLink'} ${a.id} ${b.id}`)]
-        : ['Press a link to cut it, or a node to see more of it.']));
+        : ['Press a link to cut it, or a node to select it.']));
   }
 
   node(node, radius) {
@@ -118,7 +119,7 @@ export class Ring {
   update(selected = this.selected) {
     this.selected = selected;
     for (const { a, b, group } of this.links) {
-      const state = linkOf(a, b);
+      const state = this.cluster.link(a, b);
       group.setAttribute('class', `link ${state}`);
       group.setAttribute('aria-label', `Link between nodes ${a.id} and ${b.id}: ${state}. Press to ${state === 'cut' ? 'mend' : 'cut'} it`);
     }
@@ -127,7 +128,7 @@ export class Ring {
     }
     for (const [id, part] of this.parts) {
       const node = this.cluster.nodes.get(id);
-      const state = stateOf(node);
+      const state = this.cluster.badge(id);
       part.group.setAttribute('class', `node ${state.kind}${id === selected ? ' selected' : ''}`);
       part.group.setAttribute('aria-label', `Node ${id}: ${state.word}`);
       part.group.setAttribute('aria-pressed', id === selected);
@@ -142,14 +143,14 @@ export class Ring {
     if (STILL.matches || document.hidden || !this.dots) {
       return;
     }
-    events.forEach((event, i) => {
-      const mark = MARKS[event.verb];
-      const way = `${node.id} ${event.to} ${mark}`;
+    events.forEach((event) => {
+      const [mark, turn] = MARKS[event.verb] ?? [];
+      const way = `${node.id} ${event.to} ${mark} ${turn}`;
       if (!mark || !this.places.has(node.id) || !this.places.has(event.to) || this.travelling.has(way)) {
         return;
       }
       this.travelling.add(way);
-      this.travel(this.places.get(node.id), this.places.get(event.to), mark, event.cut, Math.min(i * 12, 220))
+      this.travel(this.places.get(node.id), this.places.get(event.to), mark, event.cut, turn * TRAVEL_MS)
         .finally(() => this.travelling.delete(way));
     });
   }

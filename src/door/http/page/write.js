@@ -1,0 +1,92 @@
+// The form beside the ring, which writes a key through a node; and the question before a key is overwritten.
+
+import { $, count, encoded, h, put, shown } from './dom.js';
+
+const [CONDITION_FAILED, OUTCOME_UNKNOWN] = [412, 504];  // statuses of HTTP
+const SHOWN_TEXT = 300;
+
+/**
+ * Writes a key that the person takes for new, or for unchanged since `revision`. If it has another value, the
+ * person is asked, and only the version that the question has shown is replaced. Null: nothing was written.
+ */
+export async function putWithCare(cluster, key, body, { node, revision = 0 } = {}) {
+  try {
+    return await cluster.ask(`/put?key=${encoded(key)}&revision=${revision}`, { method: 'POST', body }, node);
+  } catch (error) {
+    if (error.status !== CONDITION_FAILED) {
+      throw error;
+    }
+  }
+  const { entries: [present] } = await cluster.ask(`/history?key=${encoded(key)}`, {}, node);
+  if (!present || present.deleted) {
+    return putWithCare(cluster, key, body, { node });
+  }
+  return await mayReplace(key, present) ? putWithCare(cluster, key, body, { node, revision: present.revision }) : null;
+}
+
+function mayReplace(key, { value, slot }) {
+  const dialog = $('replace');
+  const brief = (text) => h('dd', { class: 'value' }, text.length > SHOWN_TEXT ? `${text.slice(0, SHOWN_TEXT)} …` : text);
+  if (dialog.open) {
+    return false;  // The answer is for the write that has asked.
+  }
+  put(dialog,
+    h('h2', { id: 'replace-title' }, 'This key exists. Replace its value?'),
+    h('dl', {}, h('dt', {}, 'key'), brief(key), h('dt', {}, 'value'), brief(shown(value)), h('dt', {}, 'since'), h('dd', {}, `block ${count(slot)}`)),
+    h('form', { method: 'dialog', class: 'row' },
+      h('button', { value: 'keep', class: 'quiet', autofocus: true }, 'Keep it'), h('button', { value: 'replace' }, 'Replace it')));
+  dialog.returnValue = '';
+  dialog.showModal();
+  return new Promise((resolve) => {
+    dialog.onclose = () => resolve(dialog.returnValue === 'replace');
+  });
+}
+
+export class WriteForm {
+  constructor(cluster) {
+    this.cluster = cluster;
+    this.written = new Map();  // the revisions of this form's own writes, which it replaces without a question
+    this.sent = 0;
+    $('write').addEventListener('submit', (event) => {
+      event.preventDefault();
+      this.send($('write-key').value, $('write-value').value);
+    });
+  }
+
+  update() {
+    const ids = this.cluster.members.map(({ id }) => String(id));
+    if (ids.join() !== this.ids) {
+      this.ids = ids.join();
+      const chosen = $('write-node').value;
+      put($('write-node'), h('option', { value: '' }, 'any node'), ids.map((id) => h('option', { value: id, selected: id === chosen }, `node ${id}`)));
+    }
+  }
+
+  async send(key, value) {
+    const node = this.cluster.nodes.get(Number($('write-node').value)) || this.cluster.voice;
+    this.sent += 1;
+    const { sent } = this;
+    const say = (words, kind = '') => {
+      if (sent === this.sent) {
+        put($('written'), h('span', { class: kind }, words));
+      }
+    };
+    if (!node || !node.up) {
+      say(`${node ? `Node ${node.id} does not answer` : 'No node answers'}, so nothing was sent.`, 'bad');
+      return;
+    }
+    say(`Writing through node ${node.id} …`);
+    try {
+      const done = await putWithCare(this.cluster, key, value, { node, revision: this.written.get(key) });
+      if (done) {
+        this.written.set(key, done.revision);
+        say(`Node ${node.id} answers: decided in block ${count(done.slot)}.`, 'good');
+      } else {
+        say('The key keeps its value.');
+      }
+    } catch (error) {
+      say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answers: ${error.message}`
+        : `The outcome is unknown. ${node.up ? `Node ${node.id} reports: ${node.now.words}` : `Node ${node.id} does not answer`}.`, 'bad');
+    }
+  }
+}
