@@ -37,6 +37,7 @@ LAYERS = {
     "src/chain": 2,
     "src/kv": 2,
     "src/ops": 2,
+    "src/bolt": 2,
     "src/checkpoint": 2.5,
     "src/backup": 3,
     "src/replica": 3,
@@ -64,7 +65,7 @@ LAYERS = {
 }
 
 PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/checkpoint", "src/backup",
-        "src/replica")
+        "src/replica", "src/bolt")
 # How a process ends is told to a person, by common alone.
 IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(

@@ -22,12 +22,6 @@ namespace {
 /// Bytes that the scratch state may write between two looks at its disk.
 constexpr std::uintmax_t kImportScratchMargin = std::uintmax_t{128} << 20;
 
-Status NoRoomToSort(const Status& why) {
-  return why.ok() ? why
-                  : Status(why.code(), "the keys can't be sorted: " + why.message() +
-                                           ". Name another folder with TMPDIR.");
-}
-
 class ImportRun {
  public:
   ImportRun(ImportSource* source, const ImportOptions& options)
@@ -35,6 +29,7 @@ class ImportRun {
 
   Status Fill(const std::string& place, const std::string& partial) {
     Status status = Sort();
+    status = status.ok() ? AddMargin() : status;
     wall_ = options_.wall();
     status = status.ok() && options_.skips ? CheckClockForSkip() : status;
     status = status.ok() ? CheckRoom(made_.counts.bytes, options_.cluster.nodes.size(), partial)
@@ -74,11 +69,21 @@ class ImportRun {
     return counts.status();
   }
 
+  Status AddMargin() {
+    const Revision room = kGreatestImportedNumber - made_.counts.revision;
+    if (options_.margin > room) {
+      return Status::Usage("the source has revision " + std::to_string(made_.counts.revision) +
+                           ", so --bump-revision can add " + std::to_string(room) + " at most");
+    }
+    made_.compacted = made_.counts.revision + options_.margin;
+    return Status::Ok();
+  }
+
   [[nodiscard]] Status CheckClockForSkip() const {
-    return wall_ > made_.counts.revision
+    return wall_ > made_.compacted
                ? chain::CheckClock(wall_, 0, 0)
                : Status::Usage("the clock of this machine is behind revision " +
-                               std::to_string(made_.counts.revision) +
+                               std::to_string(made_.compacted) +
                                ". --skip takes the new revisions from the clock, in microseconds, "
                                "so they could repeat old ones. Set the clock.");
   }
@@ -94,7 +99,7 @@ class ImportRun {
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
     machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(kFourthVersion),
                         MembersRequest({.all = table.all})}));
-    machine.TakeRevision(made_.counts.revision);
+    machine.TakeRevision(made_.compacted);
     machine.Apply(Seal({CheckpointRequest()}));
   }
 
@@ -138,7 +143,7 @@ class ImportRun {
 
   void Close(NewDirectories* directories) {
     std::vector<Request> requests = {
-        PruneRequest({kImportSlot, made_.digest, made_.counts.revision, /*imported=*/true}),
+        PruneRequest({kImportSlot, made_.digest, made_.compacted, /*imported=*/true}),
         MakeIdentifyRequest(0, directories->nodes())};
     if (options_.skips) {
       requests.push_back(SkipRequest(wall_));
@@ -147,7 +152,7 @@ class ImportRun {
     directories->Close(blocks_.back());
     const kv::StateMachine& machine = directories->machine();
     CAIRN_CHECK(machine.retention().digest == made_.digest &&
-                    machine.compacted() == made_.counts.revision &&
+                    machine.compacted() == made_.compacted &&
                     machine.signers().last == machine.applied() && machine.members().changed == 1,
                 "the blocks of an import take effect");
     made_.new_revision = machine.revision();
@@ -162,6 +167,12 @@ class ImportRun {
 };
 
 }  // namespace
+
+Status NoRoomToSort(const Status& why) {
+  return why.ok() ? why
+                  : Status(why.code(), "the keys can't be sorted: " + why.message() +
+                                           ". Name another folder with TMPDIR.");
+}
 
 Result<Imported> Import(ImportSource* source, const ImportOptions& options) {
   ImportRun run(source, options);

@@ -22,6 +22,10 @@
 
 namespace cairn::offline {
 
+/// Called now and then with what the import does, and its bytes. `all` 0: not known.
+using ImportProgress =
+    std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)>;
+
 struct ImportOptions {
   std::string out = {};
   chain::GenesisParameters cluster = {};
@@ -30,12 +34,13 @@ struct ImportOptions {
   bool skips = false;
   std::function<Micros()> wall = {};  ///< The time of day.
   ImportRows::Fault fault = {};
-  /// Called now and then with what the import does, and its bytes. `all` 0: not known.
-  std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)> progress = {};
+  ImportProgress progress = {};
+  Revision margin = 0;  ///< Is added to the revision of the source.
 };
 
 struct Imported {
   ImportCounts counts = {};
+  Revision compacted = 0;     ///< That of the source with the margin: the past begins there.
   Revision new_revision = 0;  ///< Of the store after block 3.
   Hash digest = {};           ///< Of the checkpoint.
   std::string cluster_key = {};
@@ -45,8 +50,11 @@ struct Imported {
 /// Makes `out`/node1 … or nothing, as Rebuild does. It reads and checks the whole source first, and sorts it
 /// in a ScratchState.
 ///
-/// Usage if `out` exists, if the source has faults, or if the clock is not fit for a skip. Other if there
-/// is no room or the files can't be made. The errors of `source`.
+/// Usage if `out` exists, if the source has faults, if the margin is too large, or if the clock is not fit
+/// for a skip. Other if there is no room or the files can't be made. The errors of `source`.
 [[nodiscard]] Result<Imported> Import(ImportSource* source, const ImportOptions& options);
+
+/// Says of an error of the temporary files that TMPDIR chooses their folder. Ok stays ok.
+[[nodiscard]] Status NoRoomToSort(const Status& why);
 
 }  // namespace cairn::offline

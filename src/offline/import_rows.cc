@@ -15,13 +15,15 @@
 namespace cairn::offline {
 namespace {
 
-/// Half of what a double holds exactly, as in chain/closing.cc: the other half is left for writes.
-constexpr std::uint64_t kGreatestImportedNumber = std::uint64_t{1} << 52;
 /// A table keeps the rows of a block in memory. A block ends after so many items or bytes.
 constexpr std::uint64_t kImportedItemsAtATime = 1024;
 constexpr std::uint64_t kImportedBytesAtATime = std::uint64_t{1} << 20;
 /// Bytes that a row takes in a checkpoint beside its key and its head.
 constexpr std::uint64_t kImportedRowFrame = 16;
+
+std::string BeyondLimit(std::string_view what, std::uint64_t bytes, std::size_t limit) {
+  return fmt::format("the {} has {} bytes; the limit is {}", what, bytes, limit);
+}
 
 }  // namespace
 
@@ -43,18 +45,12 @@ Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
     if (!item.ok()) {
       return item.status();
     }
-    const auto* const entry = std::get_if<api::Entry>(&item.value());
-    const auto* const lease = std::get_if<GivenLease>(&item.value());
-    if (entry == nullptr && lease == nullptr) {
+    if (std::holds_alternative<ImportSource::End>(item.value())) {
       break;
     }
-    if (const std::string why = entry != nullptr ? AddEntry(*entry) : AddLease(*lease);
-        !why.empty()) {
+    if (const std::string why = Add(item.value()); !why.empty()) {
       ++faults;
-      fault(fmt::format("{}: {}: {}", source->Where(),
-                        entry != nullptr ? "key " + text::Quote(entry->key, 256)
-                                         : "lease " + text::ClientText(lease->id),
-                        why));
+      fault(source->Where() + ": " + why);
     }
     if (items % kImportedItemsAtATime == 0 || counts_.bytes - ended_at >= kImportedBytesAtATime) {
       table_->EndBlock();
@@ -73,6 +69,20 @@ Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
         faults == 1 ? "it" : "them"));
   }
   return counts_;
+}
+
+std::string ImportRows::Add(const ImportSource::Item& item) {
+  if (const auto* const lease = std::get_if<GivenLease>(&item)) {
+    const std::string why = AddLease(*lease);
+    return why.empty() ? why : "lease " + text::ClientText(lease->id) + ": " + why;
+  }
+  const auto* const large = std::get_if<OversizedKey>(&item);
+  const std::string& key = large != nullptr ? large->front : std::get<api::Entry>(item).key;
+  const std::string why = large == nullptr ? AddEntry(std::get<api::Entry>(item))
+                          : large->key_bytes > kMaxKeyBytes
+                              ? BeyondLimit("key", large->key_bytes, kMaxKeyBytes)
+                              : BeyondLimit("value", large->value_bytes, kMaxValueBytes);
+  return why.empty() ? why : "key " + text::Quote(key, 256) + ": " + why;
 }
 
 std::string ImportRows::AddLease(const GivenLease& lease) {
@@ -101,8 +111,7 @@ std::string ImportRows::FaultOf(const api::Entry& entry) const {
     return key.message();
   }
   if (entry.value.size() > kMaxValueBytes) {
-    return fmt::format("the value has {} bytes; the limit is {}", entry.value.size(),
-                       kMaxValueBytes);
+    return BeyondLimit("value", entry.value.size(), kMaxValueBytes);
   }
   if (entry.created == 0 || entry.created > entry.revision || entry.revision > counts_.revision) {
     return fmt::format(

@@ -13,6 +13,8 @@
 
 namespace cairn::offline {
 
+/// Half of what a double holds exactly, as in chain/closing.cc: the other half is left for writes.
+inline constexpr std::uint64_t kGreatestImportedNumber = std::uint64_t{1} << 52;
 /// The slot of an import's checkpoint. All imported keys and leases name it as theirs.
 inline constexpr Slot kImportSlot = 2;
 
@@ -39,7 +41,8 @@ class ImportRows {
                                           const GoesOn& goes_on);
 
  private:
-  /// These return the fault; empty: there is none.
+  /// These return the fault; empty: there is none. That of Add names the key or lease.
+  std::string Add(const ImportSource::Item& item);
   std::string AddLease(const GivenLease& lease);
   std::string AddEntry(const api::Entry& entry);
   [[nodiscard]] std::string FaultOf(const api::Entry& entry) const;

@@ -17,11 +17,18 @@ struct GivenLease {
   std::uint64_t seconds = 0;
 };
 
+/// A key or its value is beyond the limit, so the source has not read them.
+struct OversizedKey {
+  std::string front = {};  ///< The key, or its first bytes.
+  std::uint64_t key_bytes = 0;
+  std::uint64_t value_bytes = 0;
+};
+
 class ImportSource {
  public:
   struct End {};
   /// Of an entry, the import takes key, value, revision, created, version and lease.
-  using Item = std::variant<End, GivenLease, api::Entry>;
+  using Item = std::variant<End, GivenLease, api::Entry, OversizedKey>;
 
   virtual ~ImportSource() = default;
 

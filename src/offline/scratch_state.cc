@@ -14,6 +14,7 @@
 
 #include "kv/state_machine.h"
 #include "storage/checkpoints/base_file.h"
+#include "system/scratch_file.h"
 
 namespace cairn::offline {
 namespace {
@@ -77,8 +78,7 @@ Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
 Result<std::unique_ptr<ScratchState>> ScratchState::Make(
     const storage::Ledger* ledger, std::uintmax_t bytes,
     std::shared_ptr<const storage::BaseFile> base) {
-  const char* const chosen = std::getenv("TMPDIR");
-  const std::string parent = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+  const std::string parent = system::ScratchFolder();
   RemoveLeftovers(parent);
   std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
   if (::mkdtemp(path.data()) == nullptr) {

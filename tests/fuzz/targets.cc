@@ -13,6 +13,7 @@
 #include "backup/series_reader.h"
 #include "chain/fork.h"
 #include "chain/record.h"
+#include "chain/sha256.h"
 #include "checkpoint/index_parser.h"
 #include "common/check.h"
 #include "config/cluster.h"
@@ -25,10 +26,12 @@
 #include "net/http/http2.h"
 #include "offline/import_lines.h"
 #include "offline/import_rows.h"
+#include "offline/import_snapshot.h"
 #include "proto/etcd/etcd.pb.h"
 #include "storage/directory/identity.h"
 #include "storage/ledger/schema.h"
 #include "tests/backup/backup_stage.h"
+#include "tests/bolt/snapshot_sample.h"
 #include "tests/chain/proof_stage.h"
 #include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/fuzz/curve_client.h"
@@ -267,12 +270,10 @@ std::vector<std::string> BackupSamples(std::uint64_t seed) {
   return {stage.File(0, last) + (seed % 2 == 0 ? stage.File(last + 1) : "")};
 }
 
-void Exports(std::string_view bytes) {
-  offline::ImportLines source(backup::SourceOf("fuzz", std::string(bytes)), bytes.size());
+void ImportFrom(offline::ImportSource* source) {
   kv::MemoryTable table;
   const auto counts = offline::ImportRows(&table).Fill(
-      &source, [](const std::string&) {},
-      [](const offline::ImportCounts&) { return Status::Ok(); });
+      source, [](const std::string&) {}, [](const offline::ImportCounts&) { return Status::Ok(); });
   if (!counts.ok()) {
     return;
   }
@@ -287,10 +288,52 @@ void Exports(std::string_view bytes) {
   });
   CAIRN_CHECK(keys == counts->keys, "an import has all keys that it counts");
 }
+
+void Exports(std::string_view bytes) {
+  offline::ImportLines source(backup::SourceOf("fuzz", std::string(bytes)), bytes.size());
+  ImportFrom(&source);
+}
 std::vector<std::string> ExportSamples(std::uint64_t seed) {
   using offline::testing::KeyLine;
   return {offline::testing::kSampleExport,
           offline::testing::ExportOf({KeyLine("5"), KeyLine(std::to_string(seed))})};
+}
+
+/// Makes the checksums of a snapshot right, so that changed bytes reach the parser.
+std::string Resealed(std::string file) {
+  for (const std::size_t page : {0U, bolt::testing::kSamplePageBytes}) {
+    if (file.size() >= page + bolt::kMetaBytes) {
+      const std::uint64_t sum = bolt::MetaChecksum(std::string_view(file).substr(page));
+      file.replace(page + bolt::kMetaChecksumAt, sizeof sum, Writer().U64(sum).bytes());
+    }
+  }
+  if (file.size() % 512 == sizeof(Hash)) {
+    file.resize(file.size() - sizeof(Hash));
+    const Hash sum = chain::Sha256(file);
+    file += ViewOf(sum.bytes);
+  }
+  return file;
+}
+void Snapshots(std::string_view bytes) {
+  for (const std::string& file : {std::string(bytes), Resealed(std::string(bytes))}) {
+    kv::MemoryTable index;
+    offline::ImportSnapshot source(bolt::InputOf("fuzz", file), &index,
+                                   [](auto, auto, auto) { return Status::Ok(); });
+    ImportFrom(&source);
+  }
+}
+std::vector<std::string> SnapshotSamples(std::uint64_t seed) {
+  bolt::testing::SampleStore etcd;
+  etcd.Grant(seed, 60);
+  etcd.buckets["authUsers"]["root"] = "x";
+  etcd.buckets["meta"]["finishedCompactRev"] = bolt::EncodeRecordKey({seed});
+  for (Revision revision = 2; revision < 2 + seed % 8; ++revision) {
+    etcd.Create(std::to_string(revision % 5), std::string(seed % 3 * 1100, 'v'), revision,
+                revision % 2 * seed);
+  }
+  etcd.Delete(seed % 10 == 0 ? std::string(kMaxKeyBytes + 1, 'k') : "3", 10);
+  const std::string file = bolt::testing::FileOf(etcd.buckets);
+  return {seed % 2 == 0 ? file : Resealed(file + std::string(sizeof(Hash), '\0'))};
 }
 
 void ReadCheckpoint(const checkpoint::FileReader& file) {
@@ -449,7 +492,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 15> kTargets = {{
+constexpr std::array<Target, 16> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -460,6 +503,7 @@ constexpr std::array<Target, 15> kTargets = {{
     {"proofs", Proofs, ProofSamples},
     {"backups", Backups, BackupSamples},
     {"exports", Exports, ExportSamples},
+    {"snapshots", Snapshots, SnapshotSamples},
     {"checkpoints", Checkpoints, CheckpointSamples},
     {"grpc", Grpc, GrpcSamples},
     {"http", Http, HttpSamples},

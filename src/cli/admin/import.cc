@@ -3,17 +3,19 @@
 #include <fmt/core.h>
 
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cli/verb.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
-#include "offline/backup_files.h"
 #include "offline/import.h"
-#include "offline/import_lines.h"
+#include "offline/import_input.h"
 #include "offline/new_cluster_words.h"
+#include "offline/new_place.h"
 #include "system/clock.h"
 #include "system/progress.h"
 #include "text/text.h"
@@ -25,17 +27,16 @@ struct ImportWords {
   std::string file;
   std::string config;
   std::string out;
+  Revision margin = 0;
   bool skip = false;
   bool json = false;
 };
 
+using Remarks = std::optional<offline::SnapshotRemarks>;
+
+/// `remarks` is set if the file is a snapshot of etcd.
 Result<offline::Imported> ImportFile(const ImportWords& words, const config::Cluster& cluster,
-                                     const Streams& streams) {
-  const Result<offline::InputFile> file = offline::OpenInputFile(words.file, "export");
-  if (!file.ok()) {
-    return file.status();
-  }
-  offline::ImportLines source(file->source, file->bytes.value_or(0));
+                                     const Streams& streams, Remarks* remarks) {
   system::Progress shown(system::Progress::Terminal());
   const auto fault = [&](const std::string& sentence) {
     shown.Erase();
@@ -44,9 +45,92 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   const auto progress = [&shown](std::string_view step, std::uint64_t done, std::uint64_t all) {
     shown.Show(done, all, [&] { return fmt::format("{}: {}", step, text::SizeText(done)); });
   };
-  return offline::Import(&source,
-                         {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
-                          words.skip, system::WallNow, fault, progress});
+  // Before a pipe is read, which can't be done twice.
+  const Status free = offline::CheckFree(words.out);
+  const Result<offline::ImportInput> input =
+      free.ok() ? offline::OpenImportInput(words.file, progress) : free;
+  if (!input.ok()) {
+    return input.status();
+  }
+  Result<offline::Imported> made =
+      offline::Import(input->source.get(),
+                      {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
+                       words.skip, system::WallNow, fault, progress, words.margin});
+  *remarks = input->remarks != nullptr ? Remarks(*input->remarks) : std::nullopt;
+  return made;
+}
+
+/// `"a", "b" and 7 more`.
+std::string SomeNamesText(const offline::SomeNames& names) {
+  std::vector<std::string> words;
+  words.reserve(names.first.size() + 1);
+  for (const std::string& name : names.first) {
+    words.push_back(text::Quote(name, offline::SomeNames::kBytes));
+  }
+  if (names.count > words.size()) {
+    words.push_back(text::CountText(names.count - words.size()) + " more");
+  }
+  return text::JoinWords(words);
+}
+
+text::Json SomeNamesJson(const offline::SomeNames& names) {
+  text::Json list = text::Json::array();
+  for (const std::string& name : names.first) {
+    list.push_back(text::BytesJson(name));
+  }
+  return list;
+}
+
+std::string RemarksText(const offline::SnapshotRemarks& remarks) {
+  std::string text;
+  if (!remarks.has_checksum) {
+    text +=
+        "note: the file has no checksum, like a member's own member/snap/db, so damage within a "
+        "value goes unnoticed. Such a file lacks the last writes unless etcd was stopped cleanly. "
+        "`etcdctl snapshot save` gives a file with a checksum.\n";
+  }
+  if (!remarks.has_both_metas) {
+    text +=
+        "note: one of the file's two meta pages is damaged. As etcd does, the import has used the "
+        "other one, which may lack the last writes.\n";
+  }
+  if (remarks.users.count > 0) {
+    text += "note: these users of etcd are left out: " + SomeNamesText(remarks.users) + "\n";
+  }
+  if (remarks.roles.count > 0) {
+    text += "note: these roles of etcd are left out: " + SomeNamesText(remarks.roles) + "\n";
+  }
+  if (remarks.users.count + remarks.roles.count > 0) {
+    text += "note: in cairn, each client has a [[client]] table in the cluster file\n";
+  }
+  if (remarks.orphans.count > 0) {
+    text +=
+        "note: these keys name a lease that the file lacks. As in etcd, they never expire; they "
+        "now have no lease: " +
+        SomeNamesText(remarks.orphans) + "\n";
+  }
+  return text;
+}
+
+text::Json ImportedJson(const offline::Imported& made, const config::Cluster& cluster,
+                        const Remarks& remarks) {
+  text::Json json = {{"op", "import"},
+                     {"ok", true},
+                     {"cluster", cluster.name},
+                     {"keys", made.counts.keys},
+                     {"leases", made.counts.leases},
+                     {"revision", made.counts.revision},
+                     {"new_revision", made.new_revision},
+                     {"digest", made.digest.Hex()},
+                     {"cluster_key", made.cluster_key},
+                     {"nodes", offline::DirectoriesJson(made.directories)}};
+  if (remarks) {
+    json["snapshot"] = {{"checksum", remarks->has_checksum},
+                        {"users_left_out", SomeNamesJson(remarks->users)},
+                        {"roles_left_out", SomeNamesJson(remarks->roles)},
+                        {"keys_without_their_lease", SomeNamesJson(remarks->orphans)}};
+  }
+  return json;
 }
 
 std::string ImportedText(const offline::Imported& made, const config::Cluster& cluster) {
@@ -65,13 +149,16 @@ std::string ImportedText(const offline::Imported& made, const config::Cluster& c
       "\nWhat clients must know:\n"
       "- The store has no past: a read or a watch before revision {} gets `compacted`.\n"
       "- Leases have their full time, from when the nodes start.\n",
-      counts.revision);
+      made.compacted);
   return text +
          (made.new_revision == counts.revision
-              ? fmt::format("- The next write gets revision {}. If the source has taken writes "
-                            "since the export,\n  it has given out that revision too: then import "
-                            "again with --skip.\n",
-                            counts.revision + 1)
+              ? fmt::format(
+                    "- The next write gets revision {}. If the source has taken writes "
+                    "since the file was made,\n  it has given out that revision too: then import "
+                    "again with --skip.\n",
+                    counts.revision + 1)
+          : made.new_revision == made.compacted
+              ? fmt::format("- The next write gets revision {}.\n", made.new_revision + 1)
               : fmt::format("- Revisions go on from {}, so none is given out twice. A read or a "
                             "watch\n  at a revision in between gets `compacted`.\n",
                             made.new_revision));
@@ -81,26 +168,18 @@ int RunImport(const ImportWords& words, const Streams& streams) {
   const Result<std::string> path = config::FindClusterFile(words.config);
   const Result<config::Cluster> cluster =
       path.ok() ? config::LoadCluster(path.value()) : path.status();
+  Remarks remarks;
   const Result<offline::Imported> made =
-      cluster.ok() ? ImportFile(words, cluster.value(), streams) : cluster.status();
+      cluster.ok() ? ImportFile(words, cluster.value(), streams, &remarks) : cluster.status();
   if (!made.ok()) {
     return Refuse(streams, words.json, "import", made.status());
   }
-  if (words.json) {
-    *streams.out << text::Dump({{"op", "import"},
-                                {"ok", true},
-                                {"cluster", cluster->name},
-                                {"keys", made->counts.keys},
-                                {"leases", made->counts.leases},
-                                {"revision", made->counts.revision},
-                                {"new_revision", made->new_revision},
-                                {"digest", made->digest.Hex()},
-                                {"cluster_key", made->cluster_key},
-                                {"nodes", offline::DirectoriesJson(made->directories)}})
-                 << "\n";
-  } else {
-    *streams.out << ImportedText(made.value(), cluster.value());
+  if (remarks) {
+    *streams.err << RemarksText(*remarks);
   }
+  *streams.out << (words.json
+                       ? text::Dump(ImportedJson(made.value(), cluster.value(), remarks)) + "\n"
+                       : ImportedText(made.value(), cluster.value()));
   return Written(streams, Code::kOk);
 }
 
@@ -108,17 +187,23 @@ int RunImport(const ImportWords& words, const Streams& streams) {
 
 void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<ImportWords>();
-  CLI::App* verb =
-      app->add_subcommand("import", "Make the data directories of a new cluster from an export");
-  verb->add_option("FILE", words->file, "what `cairn export` has printed; -: standard input")
+  CLI::App* verb = app->add_subcommand(
+      "import", "Make the data directories of a new cluster from an export or a snapshot of etcd");
+  verb->add_option("FILE", words->file,
+                   "what `cairn export` or `etcdctl snapshot save` wrote; -: standard input")
       ->required();
   verb->add_option("--config", words->config, "the file of the new cluster")->type_name("FILE");
   verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
       ->type_name("DIR")
       ->check(NotEmpty("name a directory that does not exist yet"))
       ->required();
-  verb->add_flag("--skip", words->skip,
-                 "go on above all revisions that the source may have given out since the export");
+  CLI::Option* skip = verb->add_flag(
+      "--skip", words->skip,
+      "go on above all revisions that the source may have given out since the file was made");
+  verb->add_option("--bump-revision", words->margin, "add N to the revision of the source")
+      ->type_name("N")
+      ->check(CLI::Range(Revision{0}, offline::kGreatestImportedNumber).description(""))
+      ->excludes(skip);
   verb->add_flag("--json", words->json, "print one JSON object");
   verb->callback([=] { *exit_code = RunImport(*words, streams); });
 }
