@@ -51,6 +51,7 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
   door::etcd::Facts facts{
       .self = self,
       .cluster = directory.identity().cluster,
+      .folder = directory.path(),
       .look_up = std::bind_front(LookUpInFile, cluster.path),
       .metrics = [metrics, of_etcd] { return metrics->Text() + of_etcd->Text(); },
       .quota = [of_etcd] { return of_etcd->quota(); }};

@@ -12,6 +12,7 @@
 #include "door/etcd/maintenance.h"
 #include "door/etcd/member_changes.h"
 #include "door/etcd/members.h"
+#include "door/etcd/snapshot_call.h"
 #include "door/etcd/writes.h"
 
 namespace cairn::door::etcd {
@@ -66,6 +67,8 @@ std::span<const Method> Methods() {
                                                  "Maintenance/Defragment"),
       Row<MoveLeaderRequest, MoveLeaderResponse>("maintenance/transfer-leadership",
                                                  "Maintenance/MoveLeader"),
+      Method{"maintenance/snapshot", "Maintenance/Snapshot", Method::Kind::kStream, nullptr,
+             nullptr, nullptr, &BeginSnapshot},
       Row<HashRequest, HashResponse>("maintenance/hash", "Maintenance/Hash"),
       Row<HashKVRequest, HashKVResponse>("maintenance/hashkv", "Maintenance/HashKV"),
       Row<AuthenticateRequest, AuthenticateResponse>("auth/authenticate", "Auth/Authenticate",
@@ -144,7 +147,8 @@ class MethodCall final : public Receiver {
 
 std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
                                     std::shared_ptr<Channel> channel) {
-  return std::make_shared<MethodCall>(method, port, std::move(channel));
+  return method->begin != nullptr ? method->begin(port, std::move(channel))
+                                  : std::make_shared<MethodCall>(method, port, std::move(channel));
 }
 
 void AddMethodsTo(CallCounts* calls) {

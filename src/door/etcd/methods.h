@@ -23,6 +23,8 @@ struct Method {
   std::unique_ptr<Message> (*response)();
   /// Requires: messages of the types above.
   Refusal (*serve)(Job* job, Message* request, Message* response);
+  /// Not null: the method has a receiver of its own, in place of the three functions above.
+  std::shared_ptr<Receiver> (*begin)(Port* port, std::shared_ptr<Channel> channel) = nullptr;
 };
 
 /// Null if it is not served.

@@ -11,6 +11,7 @@
 
 #include "common/members.h"
 #include "door/etcd/call_counts.h"
+#include "door/etcd/disk_thread.h"
 #include "door/etcd/places.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
@@ -25,6 +26,7 @@ struct Facts {
   NodeId self = 0;
   Hash cluster = {};          ///< Hash of the genesis block.
   std::set<NodeId> tls = {};  ///< The nodes whose etcd port has TLS, if they have such a port.
+  std::string folder = {};    ///< Where a snapshot has its scratch file.
   /// The node with this host and peer port in the cluster file, as that is now. If there is none, the
   /// result has the id 0 and only these two. Usage if the file is wrong, or allows no node at that host.
   std::function<Result<Member>(const std::string& host, std::uint16_t peer_port)> look_up = {};
@@ -49,6 +51,9 @@ struct Port {
   Places results = Places(64);
   /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
   Places sorts = Places(16);
+  /// For snapshots. Each has a scratch file with all keys and values.
+  Places snapshots = Places(2);
+  DiskThread disk = DiskThread();
   CallCounts calls = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }

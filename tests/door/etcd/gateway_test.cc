@@ -302,8 +302,8 @@ TEST_P(GatewayTest, RefusesInTheWordsThatClientsCompare) {
             "etcdserver: mvcc: required revision has been compacted"},
            {"kv/compaction", R"({"revision":2})", 400, 11,
             "etcdserver: mvcc: required revision is a future revision"},
-           {"maintenance/snapshot", "{}", 501, 12,
-            "etcdserver: maintenance/snapshot is not served by cairn"}}) {
+           {"maintenance/downgrade", "{}", 501, 12,
+            "etcdserver: maintenance/downgrade is not served by cairn"}}) {
     const HttpReply reply = Post("/v3/" + one.path, one.body);
     EXPECT_EQ(reply.status, one.status) << one.path << one.body;
     const Json error = Json::parse(reply.body);

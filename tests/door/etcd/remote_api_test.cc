@@ -117,7 +117,7 @@ TEST_F(RemoteApiTest, RefusalsHaveTheCodesAndTextsThatClientsCompare) {
   EXPECT_EQ(reply.code, "5");
   EXPECT_EQ(reply.text, "etcdserver: requested lease not found");
   EXPECT_EQ(client_.Call("/etcdserverpb.Lease/LeaseRevoke", "\xff").code, "3");
-  EXPECT_EQ(client_.Call("/etcdserverpb.Maintenance/Snapshot", "").code, "12");
+  EXPECT_EQ(client_.Call("/etcdserverpb.Maintenance/Downgrade", "").code, "12");
   EXPECT_EQ(client_.Call("/v3lockpb.Lock/Lock", "").code, "12");
   EXPECT_EQ(client_.Call("/etcdserverpb.Auth/Authenticate", "").code, "9");
 }
