@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/link/acquaintance.h"
+#include "config/find_cluster_file.h"
 #include "config/own_key.h"
 #include "render/entry_text.h"
 #include "render/render.h"
@@ -41,7 +42,7 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
 }
 
 Result<config::Cluster> ClusterOf(const GlobalOptions& global) {
-  const Result<std::string> path = config::FindClusterFile(global.config);
+  const Result<std::string> path = config::FindClusterFileToAsk(global.config);
   if (!path.ok()) {
     return path.status();
   }

@@ -1,8 +1,25 @@
 #include "cli/verb.h"
 
+#include <ostream>
 #include <utility>
 
+#include "config/find_cluster_file.h"
+
 namespace cairn::cli {
+namespace {
+
+/// After an error that the wrong cluster file can cause, names the file unless the user has chosen it.
+void NameFoundFile(const Context& context, const client::Client& client) {
+  const int code = *context.exit_code;
+  const bool may_be_the_file =
+      code == ExitCode(Code::kUsage) || code >= ExitCode(Code::kUnavailable);
+  if (may_be_the_file && !context.global->json &&
+      !config::IsClusterFileNamed(context.global->config)) {
+    *context.streams.err << "cluster file in use: " << client.cluster().path << "\n";
+  }
+}
+
+}  // namespace
 
 Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeId node) {
   Result<config::Cluster> loaded = ClusterOf(*context.global);
@@ -44,6 +61,9 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
     }
     *context->exit_code =
         run({client.value().get(), context->streams, context->global->json}, *words);
+    if (name != "lock") {  // Its exit code is that of the user's command.
+      NameFoundFile(*context, *client.value());
+    }
   });
   return verb;
 }

@@ -1,10 +1,16 @@
+#include "config/find_cluster_file.h"
+
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <vector>
 
 #include "config/cluster.h"
+#include "config/running_dev.h"
 #include "system/home.h"
+#include "text/text.h"
 
 namespace cairn::config {
 namespace {
@@ -29,30 +35,111 @@ std::string ProgramDirectory() {
   return error ? std::string() : program.parent_path().string();
 }
 
+std::string ConfigVariable() {
+  const char* variable = std::getenv("CAIRN_CONFIG");
+  return variable == nullptr ? "" : variable;
+}
+
+bool IsWrittenByInit(const std::string& path) {
+  std::error_code error;
+  std::string begin(kInitMark.size(), '\0');
+  if (fs::is_regular_file(path, error)) {
+    std::ifstream(path).read(begin.data(), static_cast<std::streamsize>(begin.size()));
+  }
+  return begin == kInitMark;
+}
+
+bool IsDevOf(const RunningDev& dev, const fs::path& directory) {
+  std::error_code error;
+  return fs::equivalent(dev.started_in, directory, error) ||
+         fs::equivalent(dev.folder, directory, error) ||
+         fs::equivalent(dev.folder, directory / kDevFolder, error);
+}
+
+/// Requires: there is at least one.
+Result<std::string> OnlyDevFile(const std::vector<std::string>& files) {
+  return files.size() == 1
+             ? Result<std::string>(files.front())
+             : Status::Usage("several `cairn dev` are running; choose " +
+                             text::JoinWords(files, "or") + " with --config FILE or CAIRN_CONFIG");
+}
+
+bool ShareAnAddress(const Cluster& one, const Cluster& other) {
+  return std::ranges::any_of(one.nodes, [&other](const NodeAddress& node) {
+    return std::ranges::any_of(other.nodes, [&node](const NodeAddress& its) {
+      return its.host == node.host && its.client_port == node.client_port;
+    });
+  });
+}
+
 }  // namespace
 
-Result<std::string> FindClusterFile(const std::string& flag) {
-  if (!flag.empty()) {
-    return NamedFile(flag);
+Result<std::string> SearchClusterFile(const SearchPlaces& places) {
+  std::vector<std::string> local_here;
+  std::vector<std::string> shared_here;
+  std::vector<std::string> local_elsewhere;
+  std::vector<std::string> shared_elsewhere;
+  for (const RunningDev& dev : RunningDevs(places.working)) {
+    (IsDevOf(dev, places.working) ? (dev.is_local ? local_here : shared_here)
+                                  : (dev.is_local ? local_elsewhere : shared_elsewhere))
+        .push_back(dev.file());
   }
-  const char* variable = std::getenv("CAIRN_CONFIG");
-  if (variable != nullptr && *variable != '\0') {
-    return NamedFile(variable);
+  if (!local_here.empty()) {
+    return OnlyDevFile(local_here);
   }
-  std::vector<std::string> places = {Normal("data/cluster.toml")};
-  if (const std::string directory = ProgramDirectory(); !directory.empty()) {
-    places.push_back(Normal(directory + "/../data/cluster.toml"));
+  const std::string beside = Normal(places.working + "/cluster.toml");
+  if (IsWrittenByInit(beside)) {
+    return beside;
   }
-  std::string searched;
-  for (const std::string& place : places) {
-    std::error_code error;
-    if (fs::exists(place, error)) {
-      return place;
+  std::vector<std::string> files = {Normal(places.working + "/data/cluster.toml")};
+  if (!places.program.empty()) {
+    files.push_back(Normal(places.program + "/../data/cluster.toml"));
+  }
+  files.push_back(beside);
+  std::error_code error;
+  for (const std::string& file : files) {
+    if (fs::exists(file, error)) {
+      return file;
     }
-    searched += (searched.empty() ? "" : " and ") + place;
   }
-  return Status::Usage("there is no cluster file: looked for " + searched +
-                       "; name one with --config FILE or in the variable CAIRN_CONFIG");
+  if (!shared_here.empty() || !shared_elsewhere.empty()) {
+    return OnlyDevFile(shared_here.empty() ? shared_elsewhere : shared_here);
+  }
+  // If its folder is closed to this user, the error of reading the file says so.
+  if (fs::exists(places.system_file, error) || error == std::errc::permission_denied) {
+    return places.system_file;
+  }
+  return Status::Usage(
+      "there is no cluster file: looked for " + beside + ", " + files.front() +
+      ", a running `cairn dev` and " + places.system_file +
+      "; create one with `cairn init`, or name one with --config FILE or CAIRN_CONFIG" +
+      (local_elsewhere.empty() ? ""
+                               : " (a `cairn dev` of another directory uses " +
+                                     text::JoinWords(local_elsewhere, "and another one") + ")"));
+}
+
+bool IsClusterFileNamed(const std::string& flag) {
+  return !flag.empty() || !ConfigVariable().empty();
+}
+
+Result<std::string> FindClusterFile(const std::string& flag) {
+  return IsClusterFileNamed(flag) ? NamedFile(flag.empty() ? ConfigVariable() : flag)
+                                  : SearchClusterFile({Normal("."), ProgramDirectory()});
+}
+
+Result<std::string> FindClusterFileToAsk(const std::string& flag) {
+  Result<std::string> found = FindClusterFile(flag);
+  if (!found.ok() || IsClusterFileNamed(flag)) {
+    return found;
+  }
+  for (const RunningDev& dev : RunningDevs(Normal("."))) {
+    const Result<Cluster> meant = LoadCluster(found.value());
+    const Result<Cluster> running = LoadCluster(dev.file());
+    if (meant.ok() && running.ok() && ShareAnAddress(meant.value(), running.value())) {
+      return dev.file();
+    }
+  }
+  return found;
 }
 
 std::string DefaultDataDirectory(const Cluster& cluster, NodeId id) {

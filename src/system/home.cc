@@ -55,4 +55,13 @@ Result<std::string> ExpandHome(const std::string& path, const std::string& base)
                        " for a folder of that name");
 }
 
+std::string StateDirectory(const std::string& name) {
+  // The XDG standard says that a relative path must be ignored.
+  if (const char* state = std::getenv("XDG_STATE_HOME"); state != nullptr && *state == '/') {
+    return state + ("/cairn/" + name);
+  }
+  const char* home = std::getenv("HOME");
+  return home != nullptr && *home == '/' ? home + ("/.local/state/cairn/" + name) : "";
+}
+
 }  // namespace cairn::system

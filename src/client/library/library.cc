@@ -17,6 +17,7 @@
 #include "client/proof_client.h"
 #include "client/retention.h"
 #include "common/limits.h"
+#include "config/find_cluster_file.h"
 #include "config/own_key.h"
 #include "keys/key.h"
 #include "ops/delete_range.h"
@@ -87,7 +88,7 @@ std::unique_ptr<Client> Client::Open(const Options& options, std::string* error)
     }
     return nullptr;
   };
-  const Result<std::string> path = config::FindClusterFile(options.cluster_file);
+  const Result<std::string> path = config::FindClusterFileToAsk(options.cluster_file);
   if (!path.ok()) {
     return fail(path.status());
   }

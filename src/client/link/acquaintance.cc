@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 
@@ -20,11 +19,6 @@ constexpr std::size_t kMostBytes = 8192;
 constexpr std::size_t kNameDigits = 32;
 constexpr std::size_t kHashDigits = 64;
 
-std::string Variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 std::optional<Hash> HashKeptIn(const std::string& path) {
   const int file = path.empty() ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) {
@@ -36,16 +30,6 @@ std::optional<Hash> HashKeptIn(const std::string& path) {
 }
 
 }  // namespace
-
-std::string StateDirectory(const std::string& name) {
-  const std::string state = Variable("XDG_STATE_HOME");
-  const std::string home = Variable("HOME");
-  // The XDG standard says that a relative path must be ignored.
-  if (!state.empty() && state.front() == '/') {
-    return state + "/cairn/" + name;
-  }
-  return home.empty() || home.front() != '/' ? "" : home + "/.local/state/cairn/" + name;
-}
 
 Acquaintance::Acquaintance(const config::Cluster& cluster, const std::string& directory)
     : directory_(directory),
@@ -101,6 +85,11 @@ void Acquaintance::Keep(const Hash& formed) const {
     fs::create_hard_link(draft, path_, ignored);
   }
   fs::remove(draft, ignored);
+}
+
+void Acquaintance::Forget() const {
+  std::error_code ignored;
+  fs::remove(path_, ignored);
 }
 
 Environment RememberingEnvironment(const config::Cluster& cluster) {

@@ -18,11 +18,11 @@
 #include "client/link/transport.h"
 #include "common/types.h"
 #include "config/cluster.h"
+#include "system/home.h"
 
 namespace cairn::client {
 
-/// $XDG_STATE_HOME/cairn/NAME, else ~/.local/state/cairn/NAME; empty if the environment has neither.
-[[nodiscard]] std::string StateDirectory(const std::string& name);
+using system::StateDirectory;
 
 class Acquaintance {
  public:
@@ -36,6 +36,8 @@ class Acquaintance {
   [[nodiscard]] std::optional<EarlierCluster> RecallEarlier() const;
   /// Keeps the hash. Has no effect if one is kept already.
   void Keep(const Hash& formed) const;
+  /// Removes the hash, because the file is about to form a new cluster.
+  void Forget() const;
   /// The file that holds the hash, which a person may remove; empty if it is kept nowhere.
   [[nodiscard]] const std::string& path() const { return path_; }
 

@@ -1,0 +1,42 @@
+#pragma once
+// Which cluster file a command uses if neither --config nor $CAIRN_CONFIG names one. It is the first of:
+//
+//   1  what the user has set up in the working directory: a local `cairn dev` (running_dev.h), then a
+//      cluster.toml that `cairn init` has written
+//   2  data/cluster.toml, then ../data/cluster.toml from the program: the places of a clone
+//   3  cluster.toml
+//   4  a `cairn dev` of the working directory, then any other that is not local
+//   5  /etc/cairn/cluster.toml
+//
+// Earlier releases knew only 2. Nothing that they could make comes before it, so their users keep their file.
+// FindClusterFile of cluster.h applies this order.
+
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+
+namespace cairn::config {
+
+/// How a file of `cairn init` begins.
+inline constexpr std::string_view kInitMark = "# Written by `cairn init`.";
+inline constexpr char kSystemClusterFile[] = "/etc/cairn/cluster.toml";
+
+/// Where the search begins; absolute paths.
+struct SearchPlaces {
+  std::string working;
+  std::string program = {};  ///< The program's directory; empty: it is not known.
+  std::string system_file = kSystemClusterFile;
+};
+
+/// Usage, naming the places, if there is no file, or if several `cairn dev` have the same rank.
+[[nodiscard]] Result<std::string> SearchClusterFile(const SearchPlaces& places);
+
+/// Whether `flag` or $CAIRN_CONFIG names the file.
+[[nodiscard]] bool IsClusterFileNamed(const std::string& flag);
+
+/// FindClusterFile for a client. If a `cairn dev` listens at an address of a file that was not named, this is
+/// the file of that `cairn dev`. Else the client would remember the wrong cluster for the file.
+[[nodiscard]] Result<std::string> FindClusterFileToAsk(const std::string& flag);
+
+}  // namespace cairn::config

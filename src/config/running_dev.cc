@@ -1,0 +1,158 @@
+#include "config/running_dev.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "system/clock.h"
+#include "system/home.h"
+#include "system/read_all.h"
+
+namespace cairn::config {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The lock file has one of these lines, and then the working directory.
+constexpr std::string_view kLocalDevLine = "local\n";
+constexpr std::string_view kSharedDevLine = "shared\n";
+constexpr std::size_t kMostDevLockBytes = 8192;
+
+std::string DevLockIn(const std::string& folder) { return folder + "/dev.lock"; }
+
+struct flock WholeFileLock(int type) {
+  struct flock lock{};
+  lock.l_type = static_cast<decltype(lock.l_type)>(type);
+  lock.l_whence = SEEK_SET;
+  return lock;
+}
+
+std::optional<RunningDev> DevRunningIn(const std::string& folder) {
+  const int file = ::open(DevLockIn(folder).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (file < 0) {
+    return std::nullopt;
+  }
+  struct flock lock = WholeFileLock(F_RDLCK);
+  const bool is_held = ::fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  const Result<std::string> text =
+      is_held ? system::ReadAll(file, kMostDevLockBytes) : Status::NotFound("it has ended");
+  ::close(file);
+  if (!text.ok()) {
+    return std::nullopt;
+  }
+  return RunningDev{.folder = folder,
+                    .started_in = text->substr(text->find('\n') + 1),
+                    .is_local = !text->starts_with(kSharedDevLine)};
+}
+
+/// Each link with the folder that it names.
+std::vector<std::pair<fs::path, std::string>> DevLinks() {
+  std::vector<std::pair<fs::path, std::string>> links;
+  std::error_code error;
+  for (fs::directory_iterator link(system::StateDirectory("dev"), error), end;
+       !error && link != end; link.increment(error)) {
+    std::error_code no_link;
+    if (const fs::path folder = fs::read_symlink(link->path(), no_link); !no_link) {
+      links.emplace_back(link->path(), folder.string());
+    }
+  }
+  return links;
+}
+
+/// Returns the new link; empty if it can't be made. No name is used twice, so removing the link of a
+/// process that was killed never hits that of its successor.
+std::string LinkToDev(const std::string& folder) {
+  const std::string directory = system::StateDirectory("dev");
+  if (directory.empty()) {
+    return "";
+  }
+  std::error_code error;
+  for (const auto& [link, other] : DevLinks()) {
+    if (other == folder || !DevRunningIn(other)) {
+      fs::remove(link, error);
+    }
+  }
+  const std::string link = directory + "/" + std::to_string(system::RandomBits());
+  fs::create_directories(directory, error);
+  fs::create_directory_symlink(folder, link, error);
+  return error ? "" : link;
+}
+
+}  // namespace
+
+std::vector<RunningDev> RunningDevs(const std::string& directory) {
+  std::vector<std::string> folders;
+  for (const auto& [link, folder] : DevLinks()) {
+    folders.push_back(folder);
+  }
+  std::ranges::sort(folders);
+  folders.push_back((fs::path(directory) / kDevFolder).string());
+  std::vector<RunningDev> running;
+  for (const std::string& folder : folders) {
+    const bool is_known = std::ranges::any_of(running, [&folder](const RunningDev& dev) {
+      std::error_code error;
+      return fs::equivalent(dev.folder, folder, error);
+    });
+    if (std::optional<RunningDev> dev = is_known ? std::nullopt : DevRunningIn(folder)) {
+      running.push_back(*std::move(dev));
+    }
+  }
+  return running;
+}
+
+Result<std::unique_ptr<DevPresence>> DevPresence::Claim(const RunningDev& dev) {
+  const std::string path = DevLockIn(dev.folder);
+  const auto failure = [&path](int error) {
+    return Status::Other("can't write " + path + ": " + std::strerror(error) +
+                         "; name a folder that you may write");
+  };
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+  if (file < 0) {
+    return failure(errno);
+  }
+  std::unique_ptr<DevPresence> presence(new DevPresence(file));
+  struct flock lock = WholeFileLock(F_WRLCK);
+  if (::fcntl(file, F_OFD_SETLK, &lock) != 0) {
+    return errno == EAGAIN || errno == EACCES
+               ? Status::Usage("`cairn dev` already runs in " + dev.folder +
+                               "; stop it with `cairn dev stop`, or name another folder")
+               : failure(errno);
+  }
+  const std::string text =
+      std::string(dev.is_local ? kLocalDevLine : kSharedDevLine) + dev.started_in;
+  if (::ftruncate(file, 0) != 0 ||
+      ::write(file, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
+    return failure(errno);
+  }
+  presence->link_ = LinkToDev(dev.folder);
+  return presence;
+}
+
+DevPresence::~DevPresence() {
+  Withdraw();
+  ::close(lock_);
+}
+
+void DevPresence::Withdraw() const {
+  if (!link_.empty()) {
+    ::unlink(link_.c_str());
+  }
+  struct flock lock = WholeFileLock(F_UNLCK);
+  (void)::fcntl(lock_, F_OFD_SETLK, &lock);
+}
+
+bool DevPresence::IsDeleted() const {
+  struct stat info{};
+  return ::fstat(lock_, &info) == 0 && info.st_nlink == 0;
+}
+
+}  // namespace cairn::config
