@@ -10,6 +10,7 @@
 #include "cli/admin/trace.h"
 #include "cli/admin/upgrade.h"
 #include "cli/admin/verify_cluster.h"
+#include "cli/admin/wait.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
@@ -211,6 +212,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddProofCommands(app, context);
   AddBackupCommands(app, context);
   AddViews(app, context);
+  AddWait(app, context);
   AddMemberCommands(app, context);
   AddUpgrade(app, context);
   AddRetentionCommands(app, context);

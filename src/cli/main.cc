@@ -13,10 +13,11 @@
 
 #include "chain/block_format.h"
 #include "cli/admin/import.h"
+#include "cli/admin/init.h"
 #include "cli/admin/keys.h"
 #include "cli/admin/restore.h"
 #include "cli/commands.h"
-#include "cli/dev/dev.h"
+#include "cli/dev/dev_commands.h"
 #include "cli/invocation.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
@@ -105,18 +106,6 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
     KeepMemoryForTheNextBlock();
     *exit_code = cairn::cli::RunServer(*command);
   });
-}
-
-void AddDev(CLI::App* app, cairn::cli::DevCommand* command, int* exit_code) {
-  CLI::App* dev = app->add_subcommand(
-      "dev", "Run a whole cluster in this terminal, with a page to watch and break it");
-  dev->add_option("DIR", command->directory, "Where its cluster file and its data are")
-      ->capture_default_str();
-  dev->add_option("--nodes", command->nodes, "Nodes of a new cluster")
-      ->check(CLI::Range(1U, cairn::kMaxNodes))
-      ->capture_default_str();
-  dev->add_option("--port", command->port, "Port of the page")->capture_default_str();
-  dev->callback([=] { *exit_code = cairn::cli::RunDev(*command); });
 }
 
 struct VerifyWords {
@@ -226,9 +215,9 @@ int main(int argc, char** argv) {
   VerifyWords verify;
   cairn::offline::RecoverCommand recover;
   cairn::cli::GlobalOptions global;
-  cairn::cli::DevCommand dev;
   AddServer(&app, &server, &exit_code);
-  AddDev(&app, &dev, &exit_code);
+  cairn::cli::AddInit(&app, &exit_code, cairn::cli::RealStreams());
+  cairn::cli::AddDev(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddClientCommands(&app, &global, &exit_code);
   cairn::cli::AddKeys(&app, &global, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());

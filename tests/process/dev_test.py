@@ -1,13 +1,18 @@
-"""`cairn dev` adds and removes nodes, at its prompt and for its page."""
+"""`cairn dev` adds and removes nodes, at its prompt and for its page, and obeys other commands."""
 
 import json
+import os
+import pathlib
+import shutil
 import signal
+import socket
 import subprocess
+import tempfile
 import urllib.error
 import urllib.request
 
 from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wait_until
+from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until
 from ports import Ports
 
 MARK = "# Written by `cairn dev`.\n"
@@ -89,3 +94,99 @@ class Dev(ProcessTest):
         self.answers("add", "use `cairn member`")
         self.assertEqual(cluster.config.read_bytes(), before)
         self.assertEqual(cluster.members(), {1: "voter"})
+
+
+class DevByCommand(ProcessTest):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.environment = clean_environment(XDG_STATE_HOME=self.folder / "state")
+
+    def cairn(self, *words, code=0):
+        """Names no cluster file."""
+        done = run_cairn(*words, environment=self.environment, cwd=self.folder)
+        self.assertEqual(done.code, code, done)
+        return done
+
+    def begin(self, *words):
+        started = self.cairn("dev", *words, "--background", "--json").json
+        self.addCleanup(run_cairn, "dev", "stop", "--config", started["cluster_file"])
+        return started
+
+    def test_commands_find_it_and_control_its_nodes(self):
+        # The address of a Unix socket is shorter than this.
+        name = "long-" * 30
+        node = self.begin(name, "--nodes", "3")["nodes"][0]
+        self.assertIn("already runs", self.cairn("dev", name, "--background", code=2).err)
+        self.cairn("put", "color", "green")
+        endpoint = f"127.0.0.1:{node['etcd_port']}"
+        etcd = subprocess.run(["etcdctl", "--endpoints", endpoint, "get", "color"],
+                              capture_output=True, timeout=PATIENCE, check=True)
+        self.assertEqual(etcd.stdout, b"color\ngreen\n")
+
+        self.cairn("dev", "kill", "1")
+        self.assertIn("is not running", self.cairn("dev", "kill", "1", code=2).err)
+        self.assertIn("there is no node 4", self.cairn("dev", "start", "4", code=2).err)
+        with socket.socket() as other, self.assertRaises(OSError, msg="its port stays reserved"):
+            other.bind(("127.0.0.1", node["client_port"]))
+        self.cairn("wait", "--down", "1", "--same-tip")
+        late = self.cairn("wait", "--up", "1", "--timeout", "1", code=3)
+        self.assertIn("node 1 does not answer", late.err)
+        self.cairn("dev", "stop", "2")
+        late = self.cairn("wait", "--leader", "--timeout", "0.1", code=4)
+        self.assertIn(f"cluster file in use: {self.folder.resolve() / name}/cluster.toml", late.err)
+        self.cairn("dev", "start", "1", "2")
+        self.cairn("wait", "--same-tip")
+        self.cairn("dev", "damage", "3")
+        self.cairn("wait", "--readmitted", "3")
+        self.assertEqual(self.cairn("get", "color").text, "green\n")
+
+        self.cairn("dev", "stop")
+        self.cairn("verify", f"{name}/node1")
+        self.cairn("dev", name, "stop", code=4)
+
+    def test_it_starts_again_after_a_kill_and_anew_after_its_folder_is_deleted(self):
+        def has_ended(pid):
+            try:
+                return pathlib.Path(f"/proc/{pid}/cmdline").read_bytes() == b""
+            except (FileNotFoundError, ProcessLookupError):
+                return True
+
+        pid = self.begin("--nodes", "1")["pid"]
+        self.cairn("put", "color", "green")
+        os.kill(pid, signal.SIGKILL)
+        data = self.folder / "cairn-dev" / "node1"
+        wait_until("its node ends", lambda: run_cairn("verify", data).code == 0)
+        pid = self.begin()["pid"]
+        self.assertEqual(self.cairn("get", "color").text, "green\n")
+        (self.folder / "cairn-dev").rename(self.folder / "old")
+        shutil.rmtree(self.folder / "old", ignore_errors=True)
+        wait_until("it ends", lambda: has_ended(pid))
+        self.begin("--nodes", "1")
+        self.cairn("get", "color", code=3)
+
+    def test_a_node_that_does_not_start_fails_the_start_with_its_reason(self):
+        cluster = self.make_cluster(2)
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        (cluster.directory / "keys/node2.key").unlink()
+        failed = self.cairn("dev", cluster.directory, "--background", code=1)
+        self.assertRegex(failed.err, "node 2 did not start: .*node2.key")
+        self.assertEqual(cluster.cairn("wait", "--down", "1,2", "--timeout", "0.1").code, 0)
+
+    def test_the_cluster_of_a_clone_serves_after_a_dev_at_its_ports(self):
+        cluster = self.make_cluster(1)
+        (self.folder / "data").symlink_to(cluster.directory)
+        (self.folder / "cairn-dev").mkdir()
+        shutil.copy(cluster.config, self.folder / "cairn-dev")
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        dev = cluster.adopt(subprocess.Popen(
+            [PROGRAM, "dev", "--port", str(ports[0])], cwd=self.folder, env=self.environment,
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, preexec_fn=die_with_the_tests))
+        self.assertEqual(cluster.cairn("wait", "--leader").code, 0)
+        self.cairn("put", "color", "green")
+        self.cairn("dev", "stop")
+        self.assertEqual(dev.wait(PATIENCE), 0)
+
+        cluster.form()
+        self.cairn("get", "color", code=3)
+        self.assertIn("in use", self.cairn("dev", "--port", str(ports[0]), code=2).err)

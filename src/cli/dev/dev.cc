@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -14,9 +15,13 @@
 #include <vector>
 
 #include "chain/sha256.h"
+#include "cli/admin/wait_conditions.h"
+#include "cli/dev/background.h"
 #include "cli/dev/dev_file.h"
 #include "cli/dev/dev_members.h"
 #include "cli/dev/dev_nodes.h"
+#include "cli/dev/dev_orders.h"
+#include "cli/dev/dev_site.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
 #include "door/http/guard.h"
@@ -79,6 +84,8 @@ class DevConsole {
     shell_.emplace(client_.get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
     return Status::Ok();
   }
+  /// Requires: Open has succeeded once.
+  client::Client* client() { return client_.get(); }
   /// False if it was the command to leave. Requires: Open has succeeded once.
   bool Execute(const std::string& line) {
     (void)Open();  // While the file has a mistake, the old client serves.
@@ -106,7 +113,7 @@ std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line
              : std::nullopt;
 }
 
-/// What a prompt or a page orders.
+/// What a prompt, a page or another command orders.
 struct DevCluster {
   DevNodes* nodes = nullptr;
   DevMembers* members = nullptr;
@@ -116,11 +123,15 @@ using DevOrder = std::function<Result<std::string>()>;
 
 /// The work for a line such as "start 3", which returns a sentence or nothing. Null: it is another command.
 DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
+  const auto silent = [](const Status& done) { return done.ok() ? Result<std::string>("") : done; };
   if (const auto node = NodeAfter("start ", line)) {
-    return [=] {
-      const Status started = cluster.nodes->Start(*node);
-      return started.ok() ? Result<std::string>("") : started;
-    };
+    return [=] { return silent(cluster.nodes->Start(*node)); };
+  }
+  if (const auto node = NodeAfter("kill ", line)) {
+    return [=] { return silent(cluster.nodes->EndRunning(*node, SIGKILL)); };
+  }
+  if (const auto node = NodeAfter("stop ", line)) {
+    return [=] { return silent(cluster.nodes->EndRunning(*node, SIGTERM)); };
   }
   if (const auto node = NodeAfter("damage ", line)) {
     return [=] { return cluster.nodes->Damage(*node); };
@@ -150,6 +161,8 @@ bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
 }
 
 constexpr char kHelp[] =
+    "kill N\n    kills node N, as kill -9 does\n"
+    "stop N\n    stops node N cleanly\n"
     "start N\n    starts node N again\n"
     "damage N\n    kills node N, flips a bit in its ledger, and starts it again\n"
     "add [N]\n    starts a new node, and makes it a member\n"
@@ -219,85 +232,157 @@ sigset_t TakeEndSignals() {
   return set;
 }
 
-/// Stops everything at the first signal, whatever the prompt waits for.
-void EndAtSignal(const sigset_t& set, DevNodes* nodes, const TerminalKeeper* keeper) {
-  std::thread([set, nodes, keeper] {
-    int signal = 0;
-    sigwait(&set, &signal);
-    nodes->Stop();
-    keeper->Restore();
+/// Stops everything at the first signal, whatever the prompt waits for. A cluster in the background also stops
+/// when its folder is deleted, because no command could reach it any more.
+void EndAtSignal(const sigset_t& set, const DevSite* site, std::function<void()> stop) {
+  std::thread([set, site, stop = std::move(stop)] {
+    const timespec interval{.tv_sec = 1, .tv_nsec = 0};
+    while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
+           !(site->background && site->presence->IsDeleted())) {
+    }
+    stop();
     ::_exit(0);
   }).detach();
 }
 
-int Complaint(const Status& status) {
-  std::cerr << "cairn dev: " << status.message() << std::endl;
-  return ExitCode(status.code());
+/// Carries out the order of another command.
+Result<std::string> ObeyDevOrder(const std::string& line, DevCluster cluster) {
+  if (line == kStopAll) {
+    ::kill(::getpid(), SIGTERM);
+    for (;;) {
+      ::pause();  // The end of this process is the answer.
+    }
+  }
+  const DevOrder order = DevOrderIn(line, cluster);
+  return order ? order() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
 }
 
-}  // namespace
+void ServeDevRequest(const net::http::ExchangePtr& exchange, const DevSite& site,
+                     const door::TokenRule& tokens, DevCluster cluster, net::http::Loop* loop) {
+  const net::http::Request& request = exchange->request();
+  std::shared_ptr<const api::Caller> admin;
+  const Result<config::Cluster> read = config::LoadCluster(site.cluster.path);
+  const config::Cluster& file = read.ok() ? read.value() : site.cluster;
+  const door::HttpRealm realm{node::FactsOf(file, 0, site.port).sites, site.port};
+  if (auto reply = door::Intercept(request, realm, tokens, &admin)) {
+    exchange->Send(*std::move(reply));
+  } else if (request.method == "POST") {
+    ServeDevOrder(exchange, cluster, loop);
+  } else {
+    exchange->Send(door::WithCors(request, ServePage(request, file, site.port)));
+  }
+}
 
-int RunDev(const DevCommand& command) {
-  const Result<config::Cluster> cluster = FindOrMakeDevFile(command.directory, command.nodes);
-  if (!cluster.ok()) {
-    return Complaint(cluster.status());
-  }
-  const TerminalKeeper keeper;
-  std::signal(SIGPIPE, SIG_IGN);
-  const sigset_t signals = TakeEndSignals();  // before any thread starts
-  Screen screen(Shell::CommandNames());
-  DevConsole console(cluster->path, &screen);
-  if (const Status opened = console.Open(); !opened.ok()) {
-    return Complaint(opened);
-  }
-  DevNodes nodes(cluster->path, command.port,
-                 [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
-  EndAtSignal(signals, &nodes, &keeper);
-  const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
-  DevMembers members(cluster->path, &nodes, say);
-  net::http::Loop loop;
-  const auto serve = [&,
-                      tokens = AskAdmins(cluster.value())](const net::http::ExchangePtr& exchange) {
-    const net::http::Request& request = exchange->request();
-    std::shared_ptr<const api::Caller> admin;
-    const Result<config::Cluster> read = config::LoadCluster(cluster->path);
-    const config::Cluster& file = read.ok() ? read.value() : cluster.value();
-    const door::HttpRealm realm{node::FactsOf(file, 0, command.port).sites, command.port};
-    if (auto reply = door::Intercept(request, realm, tokens, &admin)) {
-      exchange->Send(*std::move(reply));
-    } else if (request.method == "POST") {
-      ServeDevOrder(exchange, {&nodes, &members}, &loop);
-    } else {
-      exchange->Send(door::WithCors(request, ServePage(request, file, command.port)));
-    }
-  };
-  const net::http::Server server(&loop, {.host = "127.0.0.1",
-                                         .port = command.port,
-                                         .serve = serve,
-                                         .refusal = door::UsageError,
-                                         .warn = say});
-  screen.Print("The page is at http://127.0.0.1:" + std::to_string(command.port) +
-               "/. Here, help lists the commands, and Ctrl-C ends all nodes.\n");
-  for (const config::NodeAddress& node : cluster->nodes) {
-    (void)nodes.Start(node.id);
-  }
-  while (const std::optional<std::string> line = screen.editor().Next()) {
+[[noreturn]] void RunDevPrompt(Screen* screen, DevConsole* console, DevCluster cluster) {
+  while (const std::optional<std::string> line = screen->editor().Next()) {
     const std::string words(text::Trim(*line));
     if (words == "help") {
-      screen.Print(kHelp);
+      screen->Print(kHelp);
     }
-    if (!ExecuteHere(words, {&nodes, &members}, &screen) && !console.Execute(*line)) {
+    if (!ExecuteHere(words, cluster, screen) && !console->Execute(*line)) {
       ::kill(::getpid(), SIGTERM);
       break;
     }
   }
-  if (const Status& error = screen.editor().error(); !error.ok()) {
-    screen.Print("no more commands are read: " + error.message() + "\n");
+  if (const Status& error = screen->editor().error(); !error.ok()) {
+    screen->Print("no more commands are read: " + error.message() + "\n");
   }
   // The end of the input ends the prompt only.
   for (;;) {
     ::pause();
   }
+}
+
+/// Waits until all nodes serve and have one tip. Fails as soon as one of them ends.
+Status AwaitDevNodes(const DevSite& site, DevNodes* nodes, client::Client* client, Micros timeout) {
+  const auto all_run = [nodes] {
+    const std::map<NodeId, std::string> ended = nodes->Ended();
+    return ended.empty() ? Status::Ok()
+                         : Status::Other("node " + std::to_string(ended.begin()->first) +
+                                         " did not start: " + ended.begin()->second);
+  };
+  const Status status =
+      Await(client, {.same_tip = true, .signs = site.is_new}, timeout, all_run).status;
+  return status.ok() ? status
+                     : Status(status.code(), status.message() + "; the log is " + site.log());
+}
+
+/// Runs the cluster to the end of the process. Returns only if it can't begin. `starter`: null in the foreground.
+Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
+  const TerminalKeeper keeper;
+  std::signal(SIGPIPE, SIG_IGN);
+  const sigset_t signals = TakeEndSignals();  // before any thread starts
+  Screen screen(Shell::CommandNames());
+  DevConsole console(site->cluster.path, &screen);
+  if (Status opened = console.Open(); !opened.ok()) {
+    return opened;
+  }
+  DevNodes nodes(site->cluster.path, site->port,
+                 [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
+  const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
+  DevMembers members(site->cluster.path, &nodes, &site->ports, say);
+  const DevCluster cluster{&nodes, &members};
+  const Status obeys = TakeDevOrders(
+      site->folder, [cluster](const std::string& line) { return ObeyDevOrder(line, cluster); });
+  if (!obeys.ok() && starter != nullptr) {
+    return obeys;
+  }
+  const auto stop = [&] {
+    nodes.Stop();
+    EndDevOrders(site->folder);
+    site->presence->Withdraw();
+    keeper.Restore();
+  };
+  EndAtSignal(signals, site, stop);
+  net::http::Loop loop;
+  const auto serve = [&,
+                      tokens = AskAdmins(site->cluster)](const net::http::ExchangePtr& exchange) {
+    ServeDevRequest(exchange, *site, tokens, cluster, &loop);
+  };
+  const net::http::Server server(&loop, {.host = "127.0.0.1",
+                                         .port = site->port,
+                                         .serve = serve,
+                                         .refusal = door::UsageError,
+                                         .warn = say});
+  screen.Print(DevSiteText(*site) + (obeys.ok() ? "" : obeys.message() + "\n"));
+  for (const config::NodeAddress& node : site->cluster.nodes) {
+    (void)nodes.Start(node.id);
+  }
+  if (starter != nullptr) {
+    const Status ready = AwaitDevNodes(*site, &nodes, console.client(), command.timeout);
+    const std::string words =
+        command.json ? text::Dump(DevSiteJson(*site)) + "\n" : DevSiteText(*site);
+    if (!ready.ok() || !starter->Tell(words)) {
+      stop();
+      starter->Fail(ready.ok() ? Status::Other("the start was interrupted") : ready);
+    }
+  }
+  RunDevPrompt(&screen, &console, cluster);
+}
+
+/// Returns only if the cluster can't begin.
+Status BeginDev(const DevCommand& command, DevStarter* starter) {
+  DevSite site;
+  Status status = PrepareDevSite(command, &site);
+  if (status.ok() && starter != nullptr) {
+    status = LogTo(site.log());
+  }
+  return status.ok() ? ServeDev(command, &site, starter) : status;
+}
+
+}  // namespace
+
+int RunDev(const DevCommand& command, const Streams& streams) {
+  if (!command.background) {
+    return Refuse(streams, false, "dev", BeginDev(command, nullptr));
+  }
+  const Result<std::string> started =
+      RunInBackground([&command](DevStarter* starter) { return BeginDev(command, starter); });
+  if (!started.ok()) {
+    return Refuse(streams, command.json, "dev", started.status());
+  }
+  *(command.json ? streams.out : streams.err) << started.value();
+  return Written(streams, Code::kOk);
 }
 
 }  // namespace cairn::cli

@@ -1,21 +1,13 @@
 #pragma once
-// `cairn dev`: a whole cluster in one terminal, with the page and a prompt.
+// `cairn dev`: a whole cluster in one terminal, with the page and a prompt, or in the background.
 
-#include <cstdint>
-#include <string>
-
-#include "common/types.h"
+#include "cli/dev/dev_site.h"
+#include "cli/streams.h"
 
 namespace cairn::cli {
 
-struct DevCommand {
-  std::string directory = "cairn-dev";  ///< Where the cluster file and the nodes' data are.
-  NodeId nodes = 5;                     ///< Of a new cluster file.
-  std::uint16_t port = 8000;            ///< Of the page.
-};
-
-/// Runs until the user leaves, or SIGINT, SIGTERM or SIGHUP; then it stops all nodes. Returns the
-/// exit code.
-[[nodiscard]] int RunDev(const DevCommand& command);
+/// Runs until the user leaves, or SIGINT, SIGTERM or SIGHUP; then it stops all nodes. In the background
+/// another process does that, and this returns once the cluster serves. Returns the exit code.
+[[nodiscard]] int RunDev(const DevCommand& command, const Streams& streams = RealStreams());
 
 }  // namespace cairn::cli

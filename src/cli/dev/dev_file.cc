@@ -1,8 +1,6 @@
 #include "cli/dev/dev_file.h"
 
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -12,65 +10,91 @@
 #include <utility>
 
 #include "config/members_file.h"
-#include "net/wire/tcp.h"
 #include "storage/files/draft_file.h"
+#include "text/text.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr int kBaseClientPort = 5000;
-constexpr int kBasePeerPort = 5100;
-constexpr int kBaseHttpPort = 8000;
+constexpr NodeId kBaseClientPort = 5000;
+constexpr NodeId kBasePeerPort = 5100;
+constexpr NodeId kBaseHttpPort = 8000;
+constexpr NodeId kFirstEtcdPort = 2379;
+constexpr NodeId kEtcdPortStep = 100;
 constexpr char kDevHost[] = "127.0.0.1";
 constexpr char kDevMark[] = "# Written by `cairn dev`.";
 
-config::NodeAddress PlannedNode(NodeId node) {
-  const auto port = [node](int base) { return static_cast<std::uint16_t>(base + node); };
-  return {.id = node,
-          .host = kDevHost,
-          .client_port = port(kBaseClientPort),
-          .peer_port = port(kBasePeerPort),
-          .http_port = port(kBaseHttpPort)};
+Result<config::NodeAddress> NodeAtFreePorts(NodeId node, HeldPorts* ports) {
+  config::NodeAddress address{.id = node, .host = kDevHost};
+  for (std::uint16_t* const port :
+       {&address.client_port, &address.peer_port, &address.http_port, &address.etcd_port}) {
+    const Result<std::uint16_t> chosen = ports->Choose();
+    if (!chosen.ok()) {
+      return chosen.status();
+    }
+    *port = chosen.value();
+  }
+  return address;
 }
 
-Result<config::NodeAddress> NodeAtFreePorts(NodeId node) {
-  config::NodeAddress address{.id = node, .host = kDevHost};
-  Status status;
-  std::vector<int> sockets;  // All stay open to the end, so that the ports differ.
-  for (std::uint16_t* const port : {&address.client_port, &address.peer_port, &address.http_port}) {
-    const Result<int> listener = net::ListenAt(kDevHost, 0, "host");
-    if (!listener.ok()) {
-      status = listener.status();
-      break;
+/// Usage if no majority of the nodes could start.
+Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
+  std::vector<std::string> taken;
+  for (const config::NodeAddress& node : file.nodes) {
+    if (node.host != kDevHost) {
+      continue;
     }
-    sockets.push_back(listener.value());
-    sockaddr_storage name{};
-    socklen_t size = sizeof name;
-    (void)::getsockname(listener.value(), reinterpret_cast<sockaddr*>(&name), &size);
-    *port = net::PortOf(name);
+    if (!ports->Hold(node.client_port)) {
+      taken.push_back(std::to_string(node.client_port));
+    }
+    for (const std::uint16_t port : {node.peer_port, node.http_port, node.etcd_port}) {
+      (void)ports->Hold(port);  // The node says so if it is taken.
+    }
   }
-  std::ranges::for_each(sockets, ::close);
-  return status.ok() ? Result<config::NodeAddress>(std::move(address)) : status;
+  if (file.nodes.size() - taken.size() >= QuorumOf(file.nodes.size())) {
+    return Status::Ok();
+  }
+  return Status::Usage((taken.size() == 1 ? "port " : "ports ") + text::JoinWords(taken) + " of " +
+                       file.path + (taken.size() == 1 ? " is" : " are") +
+                       " in use; stop the cluster that runs there, or start a new one with `cairn "
+                       "dev NEW_FOLDER --free-ports`");
 }
 
 }  // namespace
 
-Result<config::Cluster> FindOrMakeDevFile(const std::string& directory, NodeId nodes) {
-  config::Cluster file;
-  file.path = directory + "/cluster.toml";
+config::NodeAddress PlannedNode(NodeId node) {
+  const auto port = [](NodeId number) { return static_cast<std::uint16_t>(number); };
+  return {.id = node,
+          .host = kDevHost,
+          .client_port = port(kBaseClientPort + node),
+          .peer_port = port(kBasePeerPort + node),
+          .http_port = port(kBaseHttpPort + node),
+          .etcd_port = port(kFirstEtcdPort + kEtcdPortStep * (node - 1))};
+}
+
+Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes, bool free_ports,
+                                          HeldPorts* ports) {
   std::error_code error;
-  if (!std::filesystem::exists(file.path, error)) {
-    std::filesystem::create_directories(directory, error);
-    file.name = "cairn";
-    file.allow_faults = true;
-    for (NodeId node = 1; node <= nodes; ++node) {
-      file.nodes.push_back(PlannedNode(node));
-    }
-    if (Status written = RewriteDevFile(file, ""); !written.ok()) {
-      return written;
-    }
+  if (std::filesystem::exists(path, error)) {
+    Result<config::Cluster> found = config::LoadCluster(path);
+    const Status held = found.ok() ? HoldPortsOf(found.value(), ports) : Status::Ok();
+    return held.ok() ? std::move(found) : held;
   }
-  return config::LoadCluster(file.path);
+  config::Cluster file;
+  file.path = path;
+  file.name = "cairn";
+  file.allow_faults = true;
+  for (NodeId node = 1; node <= nodes; ++node) {
+    const Result<config::NodeAddress> address =
+        free_ports ? NodeAtFreePorts(node, ports) : PlannedNode(node);
+    if (!address.ok()) {
+      return address.status();
+    }
+    file.nodes.push_back(address.value());
+  }
+  Status status = free_ports ? Status::Ok() : HoldPortsOf(file, ports);
+  status = status.ok() ? RewriteDevFile(file, "") : status;
+  return status.ok() ? config::LoadCluster(path) : status;
 }
 
 Status CheckIsDevFile(const config::Cluster& file) {
@@ -117,11 +141,12 @@ config::Cluster WithPlannedNodes(config::Cluster file) {
   return file;
 }
 
-Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node) {
+Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
+                                         HeldPorts* ports) {
   const config::Cluster planned = WithPlannedNodes(file);
   const config::NodeAddress* const place = planned.Find(node);
   if (place == nullptr) {
-    return NodeAtFreePorts(node);
+    return NodeAtFreePorts(node, ports);
   }
   config::NodeAddress address = *place;
   address.key.reset();

@@ -5,14 +5,19 @@
 #include <string>
 #include <vector>
 
+#include "cli/dev/held_ports.h"
 #include "common/status.h"
 #include "config/cluster.h"
 
 namespace cairn::cli {
 
-/// The cluster file of the folder, which is made with so many nodes if there is none. Its cluster is that of
-/// data/cluster.toml if it has five nodes, so that `cairn put` finds it without a flag.
-[[nodiscard]] Result<config::Cluster> FindOrMakeDevFile(const std::string& directory, NodeId nodes);
+/// The node on loopback, at the ports that data/cluster.toml gives it.
+[[nodiscard]] config::NodeAddress PlannedNode(NodeId node);
+
+/// The cluster file at the path, whose ports are held from now on. If there is none, it is made with so many
+/// nodes, at the planned ports or at free ones. Usage if another cluster runs at its ports.
+[[nodiscard]] Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes,
+                                                        bool free_ports, HeldPorts* ports);
 
 /// Usage, with what to do instead, unless `cairn dev` has written the file.
 [[nodiscard]] Status CheckIsDevFile(const config::Cluster& file);
@@ -25,6 +30,7 @@ namespace cairn::cli {
 [[nodiscard]] config::Cluster WithPlannedNodes(config::Cluster file);
 
 /// Where that node is to run, without a key: as the file has it, or as planned, or else at free ports.
-[[nodiscard]] Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node);
+[[nodiscard]] Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
+                                                       HeldPorts* ports);
 
 }  // namespace cairn::cli

@@ -71,9 +71,9 @@ Result<std::string> DevChangeWords(const client::ChangeOutcome& outcome) {
 
 }  // namespace
 
-DevMembers::DevMembers(std::string cluster_file, DevNodes* nodes,
+DevMembers::DevMembers(std::string cluster_file, DevNodes* nodes, HeldPorts* ports,
                        std::function<void(const std::string&)> say)
-    : cluster_file_(std::move(cluster_file)), nodes_(nodes), say_(std::move(say)) {}
+    : cluster_file_(std::move(cluster_file)), nodes_(nodes), ports_(ports), say_(std::move(say)) {}
 
 Result<std::string> DevMembers::Change(Step step, NodeId node) {
   const std::unique_lock lock(changing_, std::try_to_lock);
@@ -111,7 +111,7 @@ Result<std::string> DevMembers::AddWith(client::Client& client, const client::Ro
     return Status::Usage("node " + std::to_string(node) +
                          " is a member already; add without a number takes a free id");
   }
-  const Result<config::NodeAddress> place = PlaceDevNode(client.cluster(), node);
+  const Result<config::NodeAddress> place = PlaceDevNode(client.cluster(), node, ports_);
   if (!place.ok()) {
     return place.status();
   }

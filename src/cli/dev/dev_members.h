@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cli/dev/dev_nodes.h"
+#include "cli/dev/held_ports.h"
 #include "client/member_change.h"
 #include "common/status.h"
 
@@ -15,8 +16,8 @@ namespace cairn::cli {
 /// A change returns a sentence when it is done, and an error if it is refused or takes half a minute.
 class DevMembers {
  public:
-  /// `nodes` is not owned. `say` gets sentences about the progress.
-  DevMembers(std::string cluster_file, DevNodes* nodes,
+  /// The pointers are not owned. `say` gets sentences about the progress.
+  DevMembers(std::string cluster_file, DevNodes* nodes, HeldPorts* ports,
              std::function<void(const std::string&)> say);
 
   /// `node` 0: the lowest free id. What an earlier node with that id has left is renamed.
@@ -36,6 +37,7 @@ class DevMembers {
 
   const std::string cluster_file_;
   DevNodes* const nodes_;
+  HeldPorts* const ports_;
   const std::function<void(const std::string&)> say_;
   std::mutex changing_;
 };

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -23,6 +24,8 @@ namespace cairn::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds kTimeToDie{1};
 
 /// What a child does until it is a node. Between fork and exec only system calls are safe.
 [[noreturn]] void Become(char* const* words, char* const* environment, int input, int output) {
@@ -106,10 +109,13 @@ Status DevNodes::Start(NodeId node) {
   if (const Result<config::Cluster> file = FileWith(node); !file.ok()) {
     return file.status();
   }
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
+  // A node that a fault has killed closes its connections a moment before its process is gone.
+  changed_.wait_for(lock, kTimeToDie, [&] { return children_[node].pid == 0; });
   if (over_ || children_[node].pid != 0) {
     return Status::Usage("node " + std::to_string(node) + " runs already");
   }
+  ended_.erase(node);
   children_[node].pid = -1;  // in a moment
   ++threads_;
   std::thread([this, node] { Run(node); }).detach();
@@ -120,6 +126,7 @@ void DevNodes::Run(NodeId node) {
   std::array<int, 2> input{};
   std::array<int, 2> output{};
   int status = 127 << 8;
+  std::string last_line;
   if (::pipe2(input.data(), O_CLOEXEC) == 0 && ::pipe2(output.data(), O_CLOEXEC) == 0) {
     std::array<std::string, 5> words = {"cairn", "server", std::to_string(node), "--config",
                                         cluster_file_};
@@ -148,7 +155,7 @@ void DevNodes::Run(NodeId node) {
           ::kill(pid, SIGTERM);
         }
       }
-      PassOn(node, output[0]);
+      last_line = PassOn(node, output[0]);
       ::waitpid(pid, &status, 0);
     } else {
       ::close(input[1]);
@@ -158,11 +165,13 @@ void DevNodes::Run(NodeId node) {
   print_(node, DescribeEnd(status));
   const std::lock_guard lock(mutex_);
   ::close(std::exchange(children_[node], {}).input);
+  ended_[node] = last_line.empty() ? DescribeEnd(status) : last_line;
   --threads_;
   changed_.notify_all();
 }
 
-void DevNodes::PassOn(NodeId node, int output) {
+std::string DevNodes::PassOn(NodeId node, int output) {
+  std::string line;
   std::string held;
   std::array<char, 4096> buffer;
   for (;;) {
@@ -171,13 +180,14 @@ void DevNodes::PassOn(NodeId node, int output) {
       continue;
     }
     if (count <= 0) {
-      return;
+      return line;
     }
     held.append(buffer.data(), static_cast<std::size_t>(count));
     std::size_t begin = 0;
     for (std::size_t end = held.find('\n'); end != std::string::npos;
          end = held.find('\n', begin)) {
-      print_(node, held.substr(begin, end - begin));
+      line = held.substr(begin, end - begin);
+      print_(node, line);
       begin = end + 1;
     }
     held.erase(0, begin);
@@ -198,13 +208,31 @@ Status DevNodes::Type(NodeId node, const std::string& line) {
              : Status::Other("the console of node " + std::to_string(node) + " takes nothing");
 }
 
-void DevNodes::End(NodeId node, int signal) {
+bool DevNodes::End(NodeId node, int signal) {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [&] { return children_[node].pid >= 0; });
-  if (const int pid = children_[node].pid; pid > 0) {
+  const int pid = children_[node].pid;
+  if (pid > 0) {
     ::kill(pid, signal);
     changed_.wait(lock, [&] { return children_[node].pid != pid; });
   }
+  return pid > 0;
+}
+
+Status DevNodes::EndRunning(NodeId node, int signal) {
+  if (End(node, signal)) {
+    return Status::Ok();
+  }
+  const Result<config::Cluster> file = FileWith(node);
+  const std::string id = std::to_string(node);
+  return file.ok() ? Status::Usage("node " + id + " is not running; `cairn dev start " + id +
+                                   "` starts it")
+                   : file.status();
+}
+
+std::map<NodeId, std::string> DevNodes::Ended() {
+  const std::lock_guard lock(mutex_);
+  return ended_;
 }
 
 Result<std::string> DevNodes::Damage(NodeId node) {

@@ -27,8 +27,12 @@ class DevNodes {
   void Stop();
   /// Usage if the cluster file has no such node, or if it runs already.
   Status Start(NodeId node);
-  /// Sends the signal to the node, if it runs, and waits for its end.
-  void End(NodeId node, int signal);
+  /// Sends the signal to the node and waits for its end. False if it did not run.
+  bool End(NodeId node, int signal);
+  /// Like End, but Usage if the cluster file has no such node, or if it did not run.
+  Status EndRunning(NodeId node, int signal);
+  /// The nodes that were started and do not run any more, each with the last line that it has printed.
+  [[nodiscard]] std::map<NodeId, std::string> Ended();
   /// Types a line at the node's own console (server_console.h). Usage if it does not run.
   Status Type(NodeId node, const std::string& line);
   /// Flips a bit in the node's ledger, as an old disk does: the node is killed before, and started
@@ -43,7 +47,8 @@ class DevNodes {
   /// Runs the node to its end, in a thread of its own: the kernel ties the child's life to the
   /// thread that has made it.
   void Run(NodeId node);
-  void PassOn(NodeId node, int output);
+  /// Returns the last line.
+  std::string PassOn(NodeId node, int output);
   /// The cluster file as it is now. Usage if it lacks the node.
   [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
 
@@ -53,6 +58,7 @@ class DevNodes {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<NodeId, Child> children_;
+  std::map<NodeId, std::string> ended_;
   std::size_t threads_ = 0;
   bool over_ = false;
 };

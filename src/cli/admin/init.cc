@@ -1,0 +1,303 @@
+#include "cli/admin/init.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <ostream>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/dev/dev_file.h"
+#include "client/link/acquaintance.h"
+#include "config/find_cluster_file.h"
+#include "config/host.h"
+#include "config/members_file.h"
+#include "offline/new_cluster_words.h"
+#include "storage/files/files.h"
+#include "text/json.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr std::size_t kMostClusterNameBytes = 64;
+
+struct InitWords {
+  std::string directory = ".";
+  NodeId nodes = 3;
+  std::vector<std::string> hosts;
+  std::string name = "cairn";
+  bool keys = false;
+  bool allow_faults = false;
+  bool json = false;
+};
+
+/// All that is to be written.
+struct InitPlan {
+  std::string folder;
+  config::Cluster cluster;
+  bool is_local = true;
+  std::map<std::string, keys::KeyFile> key_files;  ///< By their paths.
+
+  [[nodiscard]] std::string KeyPath(const std::string& name) const {
+    return folder + "/keys/" + name + ".key";
+  }
+};
+
+Status CheckInitWords(const InitWords& words) {
+  if (words.name.empty() || words.name.size() > kMostClusterNameBytes ||
+      !text::IsUtf8(words.name)) {
+    return Status::Usage("--name takes 1 to " + std::to_string(kMostClusterNameBytes) +
+                         " bytes of UTF-8");
+  }
+  if (words.hosts.size() > kMaxNodes) {
+    return Status::Usage("--hosts names " + std::to_string(words.hosts.size()) +
+                         " nodes, but a cluster has at most " + std::to_string(kMaxNodes));
+  }
+  for (const std::string& host : words.hosts) {
+    if (!config::IsHostName(host) || host.starts_with('-') || !config::PlainHost(host).empty()) {
+      return Status::Usage(text::Quote(host) +
+                           " is not a host; write the name or IP address by which the other nodes "
+                           "reach it, without brackets or port");
+    }
+    if (config::IsLoopback(host) && !std::ranges::all_of(words.hosts, config::IsLoopback)) {
+      return Status::Usage("the other hosts can't reach " + host +
+                           "; write the name or IP address of this machine in their network");
+    }
+  }
+  return Status::Ok();
+}
+
+InitPlan PlanInit(const InitWords& words) {
+  InitPlan plan;
+  plan.folder = storage::AbsolutePath(words.directory);
+  plan.is_local = std::ranges::all_of(words.hosts, config::IsLoopback);
+  config::Cluster& cluster = plan.cluster;
+  cluster.path = (std::filesystem::path(plan.folder) / "cluster.toml").string();
+  cluster.name = words.name;
+  cluster.allow_faults = words.allow_faults;
+  std::map<std::string, NodeId> nodes_at;
+  for (NodeId id = 1; id <= (words.hosts.empty() ? words.nodes : words.hosts.size()); ++id) {
+    // The first node of each machine has the ports of node 1.
+    config::NodeAddress node =
+        PlannedNode(plan.is_local ? id : ++nodes_at[text::Lower(words.hosts[id - 1])]);
+    node.id = id;
+    node.host = words.hosts.empty() ? node.host : words.hosts[id - 1];
+    cluster.nodes.push_back(std::move(node));
+  }
+  if (plan.is_local && !words.keys) {
+    return plan;
+  }
+  for (config::NodeAddress& node : cluster.nodes) {
+    const keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(node.id));
+    node.key = key.link.public_key;
+    plan.key_files.emplace(plan.KeyPath(key.name), key);
+  }
+  const keys::KeyFile key = keys::NewKeyFile("admin");
+  config::Client admin;
+  admin.key = key.link.public_key;
+  admin.caller.name = key.name;
+  admin.caller.role = api::Role::kAdmin;
+  cluster.clients.push_back(std::move(admin));
+  plan.key_files.emplace(plan.KeyPath("client"), key);
+  return plan;
+}
+
+/// Usage if the folder has a file that would be written, or the data of an earlier cluster.
+Status CheckInitOverwritesNothing(const InitPlan& plan) {
+  std::vector<std::string> paths = {plan.cluster.path};
+  for (const auto& [path, key] : plan.key_files) {
+    paths.push_back(path);
+  }
+  for (const config::NodeAddress& node : plan.cluster.nodes) {
+    paths.push_back(config::DefaultDataDirectory(plan.cluster, node.id));
+  }
+  for (const std::string& path : paths) {
+    std::error_code error;
+    if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
+      return Status::Usage(path +
+                           " exists, so nothing was written; name a new folder, as in `cairn init "
+                           "my-cluster`");
+    }
+  }
+  return Status::Ok();
+}
+
+/// Makes the folder unless it exists. Whatever the umask is, it gets this mode.
+Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::string>* made) {
+  std::error_code error;
+  if (std::filesystem::create_directories(path, error)) {
+    made->push_back(path);
+    (void)::chmod(path.c_str(), mode);
+  }
+  return error ? storage::SystemError("create", path, error.value()) : Status::Ok();
+}
+
+/// `made` gets each path that was created. The cluster file comes last, so it never lacks its keys.
+Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
+  Status status = MakeInitFolder(plan.folder, 0755, made);
+  if (status.ok() && !plan.key_files.empty()) {
+    status = MakeInitFolder(plan.folder + "/keys", 0700, made);
+  }
+  for (const auto& [path, key] : plan.key_files) {
+    status = status.ok() ? keys::SaveKeyFile(path, key) : status;
+    if (status.ok()) {
+      made->push_back(path);
+    }
+  }
+  if (status.ok() && !plan.key_files.empty()) {
+    status = storage::SyncDirectory(plan.folder + "/keys");
+  }
+  if (!status.ok()) {
+    return status;
+  }
+  const std::string& path = plan.cluster.path;
+  const storage::FileDescriptor file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  if (!file.valid()) {
+    return storage::SystemError("create", path, errno);
+  }
+  made->push_back(path);
+  (void)::fchmod(file.get(), 0644);  // It has no secret, and a service runs as another user.
+  const std::string text =
+      std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +
+      config::FormatCluster(plan.cluster, {.all = config::TableEntriesOf(plan.cluster)}, "");
+  status = storage::WriteAt(file, path, text, 0);
+  if (status.ok() && ::fsync(file.get()) != 0) {
+    status = storage::SystemError("sync", path, errno);
+  }
+  status = status.ok() ? storage::SyncDirectory(plan.folder) : status;
+  return status.ok() ? config::LoadCluster(path).status() : status;
+}
+
+/// Writes all files, or none.
+Status WriteInitPlan(const InitPlan& plan) {
+  std::vector<std::string> made;
+  Status status = CheckInitOverwritesNothing(plan);
+  status = status.ok() ? WriteInitFiles(plan, &made) : status;
+  for (; !status.ok() && !made.empty(); made.pop_back()) {
+    std::error_code ignored;
+    std::filesystem::remove(made.back(), ignored);
+  }
+  if (status.ok()) {
+    client::Acquaintance(plan.cluster, client::StateDirectory("clusters")).Forget();
+  }
+  return status;
+}
+
+/// The commands that start the nodes on their machines.
+std::string StartStepsOnHosts(const InitPlan& plan) {
+  std::string steps = "Give each machine the cluster file and its own key only:\n\n";
+  for (const config::NodeAddress& node : plan.cluster.nodes) {
+    const bool is_ipv6 = node.host.find(':') != std::string::npos;
+    steps += "  scp " + offline::ShellWord(plan.cluster.path) + " " +
+             offline::ShellWord(plan.KeyPath("node" + std::to_string(node.id))) + " " +
+             offline::ShellWord(is_ipv6 ? "[" + node.host + "]:" : node.host + ":") + "\n";
+  }
+  return steps +
+         "\nOn the machine of node N, install them and start the node:\n\n"
+         "  sudo install -D -m 644 cluster.toml /etc/cairn/cluster.toml\n"
+         "  sudo install -D -m 600 nodeN.key /etc/cairn/keys/nodeN.key && rm nodeN.key\n"
+         "  sudo systemctl enable --now cairn@N\n\n"
+         "Without systemd, run `cairn server N --config cluster.toml --key nodeN.key` instead.\n"
+         "The ports for HTTP and etcd's API are commented out, because they need certificates: "
+         "see\n"
+         "`cairn keys certs --help`.\n";
+}
+
+std::string InitSteps(const InitPlan& plan) {
+  const std::string cairn = "  " + offline::ShellWord(program_invocation_name);
+  const std::size_t count = plan.cluster.nodes.size();
+  std::string steps = "Wrote " + plan.cluster.path + " with " + std::to_string(count) +
+                      (count == 1 ? " node" : " nodes") +
+                      (plan.is_local ? " on this machine.\n" : ".\n");
+  if (!plan.key_files.empty()) {
+    steps += "Wrote a key for each node, and the admin's client.key, to " + plan.folder +
+             "/keys. Keep them secret.\n";
+  }
+  steps += "\n";
+  if (!plan.is_local) {
+    steps += StartStepsOnHosts(plan);
+  } else if (plan.cluster.path == config::kSystemClusterFile) {
+    steps += "Start the nodes:\n\n  systemctl enable --now";
+    for (const config::NodeAddress& node : plan.cluster.nodes) {
+      steps += " cairn@" + std::to_string(node.id);
+    }
+    steps += "\n";
+  } else {
+    const bool is_here = plan.folder == storage::AbsolutePath(".");
+    steps += "Start all nodes, or each in a terminal of its own with `cairn server N`:\n\n" +
+             cairn + " dev " + (is_here ? "." : offline::ShellWord(plan.folder)) +
+             " --background\n";
+  }
+  steps += "\nThen use the cluster:\n\n";
+  if (const Result<std::string> found = config::FindClusterFile("");
+      !found.ok() || found.value() != plan.cluster.path) {
+    steps += "  export CAIRN_CONFIG=" + offline::ShellWord(plan.cluster.path) + "\n";
+  }
+  return steps + cairn + " wait --leader\n" + cairn + " put color green\n";
+}
+
+text::Json InitJson(const InitPlan& plan) {
+  const auto key_file = [&plan](const std::string& name) {
+    return plan.key_files.empty() ? text::Json() : text::Json(plan.KeyPath(name));
+  };
+  text::Json json{{"ok", true}, {"cluster_file", plan.cluster.path}};
+  for (const config::NodeAddress& node : plan.cluster.nodes) {
+    json["nodes"].push_back({{"id", node.id},
+                             {"host", node.host},
+                             {"client_port", node.client_port},
+                             {"peer_port", node.peer_port},
+                             {"key_file", key_file("node" + std::to_string(node.id))}});
+  }
+  json["client_key_file"] = key_file("client");
+  return json;
+}
+
+int RunInit(const InitWords& words, const Streams& streams) {
+  if (const Status status = CheckInitWords(words); !status.ok()) {
+    return Refuse(streams, words.json, "init", status);
+  }
+  const InitPlan plan = PlanInit(words);
+  if (const Status status = WriteInitPlan(plan); !status.ok()) {
+    return Refuse(streams, words.json, "init", status);
+  }
+  *streams.out << (words.json ? text::Dump(InitJson(plan)) + "\n" : InitSteps(plan));
+  return Written(streams, Code::kOk);
+}
+
+}  // namespace
+
+void AddInit(CLI::App* app, int* exit_code, const Streams& streams) {
+  const auto words = std::make_shared<InitWords>();
+  CLI::App* verb =
+      app->add_subcommand("init", "Write the cluster file and the keys of a new cluster");
+  verb->add_option("DIR", words->directory, "the folder for the files (default: the current one)");
+  CLI::Option* nodes =
+      verb->add_option("--nodes", words->nodes, "the number of nodes on this machine (default: 3)")
+          ->check(CLI::Range(1U, kMaxNodes))
+          ->type_name("N");
+  verb->add_option("--hosts", words->hosts,
+                   "the machine of each node, with commas; hosts beyond loopback get keys")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->type_name("HOSTS")
+      ->excludes(nodes);
+  verb->add_option("--name", words->name,
+                   "the cluster's name, which never changes (default: cairn)")
+      ->type_name("NAME");
+  verb->add_flag("--keys", words->keys, "encrypt the links and admit only known clients");
+  verb->add_flag("--allow-faults", words->allow_faults,
+                 "allow `cairn fault`, which can kill nodes and wipe their data");
+  verb->add_flag("--json", words->json, "print JSON");
+  verb->callback([=] { *exit_code = RunInit(*words, streams); });
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,229 @@
+#include "cli/admin/wait_conditions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/roll.h"
+#include "render/summary.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr Micros kPauseBetweenRounds = 50'000;
+constexpr Micros kTimeForOneRound = kSecond;
+
+std::string NodeWords(NodeId node, const std::string& words) {
+  return "node " + std::to_string(node) + " " + words;
+}
+
+bool HasItsVote(const Members& table, const api::StatusReport& node) {
+  const std::string& role = node.replica.role;
+  const Member* const member = table.Find(node.replica.node);
+  // Older programs report no table.
+  return (role == "leader" || role == "follower" || role == "candidate") &&
+         (table.all.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
+}
+
+/// Null if there is none. A leader's word is not enough: it notices the loss of its majority a moment late.
+const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& members) {
+  for (const client::NodeReport& candidate : members) {
+    const std::optional<api::StatusReport>& own = candidate.report;
+    if (!own || own->replica.role != "leader" || !own->replica.quorum) {
+      continue;
+    }
+    const Members& table = own->members.table;
+    const auto follows = [&](const client::NodeReport& node) {
+      return node.report && node.report->replica.leader == candidate.node &&
+             node.report->era == own->era && HasItsVote(table, *node.report);
+    };
+    const std::size_t voters = table.all.empty() ? members.size() : table.CountVoters();
+    if (static_cast<std::size_t>(std::ranges::count_if(members, follows)) >= QuorumOf(voters)) {
+      return &*own;
+    }
+  }
+  return nullptr;
+}
+
+/// One round of reports. Each `Lack` function says what is missing, as a sentence; empty: nothing.
+class WaitRound {
+ public:
+  explicit WaitRound(client::Survey survey)
+      : members_(std::move(survey.members)),
+        all_(std::move(survey.others)),
+        leader_(FollowedLeader(members_)) {
+    all_.insert(all_.begin(), members_.begin(), members_.end());
+  }
+  WaitRound(const WaitRound&) = delete;
+  WaitRound& operator=(const WaitRound&) = delete;
+
+  [[nodiscard]] const api::StatusReport* leader() const { return leader_; }
+  [[nodiscard]] bool IsAnswered() const {
+    return std::ranges::any_of(all_, [](const auto& node) { return node.report.has_value(); });
+  }
+  [[nodiscard]] Status Refusal() const {
+    const auto found =
+        std::ranges::find_if(all_, [](const auto& node) { return node.refused != Code::kOk; });
+    return found == all_.end() ? Status::Ok() : Status(found->refused, found->reason);
+  }
+
+  /// `goal`: the slot that a node must have applied to have caught up.
+  [[nodiscard]] std::string Lack(const WaitConditions& wanted, Slot goal) const {
+    std::vector<std::string> lacks;
+    for (const NodeId node : wanted.up) {
+      lacks.push_back(client::ReportOf(all_, node) != nullptr ? ""
+                                                              : NodeWords(node, "does not answer"));
+    }
+    for (const NodeId node : wanted.down) {
+      lacks.push_back(LackOfDown(node));
+    }
+    for (const client::NodeReport& node : all_) {
+      if (wanted.no_leader && node.report && node.report->replica.role == "leader") {
+        lacks.push_back(NodeWords(node.node, "still leads"));
+      }
+    }
+    if (wanted.NeedLeader() && leader_ == nullptr) {
+      const Summary summary = Summarize(members_);
+      lacks.push_back(summary.quorum ? "no majority follows one leader" : summary.words);
+    } else if (leader_ != nullptr) {
+      AddLacksUnderLeader(wanted, goal, &lacks);
+    }
+    std::string words;
+    for (const std::string& lack : lacks) {
+      if (!lack.empty() && words.find(lack) == std::string::npos) {
+        words += (words.empty() ? "" : "; ") + lack;
+      }
+    }
+    return words;
+  }
+
+ private:
+  void AddLacksUnderLeader(const WaitConditions& wanted, Slot goal,
+                           std::vector<std::string>* lacks) const {
+    if (leader_->replica.node == wanted.old_leader) {
+      lacks->push_back(NodeWords(wanted.old_leader, "still leads"));
+    }
+    if (wanted.signs && leader_->cluster_key.empty()) {
+      lacks->emplace_back("the cluster has no key yet");
+    }
+    for (const NodeId node : wanted.caught_up) {
+      lacks->push_back(LackOfBlocks(node, goal));
+    }
+    for (const NodeId node : wanted.readmitted) {
+      const std::string blocks = LackOfBlocks(node, goal);
+      lacks->push_back(blocks.empty() ? LackOfVote(node) : blocks);
+    }
+    for (const client::NodeReport& node : members_) {
+      if (wanted.same_tip && std::ranges::count(wanted.down, node.node) == 0) {
+        lacks->push_back(LackOfTip(node.node));
+      }
+    }
+  }
+
+  [[nodiscard]] std::string LackOfDown(NodeId id) const {
+    for (const client::NodeReport& node : all_) {
+      if (node.node == id && (node.report || node.refused != Code::kOk)) {
+        return NodeWords(id, "still answers");
+      }
+    }
+    for (const client::NodeReport& node : all_) {
+      const auto hears = [id](const api::LinkStatus& link) {
+        return link.peer == id && link.state == "up";
+      };
+      // A paused node does not notice that a link falls silent.
+      if (node.report && node.report->replica.role != "paused" &&
+          std::ranges::any_of(node.report->links, hears)) {
+        return NodeWords(node.node, "still hears node " + std::to_string(id));
+      }
+    }
+    return "";
+  }
+
+  /// Requires: a leader, like the next two.
+  [[nodiscard]] std::string LackOfBlocks(NodeId id, Slot goal) const {
+    const api::StatusReport* const node = client::ReportOf(all_, id);
+    if (node == nullptr) {
+      return NodeWords(id, "does not answer");
+    }
+    const api::ReplicaStatus& status = node->replica;
+    if (status.applied < goal) {
+      return NodeWords(
+          id, "has applied slot " + std::to_string(status.applied) + " of " + std::to_string(goal));
+    }
+    if (node->era != leader_->era) {
+      return NodeWords(id, "has its data from before a restore");
+    }
+    const bool repairs = status.lost > 0 || status.lost_parts > 0 || status.installs != 0;
+    return repairs ? NodeWords(id, "still repairs its disk") : "";
+  }
+
+  /// Requires: the node has answered.
+  [[nodiscard]] std::string LackOfVote(NodeId id) const {
+    return HasItsVote(leader_->members.table, *client::ReportOf(all_, id))
+               ? ""
+               : NodeWords(id, "does not vote");
+  }
+
+  [[nodiscard]] std::string LackOfTip(NodeId id) const {
+    if (std::string blocks = LackOfBlocks(id, leader_->replica.tip); !blocks.empty()) {
+      return blocks;
+    }
+    const api::ReplicaStatus& status = client::ReportOf(all_, id)->replica;
+    if (status.tip_hash != leader_->replica.tip_hash) {
+      return NodeWords(id,
+                       "has another tip than the leader, at slot " + std::to_string(status.tip));
+    }
+    // A block that readmits it is still to come.
+    return status.role == "learner" && leader_->members.table.HasVoter(id) ? LackOfVote(id) : "";
+  }
+
+  const std::vector<client::NodeReport> members_;
+  std::vector<client::NodeReport> all_;  // also nodes that are no members
+  const api::StatusReport* const leader_;
+};
+
+WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions, Micros timeout,
+                        const std::function<Status()>& goes_on) {
+  const client::Environment& environment = client->environment();
+  const Micros deadline = environment.now() + timeout;
+  std::optional<api::ReplicaStatus> first;  // the present leader, when it was first seen
+  for (;;) {
+    const WaitRound round(client::SurveyNodes(*client));
+    WaitOutcome outcome;
+    if (round.leader() != nullptr) {
+      outcome.leader = round.leader()->replica;
+      first = first && first->ballot == outcome.leader->ballot ? first : outcome.leader;
+    }
+    const Status refusal = round.Refusal();
+    outcome.status = goes_on ? goes_on() : Status::Ok();
+    if (outcome.status.ok() && !round.IsAnswered()) {
+      outcome.status = refusal;
+    }
+    const std::string lack = round.Lack(conditions, first ? first->tip : 0);
+    if (!outcome.status.ok() || lack.empty()) {
+      return outcome;
+    }
+    if (environment.now() >= deadline) {
+      outcome.status = refusal.ok()
+                           ? Status(outcome.leader ? Code::kConditionFailed : Code::kUnavailable,
+                                    "timed out after " + text::SecondsText(timeout) + ": " + lack)
+                           : refusal;
+      return outcome;
+    }
+    environment.sleep(kPauseBetweenRounds);
+  }
+}
+
+}  // namespace
+
+WaitOutcome Await(client::Client* client, const WaitConditions& conditions, Micros timeout,
+                  const std::function<Status()>& goes_on) {
+  // With less time for its answer, a node that is up would count as down.
+  const Micros before = client->timeout();
+  client->SetTimeout(kTimeForOneRound);
+  WaitOutcome outcome = AskInRounds(client, conditions, timeout, goes_on);
+  client->SetTimeout(before);
+  return outcome;
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,34 @@
+#pragma once
+// Runs work in a process of its own, without a terminal, and waits until that work says that it has begun.
+
+#include <functional>
+#include <string>
+
+#include "common/status.h"
+
+namespace cairn::cli {
+
+/// The process that waits, as the one in the background sees it. It takes one message.
+class DevStarter {
+ public:
+  explicit DevStarter(int pipe) : pipe_(pipe) {}
+
+  /// The work has begun. False if nobody waits any more.
+  [[nodiscard]] bool Tell(const std::string& words);
+  /// Ends this process.
+  [[noreturn]] void Fail(const Status& why);
+
+ private:
+  bool Send(Code code, const std::string& words);
+
+  int pipe_;
+};
+
+/// Returns what `work` tells its starter. If `work` returns, that is its failure. The new process keeps none of
+/// the caller's descriptors, so that no reader of a pipe waits for it. Requires: this process has one thread.
+Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& work);
+
+/// Appends standard output and standard error to the file.
+Status LogTo(const std::string& path);
+
+}  // namespace cairn::cli

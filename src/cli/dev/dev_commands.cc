@@ -1,0 +1,144 @@
+#include "cli/dev/dev_commands.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <memory>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "cli/dev/dev.h"
+#include "cli/dev/dev_orders.h"
+#include "config/find_cluster_file.h"
+#include "render/render.h"
+
+namespace cairn::cli {
+namespace {
+
+struct DevOrderVerb {
+  const char* name;
+  const char* what;
+  const char* nodes;
+  bool needs_nodes;
+};
+constexpr std::array kDevOrderVerbs = {
+    DevOrderVerb{"kill", "Kill nodes of a running `cairn dev`, as kill -9 does", "the nodes", true},
+    DevOrderVerb{"start", "Start nodes of a running `cairn dev` again", "the nodes", true},
+    DevOrderVerb{"stop", "Stop nodes cleanly, or stop `cairn dev` with all of its nodes",
+                 "the nodes (default: all, and `cairn dev` itself)", false},
+    DevOrderVerb{"damage", "Kill a node, flip a bit in its ledger, and start it again", "the nodes",
+                 true},
+    DevOrderVerb{"add", "Start a new node, and wait until it votes",
+                 "its id (default: the lowest free one)", false},
+    DevOrderVerb{"remove", "Remove a node from the cluster, and stop it", "the nodes", true},
+};
+
+struct DevOrderWords {
+  std::vector<NodeId> nodes;
+  std::string config;
+  bool json = false;
+};
+
+/// Gives the order for each node in turn, up to the first failure. Returns the answers as lines.
+Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& words,
+                                  const std::string& directory) {
+  const Result<std::string> file =
+      directory.empty() ? config::FindClusterFileToAsk(words.config) : directory + "/cluster.toml";
+  if (!file.ok()) {
+    return file.status();
+  }
+  std::vector<std::string> orders(std::max<std::size_t>(words.nodes.size(), 1), verb);
+  for (std::size_t i = 0; i < words.nodes.size(); ++i) {
+    orders[i] += " " + std::to_string(words.nodes[i]);
+  }
+  std::string lines;
+  for (const std::string& order : orders) {
+    const Result<std::string> done =
+        SendDevOrder(std::filesystem::path(file.value()).parent_path(), order);
+    if (!done.ok()) {
+      return done.status();
+    }
+    lines += done->empty() ? "" : done.value() + "\n";
+  }
+  return lines;
+}
+
+int FinishDevOrder(const std::string& name, bool json, const Result<std::string>& done,
+                   const Streams& streams) {
+  if (!done.ok()) {
+    return Refuse(streams, json, name, done.status());
+  }
+  if (json) {
+    text::Json answer = OperationJson({name, {}, {}}, {}, false);
+    answer["message"] = done->substr(0, done->find_last_not_of('\n') + 1);
+    *streams.out << text::Dump(answer) << "\n";
+  } else {
+    *streams.err << done.value();
+  }
+  return Written(streams, Code::kOk);
+}
+
+void AddDevOrders(CLI::App* dev, const std::shared_ptr<DevCommand>& command, int* exit_code,
+                  const Streams& streams) {
+  const auto words = std::make_shared<DevOrderWords>();
+  for (const DevOrderVerb& order : kDevOrderVerbs) {
+    CLI::App* verb = dev->add_subcommand(order.name, order.what);
+    verb->add_option("N", words->nodes, order.nodes)
+        ->check(CLI::Range(1U, kMaxNodes))
+        ->type_name("N")
+        ->required(order.needs_nodes);
+    verb->add_option(
+            "--config", words->config,
+            "the cluster file of that `cairn dev` (default: the one that other commands use)")
+        ->type_name("FILE");
+    verb->add_flag("--json", words->json, "print JSON");
+    verb->callback([=, name = std::string(order.name)] {
+      const std::string directory = dev->count("DIR") > 0 ? command->directory : "";
+      *exit_code = FinishDevOrder("dev " + name, words->json,
+                                  OrderDevNodes(name, *words, directory), streams);
+    });
+  }
+}
+
+}  // namespace
+
+void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
+  const auto command = std::make_shared<DevCommand>();
+  CLI::App* dev = app->add_subcommand(
+      "dev", "Run a whole cluster on this machine, with a page to watch and break it");
+  dev->require_subcommand(0, 1);
+  dev->add_option("DIR", command->directory,
+                  "the folder of the cluster file and the data (default: cairn-dev)");
+  dev->add_option("--nodes", command->nodes, "the number of nodes of a new cluster (default: 5)")
+      ->check(CLI::Range(1U, kMaxNodes))
+      ->type_name("N");
+  dev->add_option("--port", command->port, "the port of the page (default: 8000, or a free one)")
+      ->type_name("PORT");
+  dev->add_flag("--free-ports", command->free_ports,
+                "give a new cluster and the page free ports, so that several can run side by side");
+  CLI::Option* background =
+      dev->add_flag("--background", command->background,
+                    "return once the cluster serves, and leave it running; implies --free-ports");
+  const auto seconds = std::make_shared<std::optional<double>>();
+  dev->add_option("--timeout", *seconds,
+                  "how long --background waits for the cluster (default: 60 seconds)")
+      ->type_name("TIME")
+      ->needs(background);
+  dev->add_flag("--json", command->json, "with --background: print the addresses as JSON")
+      ->needs(background);
+  AddDevOrders(dev, command, exit_code, streams);
+  dev->callback([=] {
+    if (!dev->get_subcommands().empty()) {
+      return;  // that one was meant
+    }
+    GlobalOptions given;
+    given.timeout = seconds->value_or(static_cast<double>(command->timeout) / kSecond);
+    const Result<Micros> timeout = TimeoutOf(given);
+    command->timeout = timeout.ok() ? timeout.value() : 0;
+    *exit_code = timeout.ok() ? RunDev(*command, streams)
+                              : Refuse(streams, command->json, "dev", timeout.status());
+  });
+}
+
+}  // namespace cairn::cli

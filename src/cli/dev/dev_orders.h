@@ -1,0 +1,25 @@
+#pragma once
+// Orders such as "kill 3" from another command to a running `cairn dev`. They cross the Unix socket dev.sock
+// in its folder, which only its user may open. A connection has one order and one answer.
+
+#include <functional>
+#include <string>
+
+#include "common/status.h"
+
+namespace cairn::cli {
+
+/// The order to stop all nodes and `cairn dev` itself. It gets no answer but the end of that process.
+inline constexpr char kStopAll[] = "stop";
+
+/// From now until the process ends, calls `obey` for each order, in a thread of its own. Requires: this
+/// process has claimed the folder (config/running_dev.h).
+Status TakeDevOrders(const std::string& folder,
+                     std::function<Result<std::string>(const std::string& order)> obey);
+/// Removes the socket.
+void EndDevOrders(const std::string& folder);
+
+/// Returns the answer. Unavailable if no `cairn dev` runs in the folder.
+Result<std::string> SendDevOrder(const std::string& folder, const std::string& order);
+
+}  // namespace cairn::cli

@@ -1,0 +1,48 @@
+#pragma once
+// What `cairn dev` sets up before it starts a node: its folder, its cluster file and its ports.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cli/dev/held_ports.h"
+#include "common/types.h"
+#include "config/cluster.h"
+#include "config/running_dev.h"
+#include "text/json.h"
+
+namespace cairn::cli {
+
+struct DevCommand {
+  std::string directory = config::kDevFolder;  ///< Where the cluster file and the nodes' data are.
+  NodeId nodes = 5;                            ///< Of a new cluster file.
+  std::optional<std::uint16_t> port = {};      ///< Of the page; nothing: 8000, or a free one.
+  bool free_ports = false;
+  bool background = false;        ///< It implies free ports.
+  Micros timeout = 60 * kSecond;  ///< Of a start in the background.
+  bool json = false;
+};
+
+struct DevSite {
+  std::string folder;  ///< Absolute.
+  config::Cluster cluster;
+  std::uint16_t port = 0;  ///< Of the page.
+  bool background = false;
+  bool is_new = false;    ///< No node has data, so the cluster is about to form.
+  bool is_found = false;  ///< Commands in the working directory use this cluster unasked.
+  HeldPorts ports;
+  std::unique_ptr<config::DevPresence> presence;
+
+  [[nodiscard]] std::string log() const { return folder + "/dev.log"; }
+};
+
+/// Usage if the cluster file is wrong, or if the folder or the ports are in use.
+Status PrepareDevSite(const DevCommand& command, DevSite* site);
+
+/// How the user reaches the cluster: whole lines.
+[[nodiscard]] std::string DevSiteText(const DevSite& site);
+/// Fields: ok cluster_file log pid page nodes; each node has id host client_port http_port etcd_port.
+[[nodiscard]] text::Json DevSiteJson(const DevSite& site);
+
+}  // namespace cairn::cli
