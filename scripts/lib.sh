@@ -16,7 +16,7 @@ packaging_packages=(dpkg-dev file git)
 # clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because
 # each version has its own verdicts.
 test_packages=(clang libclang-rt-dev llvm clang-format-19 clang-tidy-19 flake8 shellcheck eslint mypy
-  git make patch procps xz-utils openssl strace tmux etcd-client curl)
+  git make patch procps xz-utils openssl strace tmux etcd-client curl python3-pytest)
 
 # How to see on a system without apt that a package is there: a header, or a program.
 declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
@@ -30,7 +30,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
-  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl)
+  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest)
 
 # Compiled files are shared between checkouts in different folders.
 export CCACHE_BASEDIR=$cairn_root CCACHE_NOHASHDIR=1

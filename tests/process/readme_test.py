@@ -1,16 +1,18 @@
-"""The first session and the exercises of the manual, typed as they stand there."""
+"""The manual's first session, recovery tests and exercises, typed as they stand there."""
 
 import pathlib
 import re
 import subprocess
+import tempfile
 
 from case import ProcessTest, steady_leader
 from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
+from ports import Ports
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
 EXERCISES = SESSION.parent / "classroom.md"
-SERVER = re.compile(r"(?:build/)?cairn server (\d)( +# … and server 2, 3, 4, 5)?$")
-VERIFY = re.compile(r"build/cairn verify data/node(\d)$")
+SERVER = re.compile(r"cairn server (\d)$")
+ENDED = "-- the command has ended with"
 # What differs between two runs of the same session, and what stands for it.
 VARIES = (
     (re.compile(r"(?m)^node \d: (the longest turn of its loop|the disk .* is slow).*"), ""),
@@ -51,58 +53,87 @@ def what_matters(text):
     return [line.strip() for line in text.splitlines() if line.strip()]
 
 
+def type_session(case, shell, environment=None, after=lambda command: None):
+    """Types the session of Getting started into one shell, and compares what it prints. `shell`:
+    the words that start a bash in an empty directory. `after` is called after each command."""
+    steps = steps_of(SESSION.read_text("utf-8"))
+    case.assertGreater(len(steps), 10)
+    with subprocess.Popen(shell, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True) as bash:
+
+        def run(command):
+            bash.stdin.write(f'{{ {command}\n}} </dev/null; echo "{ENDED} $?"\n')
+            bash.stdin.flush()
+            said = ""
+            while not (line := bash.stdout.readline()).startswith(ENDED):
+                case.assertTrue(line, f"the shell has ended at: {command}\n{said}")
+                said += line
+            return said, int(line.split()[1])
+
+        home = run("pwd -P")[0].strip()
+        try:
+            for command, expected in steps:
+                said, code = run(command)
+                case.assertEqual(code, 0, f"{command}\n{said}")
+                case.assertEqual(words_alone(said.replace(home, "/home/you")),
+                                 words_alone("\n".join(expected)), command)
+                after(command)
+        finally:
+            run("cairn dev . stop")
+
+
 class Readme(ProcessTest):
     maxDiff = None
 
-    def setUp(self):
-        self.cluster = self.make_cluster(5)
-        # The paths of the session lead to this cluster.
-        (self.cluster.directory / "build").mkdir()
-        (self.cluster.directory / "build" / "cairn").symlink_to(PROGRAM)
-        (self.cluster.directory / "data").symlink_to(self.cluster.directory)
-
-    def type(self, command):
-        return subprocess.run(
-            ["bash", "-c", command],
-            cwd=self.cluster.directory,
-            env=clean_environment(CAIRN_CONFIG=self.cluster.config),
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=PATIENCE,
-            check=False,
-        ).stdout.decode()
-
-    def start(self, server):
-        if server[2]:
-            self.cluster.form()
-        else:
-            self.cluster.start(int(server[1]))
-            self.cluster.leader()
-
     def test_the_first_session_is_what_the_program_says(self):
-        steps = steps_of(SESSION.read_text("utf-8"))
-        self.assertGreater(len(steps), 10)
-        for command, expected in steps:
-            server = SERVER.match(command)
-            if server:
-                self.start(server)
-                continue
-            verified = VERIFY.match(command)
-            if verified:
-                self.cluster[int(verified[1])].stop()
-            expected = what_matters("\n".join(expected))
-            if "no majority" in " ".join(expected):
-                wait_until("no node leads", lambda: not self.cluster.status()["leader"])
-            said = what_matters(self.type(command))
-            if "cairn status" in command:
-                # A follower hears of the last decision a moment later.
-                wait_until("the nodes settle", lambda: what_matters(self.type(command)) == expected)
-                continue
-            self.assertEqual(said, expected, command)
-            killed = re.match(r"build/cairn fault failProcess (\d)", command)
-            if killed:
-                self.cluster[int(killed[1])].wait_exit()
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        ports = Ports(12)
+        self.addCleanup(ports.release)
+
+        def move_to_free_ports(command):
+            if command.startswith("cairn init"):
+                file = home / "first-cluster" / "cluster.toml"
+                free = iter(ports)
+                text = re.sub(r"(?<=_port = )\d+", lambda _: str(next(free)), file.read_text())
+                file.write_text(text)
+
+        environment = clean_environment(XDG_STATE_HOME=home / "state")
+        environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
+        type_session(self, ["env", "--chdir", home, "bash"], environment, move_to_free_ports)
+
+
+class RecoveryPage(ProcessTest):
+    """The scripts of the page on recovery tests."""
+
+    def begin(self, language, name, *runner):
+        """Starts the page's script in that language."""
+        page = (SESSION.parent / "recovery-tests.md").read_text("utf-8")
+        (self.folder / name).write_text(re.search(f"(?s)```{language}\n(.*?)```", page)[1], "utf-8")
+        environment = clean_environment(TMPDIR=self.folder, XDG_STATE_HOME=self.folder / "state")
+        environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
+        return self.enterContext(subprocess.Popen(
+            [*runner, name], cwd=self.folder, env=environment, text=True, stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+
+    def finish(self, script):
+        said = script.communicate()[0]
+        self.assertEqual(script.returncode, 0, said)
+        return said
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_two_shell_scripts_run_side_by_side_and_leave_nothing(self):
+        for script in [self.begin("sh", name, "sh") for name in ("one.sh", "two.sh")]:
+            self.assertIn("verify", self.finish(script))
+        self.assertEqual(list(self.folder.glob("tmp.*")), [])
+        self.assertEqual(list(self.folder.glob("state/cairn/dev/*")), [])
+        self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 10)
+
+    def test_the_tests_for_pytest_pass(self):
+        # Debian's pytest belongs to Debian's Python.
+        script = self.begin("python", "test_recovery.py", "/usr/bin/python3", "-B", "-m", "pytest")
+        self.assertIn("2 passed", self.finish(script))
 
 
 class Exercises(ProcessTest):
