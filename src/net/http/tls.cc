@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "keys/credential.h"
 #include "net/wire/tcp.h"
 #include "text/text.h"
 
@@ -194,6 +195,26 @@ std::string FlawOf(const X509_STORE_CTX* step) {
   }
 }
 
+Status UsePrivateKey(SSL_CTX* settings, const keys::TlsFiles& files) {
+  const Result<std::string> path = keys::OrCredential(files.key, keys::kHttpCredential);
+  if (!path.ok()) {
+    return path.status();
+  }
+  Status status = Status::Ok();
+  if (::SSL_CTX_use_PrivateKey_file(settings, path->c_str(), SSL_FILETYPE_PEM) != 1) {
+    status = Unusable(path.value());
+  } else if (::SSL_CTX_check_private_key(settings) != 1) {
+    // OpenSSL keeps a certificate and a key for each algorithm, and compares only those of the same.
+    ::ERR_clear_error();
+    status = Status::Usage("can't use " + path.value() + ": it is not the key of the certificate " +
+                           files.certificate);
+  }
+  return status.ok() || path.value() == files.key
+             ? status
+             : Status::Usage(status.message() + "; systemd made that copy at the start, so if " +
+                             files.key + " is new, restart the service");
+}
+
 }  // namespace
 
 Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files) {
@@ -212,14 +233,8 @@ Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files) {
   if (::SSL_CTX_use_certificate_chain_file(identity.get(), files.certificate.c_str()) != 1) {
     return Unusable(files.certificate);
   }
-  if (::SSL_CTX_use_PrivateKey_file(identity.get(), files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return Unusable(files.key);
-  }
-  // OpenSSL keeps a certificate and a key for each algorithm, and compares only those of the same.
-  if (::SSL_CTX_check_private_key(identity.get()) != 1) {
-    ::ERR_clear_error();
-    return Status::Usage("can't use " + files.key + ": it is not the key of the certificate " +
-                         files.certificate);
+  if (Status used = UsePrivateKey(identity.get(), files); !used.ok()) {
+    return used;
   }
   TlsContext context{identity, {}};
   if (!files.client_ca.empty()) {
