@@ -8,11 +8,14 @@ is not tested. The scripts install all else themselves. The steps:
   data   a cluster is written on one system, then verified, read and written on the other, and then
          on the first again; with merged tables, large values, and a log that a kill has left
   test   scripts/test.sh
+  package
+         scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types the
+         session of docs/use/getting-started.md there. Then its systemd runs the tests of service.py
 
 It needs root and a network, and takes an hour on two cores. Mounts and processes are in namespaces
 of their own and end with the run. The network is the host's, so the demo's ports must be free.
 
-packages: debootstrap git
+packages: debootstrap git iproute2
 """
 
 import argparse
@@ -27,14 +30,16 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(REPOSITORY / "tests" / "process"))
 
 from ports import Ports  # noqa: E402
+from readme_test import type_session  # noqa: E402
 
 SYSTEMS = ("bookworm", "trixie")
-STEPS = ("demo", "keys", "data", "test")
+STEPS = ("demo", "keys", "data", "test", "package")
 SCRIPTS = {"demo": ["scripts/demo.sh"], "keys": ["scripts/demo.sh", "--keys"],
            "test": ["scripts/test.sh"]}
 ENVIRONMENT = {
@@ -72,6 +77,15 @@ def attempt(title, work, *arguments):
     return True
 
 
+def bootstrap(system, path, mirror):
+    # debootstrap removes its own folder when it has finished.
+    if not (path / "etc/debian_version").exists() or (path / "debootstrap").exists():
+        run("unshare", "--mount", "debootstrap", "--variant=minbase", system, path,
+            *([mirror] if mirror else []))
+    if not (path / "etc/hosts").exists():  # an installer would write it
+        (path / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")
+
+
 class Root:
     """One system. The clone is its /cairn, and /shared is the same folder in all of them."""
 
@@ -82,12 +96,7 @@ class Root:
         self.shared = folder / "shared"
 
     def prepare(self, mirror, commit):
-        # debootstrap removes its own folder when it has finished.
-        if not (self.path / "etc/debian_version").exists() or (self.path / "debootstrap").exists():
-            run("unshare", "--mount", "debootstrap", "--variant=minbase", self.name, self.path,
-                *([mirror] if mirror else []))
-        if not (self.path / "etc/hosts").exists():  # an installer would write it
-            (self.path / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")
+        bootstrap(self.name, self.path, mirror)
         run("git", "init", self.clone)
         run("git", "-C", self.clone, "fetch", "--update-shallow", REPOSITORY, "HEAD")
         run("git", "-C", self.clone, "checkout", "--force", "--detach", commit)
@@ -123,6 +132,76 @@ class Root:
         program = (self.clone / "build/cairn").read_bytes()
         if platform.machine() == "x86_64" and b"__wrap__ZN7rocksdb6crc32c" not in program:
             raise Failure("the build has gone on without the fast CRC-32C")
+
+
+class PackageRoot(Root):
+    """A fresh copy of a bare system. Its /cairn has the packages, and no clone."""
+
+    def __init__(self, folder, name):
+        super().__init__(folder, f"{name}-package")
+        self.system = name
+
+    def renew(self, mirror):
+        """Requires: none of the mounts."""
+        bare = self.path.with_name(f"{self.system}-bare")
+        bootstrap(self.system, bare, mirror)
+        run("rm", "-rf", "--one-file-system", self.path)
+        run("cp", "-a", bare, self.path)
+        self.clone.mkdir()
+
+    def shell(self, line):
+        return run(*self.command("sh", "-ec", line), stdin=subprocess.DEVNULL,
+                   env={**ENVIRONMENT, "DEBIAN_FRONTEND": "noninteractive"}).decode()
+
+    def install(self, packages):
+        for package in packages:
+            shutil.copy(package, self.clone)
+        self.shell("apt update && apt install -y ./cairn_*.deb")
+        version = self.shell("dpkg-query -W -f '${Version}' cairn")
+        said = self.shell("cairn --version")
+        if said.split("commit ")[-1].strip().replace("-", "+") not in version:
+            raise Failure(f"the package {version} has another program: {said}")
+        self.shell("cd /usr/share; ls man/man1/cairn-put.1.gz bash-completion/completions/cairn "
+                   "zsh/vendor-completions/_cairn doc/cairn/notices/rocksdb")
+
+    def get_started(self):
+        self.shell("useradd --create-home you")
+        # The page has fixed ports, so it gets a network of its own.
+        words = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
+                 "chroot", "--userspec=you:you", str(self.path),
+                 "env", "-i", "--chdir=/home/you", "HOME=/home/you", "PATH=/usr/bin:/bin", "bash"]
+        case = unittest.TestCase()
+        case.maxDiff = None
+        try:
+            type_session(case, words)
+        except AssertionError as error:
+            raise Failure(error) from None
+
+    def serve(self):
+        self.shell("apt install -y --no-install-recommends systemd curl")
+        run(sys.executable, "-B", REPOSITORY / "tests/acceptance/service.py", "--root", self.path)
+
+    def find_library(self):
+        self.shell("apt install -y --no-install-recommends ./cairn-dev_*.deb; "
+                   "pkg-config --cflags --libs cairn; ls /usr/include/cairn/client.h")
+
+    def purge(self):
+        self.shell("apt purge -y cairn; test ! -e /usr/bin/cairn; test ! -e /usr/share/cairn")
+
+
+def package_steps(root, packages, step):
+    if not packages:
+        if not step(f"{root.name}: scripts/package.sh", root.script, "scripts/package.sh"):
+            return
+        packages = list(root.clone.glob("build/*.deb"))
+    bare = PackageRoot(root.path.parent, root.name)
+    bare.mount()
+    if step(f"{bare.name}: apt install ./cairn_*.deb", bare.install, packages):
+        step(f"{bare.name}: Getting started", bare.get_started)
+        step(f"{bare.name}: the service", bare.serve)
+        if len(packages) > 1:
+            step(f"{bare.name}: apt install ./cairn-dev_*.deb", bare.find_library)
+        step(f"{bare.name}: apt purge cairn", bare.purge)
 
 
 class Travel:
@@ -226,7 +305,7 @@ def travel(home, abroad, nodes):
     shutil.rmtree(cluster.folder)
 
 
-def run_steps(roots, steps):
+def run_steps(roots, steps, packages):
     """The titles of what has failed."""
     failed = []
 
@@ -235,10 +314,13 @@ def run_steps(roots, steps):
             failed.append(title)
         return title not in failed
 
-    for root in roots:
+    for root in [] if packages else roots:
         root.mount()
     for name in steps:
-        if name in SCRIPTS:
+        if name == "package":
+            for root in roots:
+                package_steps(root, packages, step)
+        elif name in SCRIPTS:
             for root in roots:
                 step(f"{root.name}: {' '.join(SCRIPTS[name])}", root.script, *SCRIPTS[name])
         elif all(step(f"{root.name}: scripts/build.sh", root.build) for root in roots):
@@ -258,11 +340,20 @@ def parse_options():
     parser.add_argument("--roots", type=pathlib.Path, metavar="DIR",
                         help="keep the roots in DIR/bookworm and DIR/trixie, and use those that "
                              "are there, with their packages and builds")
+    parser.add_argument("--deb", nargs="+", type=pathlib.Path, metavar="FILE",
+                        help="only the step `package`, with this cairn_*.deb (and cairn-dev_*.deb) "
+                             "in the place of a build; needs --system")
     parser.add_argument("--mirror", metavar="URL", help="instead of the default of debootstrap")
     parser.add_argument("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.system and "data" in (options.steps or ()):
         parser.error("the step `data` needs both systems")
+    if options.deb:
+        if not options.system or options.steps not in (None, ["package"]):
+            parser.error("--deb needs --system, and allows no step but `package`")
+        if missing := [str(file) for file in options.deb if not file.is_file()]:
+            parser.error(f"there is no {missing[0]}")
+        options.steps = ["package"]
     options.steps = options.steps or [s for s in STEPS if s != "data" or not options.system]
     if os.geteuid() != 0:
         parser.error("only root can make and enter a root")
@@ -273,7 +364,7 @@ def main():
     options = parse_options()
     names = [options.system] if options.system else SYSTEMS
     if options.inside:
-        failed = run_steps([Root(options.inside, name) for name in names], options.steps)
+        failed = run_steps([Root(options.inside, name) for name in names], options.steps, options.deb)
         print(f"Failed: {'; '.join(failed)}" if failed else "All steps are green.")
         return 1 if failed else 0
     commit = run("git", "-C", REPOSITORY, "rev-parse", "HEAD").decode().strip()
@@ -282,8 +373,11 @@ def main():
         folder = (options.roots or pathlib.Path(temporary)).resolve()
         folder.mkdir(parents=True, exist_ok=True)
         for name in names:
-            if not attempt(f"{name}: a root with {commit[:7]} in {folder / name}",
-                           Root(folder, name).prepare, options.mirror, commit):
+            if not options.deb and not attempt(f"{name}: a root with {commit[:7]} in {folder / name}",
+                                               Root(folder, name).prepare, options.mirror, commit):
+                return 1
+            if "package" in options.steps and not attempt(
+                    f"{name}: a bare root for the package", PackageRoot(folder, name).renew, options.mirror):
                 return 1
         # The shell is process 1 there, and reaps orphans.
         return subprocess.call(["unshare", "--mount", "--pid", "--kill-child", "--mount-proc",
