@@ -122,11 +122,12 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
   Result<client::HeadMemory::Met> head = MeetCluster(verb, &proofs, progress);
-  MadeBackup made{.start = {.name = client->cluster().name,
-                            .first = order.after.empty() ? 0 : old->start.last + 1,
-                            .parent = old->hash},
-                  .nodes = {.id = system::RandomBits()},
-                  .first_use = head.ok() && head->first_use};
+  MadeBackup made;
+  made.start.name = client->cluster().name;
+  made.start.first = order.after.empty() ? 0 : old->start.last + 1;
+  made.start.parent = old->hash;
+  made.nodes.id = system::RandomBits();
+  made.first_use = head.ok() && head->first_use;
   Status status = head.status();
   if (status.ok() && !order.after.empty()) {
     if (auto since = proofs.HeadSince(0, old->head.size);
