@@ -79,6 +79,38 @@ void StartWithALongChain(Nodes* nodes) {
   nodes->AwaitLeader();
 }
 
+TEST(PastTest, AVersionIsReadFromItsPlaceWhereverTheLedgerKeepsItsBlock) {
+  const auto value_of = [](Slot slot, Sequence put) {
+    return std::string(slot == 2 ? 500 : 3'000, static_cast<char>('a' + put));
+  };
+  Nodes nodes(1);
+  testing::ChainMaker maker(nodes.DirectoryOf(1), nodes.cluster());
+  for (const Slot slot : {2U, 3U}) {
+    std::vector<Request> puts;
+    for (Sequence put = 0; put < 20; ++put) {
+      const Sequence sequence = 100 * slot + put;
+      puts.push_back(testing::PutRequest(sequence, std::to_string(sequence), value_of(slot, put)));
+    }
+    maker.Add(std::move(puts));
+  }
+  maker.Write(maker.tip());
+  nodes.Start();
+  nodes.AwaitLeader();
+  const storage::Ledger& ledger = nodes[1].ledger();
+  for (const Slot slot : {2U, 3U}) {
+    const Block& block = *maker.chain().at(slot);
+    EXPECT_EQ(ledger.HasInAFile(block), slot == 3);
+    std::string end(600, '\0');
+    ASSERT_TRUE(ledger.ReadPart(slot, block.encoded.size() - end.size(), end).ok());
+    EXPECT_TRUE(block.encoded.ends_with(end));
+    EXPECT_EQ(ledger.ReadPart(slot, block.encoded.size() - end.size() + 1, end).code(),
+              Code::kIntegrity);
+    const api::RangePart part = PartOf(nodes.Call(
+        1, api::RangeCall{.from = std::to_string(100 * slot + 7), .view = api::View::kVersions}));
+    EXPECT_EQ(part.entries.at(0).value, value_of(slot, 7));
+  }
+}
+
 TEST(PastTest, OtherQuestionsDoNotWaitForTheIndex) {
   Nodes nodes(1);
   StartWithALongChain(&nodes);
