@@ -99,11 +99,31 @@ class FileReader : private TableReader {
     return value.status();
   }
 
+  Status ReadProgress(const toml::table& table) {
+    constexpr const char* kName = "etcd_progress_seconds";
+    constexpr std::int64_t kDay = 86'400;
+    if (!table.contains(kName)) {
+      return Status::Ok();
+    }
+    const Result<std::int64_t> seconds = Need<std::int64_t>(table, "[cluster]", kName, "600");
+    if (!seconds.ok()) {
+      return seconds.status();
+    }
+    if (seconds.value() < 1 || seconds.value() > kDay) {
+      return Wrong(*table.get(kName), std::string(kName) + " is " +
+                                          std::to_string(seconds.value()) +
+                                          "; write a number of 1 to " + std::to_string(kDay));
+    }
+    cluster_.etcd_progress_seconds = static_cast<std::uint32_t>(seconds.value());
+    return Status::Ok();
+  }
+
   Status ReadCluster() {
     const toml::table& table = *root_.get("cluster")->as_table();
-    if (Status status = CheckKeys(table, "[cluster]",
-                                  {"name", "allow_faults", "insecure", "plain_links", "key",
-                                   "http_cert", "http_key", "http_client_ca"});
+    if (Status status =
+            CheckKeys(table, "[cluster]",
+                      {"name", "allow_faults", "insecure", "plain_links", "etcd_progress_seconds",
+                       "key", "http_cert", "http_key", "http_client_ca"});
         !status.ok()) {
       return status;
     }
@@ -142,6 +162,9 @@ class FileReader : private TableReader {
       return status;
     }
     if (Status status = ReadFlag(table, "plain_links", &cluster_.plain_links); !status.ok()) {
+      return status;
+    }
+    if (Status status = ReadProgress(table); !status.ok()) {
       return status;
     }
     return ReadFlag(table, "insecure", &cluster_.insecure);

@@ -162,6 +162,9 @@ std::string FormatCluster(const Cluster& file, const Members& members,
   text += file.allow_faults ? "allow_faults = true\n" : "";
   text += file.insecure ? "insecure = true\n" : "";
   text += file.plain_links ? "plain_links = true\n" : "";
+  if (file.etcd_progress_seconds) {
+    text += "etcd_progress_seconds = " + std::to_string(*file.etcd_progress_seconds) + "\n";
+  }
   const keys::TlsFiles shared = SharedTls(file);
   text += TlsLines(shared, file);
   if (const std::string& authority = file.nodes.front().tls.client_ca; !authority.empty()) {

@@ -307,6 +307,17 @@ TEST_F(ClusterTest, FindsTheFileByFlagThenVariableThenDefault) {
   fs::current_path(before);
 }
 
+TEST_F(ClusterTest, TheIntervalOfProgressIsOptionalAndBounded) {
+  const auto with = [](const std::string& line) {
+    return "[cluster]\nname = \"x\"\n" + line + "\n" + kNode1;
+  };
+  EXPECT_FALSE(Load(with(""))->etcd_progress_seconds.has_value());
+  EXPECT_EQ(Load(with("etcd_progress_seconds = 5"))->etcd_progress_seconds, 5U);
+  EXPECT_TRUE(ErrorOf(with("etcd_progress_seconds = 0")).ends_with("write a number of 1 to 86400"));
+  EXPECT_TRUE(ErrorOf(with("etcd_progress_seconds = \"5s\""))
+                  .ends_with("write etcd_progress_seconds = 600"));
+}
+
 TEST_F(ClusterTest, KeepsDataBesideTheClusterFile) {
   Cluster cluster;
   cluster.path = "/srv/cairn/cluster.toml";

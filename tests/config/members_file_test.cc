@@ -37,6 +37,7 @@ TEST_F(MembersFileTest, AWrittenFileHasTheMembersAndTheOldSettings) {
   }
   file_.nodes[1].http_urls = {"https://db2.example.org"};
   file_.allow_faults = true;
+  file_.etcd_progress_seconds = 5;
   const keys::PublicKey key = keys::NewLinkKeys().public_key;
   Hash token;
   token.bytes[0] = 1;
@@ -47,6 +48,7 @@ TEST_F(MembersFileTest, AWrittenFileHasTheMembersAndTheOldSettings) {
   EXPECT_EQ(read->name, file_.name);
   EXPECT_EQ(read->cluster_key, cluster_key_);
   EXPECT_TRUE(read->allow_faults);
+  EXPECT_EQ(read->etcd_progress_seconds, 5U);
   ASSERT_EQ(read->nodes.size(), 2U);
   EXPECT_EQ(MemberOf(read->nodes[0]), members_.all[0]);
   EXPECT_EQ(MemberOf(read->nodes[1]), members_.all[1]);
