@@ -55,6 +55,9 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
       .look_up = std::bind_front(LookUpInFile, cluster.path),
       .metrics = [metrics, of_etcd] { return metrics->Text() + of_etcd->Text(); },
       .quota = [of_etcd] { return of_etcd->quota(); }};
+  if (cluster.etcd_progress_seconds) {
+    facts.progress_every = *cluster.etcd_progress_seconds * kSecond;
+  }
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     // A node that the file lacks is taken to be set up like this one.
     if (cluster.Find(cluster.Find(node) != nullptr ? node : self)->tls.any()) {

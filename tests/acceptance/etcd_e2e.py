@@ -27,8 +27,8 @@ TESTED = re.compile("^TestCtlV3|^TestV3Curl")
 # TLS with certificates for clients, users and roles, changes of members, snapshots and alarms are not there.
 # TestCtlV3Lock fails with etcd, too, and TestCtlV3GetFormat wants numbers that etcd makes of its own flags.
 LEFT_OUT = re.compile(
-    "(Client|Peer|Auto|All)TLS$|TLSFlag|Auth|User|Role|Member(Add|Remove|Update)|Migrate|MoveLeader|CertCN|Cipher"
-    "|MaxStreams|CRL|Snapshot|Alarm|Lock$|GetFormat|Campaign|Proclaim|Resign"
+    "(Client|Peer|Auto|All)TLS$|TLSFlag|Auth|User|Role|Member(Add|Remove|Update)|Migrate|CertCN|Cipher"
+    "|MaxStreams|CRL|Snapshot|Alarm|Lock$|GetFormat"
 )
 PATIENCE = 60
 

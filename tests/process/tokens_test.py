@@ -113,6 +113,14 @@ class Tokens(WithTokens, ProcessTest):
         self.assertEqual(call("kv/put", put), (401, {
             "error": "etcdserver: invalid auth token", "message": "etcdserver: invalid auth token",
             "code": 16}))
+        self.assertTrue(call("auth/status", {})[1]["enabled"])
+        self.assertEqual(self.ask("/readyz", port=self.cluster.etcd_port(1))[0], 200)
+        lock = {"name": encoded("billing/lock")}
+        self.assertEqual(call("lock/lock", lock)[0], 401)
+        self.assertEqual(call("lock/lock", lock, "billing")[0], 200)
+        self.assertEqual(call("lock/lock", {"name": encoded("secret")}, "billing")[0], 403)
+        self.assertEqual(call("election/observe", {"name": encoded("secret")}, "billing")[0], 403)
+        self.assertEqual(call("cluster/member/list", {"linearizable": True}, "billing")[0], 200)
         login = {"name": "billing", "password": self.tokens["billing"]}
         self.assertEqual(call("auth/authenticate", {**login, "name": "admin"})[0], 400)
         status, reply = call("auth/authenticate", login)

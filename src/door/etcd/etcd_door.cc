@@ -25,7 +25,10 @@ net::http::Reply RefusalByServer(const net::http::Request& request, int status,
 EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
                    const std::function<void(const std::string&)>& warn)
     : ServerDoor({.has_keys = place.has_keys, .awaits_apply = true, .warn = warn}),
-      port_{.runner = runner(), .facts = facts, .warn = warn} {
+      port_{.runner = runner(),
+            .facts = facts,
+            .warn = warn,
+            .waiters = etcd::Waiters(place.most_connections / 2)} {
   etcd::AddMethodsTo(&port_.calls);
   Listen({.host = place.host,
           .port = place.port,

@@ -5,15 +5,14 @@
 #include <memory>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "door/etcd/admission.h"
 #include "door/etcd/json_channel.h"
 #include "door/etcd/members.h"
 #include "door/etcd/methods.h"
+#include "door/etcd/probes.h"
 #include "door/etcd/watch_stream.h"
-#include "ops/call.h"
 #include "text/json.h"
 
 namespace cairn::door::etcd {
@@ -46,24 +45,6 @@ net::http::Reply MissingReply(const std::string& procedure) {
   return {.status = 404, .type = kPlainText, .body = "Not Found\n"};
 }
 
-/// A node is healthy if it knows a leader with a majority.
-void TellHealth(Port* port, const ExchangePtr& exchange) {
-  struct Probe {
-    explicit Probe(Runner* runner) : task(runner, ThisProgram()) {}
-    ops::Call call{api::StatusCall{}};
-    Task task;
-  };
-  const auto probe = std::make_shared<Probe>(port->runner);
-  exchange->OnGone(
-      [probe] { probe->task.Stop(); });  // The exchange owns the probe while it is open.
-  probe->task.Run(&probe->call, [call = &probe->call, exchange](Task::Event /*end*/) {
-    const auto* const report = std::get_if<api::StatusReport>(&call->reply());
-    const bool healthy = report != nullptr && report->replica.quorum;
-    exchange->Send({.status = healthy ? 200 : HttpStatusOf(GrpcCode::kUnavailable),
-                    .body = text::Dump({{"health", healthy ? "true" : "false"}})});
-  });
-}
-
 Refusal CheckWatch(const std::vector<std::string_view>& documents) {
   etcdserverpb::WatchRequest request;
   Refusal refusal = FromJson(documents.front(), &request);
@@ -85,9 +66,10 @@ void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
   if (!refusal.ok()) {
     return exchange->Send(ErrorReply(refusal));
   }
-  const auto channel =
-      std::make_shared<JsonChannel>(std::move(context), &port->bridge().loop(), exchange, is_stream,
-                                    port->calls.Of(CountedName(method)));
+  context.body_bytes = exchange->request().body.size();
+  const auto channel = std::make_shared<JsonChannel>(
+      std::move(context), &port->bridge().loop(), exchange,
+      is_stream || method->kind == Method::Kind::kFeed, port->calls.Of(CountedName(method)));
   if (method == nullptr) {
     channel->Flush();
   }
@@ -104,8 +86,8 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
   const std::string procedure = ProcedureOf(path);
   const Method* const method = FindMethod(procedure);
   const bool is_open = method != nullptr
-                           ? method->kind == Method::Kind::kLogIn
-                           : path == "/version" || path == "/health" || path == "/metrics";
+                           ? method->kind == Method::Kind::kOpen
+                           : path == "/version" || IsProbe(path) || path == "/metrics";
   Channel::Context context{.is_gateway = true};
   if (const Refusal refusal = Admit(port->bridge(), request, is_open, &context); !refusal.ok()) {
     if (method != nullptr) {
@@ -113,10 +95,11 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
     }
     exchange->Send(ErrorReply(refusal));
   } else if (path == "/version") {
-    exchange->Send(
-        {.body = text::Dump({{"etcdserver", kVersion}, {"etcdcluster", kClusterVersion}})});
-  } else if (path == "/health") {
-    TellHealth(port, exchange);
+    exchange->Send({.body = text::Dump({{"etcdserver", kVersion},
+                                        {"etcdcluster", kClusterVersion},
+                                        {"storage", kClusterVersion}})});
+  } else if (IsProbe(path)) {
+    ServeProbe(port, exchange);
   } else if (path == "/metrics") {
     exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
                     .body = port->facts.metrics() + port->calls.Text()});

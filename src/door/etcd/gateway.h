@@ -1,6 +1,6 @@
 #pragma once
-// The paths of etcd's own gateway, over either version of HTTP: the API with JSON, and /version, /health and
-// /metrics.
+// The paths of etcd's own gateway, over either version of HTTP: the API with JSON, and /version, /metrics and
+// the probes.
 
 #include "door/etcd/port.h"
 #include "net/http/exchange.h"

@@ -62,15 +62,58 @@ Refusal Job::Run(std::function<void()> take, std::function<Refusal()> then) {
   take_ = std::move(take);
   then_ = std::move(then);
   runs_ = true;
+  Drive();
+  return {};
+}
+
+void Job::Drive() {
   task_.Run(op_.get(), [this](Task::Event event) {
     if (event == Task::Event::kOutput) {
       take_();
-      return task_.Resume();
+      return DriveWithRoom();
     }
     runs_ = false;
     Proceed(std::exchange(then_, nullptr)());
   });
+}
+
+void Job::DriveWithRoom() {
+  if (!unsent_.empty()) {
+    // The output counts as memory of the bridge meanwhile.
+    channel_->AwaitRoom(unsent_.front()->ByteSizeLong(), [this] {
+      for (const auto& message : std::exchange(unsent_, {})) {
+        channel_->Send(*message);
+      }
+      has_sent_ = true;
+      DriveWithRoom();
+    });
+  } else if (next_bytes_) {
+    task_.Stop();
+    channel_->AwaitRoom(*std::exchange(next_bytes_, std::nullopt), [this] { Drive(); });
+  } else {
+    task_.Resume();
+  }
+}
+
+void Job::Send(const Message& message, std::size_t next_bytes) {
+  next_bytes_ = next_bytes;
+  if (!unsent_.empty() || (!has_sent_ && message.ByteSizeLong() > kNeedsNoRoom)) {
+    unsent_.emplace_back(message.New())->CopyFrom(message);
+  } else {
+    has_sent_ = true;
+    channel_->Send(message);
+  }
+}
+
+Refusal Job::Await(std::shared_ptr<void> handle) {
+  handle_ = std::move(handle);
+  runs_ = true;
   return {};
+}
+
+void Job::Resolve(const Refusal& refusal) {
+  runs_ = false;
+  Proceed(refusal);
 }
 
 Refusal Job::Write(Op op, std::string key, std::string value, etcdserverpb::ResponseHeader* header,

@@ -11,9 +11,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "door/etcd/channel.h"
 #include "door/etcd/outline.h"
@@ -46,6 +48,7 @@ class Job {
   [[nodiscard]] Port& port() const { return *port_; }
   [[nodiscard]] ops::Session* session() const { return task_.session(); }
   [[nodiscard]] const CallerPtr& caller() const { return task_.caller(); }
+  [[nodiscard]] const Channel::Context& context() const { return channel_->context(); }
   /// As Port::Head, with the same term in each run.
   void Head(Revision revision, etcdserverpb::ResponseHeader* header);
   /// Fills the header with the node's present revision.
@@ -60,6 +63,9 @@ class Job {
   }
   /// Runs the op. `take` consumes each output; `then` follows the end, whether or not the op has failed.
   Refusal Run(std::function<void()> take, std::function<Refusal()> then);
+  /// For `take` in a call with many responses: sends one, ahead of the `response` of Serve. The op goes on
+  /// when the client has room for `next_bytes` more.
+  void Send(const Message& message, std::size_t next_bytes);
   /// Runs the op, and makes the response of its output. The `response` of Serve is no longer valid.
   /// The op begins when it has one of the `places`; null: at once.
   template <typename Kind>
@@ -67,6 +73,12 @@ class Job {
     restart_ = [op] { op->Restart(); };
     return BeginStream(op, places, std::move(translate));
   }
+
+  /// For work that is no op of the job, because it must outlast the call. The job owns the handle, and
+  /// waits for Resolve.
+  Refusal Await(std::shared_ptr<void> handle);
+  /// Sends the response, or the refusal.
+  void Resolve(const Refusal& refusal);
 
   /// Makes one call that changes nothing. `then` takes its reply, unless it has failed.
   template <typename Reply, typename Then>
@@ -83,6 +95,9 @@ class Job {
  private:
   enum class Mode : std::uint8_t { kKeeping, kMeasuring, kSending };
 
+  void Drive();
+  /// Follows an output of Run.
+  void DriveWithRoom();
   Refusal BeginStream(ops::Compound* op, Places* places, Translate translate);
   void Continue();
   void TakeOutput();
@@ -110,6 +125,12 @@ class Job {
   // For Run.
   std::function<void()> take_;
   std::function<Refusal()> then_;
+  // For Send.
+  bool has_sent_ = false;
+  std::vector<std::unique_ptr<Message>> unsent_;  // of the first output, until there is room
+  std::optional<std::size_t> next_bytes_;
+  // For Await.
+  std::shared_ptr<void> handle_;
   // For Stream.
   ops::Compound* source_ = nullptr;
   Translate translate_;

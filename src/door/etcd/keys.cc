@@ -37,6 +37,30 @@ api::RevisionFilter FilterOf(const RangeRequest& request) {
           .most_created = NotNegative(request.max_create_revision())};
 }
 
+Refusal QueryOfRange(const RangeRequest& request, ops::Query* query) {
+  api::KeySpan span;
+  Refusal refusal = SpanOf(request.key(), request.range_end(), &span);
+  *query = {.from = span.from,
+            .to = ops::EndOf(span),
+            .shape = ShapeOf(request),
+            .revision = NotNegative(request.revision()),
+            .stale = request.serializable(),
+            .finds_present = request.revision() > 0};
+  return refusal;
+}
+
+void AddToRange(Job* job, ops::Scan* scan, Job::Stage stage, RangeResponse* piece) {
+  const ops::Summary& summary = scan->summary();
+  if (stage == Job::Stage::kHead) {
+    job->Head(std::max(summary.present, summary.revision), piece->mutable_header());
+  } else if (stage == Job::Stage::kOutput) {
+    Fill(&scan->entries(), piece->mutable_kvs());
+  } else {
+    piece->set_more(summary.more);
+    piece->set_count(static_cast<std::int64_t>(summary.count));
+  }
+}
+
 }  // namespace
 
 Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* span) {
@@ -89,30 +113,36 @@ void Fill(std::vector<api::Entry>* entries,
 }
 
 Refusal Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/) {
-  api::KeySpan span;
-  if (Refusal refusal = SpanOf(request.key(), request.range_end(), &span); !refusal.ok()) {
+  ops::Query query;
+  if (Refusal refusal = QueryOfRange(request, &query); !refusal.ok()) {
     return refusal;
   }
-  auto* const scan = job->Make<ops::Scan>(ops::Query{.from = span.from,
-                                                     .to = ops::EndOf(span),
-                                                     .shape = ShapeOf(request),
-                                                     .revision = NotNegative(request.revision()),
-                                                     .stale = request.serializable(),
-                                                     .finds_present = request.revision() > 0});
-  return job->Stream(scan, NeedsPlace(ShapeOf(request)) ? &job->port().sorts : nullptr,
-                     [job, scan](Job::Stage stage, Outline* outline) {
-                       auto* const piece = outline->Piece<RangeResponse>();
-                       const ops::Summary& summary = scan->summary();
-                       if (stage == Job::Stage::kHead) {
-                         job->Head(std::max(summary.present, summary.revision),
-                                   piece->mutable_header());
-                       } else if (stage == Job::Stage::kOutput) {
-                         Fill(&scan->entries(), piece->mutable_kvs());
-                       } else {
-                         piece->set_more(summary.more);
-                         piece->set_count(static_cast<std::int64_t>(summary.count));
-                       }
-                     });
+  Places* const places = NeedsPlace(query.shape) ? &job->port().sorts : nullptr;
+  auto* const scan = job->Make<ops::Scan>(std::move(query));
+  return job->Stream(scan, places, [job, scan](Job::Stage stage, Outline* outline) {
+    AddToRange(job, scan, stage, outline->Piece<RangeResponse>());
+  });
+}
+
+Refusal Serve(Job* job, const RangeRequest& request, etcdserverpb::RangeStreamResponse* response) {
+  ops::Query query;
+  if (Refusal refusal = QueryOfRange(request, &query); !refusal.ok()) {
+    return refusal;
+  }
+  if (query.shape.sort != ops::SortBy::kKey || query.shape.descending) {
+    return {GrpcCode::kUnimplemented, "RangeStream does not support custom sort orders"};
+  }
+  auto* const scan = job->Make<ops::Scan>(std::move(query));
+  const auto send = [job, scan] {
+    etcdserverpb::RangeStreamResponse part;
+    AddToRange(job, scan, Job::Stage::kOutput, part.mutable_range_response());
+    job->Send(part, part.ByteSizeLong());
+  };
+  return job->Run(send, [job, scan, response] {
+    AddToRange(job, scan, Job::Stage::kHead, response->mutable_range_response());
+    AddToRange(job, scan, Job::Stage::kTail, response->mutable_range_response());
+    return RefusalOf(scan->status());
+  });
 }
 
 }  // namespace cairn::door::etcd

@@ -32,5 +32,8 @@ void Fill(std::vector<api::Entry>* entries,
 
 Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
               etcdserverpb::RangeResponse* response);
+/// Reads the range once, and sends each part as a response of its own.
+Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
+              etcdserverpb::RangeStreamResponse* response);
 
 }  // namespace cairn::door::etcd

@@ -29,6 +29,9 @@ Refusal HashKeys(Job* job, Revision revision, Response* response) {
   };
   return job->Run(add, [=] {
     response->set_hash(Reader(ViewOf(all->bytes)).U32());
+    if constexpr (requires { response->hash_revision(); }) {
+      response->set_hash_revision(static_cast<std::int64_t>(scan->summary().revision));
+    }
     job->Head(revision == 0 ? scan->summary().revision : job->port().bridge().facts().revision,
               response->mutable_header());
     return RefusalOf(scan->status());

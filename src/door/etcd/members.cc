@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "ops/query.h"
 #include "text/text.h"
 
 namespace cairn::door::etcd {
@@ -58,10 +59,22 @@ void DescribeMember(const Port& port, const api::StatusReport& report, const Mem
   }
 }
 
-Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& /*request*/,
+Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
               etcdserverpb::MemberListResponse* response) {
-  return AskForMembers(
-      job, [=](const api::StatusReport& report) { return ListMembers(job, report, response); });
+  const auto list = [=](const api::StatusReport& report) {
+    return ListMembers(job, report, response);
+  };
+  if (!request.linearizable()) {
+    return AskForMembers(job, list);
+  }
+  // After a linearizable read, the node's table has every change that was done before.
+  return AskForMembers(job, [=](const api::StatusReport& /*of a member*/) {
+    const CallerPtr& caller = job->caller();
+    const bool reads_all = caller == nullptr || caller->prefixes.empty();
+    return job->Ask<api::RangePart>(
+        ops::RevisionCall(reads_all ? "" : caller->prefixes.front()),
+        [=](const api::RangePart& /*part*/) { return AskForMembers(job, list); });
+  });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
@@ -80,7 +93,11 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
     response->set_raftindex(report.replica.decided);
     response->set_raftterm(response->header().raft_term());
     response->set_raftappliedindex(report.replica.applied);
-    response->set_dbsize(static_cast<std::int64_t>(report.disk.total));
+    // etcdctl 3.6 divides by the size, which is 0 until the node has measured it.
+    response->set_dbsize(std::max<std::int64_t>(static_cast<std::int64_t>(report.disk.total), 1));
+    response->set_dbsizequota(static_cast<std::int64_t>(port.facts.quota()));
+    response->set_storageversion(kClusterVersion);
+    response->mutable_downgradeinfo()->set_enabled(false);
     response->set_dbsizeinuse(
         static_cast<std::int64_t>(SizeInUse(report.disk, port.bridge().facts())));
     if (!report.replica.quorum) {
@@ -109,6 +126,12 @@ Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
                      : RefusalOf(status);
         });
       });
+}
+
+Refusal Serve(Job* job, const etcdserverpb::AuthStatusRequest& /*request*/,
+              etcdserverpb::AuthStatusResponse* response) {
+  response->set_enabled(job->port().bridge().has_keys());
+  return job->HeadNow(response->mutable_header());
 }
 
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,

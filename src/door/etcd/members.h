@@ -10,9 +10,10 @@
 
 namespace cairn::door::etcd {
 
-/// The version of etcd's API, as three numbers: clients choose their paths by it.
-inline constexpr char kVersion[] = "3.4.23";
-inline constexpr char kClusterVersion[] = "3.4.0";
+/// The version of etcd's API, as three numbers. Clients choose their paths by it, and Kubernetes whether it
+/// trusts the progress of watches.
+inline constexpr char kVersion[] = "3.6.5";
+inline constexpr char kClusterVersion[] = "3.6.0";
 
 /// The member that has this id of etcd; null if there is none.
 [[nodiscard]] const Member* FindMember(const Port& port, const Members& table, std::uint64_t id);
@@ -44,6 +45,9 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& request,
 /// Unlike in etcd, any node takes this call.
 Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
               etcdserverpb::MoveLeaderResponse* response);
+/// Whether the cluster has keys. Anybody may ask, as from etcd 3.7 on.
+Refusal Serve(Job* job, const etcdserverpb::AuthStatusRequest& request,
+              etcdserverpb::AuthStatusResponse* response);
 /// What a client calls first if it has a name and a password. Its token is the password.
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
               etcdserverpb::AuthenticateResponse* response);

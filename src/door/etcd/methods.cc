@@ -9,9 +9,11 @@
 
 #include "door/etcd/keys.h"
 #include "door/etcd/leases.h"
+#include "door/etcd/locks.h"
 #include "door/etcd/maintenance.h"
 #include "door/etcd/member_changes.h"
 #include "door/etcd/members.h"
+#include "door/etcd/probes.h"
 #include "door/etcd/snapshot_call.h"
 #include "door/etcd/writes.h"
 
@@ -38,6 +40,7 @@ std::span<const Method> Methods() {
   using namespace etcdserverpb;  // NOLINT(google-build-using-namespace)
   static constexpr std::array kMethods = {
       Row<RangeRequest, RangeResponse>("kv/range", "KV/Range"),
+      Row<RangeRequest, RangeStreamResponse>("", "KV/RangeStream", Method::Kind::kFeed),
       Row<PutRequest, PutResponse>("kv/put", "KV/Put"),
       Row<DeleteRangeRequest, DeleteRangeResponse>("kv/deleterange", "KV/DeleteRange"),
       Row<TxnRequest, TxnResponse>("kv/txn", "KV/Txn"),
@@ -72,7 +75,23 @@ std::span<const Method> Methods() {
       Row<HashRequest, HashResponse>("maintenance/hash", "Maintenance/Hash"),
       Row<HashKVRequest, HashKVResponse>("maintenance/hashkv", "Maintenance/HashKV"),
       Row<AuthenticateRequest, AuthenticateResponse>("auth/authenticate", "Auth/Authenticate",
-                                                     Method::Kind::kLogIn),
+                                                     Method::Kind::kOpen),
+      Row<AuthStatusRequest, AuthStatusResponse>("auth/status", "Auth/AuthStatus",
+                                                 Method::Kind::kOpen),
+      Row<LockRequest, LockResponse>("lock/lock", "/v3lockpb.Lock/Lock"),
+      Row<UnlockRequest, UnlockResponse>("lock/unlock", "/v3lockpb.Lock/Unlock"),
+      Row<CampaignRequest, CampaignResponse>("election/campaign",
+                                             "/v3electionpb.Election/Campaign"),
+      Row<ProclaimRequest, ProclaimResponse>("election/proclaim",
+                                             "/v3electionpb.Election/Proclaim"),
+      Row<ResignRequest, ResignResponse>("election/resign", "/v3electionpb.Election/Resign"),
+      Row<LeaderRequest, LeaderResponse>("election/leader", "/v3electionpb.Election/Leader"),
+      Row<ObserveRequest, LeaderResponse>("election/observe", "/v3electionpb.Election/Observe",
+                                          Method::Kind::kFeed),
+      Row<HealthCheckRequest, HealthCheckResponse>("", "/grpc.health.v1.Health/Check",
+                                                   Method::Kind::kOpen),
+      Row<HealthWatchRequest, HealthCheckResponse>("", "/grpc.health.v1.Health/Watch",
+                                                   Method::Kind::kFeed),
   };
   return kMethods;
 }
@@ -154,8 +173,10 @@ std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
 void AddMethodsTo(CallCounts* calls) {
   calls->Add(CountedName(nullptr), "bidi_stream");
   for (const Method& method : Methods()) {
-    calls->Add(CountedName(&method),
-               method.kind == Method::Kind::kStream ? "bidi_stream" : "unary");
+    const bool feeds = method.kind == Method::Kind::kFeed || method.begin != nullptr;
+    calls->Add(CountedName(&method), feeds                                  ? "server_stream"
+                                     : method.kind == Method::Kind::kStream ? "bidi_stream"
+                                                                            : "unary");
   }
 }
 

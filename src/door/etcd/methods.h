@@ -12,12 +12,14 @@
 namespace cairn::door::etcd {
 
 struct Method {
-  std::string_view path;  ///< Of HTTP, below /v3/.
-  std::string_view rpc;   ///< Of gRPC, "Service/Method"; empty: an older name of another row.
+  std::string_view path;  ///< Of HTTP, below /v3/; empty: it has none.
+  /// Of gRPC: "Service/Method" in etcdserverpb, otherwise the whole path. Empty: an older name of another row.
+  std::string_view rpc;
   enum class Kind : std::uint8_t {
     kUnary,
     kStream,  ///< Takes many requests, and answers each.
-    kLogIn,   ///< Unary, and needs no token.
+    kFeed,    ///< Takes one request, and has many responses (Job::Send).
+    kOpen,    ///< Unary, and needs no credentials.
   } kind;
   std::unique_ptr<Message> (*request)();
   std::unique_ptr<Message> (*response)();

@@ -13,12 +13,15 @@
 #include "door/etcd/call_counts.h"
 #include "door/etcd/disk_thread.h"
 #include "door/etcd/places.h"
+#include "door/etcd/waiters.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::door::etcd {
 
+/// The default of etcd's --max-request-bytes.
+inline constexpr std::size_t kEtcdRequestBytes = std::size_t{1536} * 1024;
 /// The largest transaction, as base64 and with what stands around it.
 inline constexpr std::size_t kMostRequestBytes = (std::size_t{2048} + 64) * 1024;
 
@@ -34,6 +37,8 @@ struct Facts {
   std::function<std::string()> metrics = [] { return std::string(); };
   /// The size at which the node's data would leave no room for new blocks, in bytes.
   std::function<std::uint64_t()> quota = [] { return std::uint64_t{0}; };
+  /// A quiet watch with `progress_notify` hears this often how far it has come.
+  Micros progress_every = 600 * kSecond;
 };
 
 /// As Port::MemberIdOf. `cluster`: the hash of the genesis block.
@@ -51,6 +56,7 @@ struct Port {
   Places results = Places(64);
   /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
   Places sorts = Places(16);
+  Waiters waiters = Waiters(0);  ///< The door gives them half of its connections.
   /// For snapshots. Each has a scratch file with all keys and values.
   Places snapshots = Places(2);
   DiskThread disk = DiskThread();

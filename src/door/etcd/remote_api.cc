@@ -72,14 +72,14 @@ class GrpcChannel final : public Channel {
 
 std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::Call>& call) {
   const std::string_view path = call->request().path;
-  const std::string_view rpc = path.starts_with(kPackage) ? path.substr(kPackage.size()) : "";
+  const std::string_view rpc = path.starts_with(kPackage) ? path.substr(kPackage.size()) : path;
   const Method* const method = FindRpc(rpc);
   Channel::Context context;
   const Refusal refusal =
       method == nullptr && rpc != "Watch/Watch"
           ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
           : Admit(port->bridge(), call->request(),
-                  method != nullptr && method->kind == Method::Kind::kLogIn, &context);
+                  method != nullptr && method->kind == Method::Kind::kOpen, &context);
   auto channel = std::make_shared<GrpcChannel>(std::move(context), call, port->calls.Of(rpc));
   if (!refusal.ok()) {
     channel->End(refusal);

@@ -19,8 +19,6 @@ constexpr std::size_t kSmallMessageBytes = 64 * 1024;
 constexpr std::size_t kBatchBytes = 256 * 1024;
 // One read: its last change may exceed the bound by a value and a previous value.
 constexpr std::size_t kOneReadBytes = kMaxRangeBytes + 2 * kMaxValueBytes;
-// A watch with `progress_notify` hears this often how far it has come.
-constexpr Micros kProgressEvery = 600 * kSecond;
 // While a watch catches up, the barrier moves on this often, so that the others get their events.
 constexpr Micros kBarrierTime = kSecond;
 
@@ -244,7 +242,7 @@ void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
   Response message = watch->TakeEvents(last, watch->op.compacted());
   const Micros now = Loop::now();
   if (message.events().empty() &&
-      (!watch->wants_progress || now - watch->last_message < kProgressEvery)) {
+      (!watch->wants_progress || now - watch->last_message < port_->facts.progress_every)) {
     Reach(watch, last);
     return is_large && large_ ? Stall(watch, kBatchBytes) : Follow(watch);
   }

@@ -16,9 +16,6 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// The default of etcd's --max-request-bytes.
-constexpr std::size_t kEtcdRequestBytes = std::size_t{1536} * 1024;
-
 /// What the lists of one transaction share, wherever they stand.
 struct Translation {
   /// Comparisons and operations that may still come. Each of the three outermost lists has its own limit.

@@ -16,6 +16,7 @@
 #include "common/limits.h"
 #include "door/http/page.h"
 #include "door/http/parameters.h"
+#include "door/liveness.h"
 #include "json/block_json.h"
 #include "json/entry_json.h"
 #include "json/status_json.h"
@@ -30,8 +31,6 @@ namespace {
 using net::http::Reply;
 using text::Json;
 
-// A loop that has not come by for so long is stuck: a slow disk delays it, but not for so long.
-constexpr Micros kStuck = 15 * kSecond;
 // For one page of keys, which may begin with very many deleted ones.
 constexpr Micros kPageTime = 30 * kSecond;
 constexpr Slot kBlocksAtOnce = 50;

@@ -78,7 +78,7 @@ TEST_P(GatewayTest, AnswersHaveTheFormThatClientsKnow) {
   EXPECT_EQ(header["raft_term"], "5");
   EXPECT_EQ(header["cluster_id"], "506381209866536711");
   EXPECT_EQ(client_.Ask("GET", "/version", {}, "{}").body,
-            R"({"etcdserver":"3.4.23","etcdcluster":"3.4.0"})");
+            R"({"etcdserver":"3.6.5","etcdcluster":"3.6.0","storage":"3.6.0"})");
   EXPECT_EQ(client_.Ask("GET", "/health").body, R"({"health":"true"})");
   EXPECT_EQ(client_.Ask("GET", "/metrics").status, 200);
 }
@@ -354,6 +354,7 @@ TEST_P(GatewayTest, AHashIsOfTheKeysAtTheRevision) {
   PutSome();
   const Json before = Ask("maintenance/hashkv", Json::object());
   EXPECT_EQ(before["compact_revision"], "-1");
+  EXPECT_EQ(before["hash_revision"], "7");
   EXPECT_EQ(Ask("maintenance/hash", Json::object())["hash"], before["hash"]);
   Ask("kv/put", {{"key", kA}, {"value", k1}});
   EXPECT_NE(Ask("maintenance/hashkv", Json::object())["hash"], before["hash"]);
@@ -367,6 +368,16 @@ TEST_P(GatewayTest, TheSizeInUseFallsAtACompaction) {
   const Json status = Ask("maintenance/status", Json::object());
   EXPECT_EQ(status["dbSize"], "1000");
   EXPECT_EQ(status["dbSizeInUse"], "100");
+}
+
+TEST_P(GatewayTest, TheStatusHasWhatNewerToolsRead) {
+  const Json status = Ask("maintenance/status", Json::object());
+  EXPECT_EQ(status["version"], "3.6.5");
+  EXPECT_EQ(status["storageVersion"], "3.6.0");
+  EXPECT_EQ(status["downgradeInfo"], Json::object());
+  EXPECT_EQ(Ask("auth/status", Json::object()), Json::object()) << "it is not enabled";
+  door_.Intercept([](const InboundCall& /*call*/) { return api::StatusReport(); });
+  EXPECT_EQ(Ask("maintenance/status", Json::object())["dbSize"], "1") << "etcdctl divides by it";
 }
 
 TEST_P(GatewayTest, OperatorsHearOfNoAlarmAndMayDefragment) {

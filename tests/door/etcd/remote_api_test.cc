@@ -118,8 +118,52 @@ TEST_F(RemoteApiTest, RefusalsHaveTheCodesAndTextsThatClientsCompare) {
   EXPECT_EQ(reply.text, "etcdserver: requested lease not found");
   EXPECT_EQ(client_.Call("/etcdserverpb.Lease/LeaseRevoke", "\xff").code, "3");
   EXPECT_EQ(client_.Call("/etcdserverpb.Maintenance/Downgrade", "").code, "12");
-  EXPECT_EQ(client_.Call("/v3lockpb.Lock/Lock", "").code, "12");
+  EXPECT_EQ(client_.Call("/v3lockpb.Lock/Other", "").code, "12");
   EXPECT_EQ(client_.Call("/etcdserverpb.Auth/Authenticate", "").code, "9");
+}
+
+TEST_F(RemoteApiTest, ThePartsOfARangeStreamAddUpToTheRange) {
+  etcdserverpb::RangeRequest range = PutLarge(6);
+  for (const auto& [limit, revision] : {std::pair(0, 0), std::pair(4, 0), std::pair(0, 5)}) {
+    range.set_limit(limit);
+    range.set_revision(revision);
+    const std::vector<std::string> parts = End(Start("KV/RangeStream", range)).messages;
+    EXPECT_GT(parts.size(), 2U);
+    etcdserverpb::RangeStreamResponse sum;
+    for (const std::string& part : parts) {
+      EXPECT_FALSE(sum.range_response().has_header()) << "only the last part has it";
+      ASSERT_TRUE(sum.MergeFromString(part));
+    }
+    EXPECT_TRUE(sum.range_response().SerializeAsString() ==
+                Finish<etcdserverpb::RangeResponse>(Start("KV/Range", range)).SerializeAsString());
+  }
+  range.set_revision(99);
+  EXPECT_EQ(End(Start("KV/RangeStream", range)).code, "11");
+  range.set_sort_order(etcdserverpb::RangeRequest::DESCEND);
+  EXPECT_EQ(End(Start("KV/RangeStream", range)).code, "12");
+}
+
+TEST_F(RemoteApiTest, ARangeStreamWaitsForItsReaderAndKeepsItsRevision) {
+  const etcdserverpb::RangeRequest range = PutLarge(12);
+  door_.Intercept([this](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    calls_ += std::holds_alternative<api::RangeCall>(call.body) ? 1 : 0;
+    return std::nullopt;
+  });
+  const std::int32_t stream = Start("KV/RangeStream", range);
+  client_.Pause(stream);
+  while (calls_ == 0) {
+    client_.Ping();
+  }
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_EQ(Put("large/later", "value"), "0");
+  }
+  const int calls = calls_;
+  client_.Resume(stream);
+  etcdserverpb::RangeStreamResponse last;
+  ASSERT_TRUE(last.ParseFromString(End(stream).messages.back()));
+  EXPECT_LT(calls, calls_);
+  EXPECT_EQ(last.range_response().count(), 12);
+  EXPECT_EQ(last.range_response().header().revision(), 13);
 }
 
 TEST_F(RemoteApiTest, ALongReadEndsWhenItsClientHasGone) {
