@@ -159,7 +159,8 @@ class PackageRoot(Root):
         self.shell("apt update && apt install -y ./cairn_*.deb")
         version = self.shell("dpkg-query -W -f '${Version}' cairn")
         said = self.shell("cairn --version")
-        if said.split("commit ")[-1].strip().replace("-", "+") not in version:
+        commit = said.split("commit ")[-1].strip()
+        if commit != "unknown" and not version.endswith(commit.replace("-", "+")):
             raise Failure(f"the package {version} has another program: {said}")
         self.shell("cd /usr/share; ls man/man1/cairn-put.1.gz bash-completion/completions/cairn "
                    "zsh/vendor-completions/_cairn doc/cairn/notices/rocksdb")

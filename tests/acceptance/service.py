@@ -76,6 +76,7 @@ mount --bind "$1/out" out
 cp -r out/*.service out/*.service.d etc/systemd/system/
 pivot_root . old
 umount -l /old
+mount --make-rshared / # as at a real boot: systemd mounts credentials from a child namespace
 exec env -i container=other PATH="$PATH" /lib/systemd/systemd --unit=steps.service --log-target=journal \
   --show-status=false </dev/null
 """
