@@ -1,5 +1,6 @@
 #include "cli/commands.h"
 
+#include <cctype>
 #include <iostream>
 #include <memory>
 #include <utility>
@@ -92,14 +93,16 @@ void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
                             [](const Invocation& verb, const Words& given) {
                               return RunChain(verb, given.node, given.first, given.to);
                             });
-  AddNode(chain, "--node", &range->node, "this node's chain (else: of one that answers)");
+  AddNode(chain, "--node", &range->node, "the node to read from (default: any that answers)");
   chain
       ->add_option_function<Slot>(
-          "--from", [range](const Slot& slot) { range->first = slot; }, "the first slot (0)")
+          "--from", [range](const Slot& slot) { range->first = slot; },
+          "the first slot (default: the oldest)")
       ->type_name("SLOT");
   chain
       ->add_option_function<Slot>(
-          "--to", [range](const Slot& slot) { range->to = slot; }, "the last slot (the newest)")
+          "--to", [range](const Slot& slot) { range->to = slot; },
+          "the last slot (default: the newest)")
       ->type_name("SLOT");
 }
 
@@ -120,8 +123,10 @@ void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, cons
 void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const StopVerb& stop) {
   auto words = std::make_shared<Words>();
   auto arguments = std::make_shared<std::vector<std::string>>();
+  std::string summary = stop.what;
+  summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
   CLI::App* command = AddVerb(
-      fault, context, stop.name, std::string("Fault: ") + stop.what, words,
+      fault, context, stop.name, summary, words,
       [&stop, arguments](const Invocation& verb, const Words& given) {
         const Result<api::FaultCall> call = ParseStop(stop, *arguments);
         return FinishFault(
@@ -130,7 +135,9 @@ void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const Sto
       });
   AddNode(command, "N", &words->node, "the node")->required();
   if (*stop.arguments != '\0') {
-    command->add_option("WHAT", *arguments, stop.arguments)->required()->type_name("");
+    const char* what =
+        stop.has_ms ? "milliseconds, or a duration such as 2s" : "one of these words";
+    command->add_option("WHAT", *arguments, what)->required()->option_text(stop.arguments);
   }
 }
 
@@ -188,10 +195,10 @@ void AddShell(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto node = std::make_shared<NodeId>(0);
   auto only = std::make_shared<bool>(false);
   CLI::App* verb = app->add_subcommand(
-      "client", "The client console: reads commands from the terminal or from a pipe");
+      "client", "Open a console that reads commands from the terminal or a pipe");
   AddGlobalOptions(verb, context->global);
   AddNode(verb, "ID", node.get(), "the node to talk to first")->required();
-  verb->add_flag("--only", *only, "talk to no other node, whatever becomes of this one");
+  verb->add_flag("--only", *only, "talk to no other node, even if this one fails");
   verb->callback([context, node, only] {
     const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, *node);
     if (client.ok() && *only) {

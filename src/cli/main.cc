@@ -9,7 +9,10 @@
 #include <CLI/CLI.hpp>
 #include <csignal>
 #include <iostream>
+#include <limits>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "chain/block_format.h"
 #include "cli/admin/import.h"
@@ -18,11 +21,14 @@
 #include "cli/admin/restore.h"
 #include "cli/commands.h"
 #include "cli/dev/dev_commands.h"
+#include "cli/help/help.h"
 #include "cli/invocation.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
+#include "cli/time_options.h"
 #include "cli/usage.h"
+#include "cli/word_order.h"
 #include "codec/wire.h"
 #include "keys/key.h"
 #include "offline/quorum_loss_recovery.h"
@@ -48,8 +54,8 @@ void KeepMemoryForTheNextBlock() {
 }
 
 void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code) {
-  CLI::App* server = app->add_subcommand("server", "Run node ID");
-  server->add_option("ID", command->id, "Which node of the cluster file")->required();
+  CLI::App* server = app->add_subcommand("server", "Run one node of a cluster");
+  server->add_option("ID", command->id, "The node's id in the cluster file")->required();
   server->add_option("--config", command->config, "The cluster file")
       ->type_name("FILE")
       ->envname("CAIRN_CONFIG");
@@ -70,35 +76,35 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->type_name("FILE");
   server
       ->add_option("--listen", command->listen,
-                   "The address at which its ports are opened, such as 0.0.0.0 (default: its host "
+                   "The address to listen on, such as 0.0.0.0 (default: the node's host "
                    "in the cluster file)")
       ->type_name("ADDRESS")
       ->envname("CAIRN_LISTEN");
   server
       ->add_option("--cluster-version", command->forms,
-                   "A new cluster forms with this version at most, so that older programs can "
-                   "still run it; no effect once it has formed (default: the newest)")
+                   "Form a new cluster with at most this version, so that older programs can "
+                   "still run it; no effect on an existing cluster (default: the newest)")
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");
   server
       ->add_option(
           "--checkpoint-bytes", command->checkpoint_bytes,
-          "Under `cairn retain compacted`, a leader takes a checkpoint after so many bytes "
-          "of blocks at the earliest (default: 64 MiB)")
+          "With `cairn retain compacted`, the minimum number of bytes of blocks between two "
+          "checkpoints (default: 64 MiB)")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 40).description(""))
       ->type_name("N")
       ->envname("CAIRN_CHECKPOINT_BYTES");
   server->add_flag("--trace{all}", command->trace,
-                   "Log each message, decision and sync; --trace=KINDS: peers, blocks, disk, "
-                   "heartbeats, with commas");
+                   "Log each message, decision and sync; --trace=KINDS selects from peers, "
+                   "blocks, disk and heartbeats, separated by commas");
   server
       ->add_option_function<std::string>(
           "--log", [=](const std::string& form) { command->log.json = form == "json"; },
-          "The form of the log: text or json (text)")
+          "The format of the log (default: text)")
       ->check(CLI::IsMember({"text", "json"}))
       ->envname("CAIRN_LOG");
-  server->add_option("--log-level", command->log.level, "The least important lines that are logged")
+  server->add_option("--log-level", command->log.level, "The lowest level that is logged")
       ->check(CLI::IsMember({"trace", "info", "warning", "error"}))
       ->capture_default_str()
       ->envname("CAIRN_LOG_LEVEL");
@@ -140,7 +146,7 @@ void AddVerify(CLI::App* app, VerifyWords* words, cairn::cli::GlobalOptions* glo
   verify->add_flag("--cluster", words->cluster,
                    "Compare the running nodes with each other, and verify their chain");
   verify->add_flag("--full", words->full,
-                   "With --cluster: verify the chain of every node, not of one alone");
+                   "With --cluster: verify the chain of every node, not just of one");
   cairn::cli::AddGlobalOptions(verify, global);
   verify->callback([=] { *exit_code = RunVerify(*words, *global); });
 }
@@ -151,7 +157,7 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
       "Rebuild a cluster that has lost a majority of its disks, from the data of stopped nodes");
   recover
       ->add_option("DIR", command->directories,
-                   "The data directories that are left; the best of them is taken")
+                   "The surviving data directories; the most complete one is used")
       ->required()
       ->expected(1, -1);
   recover
@@ -162,13 +168,16 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
       ->add_option("--config", command->config,
                    "Give the new cluster the nodes of this file (default: the chain's members)")
       ->type_name("FILE");
-  recover->add_option("--cluster-name", command->cluster_name,
-                      "The cluster's name, for scripts (default: it is asked for)");
+  recover
+      ->add_option("--cluster-name", command->cluster_name,
+                   "Confirm with the cluster's name instead of at a prompt")
+      ->type_name("NAME");
   recover
       ->add_option("--up-to", command->up_to,
-                   "Give up all blocks above this slot, if one of them is lost everywhere")
-      ->check(CLI::PositiveNumber);
-  recover->add_flag("--json", command->json, "One JSON object on standard output");
+                   "Discard all blocks above this slot, if one of them is lost on every node")
+      ->check(CLI::Range(cairn::Slot{1}, std::numeric_limits<cairn::Slot>::max()))
+      ->type_name("SLOT");
+  recover->add_flag("--json", command->json, "Print JSON");
   recover->callback([=] {
     *exit_code = Said(cairn::offline::RunRecover(*command, std::cin, std::cout, std::cerr));
   });
@@ -184,9 +193,9 @@ std::string Version() {
 
 /// Checks what every verb needs, before anything is opened. Returns the exit code if something is
 /// missing.
-int CheckNeeds(int argc, char** argv) {
-  const std::string_view verb = argc > 1 ? argv[1] : "";
-  if (verb.empty() || verb.front() == '-') {
+int CheckNeeds(const std::vector<std::string>& words) {
+  const std::string_view verb = words.empty() ? std::string_view() : words.front();
+  if (verb.empty() || verb.front() == '-' || verb == "help" || verb == "version") {
     return 0;
   }
   const cairn::Status status = cairn::start::CheckLimits(
@@ -203,13 +212,13 @@ int main(int argc, char** argv) {
   cairn::system::HoldStandardDescriptors();
   cairn::keys::InitSodium();
   CLI::App app{
-      "cairn: a replicated key-value store that survives crashes and can prove that it kept your "
-      "data"};
+      "A replicated key-value store that survives crashes and can prove that it kept your data"};
   app.require_subcommand(1);
   app.set_version_flag("--version", Version());
   app.footer(
-      "Exit codes: 0 ok, 1 other, 2 usage, 3 not found or condition failed, 4 unavailable "
-      "or full (surely not applied), 5 outcome unknown, 6 integrity, 7 denied.");
+      "A TIME is a number of seconds, or a duration such as 500ms, 5s, 10m or 1h30m.\n\n"
+      "Exit codes: 0 ok, 1 other error, 2 usage, 3 not found or condition failed, 4 unavailable "
+      "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied.");
   int exit_code = 0;
   cairn::cli::ServerCommand server;
   VerifyWords verify;
@@ -223,19 +232,22 @@ int main(int argc, char** argv) {
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
   AddVerify(&app, &verify, &global, &exit_code);
   AddRecover(&app, &recover, &exit_code);
+  cairn::cli::AddHelp(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::ExpandHomeInPaths(&app);
+  cairn::cli::ReadDurationsAsSeconds(&app);
+  const std::vector<std::string> words =
+      cairn::cli::VerbFirst(cairn::cli::DescribeProgram(app), {argv + 1, argv + argc});
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);
-  if (const int short_of = CheckNeeds(argc, argv); short_of != 0) {
+  if (const int short_of = CheckNeeds(words); short_of != 0) {
     ::_exit(short_of);
   }
   try {
-    app.parse(argc, argv);
+    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {
-    exit_code =
-        cairn::cli::SayParseError(app, error, {argv + 1, argv + argc}, cairn::cli::RealStreams());
+    exit_code = cairn::cli::SayParseError(app, error, words, cairn::cli::RealStreams());
   }
   std::cout.flush();
   // The console's thread may still wait for a line, so no destructor of a global may wait for it.

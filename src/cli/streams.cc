@@ -13,6 +13,7 @@
 #include "render/entry_text.h"
 #include "render/render.h"
 #include "system/read_all.h"
+#include "text/duration.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -30,13 +31,16 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
   const char* name = "--timeout";
   if (!global.timeout && variable != nullptr && *variable != '\0') {
     name = "CAIRN_TIMEOUT";
-    if (!CLI::detail::lexical_cast(variable, seconds)) {
+    if (const std::optional<Micros> time = text::ParseDuration(variable)) {
+      seconds = static_cast<double>(*time) / kSecond;
+    } else if (!CLI::detail::lexical_cast(variable, seconds)) {
       seconds = 0;
     }
   }
   if (!(seconds > 0) || seconds > kLongestTimeout) {
     return Status::Usage(std::string(name) +
-                         " is not a valid timeout; write seconds, more than 0 and up to 86400");
+                         " is not a valid timeout; write seconds or a duration such as 5s, more "
+                         "than 0 and up to 24h");
   }
   return std::max<Micros>(1, static_cast<Micros>(seconds * 1e6));
 }
@@ -65,16 +69,18 @@ std::string ShownValue(const Streams& streams, const std::string& value) {
 }
 
 void AddGlobalOptions(CLI::App* verb, GlobalOptions* global) {
-  verb->add_option("--config", global->config,
-                   "the cluster file (else $CAIRN_CONFIG, else data/cluster.toml)")
+  verb->add_option(
+          "--config", global->config,
+          "the cluster file (default: $CAIRN_CONFIG, else ./cluster.toml, a running `cairn dev` "
+          "or /etc/cairn/cluster.toml; data/cluster.toml in a clone)")
       ->type_name("FILE");
   verb->add_option("--key", global->key,
-                   "this client's key file (else $CAIRN_KEY, else keys/client.key beside the "
-                   "cluster file), if the cluster has keys")
+                   "this client's key file, if the cluster has keys (default: $CAIRN_KEY, else "
+                   "keys/client.key beside the cluster file)")
       ->type_name("FILE");
   verb->add_option("--timeout", global->timeout,
-                   "how long to wait for an answer (else $CAIRN_TIMEOUT, else 5)")
-      ->type_name("SECONDS");
+                   "how long to wait for an answer (default: $CAIRN_TIMEOUT, else 5s)")
+      ->type_name("TIME");
   verb->add_flag("--json", global->json, "print JSON");
 }
 

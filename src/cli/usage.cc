@@ -1,10 +1,14 @@
 #include "cli/usage.h"
 
 #include <algorithm>
+#include <cmath>
+#include <cstdlib>
 #include <ostream>
+#include <sstream>
 #include <string_view>
 
-#include "cli/invocation.h"
+#include "cli/help/help_text.h"
+#include "cli/help/verb_table.h"
 #include "text/nearest.h"
 #include "text/text.h"
 
@@ -14,43 +18,223 @@ namespace {
 /// The point that the parser has reached.
 struct Place {
   const CLI::App* app;      // the last verb that it recognized
-  std::string verbs;        // "cairn fault", as typed
-  const std::string* next;  // the word where a verb is expected; null: none
+  const VerbDoc* verb;      // the same
+  const std::string* next;  // the word behind it; null: none
 };
 
-std::vector<const CLI::App*> VerbsOf(const CLI::App& app) {
-  return app.get_subcommands([](const CLI::App*) { return true; });
-}
-
-Place PlaceOf(const CLI::App& app, const std::vector<std::string>& words) {
-  Place place{&app, "cairn", nullptr};
+Place PlaceOf(const CLI::App& app, const VerbDoc& program, const std::vector<std::string>& words) {
+  Place place{&app, &program, nullptr};
   for (const std::string& word : words) {
-    const std::vector<const CLI::App*> verbs = VerbsOf(*place.app);
-    const auto verb = std::ranges::find(verbs, word, &CLI::App::get_name);
-    if (verb == verbs.end()) {
+    const VerbDoc* inner = place.verb->FindVerb(word);
+    if (inner == nullptr) {
       place.next = &word;
       return place;
     }
-    place.app = *verb;
-    place.verbs += " " + word;
+    place = {place.app->get_subcommand(inner->name), inner, nullptr};
   }
   return place;
 }
 
-/// The error for an unknown word in the place of a verb; empty if the error is another one.
-std::string UnknownVerb(const Place& place) {
+/// Also follows an inner verb that stands behind options, as in `cairn backup --json verify`.
+Place Innermost(Place place) {
+  while (!place.app->get_subcommands().empty()) {
+    const CLI::App* inner = place.app->get_subcommands().front();
+    place = {inner, place.verb->FindVerb(inner->get_name()), nullptr};
+  }
+  return place;
+}
+
+bool IsAtUnknownVerb(const Place& place) {
+  return !place.verb->verbs.empty() && place.verb->arguments.empty() && place.next != nullptr &&
+         !place.next->starts_with('-');
+}
+
+std::vector<std::string> VerbNames(const VerbDoc& parent) {
+  std::vector<std::string> names;
+  names.reserve(parent.verbs.size());
+  for (const VerbDoc& verb : parent.verbs) {
+    names.push_back(verb.name);
+  }
+  return names;
+}
+
+/// The verb below `parent` that `word` may stand for, such as "del" or "fault pause"; empty: none.
+std::string VerbMeant(const VerbDoc& parent, const std::string& word) {
+  const std::string prefix = parent.Path().empty() ? "" : parent.Path() + " ";
+  for (const VerbSynonym& synonym : VerbSynonyms()) {
+    if (synonym.word == word && synonym.verb.starts_with(prefix)) {
+      return std::string(synonym.verb.substr(prefix.size()));
+    }
+  }
+  for (const VerbDoc& verb : parent.verbs) {
+    if (verb.FindVerb(word) != nullptr) {
+      return verb.name + " " + word;
+    }
+  }
+  return text::Nearest(word, VerbNames(parent));
+}
+
+/// The option called `name` that has got a word, in `app` or below it. Null if there is none.
+const CLI::Option* GivenOption(const CLI::App& app, const std::string& name) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_name() == name && option->count() > 0) {
+      return option;
+    }
+  }
+  for (const CLI::App* verb : app.get_subcommands([](const CLI::App*) { return true; })) {
+    if (const CLI::Option* option = GivenOption(*verb, name)) {
+      return option;
+    }
+  }
+  return nullptr;
+}
+
+/// `text` up to the first `end`, or all of it.
+std::string TextBefore(const std::string& text, std::string_view end) {
+  return text.substr(0, text.find(end));
+}
+
+/// `text` behind the last `start`; empty if that is not in it.
+std::string TextBehind(const std::string& text, std::string_view start) {
+  const std::size_t at = text.rfind(start);
+  return at == std::string::npos ? "" : text.substr(at + start.size());
+}
+
+std::string BoundText(double bound) {
+  std::ostringstream digits;
+  digits.precision(15);
+  digits << bound;
+  return digits.str();
+}
+
+/// For a `word` outside of `bounds`, which the versions of CLI11 write as "1 to 9" or as "[1 - 9]".
+std::string OutOfRange(const OptionDoc& option, const std::string& word, std::string bounds) {
+  constexpr double kNoRealBound = 1e15;
+  std::ranges::replace(bounds, '[', ' ');
+  const double low = std::strtod(bounds.c_str(), nullptr);
+  const double high = std::strtod(TextBehind(bounds, " ").c_str(), nullptr);
+  double number = 0;
+  const bool is_number = CLI::detail::lexical_cast(word, number);
+  if (is_number && high > kNoRealBound && number > kNoRealBound) {
+    return "is too large";
+  }
+  const bool is_time = option.kind == OptionDoc::Kind::kTime;
+  const bool needs_whole = is_number && number != std::floor(number) && low == std::floor(low) &&
+                           number > low && number < high;
+  return std::string("must be ") + (needs_whole ? "a whole number" : "a number") +
+         (is_time ? " of seconds" : "") + " from " + BoundText(low) +
+         (high > kNoRealBound ? " up" : " to " + BoundText(high)) + ", not " + text::Quote(word);
+}
+
+/// For a value that the parser could not convert, or that a check has refused.
+std::string WrongValue(const CLI::App& app, const Place& place, const std::string& name,
+                       const std::string& why) {
+  const CLI::Option* option = GivenOption(*place.app, name);
+  option = option != nullptr ? option : GivenOption(app, name);
+  if (option == nullptr) {
+    return name + ": " + why;
+  }
+  const OptionDoc doc = DescribeOption(*option);
+  const std::string word = CLI::detail::join(option->results());
+  const char* variable = std::getenv(option->get_envname().c_str());
+  const std::string subject = variable != nullptr && word == variable ? option->get_envname()
+                              : doc.names.empty()                     ? doc.value
+                                                                      : name;
+  if (doc.value.empty()) {
+    return subject + " takes no value";
+  }
+  if (!doc.choices.empty()) {
+    return subject + " must be " + text::JoinWords(doc.choices, "or") + ", not " +
+           text::Quote(word);
+  }
+  constexpr std::string_view kValue = "Value ";
+  constexpr std::string_view kRange = " not in range ";
+  if (const std::size_t at = why.rfind(kRange);
+      why.starts_with(kValue) && at != std::string::npos) {
+    return subject + " " +
+           OutOfRange(doc, why.substr(kValue.size(), at - kValue.size()), TextBehind(why, kRange));
+  }
+  if (why.empty()) {
+    const bool is_digits = word.find_first_not_of("0123456789") == std::string::npos;
+    return subject + (is_digits ? " is too large"
+                                : std::string(" must be a whole number") +
+                                      (doc.kind == OptionDoc::Kind::kTime ? " of seconds" : "") +
+                                      ", not " + text::Quote(word));
+  }
+  return subject + ": " + why;
+}
+
+/// "KEY and VALUE are missing"; empty if nothing is.
+std::string MissingWords(const Place& place) {
+  if (place.verb->needs_verb) {
+    return "a verb is missing" +
+           (place.verb->Path().empty() ? "" : ": " + text::JoinWords(VerbNames(*place.verb), "or"));
+  }
+  std::vector<std::string> missing;
+  for (const CLI::Option* option : place.app->get_options()) {
+    if (option->get_required() && option->count() == 0) {
+      missing.push_back(DescribeOption(*option).Label());
+    }
+  }
+  return missing.empty()
+             ? ""
+             : text::JoinWords(missing) + (missing.size() == 1 ? " is" : " are") + " missing";
+}
+
+/// For words that are left over or missing.
+std::string WrongWords(const CLI::App& app, const Place& place) {
+  std::vector<std::string> left = app.remaining(true);
+  std::erase(left, "--");
+  std::string missing = MissingWords(place);
+  const auto unknown = std::ranges::find_if(left, [&](const std::string& word) {
+    return word.size() > 1 && word.starts_with('-') &&
+           place.verb->FindOption(TextBefore(word, "=")) == nullptr;
+  });
+  if (left.empty() || (place.verb->needs_verb && (unknown == left.end() || place.app != &app))) {
+    return missing;
+  }
+  const std::string and_missing = missing.empty() ? "" : ", and " + missing;
+  if (unknown != left.begin() && !place.verb->needs_verb) {
+    return "unexpected argument " + text::Quote(left.front()) + and_missing;
+  }
   std::vector<std::string> known;
-  for (const CLI::App* verb : VerbsOf(*place.app)) {
-    known.push_back(verb->get_name());
+  for (const OptionDoc& option : place.verb->options) {
+    known.push_back(option.names.back().substr(2));
   }
-  const bool takes_a_word =
-      !place.app->get_options([](const CLI::Option* each) { return each->get_positional(); })
-           .empty();
-  if (known.empty() || takes_a_word || place.next == nullptr || place.next->starts_with("-")) {
-    return "";
+  const std::string name = TextBefore(*unknown, "=");
+  const std::string near =
+      text::Nearest(name.substr(std::min(name.size(), name.find_first_not_of('-'))), known);
+  const bool may_be_data = !name.starts_with("--") && !place.verb->arguments.empty();
+  return "unknown option " + text::Quote(name) + and_missing +
+         (!near.empty() ? "; did you mean --" + near + "?"
+          : may_be_data ? "; write -- before an argument that begins with a dash"
+                        : "");
+}
+
+std::string ExplainParseError(const CLI::App& app, const Place& place,
+                              const CLI::ParseError& error) {
+  const std::string said = error.what();
+  const std::string first = TextBefore(TextBefore(said, " "), ":");
+  switch (static_cast<CLI::ExitCodes>(error.get_exit_code())) {
+    case CLI::ExitCodes::ValidationError:
+      return WrongValue(app, place, first, said.substr(std::min(said.size(), first.size() + 2)));
+    case CLI::ExitCodes::ConversionError:
+      return WrongValue(app, place, TextBehind(TextBefore(said, " = "), " "), "");
+    case CLI::ExitCodes::ArgumentMismatch: {
+      const OptionDoc* option = place.verb->FindOption(first);
+      return said.find("At Most") != std::string::npos
+                 ? first + " is given more than once"
+                 : first + " needs a value" + (option == nullptr ? "" : ": " + option->Label());
+    }
+    case CLI::ExitCodes::RequiresError:
+      return first + " works only together with " + TextBehind(said, " ");
+    case CLI::ExitCodes::ExcludesError:
+      return first + " and " + TextBehind(said, " ") + " can't be used together";
+    default: {
+      const std::string wrong = WrongWords(app, place);
+      return wrong.empty() ? "these arguments do not fit together" : wrong;
+    }
   }
-  return "there is no verb " + text::Quote(*place.next) + "; " +
-         text::DidYouMean(*place.next, known) + "`" + place.verbs + " --help` lists the verbs";
 }
 
 /// Reads --json as the parser would if it had come this far.
@@ -70,19 +254,48 @@ bool WantJson(const std::vector<std::string>& words) {
   return wanted;
 }
 
+/// "`cairn help lease`"
+std::string HelpCommand(const VerbDoc& verb) {
+  return "`cairn help" + (verb.Path().empty() ? "" : " " + verb.Path()) + "`";
+}
+
 }  // namespace
+
+std::string NoSuchVerb(const VerbDoc& parent, const std::string& word) {
+  const std::string meant = VerbMeant(parent, word);
+  return "there is no verb " + text::Quote(word) + "; " +
+         (meant.empty() ? "" : "did you mean " + meant + "? ") + HelpCommand(parent) +
+         " lists the verbs";
+}
 
 int SayParseError(const CLI::App& app, const CLI::ParseError& error,
                   const std::vector<std::string>& words, const Streams& streams) {
-  const Place place = PlaceOf(app, words);
-  const std::string unknown = UnknownVerb(place);
-  const bool json = WantJson(words);
-  if (error.get_exit_code() == 0 || (unknown.empty() && !json)) {
-    const int code = app.exit(error, *streams.out, *streams.err);
-    return Written(streams, code == 0 ? Code::kOk : Code::kUsage);
+  if (dynamic_cast<const CLI::CallForVersion*>(&error) != nullptr) {
+    *streams.out << error.what() << "\n";
+    return Written(streams, Code::kOk);
   }
-  const std::string verb = place.verbs == "cairn" ? "" : place.app->get_name();
-  return Refuse(streams, json, verb, Status::Usage(unknown.empty() ? error.what() : unknown));
+  const VerbDoc program = DescribeProgram(app);
+  const bool json = WantJson(words);
+  const auto refuse = [&](const VerbDoc& verb, const std::string& message) {
+    return Refuse(streams, json, json && &verb != &program ? verb.name : verb.Path(),
+                  Status::Usage(message));
+  };
+  const Place typed = PlaceOf(app, program, words);
+  if (IsAtUnknownVerb(typed)) {
+    return refuse(*typed.verb, NoSuchVerb(*typed.verb, *typed.next));
+  }
+  const Place place = Innermost(typed);
+  if (error.get_exit_code() == 0 || words.empty()) {
+    *streams.out << HelpText(*place.verb);
+    return Written(streams, words.empty() ? Code::kUsage : Code::kOk);
+  }
+  const int code = refuse(*place.verb, ExplainParseError(app, place, error));
+  if (!json) {
+    *streams.err << UsageText(*place.verb) << HelpCommand(*place.verb)
+                 << (place.verb->needs_verb ? " lists the verbs.\n"
+                                            : " shows the options and examples.\n");
+  }
+  return code;
 }
 
 }  // namespace cairn::cli

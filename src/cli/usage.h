@@ -1,10 +1,11 @@
 #pragma once
-// Explains to a person why the command line is invalid.
+// Explains to a person why the command line is invalid. The parser's own messages are never shown.
 
 #include <CLI/CLI.hpp>
 #include <string>
 #include <vector>
 
+#include "cli/help/verb_doc.h"
 #include "cli/streams.h"
 
 namespace cairn::cli {
@@ -14,5 +15,8 @@ namespace cairn::cli {
 /// words. Returns the exit code.
 [[nodiscard]] int SayParseError(const CLI::App& app, const CLI::ParseError& error,
                                 const std::vector<std::string>& words, const Streams& streams);
+
+/// The error for `word`, which is none of the verbs of `parent`, with the verb that may be meant.
+[[nodiscard]] std::string NoSuchVerb(const VerbDoc& parent, const std::string& word);
 
 }  // namespace cairn::cli

@@ -83,14 +83,15 @@ void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* 
 CLI::Validator NotEmpty(const std::string& hint) {
   return CLI::Validator(
       [hint](const std::string& word) {
-        return word.empty() ? "it is empty; " + hint : std::string();
+        return word.empty() ? "the value is empty; " + hint : std::string();
       },
       "");
 }
 
 void AddRange(CLI::App* verb, const std::shared_ptr<Words>& words) {
   CLI::Option* prefix = verb->add_flag("--prefix", words->prefix, "all keys that begin with KEY");
-  CLI::Option* end = verb->add_option("--to", words->end, "the keys from KEY on and before END");
+  CLI::Option* end =
+      verb->add_option("--to", words->end, "all keys from KEY up to, but not including, END");
   CLI::Option* from = verb->add_flag("--from-key", words->from_key, "all keys from KEY on");
   end->check(NotEmpty("--from-key makes a range without an end"));
   end->type_name("END")->excludes(prefix)->excludes(from);

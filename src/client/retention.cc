@@ -1,10 +1,10 @@
 #include "client/retention.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
+#include "text/duration.h"
 #include "text/text.h"
 
 namespace cairn::client {
@@ -16,11 +16,6 @@ constexpr int kMissedStatusCalls = 3;
 /// How long a node may keep its blocks without progress: if it gives a reason, and if it gives none.
 constexpr Micros kHeldBaseFor = 10 * kSecond;
 constexpr Micros kStalledBaseFor = 60 * kSecond;
-
-/// 0 if the letter is no unit.
-std::uint64_t SecondsOfUnit(char letter) {
-  return letter == 's' ? 1 : letter == 'm' ? 60 : letter == 'h' ? 3600 : letter == 'd' ? 86'400 : 0;
-}
 
 bool AnyHasQuorum(const std::vector<NodeReport>& reports) {
   return std::ranges::any_of(
@@ -111,17 +106,15 @@ Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
   if (word == "all" || word == "compacted") {
     return RetentionPolicy{word == "all" ? Kind::kAll : Kind::kCompacted, 0, drop_hashes};
   }
-  std::uint64_t count = 0;
-  const char* const end = word.data() + word.size();
-  const auto [unit, error] = std::from_chars(word.data(), end, count);
-  if (error == std::errc::invalid_argument || end - unit != 1 || SecondsOfUnit(*unit) == 0) {
+  const std::optional<Micros> period = text::ParseDuration(word);
+  if (!period) {
     return Status::Usage(text::Quote(word) +
-                         " is no policy; write all, compacted, or a whole number with s, m "
-                         "(minutes), h or d, such as 30d; nothing was changed");
+                         " is not a policy; write all, compacted, or a period with the units s, m "
+                         "(minutes), h or d, such as 30d or 1h30m; nothing was changed");
   }
-  // A count that overflows stays 0, which is refused like any other one out of range.
-  const RetentionPolicy policy{
-      Kind::kPeriod, std::min(count, kMaxRetainSeconds + 1) * SecondsOfUnit(*unit), drop_hashes};
+  // A part of a second counts as a whole one: no block goes earlier than was asked.
+  const RetentionPolicy policy{Kind::kPeriod, *period / kSecond + (*period % kSecond == 0 ? 0 : 1),
+                               drop_hashes};
   if (Status status = CheckPolicy(policy); !status.ok()) {
     return status;
   }

@@ -6,6 +6,7 @@
 
 #include "common/limits.h"
 #include "terminal/command_line.h"
+#include "text/duration.h"
 
 namespace cairn::cli {
 namespace {
@@ -16,6 +17,16 @@ Status WrongArguments(const StopVerb& verb) {
                                          : "write " + std::string(verb.name) + " " + arguments);
 }
 
+/// From a number of milliseconds, or from a duration.
+std::optional<std::uint64_t> FaultMillis(const std::string& word) {
+  constexpr std::uint64_t kMost = std::numeric_limits<std::uint32_t>::max();
+  const std::optional<Micros> time = text::ParseDuration(word);
+  if (!time) {
+    return terminal::ParseNumber(word, kMost);
+  }
+  return *time % 1000 == 0 && *time / 1000 <= kMost ? std::optional(*time / 1000) : std::nullopt;
+}
+
 }  // namespace
 
 std::span<const StopVerb> StopVerbs() {
@@ -23,38 +34,35 @@ std::span<const StopVerb> StopVerbs() {
   static const std::vector<StopVerb> verbs = {
       {"delay",
        "MS [PEER]",
-       "all that it says (to that node) leaves so much later; 0: at once",
+       "delay the node's messages, to all nodes or to PEER; 0 ends the delay",
        {{"", Kind::kDelay}},
        true,
        true},
       {"hold",
        "accepted|promise|decided",
-       "it keeps messages of this kind back until release",
+       "hold back the node's messages of one kind until release",
        {{"accepted", Kind::kHoldAccepted},
         {"promise", Kind::kHoldPromise},
         {"decided", Kind::kHoldDecided}}},
-      {"release", "", "what it holds leaves", {{"", Kind::kRelease}}},
-      {"pause", "", "it does nothing, as by SIGSTOP, until resume", {{"", Kind::kPause}}},
-      {"resume", "", "it goes on", {{"", Kind::kResume}}},
+      {"release", "", "send the messages that the node holds back", {{"", Kind::kRelease}}},
+      {"pause", "", "freeze the node, as SIGSTOP does, until resume", {{"", Kind::kPause}}},
+      {"resume", "", "let a paused node continue", {{"", Kind::kResume}}},
       {"crash",
        "before|after|off",
-       "it dies right before or after its next commit; off: it does not",
+       "crash the node just before or after its next commit; off cancels",
        {{"before", Kind::kCrashBeforeCommit},
         {"after", Kind::kCrashAfterCommit},
         {"off", Kind::kCrashNever}}},
       {"slowDisk",
        "MS",
-       "each of its commits takes so much longer; 0: none",
+       "add a delay to each commit of the node; 0 ends the delay",
        {{"", Kind::kSlowDisk}},
        true},
       {"fullDisk",
        "on|off",
-       "it takes its disk for full",
+       "make the node treat its disk as full",
        {{"on", Kind::kFullDisk}, {"off", Kind::kFreeDisk}}},
-      {"wipe",
-       "",
-       "it moves all its data aside and starts anew, with nothing",
-       {{"", Kind::kWipe}}},
+      {"wipe", "", "move the node's data aside, and restart it empty", {{"", Kind::kWipe}}},
   };
   return verbs;
 }
@@ -82,8 +90,7 @@ Result<api::FaultCall> ParseStop(const StopVerb& verb, const std::vector<std::st
   if (arguments.empty() || arguments.size() > most) {
     return WrongArguments(verb);
   }
-  const auto ms =
-      terminal::ParseNumber(arguments.front(), std::numeric_limits<std::uint32_t>::max());
+  const std::optional<std::uint64_t> ms = FaultMillis(arguments.front());
   if (!ms) {
     return WrongArguments(verb);
   }

@@ -11,7 +11,10 @@
 #include <vector>
 
 #include "cli/commands.h"
+#include "cli/help/help.h"
+#include "cli/time_options.h"
 #include "cli/usage.h"
+#include "cli/word_order.h"
 #include "client/fake_cluster.h"
 #include "tests/storage/temp_directory.h"
 
@@ -34,7 +37,7 @@ class CommandFixture : public ::testing::Test {
   /// The cluster file.
   [[nodiscard]] std::string File() const { return directory_.Sub("cluster.toml"); }
   /// The exit code, which is 2 where the parser refuses the words.
-  int Run(const std::vector<std::string>& words, const std::string& input = "") {
+  int Run(const std::vector<std::string>& typed, const std::string& input = "") {
     std::ostringstream out;
     std::ostringstream err;
     CLI::App app("cairn");
@@ -47,6 +50,9 @@ class CommandFixture : public ::testing::Test {
     const Streams streams{read, &out, &err,
                           [this](const config::Cluster&) { return fake_.MakeEnvironment(); }};
     AddClientCommands(&app, &global, &code, streams);
+    AddHelp(&app, &code, streams);
+    ReadDurationsAsSeconds(&app);
+    const std::vector<std::string> words = VerbFirst(DescribeProgram(app), typed);
     std::vector<std::string> last_first(words.rbegin(), words.rend());
     try {
       app.parse(last_first);

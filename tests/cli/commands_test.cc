@@ -245,9 +245,10 @@ TEST_F(CommandsTest, TheTimeoutBoundsAVerb) {
   EXPECT_EQ(fake_.now - before, 500'000U);
   setenv("CAIRN_TIMEOUT", "soon", 1);
   EXPECT_EQ(RunHere({"get", "k"}), 2);
-  EXPECT_EQ(err_,
-            "cairn get: CAIRN_TIMEOUT is not a valid timeout; write seconds, more than 0 and up to "
-            "86400\n");
+  EXPECT_EQ(
+      err_,
+      "cairn get: CAIRN_TIMEOUT is not a valid timeout; write seconds or a duration such as 5s, "
+      "more than 0 and up to 24h\n");
   unsetenv("CAIRN_TIMEOUT");
   for (const char* wrong : {"0", "-1", "x", "nan", "1e9"}) {
     EXPECT_EQ(RunHere({"get", "k", "--timeout", wrong}), 2) << wrong;

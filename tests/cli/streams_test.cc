@@ -29,6 +29,8 @@ TEST_F(TimeoutTest, TheFlagCountsMoreThanTheVariableAndThatMoreThanFiveSeconds) 
   EXPECT_EQ(Of(std::nullopt).value(), 5 * kSecond);
   ::setenv("CAIRN_TIMEOUT", "0.25", 1);
   EXPECT_EQ(Of(std::nullopt).value(), 250'000U);
+  ::setenv("CAIRN_TIMEOUT", "1m30s", 1);
+  EXPECT_EQ(Of(std::nullopt).value(), 90 * kSecond);
   EXPECT_EQ(Of(2).value(), 2 * kSecond);
 }
 

@@ -36,8 +36,7 @@ def commands(*words):
     text = run_cairn(*words, "--help").text
     if words:
         yield " ".join(words), text
-    listed = re.split("(?i)subcommands:\n", text)[1:]
-    for name in re.findall(r"(?m)^  (\w[\w-]*)  ", "".join(listed)):
+    for name in re.findall(r"(?m)^  ([a-z][\w-]*)  ", text):
         yield from commands(*words, name)
 
 
@@ -70,11 +69,12 @@ class Manual(ProcessTest):
         self.assertEqual(missing, [])
 
         without_json = [name for name, text in helps.items()
-                        if "--json" not in text and "subcommands:" not in text.lower()]
+                        if "--json" not in text and "\nVerbs:\n" not in text]
         exceptions = re.search(r"`--json` \| every command except (.*)", text)[1]
-        self.assertEqual(without_json, re.findall(r"`(\w+)`", exceptions))
+        self.assertCountEqual(without_json, re.findall(r"`(\w+)`", exceptions))
 
-        variables = set(re.findall(r"Env:(\w+)", "".join(helps.values())))
+        variables = set(re.findall(r"set\s+by\s+\$(\w+)", "".join(helps.values())))
+        self.assertIn("CAIRN_LOG", variables)
         self.assertLessEqual(
             variables, set(re.findall(r"CAIRN_\w+", page("operate/configuration.md")))
         )

@@ -35,6 +35,7 @@ TEST(StopWordsTest, WordsAreTakenWithoutRegardToCase) {
   EXPECT_EQ(delay->ms, 3000U);
   EXPECT_EQ(delay->b, 2U);
   EXPECT_EQ(Parse("slowDisk", {"5"})->ms, 5U);
+  EXPECT_EQ(Parse("slowDisk", {"1.5s"})->ms, 1500U);
 }
 
 TEST(StopWordsTest, WrongArgumentsAreAnsweredWithTheRightOnes) {
@@ -45,7 +46,7 @@ TEST(StopWordsTest, WrongArgumentsAreAnsweredWithTheRightOnes) {
   EXPECT_EQ(Parse("pause", {"3"}).status().message(), "pause takes no arguments");
   EXPECT_EQ(Parse("delay", {}).status().message(), "write delay MS [PEER]");
   EXPECT_EQ(Parse("delay", {"1", "2", "3"}).status().code(), Code::kUsage);
-  EXPECT_EQ(Parse("delay", {"1s"}).status().code(), Code::kUsage);
+  EXPECT_EQ(Parse("delay", {"1x"}).status().code(), Code::kUsage);
   EXPECT_EQ(Parse("delay", {"1", "x"}).status().code(), Code::kUsage);
   EXPECT_EQ(Parse("slowDisk", {"1", "2"}).status().code(), Code::kUsage);
   EXPECT_EQ(Parse("slowDisk", {"99999999999"}).status().code(), Code::kUsage);

@@ -255,40 +255,41 @@ void AddBench(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
   CLI::App* verb = app->add_subcommand(
       "bench", "Measure a running cluster; it writes keys that begin with bench-");
   AddGlobalOptions(verb, global);
-  verb->add_option("--op", command->op, "put, get (linearizable) or mix, half of each (put)")
+  verb->add_option("--op", command->op,
+                   "the operation; gets are linearizable, and mix is half of each (default: put)")
       ->check(CLI::IsMember({"put", "get", "mix"}))
       ->type_name("OP");
   verb->add_option("--clients", command->clients,
-                   "clients at once; several numbers: one after the other (16)")
+                   "concurrent clients; several numbers are measured in turn (default: 16)")
       ->delimiter(',')
       ->check(CLI::Range(1U, load::kMaxLoadClients))
       ->type_name("N[,N...]");
   verb->add_option("--connections", command->connections,
-                   "connections that they share (10, or as many as clients)")
+                   "connections that the clients share (default: 10, at most one each)")
       ->check(CLI::Range(std::size_t{1}, kMostConnections))
       ->type_name("N");
   verb->add_option("--node", command->nodes,
-                   "go through these nodes, or: all (leader, as a client does)")
+                   "send to these nodes, to `all`, or to the `leader` (default: leader)")
       ->delimiter(',')
       ->type_name("N[,N...]");
   verb->add_option("--rate", command->rate,
-                   "operations per second, timed from when each is due (else each client begins "
-                   "the next when it has its answer)")
+                   "operations per second, timed from when each is due (default: each client "
+                   "sends the next when it has its answer)")
       ->check(CLI::Range(0.001, 1e7))
       ->type_name("R");
-  verb->add_option("--keys", command->keys, "size of the key space (100000)")
+  verb->add_option("--keys", command->keys, "size of the key space (default: 100000)")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{9'999'999'999}))
       ->type_name("K");
-  verb->add_option("--value-size", command->value_size, "bytes of a value (100)")
+  verb->add_option("--value-size", command->value_size, "bytes of a value (default: 100)")
       ->check(CLI::Range(std::size_t{0}, kMaxValueBytes))
       ->type_name("B");
-  verb->add_option("--warmup", command->warmup, "before a run is measured (2)")
+  verb->add_option("--warmup", command->warmup, "how long to run before measuring (default: 2s)")
       ->check(CLI::Range(0.0, kLongestSeconds))
-      ->type_name("SECONDS");
-  verb->add_option("--seconds", command->seconds, "how long a run is measured (10)")
+      ->type_name("TIME");
+  verb->add_option("--seconds", command->seconds, "how long a run is measured (default: 10s)")
       ->check(CLI::Range(0.001, kLongestSeconds))
-      ->type_name("SECONDS");
-  verb->add_option("--runs", command->runs, "runs for each number of clients (1)")
+      ->type_name("TIME");
+  verb->add_option("--runs", command->runs, "runs for each number of clients (default: 1)")
       ->check(CLI::Range(1, kMostRuns))
       ->type_name("N");
   verb->add_flag("--fill", command->fill, "put every key of the key space first");

@@ -43,21 +43,21 @@ void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
   command->add_option("N", words->node, "the node's id, 1 to 9")->required()->type_name("");
   if (change.kind == client::MemberOrder::Kind::kAdd) {
     command->add_flag("--learner", words->learner,
-                      "the node gets all blocks and serves clients, but no vote");
+                      "the node gets all blocks and serves clients, but does not vote");
   }
   if (change.awaits_node) {
     command->add_flag("--no-wait", words->no_wait,
-                      "end when the cluster has the order, before the node has caught up");
+                      "return once the change is accepted, before the node has caught up");
   }
 }
 
 }  // namespace
 
 void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  CLI::App* member = app->add_subcommand("member", "Show the members; admins change them");
+  CLI::App* member = app->add_subcommand("member", "List, add, remove and replace nodes");
   member->require_subcommand(1);
   auto as_file = std::make_shared<bool>(false);
-  AddVerb(member, context, "list", "Show the members, and how many failures the cluster bears",
+  AddVerb(member, context, "list", "Show the members, and how many failures the cluster tolerates",
           std::make_shared<Words>(),
           [as_file](const Invocation& verb, const Words&) {
             return FinishOrder(verb, "member list", OrderMemberList(verb.client, *as_file));
@@ -69,9 +69,9 @@ void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   // The new leader is not the node to ask first, so it is `other`.
   auto words = std::make_shared<Words>();
   CLI::App* lead = AddVerb(
-      member, context, "lead", "Have the leader hand over to node N", words,
+      member, context, "lead", "Transfer the leadership to node N", words,
       [](const Invocation& verb, const Words& given) { return RunLead(verb, given.other); });
-  AddNode(lead, "N", &words->other, "the node that is to lead")->required();
+  AddNode(lead, "N", &words->other, "the new leader")->required();
 }
 
 }  // namespace cairn::cli

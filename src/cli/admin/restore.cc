@@ -152,26 +152,27 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
 void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<RestoreWords>();
   CLI::App* verb =
-      app->add_subcommand("restore", "Make the data directories of all nodes from a backup");
+      app->add_subcommand("restore", "Create the data directories of all nodes from a backup");
   verb->add_option("FILE", words->files, kSeriesHelp)->required();
-  verb->add_option("--config", words->config, "the cluster file; its nodes may be others")
+  verb->add_option("--config", words->config,
+                   "the cluster file, which may name other nodes than the backup")
       ->type_name("FILE");
-  verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
+  verb->add_option("--out", words->out, "a new directory for node1, node2 and so on")
       ->type_name("DIR")
       ->check(NotEmpty("name a directory that does not exist yet"))
       ->required();
   const CLI::Validator number = CLI::Range(Slot{1}, Slot{1} << 56).description("");
-  CLI::Option* slot = verb->add_option("--at", words->point.slot, "end with the block of this slot")
+  CLI::Option* slot = verb->add_option("--at", words->point.slot, "restore up to this slot")
                           ->type_name("SLOT")
                           ->check(number);
   CLI::Option* revision =
-      verb->add_option("--at-revision", words->point.revision, "end with this revision")
+      verb->add_option("--at-revision", words->point.revision, "restore up to this revision")
           ->type_name("REVISION")
           ->check(number)
           ->excludes(slot);
   verb->add_option("--at-time", words->time,
-                   "end with the last block up to this time, such as 2026-05-01T12:00:00Z")
-      ->type_name("TIME")
+                   "restore up to this time, such as 2026-05-01T12:00:00Z")
+      ->type_name("TIMESTAMP")
       ->excludes(slot, revision);
   AddTrust(verb, &words->trust);
   AddUnsigned(verb, &words->is_unsigned);

@@ -52,12 +52,12 @@ int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
 
 void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<RetentionWords>();
-  CLI::App* retain = AddVerb(
-      app, context, "retain", "Show which blocks the cluster keeps, or set it; admins set it",
-      std::make_shared<Words>(), [words](const Invocation& verb, const Words&) {
-        return FinishOrder(verb, "retain",
-                           OrderRetain(verb.client, words->policy, words->drop_hashes));
-      });
+  CLI::App* retain =
+      AddVerb(app, context, "retain", "Show or set which blocks the cluster keeps",
+              std::make_shared<Words>(), [words](const Invocation& verb, const Words&) {
+                return FinishOrder(verb, "retain",
+                                   OrderRetain(verb.client, words->policy, words->drop_hashes));
+              });
   // An empty word must be refused, and not read as no word.
   const auto take = [words](const CLI::results_t& typed) {
     words->policy = typed.at(0);
@@ -65,8 +65,8 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   };
   retain
       ->add_option("POLICY", take,
-                   "all; compacted: delete what clients have compacted; or a period such as 90s, "
-                   "15m, 12h, 30d: delete what is older")
+                   "`all` keeps everything, `compacted` deletes what clients have compacted, and a "
+                   "period such as 12h or 30d deletes what is older; for admins")
       ->type_name("");
   retain->add_flag(
       "--drop-hashes", words->drop_hashes,
@@ -78,7 +78,7 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
       [words](const Invocation& verb, const Words&) { return AskAndPrune(verb, *words); });
   prune->add_flag("--yes", words->yes, "do not ask for the name of the cluster");
   prune->add_flag("--no-wait", words->no_wait,
-                  "end when the cluster has agreed, before the nodes have deleted their blocks");
+                  "return once the cluster has agreed, before the nodes have deleted their blocks");
 }
 
 }  // namespace cairn::cli

@@ -219,9 +219,10 @@ void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
   CLI::App* verb = app->add_subcommand(
       "trace", "Show what all nodes do: each message, decision and sync, until Ctrl-C");
   AddGlobalOptions(verb, global);
-  verb->add_option("KINDS", command->kinds, "peers, blocks, disk, heartbeats (the first three)")
+  verb->add_option("KINDS", command->kinds,
+                   "any of peers, blocks, disk and heartbeats (default: the first three)")
       ->type_name("");
-  verb->add_option("--nodes", command->nodes, "these nodes alone")
+  verb->add_option("--nodes", command->nodes, "only these nodes")
       ->delimiter(',')
       ->check(CLI::Range(1U, kMaxNodes))
       ->type_name("N[,N...]");

@@ -64,12 +64,12 @@ void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto without = std::make_shared<std::vector<NodeId>>();
   CLI::App* command = AddVerb(
       app, context, "upgrade",
-      "Raise the cluster version once all nodes run the new program; there is no way back",
+      "Raise the cluster version once all nodes run the new program; this can't be undone",
       std::make_shared<Words>(),
       [without](const Invocation& verb, const Words&) { return RunUpgrade(verb, *without); });
   command
       ->add_option("--without", *without,
-                   "go on although this node is down; it returns only with the new program")
+                   "upgrade although this node is down; it can rejoin only with the new program")
       ->delimiter(',')
       ->check(CLI::Range(NodeId{1}, static_cast<NodeId>(kMaxNodes)).description(""))
       ->type_name("N");

@@ -92,20 +92,21 @@ int RunBackup(const Invocation& verb, const Words& words) {
 }  // namespace
 
 void AddUnsigned(CLI::App* verb, bool* is_unsigned) {
-  verb->add_flag("--unsigned", *is_unsigned,
-                 "also take archive files at the end, for which no signature vouches");
+  verb->add_flag("--unsigned", *is_unsigned, "also accept unsigned archive files at the end");
 }
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* backup =
-      AddVerb(app, context, "backup", "Write the chain of the running cluster into a file", words,
-              RunBackup);
-  backup->add_option("FILE", words->file, "the file to write; -: standard output")->type_name("");
-  backup->add_option("--after", words->old, "only the blocks after those of this backup or archive")
+      AddVerb(app, context, "backup", "Back up the running cluster into a file", words, RunBackup);
+  backup->add_option("FILE", words->file, "the file to write, or - for standard output")
+      ->type_name("");
+  backup
+      ->add_option("--after", words->old,
+                   "write only the blocks that follow this backup or archive")
       ->check(NotEmpty("name the last backup, or leave the option out for a full one"))
       ->type_name("FILE");
-  AddNode(backup, "--node", &words->node, "ask this node first (else a follower)");
+  AddNode(backup, "--node", &words->node, "ask this node first (default: a follower)");
   AddTrust(backup, &words->trust);
 
   auto given = std::make_shared<VerifyBackupWords>();
@@ -130,7 +131,7 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
       AddVerb(app, context, "export",
               "Print all keys of one revision and the leases, as JSON lines", exported,
               [](const Invocation& verb, const Words& typed) { return RunExport(verb, typed.at); });
-  dump->add_option("--at", exported->at, "as they were at this revision")
+  dump->add_option("--at", exported->at, "export this revision (default: the newest)")
       ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""))
       ->type_name("REVISION");
   AddNode(dump, "--node", &exported->node, "ask this node first");

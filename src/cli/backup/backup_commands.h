@@ -9,7 +9,7 @@ namespace cairn::cli {
 
 /// For the verbs that read a series of files.
 inline constexpr char kSeriesHelp[] =
-    "a full backup, then incremental ones and archives in their order; -: standard input";
+    "a full backup, then incremental ones and archives in their order; - reads standard input";
 void AddUnsigned(CLI::App* verb, bool* is_unsigned);
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context);

@@ -21,7 +21,7 @@ constexpr char kDashes[] =
 CLI::Validator NotNegative() {
   return CLI::Validator(
       [](const std::string& word) {
-        return word.starts_with('-') ? std::string("write a number from 0 on") : std::string();
+        return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
       },
       "");
 }
@@ -137,7 +137,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddBytes(put, "KEY", &put_words->key, "1 to 4096 bytes");
   AddBytes(put, "VALUE", &put_words->value, "up to 1.5 MiB; - reads standard input to its end");
   put->add_flag("--if-absent", put_words->condition.absent,
-                "only if there is no KEY; else exit code 3");
+                "only if KEY does not exist; else exit code 3");
   put->add_option_function<std::string>(
          "--if-value", [put_words](const std::string& v) { put_words->condition.value = v; },
          "only if KEY has this value; else exit code 3")
@@ -147,12 +147,12 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
       put->add_option("--lease", put_words->lease, "delete KEY when this lease ends")
           ->check(NotEmpty("write the id that `cairn lease grant` printed"))
           ->type_name("ID");
-  put->add_option("--ttl", put_words->ttl, "delete KEY after so many seconds, by a new lease")
+  put->add_option("--ttl", put_words->ttl, "delete KEY after this time, such as 90s or 10m")
       ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
       ->excludes(lease)
-      ->type_name("SECONDS");
+      ->type_name("TIME");
   put->add_option("--receipt", put_words->receipt,
-                  "write a proof of it into FILE, which anybody can check without the cluster")
+                  "save a proof of the write, which can be verified without the cluster")
       ->type_name("FILE");
   AddTrust(put, &put_words->trust);
   AddNode(put, "--node", &put_words->node, "ask this node first");
@@ -175,8 +175,8 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
                 return RunCas(verb, given.key, given.old, given.value);
               });
   AddBytes(cas, "KEY", &words->key, "the key to write");
-  AddBytes(cas, "OLD", &words->old, "the value that it must have");
-  AddBytes(cas, "NEW", &words->value, "the value that it gets");
+  AddBytes(cas, "OLD", &words->old, "the value that KEY must have");
+  AddBytes(cas, "NEW", &words->value, "the value to write");
   cas->footer(kDashes);
 
   CLI::App* txn =
@@ -186,10 +186,11 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
                 return text.ok() ? RunTxn(verb, text.value()) : Reject(verb, "txn", text.status());
               });
   txn->footer(
-      "Comparisons, an empty line, operations, an empty line, operations for the other case:\n"
-      "  value(\"a\") = \"1\"\n\n  put a 2\n\n  get a\n"
-      "It compares value, version, created, revision or lease by = != < or >. JSON is taken, too: "
-      "docs/use/commands.md. Exit code 3 if a comparison does not hold.");
+      "The input has three parts with an empty line between them: the comparisons, the operations "
+      "to run if all of them hold, and the operations to run otherwise.\n\n"
+      "  value(\"a\") = \"1\"\n\n  put a 2\n\n  get a\n\n"
+      "A comparison tests value, version, created, revision or lease with =, !=, < or >. The input "
+      "may also be JSON. The exit code is 3 if a comparison does not hold.");
 
   CLI::App* batch =
       AddVerb(app, context, "batch", "Execute the lines of standard input, many at once",
@@ -200,7 +201,8 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
       "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
-      "Lines with the same key are executed in their order. The first line that fails ends it.");
+      "Lines with the same key are executed in their order. The first line that fails ends the "
+      "batch.");
 }
 
 void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -209,11 +211,12 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
       AddVerb(app, context, "get", "Print the value of KEY, or a range of keys", words,
               [](const Invocation& verb, const Words& given) { return Get(verb, given); });
   AddBytes(get, "KEY", &words->key, "the key to read; exit code 3 if there is none");
-  get->add_flag("--raw", words->raw, "print the bytes alone, without a newline");
+  get->add_flag("--raw", words->raw, "print only the bytes, without a newline");
   AddShownRange(get, words);
-  AddAt(get, words, "--at", "as it was at this revision");
+  AddAt(get, words, "--at", "read the store as it was at this revision");
   CLI::Option* node = AddNode(get, "--node", &words->node, "ask this node first");
-  get->add_flag("--stale", words->stale, "what node N has, possibly old (needs --node N)")
+  get->add_flag("--stale", words->stale,
+                "read the local copy of --node N, which may be out of date")
       ->needs(node);
   get->footer(kDashes);
 }
@@ -224,7 +227,7 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
                               words, [](const Invocation& verb, const Words& given) {
                                 return RunHistory(verb, given.key, given.range.limit);
                               });
-  AddBytes(history, "KEY", &words->key, "exit code 3 if it has no versions");
+  AddBytes(history, "KEY", &words->key, "the key; exit code 3 if it has no versions");
   history->add_option("--limit", words->range.limit, "print at most N versions")
       ->check(NotNegative())
       ->type_name("N");
@@ -232,12 +235,11 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   history->footer(kDashes);
 
   auto compacted = std::make_shared<Words>();
-  CLI::App* compact =
-      AddVerb(app, context, "compact", "End reads of the store as it was before REVISION",
-              compacted, [](const Invocation& verb, const Words& given) {
-                return RunCompact(verb, given.at.value_or(0));
-              });
-  AddAt(compact, compacted, "REVISION", "the first one that can still be read");
+  CLI::App* compact = AddVerb(app, context, "compact", "Discard the history before REVISION",
+                              compacted, [](const Invocation& verb, const Words& given) {
+                                return RunCompact(verb, given.at.value_or(0));
+                              });
+  AddAt(compact, compacted, "REVISION", "the oldest revision that stays readable");
   compact->get_option("REVISION")->required();
 
   auto watched = std::make_shared<Words>();
@@ -249,9 +251,8 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
               });
   AddBytes(watch, "KEY", &watched->key, "the key, or the beginning of the range");
   AddRange(watch, watched);
-  AddAt(watch, watched, "--from",
-        "begin with the changes of this revision (else: with the next one)");
-  watch->add_flag("--prev", watched->previous, "print also what was replaced or deleted");
+  AddAt(watch, watched, "--from", "start at this revision (default: the next change)");
+  watch->add_flag("--prev", watched->previous, "also print what was replaced or deleted");
   AddNode(watch, "--node", &watched->node, "ask this node first");
   watch->footer(kDashes);
 }

@@ -109,9 +109,9 @@ CLI::App* Add(CLI::App* app, const std::shared_ptr<Context>& context, const std:
 }
 
 void AddTtl(CLI::App* verb, std::uint32_t* seconds) {
-  verb->add_option("--ttl", *seconds, "seconds after which a dead holder loses it (10)")
+  verb->add_option("--ttl", *seconds, "how long a dead holder keeps it (default: 10s)")
       ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
-      ->type_name("SECONDS");
+      ->type_name("TIME");
 }
 
 void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -120,13 +120,13 @@ void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
                        [words](const Context& c, client::Client& client, const LeaseWords&) {
                          return RunLock(*words, &client, c.streams, c.global->json);
                        });
-  AddBytes(lock, "NAME", &words->name, "the lock; whoever waits for it gets it in turn");
+  AddBytes(lock, "NAME", &words->name, "the lock; waiting clients get it in turn");
   const auto take = [words](const CLI::results_t& typed) {
     words->command = typed;
     return true;
   };
   // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
-  lock->add_option("COMMAND", take, "the command and its arguments, behind --")
+  lock->add_option("COMMAND", take, "the command and its arguments, after --")
       ->expected(CLI::detail::expected_max_vector_size, -1)
       ->allow_extra_args(false)
       ->take_all()
@@ -148,8 +148,10 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
                              : RunCandidate(*words, &client, c.streams, c.global->json);
           });
   AddBytes(elect, "NAME", &words->name, "the election; one candidate leads at a time");
-  CLI::Option* value =
-      elect->add_option("VALUE", words->value, "what others read of this candidate")->type_name("");
+  CLI::Option* value = elect
+                           ->add_option("VALUE", words->value,
+                                        "the value that observers see while this candidate leads")
+                           ->type_name("");
   elect
       ->add_flag("--observe", *observes,
                  "do not campaign: print the leader, now and after each change")
@@ -160,23 +162,24 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
 }  // namespace
 
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  CLI::App* lease = app->add_subcommand(
-      "lease", "Leases: keys that are deleted when nobody keeps their lease alive");
+  CLI::App* lease =
+      app->add_subcommand("lease", "Manage leases, which delete their keys when they expire");
   lease->require_subcommand(1);
   auto grant = std::make_shared<LeaseWords>();
-  Add(lease, context, "grant", "Make a lease, and print its id", grant, Grant)
-      ->add_option("SECONDS", grant->seconds, "how long it lives without a keep-alive")
+  Add(lease, context, "grant", "Create a lease, and print its id", grant, Grant)
+      ->add_option("TIME", grant->seconds,
+                   "how long it lives without a keep-alive: seconds, or a duration such as 10m")
       ->required()
       ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
       ->type_name("");
   const auto add = [&](const char* name, const char* what, const Run& run) {
     auto words = std::make_shared<LeaseWords>();
     Add(lease, context, name, what, words, run)
-        ->add_option("ID", words->id, "the lease")
+        ->add_option("ID", words->id, "the id of the lease")
         ->required()
         ->type_name("");
   };
-  add("keep-alive", "Give a lease its full time again",
+  add("keep-alive", "Renew a lease for its full time",
       [](const Context& c, client::Client& client, const LeaseWords& words) {
         return Ask(c, client, words, true);
       });

@@ -239,8 +239,8 @@ void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
   };
   CLI::App* check = add(
       "check", "Check whether one saved head continues another; exit code 6 if not", CheckHeads);
-  check->add_option("OLD", words->file, "a proof file")->required()->type_name("FILE");
-  check->add_option("NEW", words->other, "another one")->required()->type_name("FILE");
+  check->add_option("OLD", words->file, "the older proof file")->required()->type_name("FILE");
+  check->add_option("NEW", words->other, "the newer proof file")->required()->type_name("FILE");
   check->add_option("-o,--out", words->out, "where to write the evidence of a fork")
       ->type_name("FILE");
   AddTrust(check, &words->trust);
@@ -248,8 +248,8 @@ void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
       add("evidence", "Check the evidence that somebody signed two histories", CheckEvidence);
   evidence->add_option("FILE", words->file, "what `cairn head check -o` wrote")->required();
   AddTrust(evidence, &words->trust);
-  CLI::App* witness =
-      add("witness", "Print a head as C2SP witnesses take it (add-checkpoint)", BodyForWitness);
+  CLI::App* witness = add("witness", "Print a head as an add-checkpoint request for a C2SP witness",
+                          BodyForWitness);
   witness->add_option("FILE", words->file, "the proof file")->required();
   witness->add_option("--old", words->old_size, "the size that the witness knows (0: none)")
       ->type_name("SIZE");

@@ -227,13 +227,14 @@ int Head(const Invocation& verb, const Words& words) {
 
 void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
-  CLI::App* receipt = AddVerb(
-      app, context, "receipt",
-      "Print a proof of a request, which anybody can check without the cluster", words, Receipt);
+  CLI::App* receipt =
+      AddVerb(app, context, "receipt", "Print a proof of a request that anyone can verify offline",
+              words, Receipt);
   receipt->add_option("WHAT", words->what, "SLOT, SLOT:INDEX, or `refresh` for a newer head")
       ->type_name("");
-  receipt->add_option("FILE,-o,--out", words->file, "write it into this file")->type_name("FILE");
-  receipt->add_option("--of", words->key, "the last write of KEY")->type_name("KEY");
+  receipt->add_option("FILE,-o,--out", words->file, "the file to write (default: standard output)")
+      ->type_name("FILE");
+  receipt->add_option("--of", words->key, "prove the last write of KEY")->type_name("KEY");
   receipt->add_flag("--hash-only", words->hash_only, "leave the value out; its hash stays");
   receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
       ->type_name("DIR");
@@ -245,10 +246,11 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* head =
       AddVerb(app, context, "head", "Print a signed head of the cluster's history", words, Head);
-  head->add_option("-o,--out", words->file, "write it into this file")->type_name("FILE");
-  head->add_option("--at-least", words->from, "it must cover this slot")->type_name("SLOT");
+  head->add_option("-o,--out", words->file, "the file to write (default: standard output)")
+      ->type_name("FILE");
+  head->add_option("--at-least", words->from, "the head must cover this slot")->type_name("SLOT");
   head->add_option("--since", words->older,
-                   "it shows what the history was at this size, for `cairn head check`")
+                   "add a proof that it continues a history of this size, for `cairn head check`")
       ->type_name("SIZE");
   AddNode(head, "--node", &words->node, "ask this node first");
   AddTrust(head, &words->trust);
@@ -257,18 +259,18 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto form = std::make_shared<KeyForm>(KeyForm::kKey);
-  CLI::App* key = AddVerb(
-      app, context, "key", "Print the cluster key, with which proofs are checked",
-      std::make_shared<Words>(),
-      [form](const Invocation& verb, const Words&) { return PrintClusterKey(verb, *form); });
+  CLI::App* key = AddVerb(app, context, "key", "Print the cluster key, which verifies proofs",
+                          std::make_shared<Words>(), [form](const Invocation& verb, const Words&) {
+                            return PrintClusterKey(verb, *form);
+                          });
   CLI::Option* signers = key->add_flag_callback(
-      "--vkeys", [form] { *form = KeyForm::kSigners; }, "the keys of the members");
+      "--vkeys", [form] { *form = KeyForm::kSigners; }, "print the keys of the members");
   key->add_flag_callback(
          "--policy", [form] { *form = KeyForm::kPolicy; },
-         "a policy that makes other programs demand a majority (C2SP, tlog-policy)")
+         "print a C2SP tlog-policy that makes other verifiers require a majority")
       ->excludes(signers);
   AddVerb(key, context, "recover",
-          "Give proofs again after a majority of the signing keys is lost, marked as a recovery",
+          "Restore proofs after the loss of a majority of the signing keys",
           std::make_shared<Words>(),
           [](const Invocation& verb, const Words&) { return RecoverKeys(verb); });
 }

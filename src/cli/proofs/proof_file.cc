@@ -28,12 +28,12 @@ std::string BareWord(const std::string& word) {
 
 void AddTrust(CLI::App* verb, TrustWords* words) {
   verb->add_option("--cluster-key", words->cluster_key,
-                   "the cluster's key, as `cairn key` prints it (else $CAIRN_CLUSTER_KEY, "
-                   "else that in the cluster file)")
+                   "the cluster's key, as `cairn key` prints it (default: $CAIRN_CLUSTER_KEY, "
+                   "else the one in the cluster file)")
       ->envname("CAIRN_CLUSTER_KEY")
       ->type_name("KEY");
   verb->add_option("--accept-recovery", words->recoveries,
-                   "take the keys that `cairn restore` or `cairn recover` made in this block")
+                   "trust the keys that `cairn restore` or `cairn recover` created in this block")
       ->type_name("SLOT:HASH")
       ->allow_extra_args(false);
 }

@@ -253,16 +253,16 @@ int Show(const ProveWords& words, const Streams& streams) {
 
 void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_option("--key", words->key, "the receipt must be for this key")->type_name("KEY");
-  verb->add_option("--value", words->value_file, "and for the value in this file")
+  verb->add_option("--value", words->value_file, "the receipt must be for the value in this file")
       ->type_name("FILE");
   verb->add_option("--author", words->author,
                    "and written by this client: its public key, or its name if it has no key")
       ->type_name("CLIENT");
   verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
-  verb->add_option("--max-age", words->max_age, "the head must not be signed longer ago than this")
-      ->type_name("SECONDS");
+  verb->add_option("--max-age", words->max_age, "the head's signature must be at most this old")
+      ->type_name("TIME");
   verb->add_option("--witness", words->witness,
-                   "this witness, too, must have signed the head (a verifier key of C2SP)")
+                   "this witness (a C2SP verifier key) must also have signed the head")
       ->type_name("VKEY");
 }
 
@@ -270,7 +270,7 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
 
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   CLI::App* prove =
-      app->add_subcommand("prove", "Check receipts and heads that were kept, without a cluster");
+      app->add_subcommand("prove", "Verify saved receipts and heads without a cluster");
   prove->require_subcommand(1);
   const auto words = std::make_shared<ProveWords>();
   const auto add = [&](const char* name, const char* what,
@@ -285,7 +285,7 @@ void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   verify->add_option("FILE", words->files, "the proof files")->required();
   AddTrust(verify, &words->trust);
   AddDemands(verify, words.get());
-  add("show", "Print what a proof file shows, and the key that it is of", Show)
+  add("show", "Print the content of a proof file, and its cluster key", Show)
       ->add_option("FILE", words->files, "the proof file")
       ->required()
       ->expected(1);

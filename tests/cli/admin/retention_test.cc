@@ -75,13 +75,13 @@ TEST_F(RetentionVerbsTest, APolicyIsShownAsItIsTyped) {
     ASSERT_EQ(Cairn({"retain"}), 0) << err_;
     EXPECT_EQ(out_, "retain " + word + " --drop-hashes\n");
   }
-  ASSERT_EQ(Cairn({"retain", "2h", "--json"}), 0) << out_;
+  ASSERT_EQ(Cairn({"retain", "1h60m", "--json"}), 0) << out_;
   EXPECT_TRUE(Said(R"("retain":"period","retain_seconds":7200,"drop_hashes":false})")) << out_;
 }
 
 TEST_F(RetentionVerbsTest, WhatIsNoPolicyIsNotSent) {
-  for (const char* word : {"", "30", "d", "0s", "1.5h", "30 d", " 30d", "+30d", "1h30m", "3M", "1y",
-                           "none", "36501d", "18446744073709551617s", "213503982334602d"}) {
+  for (const char* word : {"", "30", "d", "0s", "30 d", " 30d", "+30d", "30m1h", "3M", "1y", "none",
+                           "36501d", "18446744073709551617s", "213503982334602d"}) {
     EXPECT_EQ(Cairn({"retain", word}), 2) << word;
   }
   EXPECT_EQ(Cairn({"retain", "--drop-hashes"}), 2);

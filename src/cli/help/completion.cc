@@ -1,0 +1,180 @@
+#include "cli/help/completion.h"
+
+#include <algorithm>
+
+namespace cairn::cli {
+namespace {
+
+constexpr char kBashCompleter[] = R"sh(
+_cairn() {
+  local current=${COMP_WORDS[COMP_CWORD]} command=cairn option= word i verbs options argument
+  local -A values
+  _cairn_verb "$command"
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    word=${COMP_WORDS[i]}
+    if [[ -n $option ]]; then
+      [[ $word == = ]] || option=
+    elif [[ $word == -- ]]; then
+      verbs= options= argument=@file
+      break
+    elif [[ $word == -* ]]; then
+      [[ -z ${values[$word]+set} ]] || option=$word
+    elif [[ $command == cairn && $word == help ]]; then
+      word=$verbs
+      _cairn_verb "cairn help"
+      verbs=$word
+    elif [[ $command == cairn || " $verbs " == *" $word "* ]]; then
+      command+=" $word"
+      _cairn_verb "$command"
+    else
+      verbs=
+    fi
+  done
+
+  local offered=$argument
+  if [[ -n $option ]]; then
+    verbs= offered=${values[$option]}
+    [[ $current != = ]] || current=
+  elif [[ $current == -* ]]; then
+    verbs= offered=$options
+  fi
+  case $offered in
+    @*)
+      compopt -o filenames 2>/dev/null
+      mapfile -t COMPREPLY < <(compgen -W "$verbs" -- "$current"; compgen -A "${offered#@}" -- "$current")
+      ;;
+    *) mapfile -t COMPREPLY < <(compgen -W "$verbs $offered" -- "$current") ;;
+  esac
+}
+
+complete -F _cairn cairn
+)sh";
+
+/// The words that bash offers as the value, or @file or @directory.
+std::string BashValues(const OptionDoc& option) {
+  return option.kind == OptionDoc::Kind::kFile        ? "@file"
+         : option.kind == OptionDoc::Kind::kDirectory ? "@directory"
+                                                      : CLI::detail::join(option.choices, " ");
+}
+
+std::string BashCases(const VerbDoc& verb) {
+  std::string options = "--help";
+  std::string values;
+  for (const OptionDoc& option : verb.options) {
+    for (const std::string& name : option.names) {
+      options += " " + name;
+      values += option.value.empty() ? "" : " [" + name + "]='" + BashValues(option) + "'";
+    }
+  }
+  std::string argument;
+  for (const OptionDoc& each : verb.arguments) {
+    argument = argument.empty() ? BashValues(each) : argument;
+  }
+  std::string verbs;
+  std::string inner_cases;
+  for (const VerbDoc& inner : verb.verbs) {
+    verbs += (verbs.empty() ? "" : " ") + inner.name;
+    inner_cases += BashCases(inner);
+  }
+  std::string pattern = "'" + verb.command + "'";
+  for (const std::string& alias : verb.aliases) {
+    pattern += " | '" + verb.command.substr(0, verb.command.rfind(' ') + 1) + alias + "'";
+  }
+  return "    " + pattern + ")\n      verbs='" + verbs + "' argument='" + argument +
+         "'\n      options='" + options + "'\n      values=(" + values + " ) ;;\n" + inner_cases;
+}
+
+/// `text` for use between single quotes, with a backslash before each of the characters `special`.
+std::string ZshEscaped(const std::string& text, std::string_view special) {
+  std::string escaped;
+  for (const char letter : text) {
+    escaped += special.find(letter) == std::string_view::npos ? "" : "\\";
+    escaped += letter == '\'' ? "'\\''" : std::string(1, letter);
+  }
+  return escaped;
+}
+
+std::string ZshAction(const OptionDoc& option) {
+  return option.kind == OptionDoc::Kind::kFile        ? "_files"
+         : option.kind == OptionDoc::Kind::kDirectory ? "_files -/"
+         : option.value == "COMMAND"                  ? "_default"
+         : option.choices.empty()                     ? " "
+                                  : "(" + CLI::detail::join(option.choices, " ") + ")";
+}
+
+/// ":MESSAGE:ACTION" for _arguments.
+std::string ZshValue(const OptionDoc& option) {
+  return ":" + ZshEscaped(option.value, "\\:") + ":" + ZshAction(option);
+}
+
+std::string ZshFunctionName(const VerbDoc& verb) {
+  std::string name = "_" + verb.command;
+  std::ranges::replace(name, ' ', '_');
+  return name;
+}
+
+/// The end of the call of _arguments for a verb that has verbs, and the choice among them.
+std::string ZshVerbChoice(const VerbDoc& verb) {
+  std::string listed;
+  std::string cases;
+  for (const VerbDoc& inner : verb.verbs) {
+    listed += "\n        '" + inner.name + ":" + ZshEscaped(inner.summary, "\\") + "'";
+    cases += "        " + inner.name;
+    for (const std::string& alias : inner.aliases) {
+      cases += " | " + alias;
+    }
+    // The arguments of help are the verbs.
+    cases += ") " + ZshFunctionName(inner) + " && result=0" +
+             (inner.Path() == "help" ? "; " + ZshFunctionName(verb) + " && result=0" : "") +
+             " ;;\n";
+  }
+  const std::string own = verb.arguments.empty() ? " " : ZshAction(verb.arguments.front());
+  return " \\\n    '1: :->verb' '*:: :->rest' && result=0\n  case $state in\n    verb)\n"
+         "      local -a verbs=(" +
+         listed + ")\n      _describe verb verbs && result=0\n" +
+         (own.starts_with('_') ? "      " + own + " && result=0\n" : "") +
+         "      ;;\n    rest)\n      case $words[1] in\n" + cases + "      esac ;;\n  esac\n";
+}
+
+std::string ZshFunctions(const VerbDoc& verb) {
+  std::string script = "\n" + ZshFunctionName(verb) +
+                       "() {\n  local curcontext=$curcontext state state_descr line result=1\n"
+                       "  local -A opt_args\n  _arguments -C -S '--help[print the help]'";
+  for (const OptionDoc& option : verb.options) {
+    for (const std::string& name : option.names) {
+      const bool valued = !option.value.empty();
+      script += std::string(" \\\n    '") + (option.repeats ? "*" : "") + name +
+                (valued && name.starts_with("--") ? "=" : "") + "[" +
+                ZshEscaped(option.text, "\\[]:") + "]" + (valued ? ZshValue(option) : "") + "'";
+    }
+  }
+  if (verb.verbs.empty()) {
+    for (const OptionDoc& argument : verb.arguments) {
+      script +=
+          std::string(" \\\n    '") + (argument.repeats ? "*" : "") + ZshValue(argument) + "'";
+    }
+  }
+  script += (verb.verbs.empty() ? " && result=0\n" : ZshVerbChoice(verb)) + "  return result\n}\n";
+  for (const VerbDoc& inner : verb.verbs) {
+    script += ZshFunctions(inner);
+  }
+  return script;
+}
+
+}  // namespace
+
+std::string BashCompletion(const VerbDoc& program) {
+  return "# Completion of cairn for bash, from `cairn help --completion bash`.\n\n"
+         "_cairn_verb() {\n  case $1 in\n" +
+         BashCases(program) + "    *) verbs= argument= options= values=() ;;\n  esac\n}\n" +
+         kBashCompleter;
+}
+
+std::string ZshCompletion(const VerbDoc& program) {
+  return "#compdef cairn\n# Completion of cairn for zsh, from `cairn help --completion zsh`.\n" +
+         ZshFunctions(program) +
+         "\nif [[ $funcstack[1] == _cairn ]]; then\n  _cairn \"$@\"\nelse\n"
+         "  compdef _cairn cairn\nfi\n";
+}
+
+}  // namespace cairn::cli

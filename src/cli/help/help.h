@@ -1,0 +1,13 @@
+#pragma once
+// `cairn help` and `cairn version`.
+
+#include <CLI/CLI.hpp>
+
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+/// Adds both verbs. They describe `app` as it is when they run.
+void AddHelp(CLI::App* app, int* exit_code, const Streams& streams);
+
+}  // namespace cairn::cli
