@@ -176,7 +176,7 @@ void AddCertificates(CLI::App* keys, int* exit_code, Streams streams) {
       "certs", "Make an authority, and the TLS certificates of the nodes and of clients");
   verb->add_option("CLIENT", words->order.clients, "the clients that need a certificate");
   verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
-  verb->add_option("--role", words->order.role, "of new clients: reader, writer or admin (writer)")
+  verb->add_option("--role", words->order.role, "the role of new clients (default: writer)")
       ->type_name("ROLE")
       ->check(CLI::IsMember({"reader", "writer", "admin"}));
   verb->add_option("--host", words->order.hosts,
@@ -184,7 +184,7 @@ void AddCertificates(CLI::App* keys, int* exit_code, Streams streams) {
       ->type_name("HOST")
       ->allow_extra_args(false);
   verb->add_option("--days", words->order.days,
-                   "how long new and renewed certificates last (" +
+                   "how long new and renewed certificates last (default: " +
                        std::to_string(config::kUsualCertificateDays) + ")")
       ->type_name("N");
   verb->add_flag("--renew", words->order.renew,

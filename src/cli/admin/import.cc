@@ -187,19 +187,19 @@ int RunImport(const ImportWords& words, const Streams& streams) {
 
 void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<ImportWords>();
-  CLI::App* verb = app->add_subcommand(
-      "import", "Make the data directories of a new cluster from an export or a snapshot of etcd");
+  CLI::App* verb =
+      app->add_subcommand("import", "Create a new cluster from an export or an etcd snapshot");
   verb->add_option("FILE", words->file,
-                   "what `cairn export` or `etcdctl snapshot save` wrote; -: standard input")
+                   "what `cairn export` or `etcdctl snapshot save` wrote; - reads standard input")
       ->required();
   verb->add_option("--config", words->config, "the file of the new cluster")->type_name("FILE");
-  verb->add_option("--out", words->out, "where node1, node2 … are made; it must not exist")
+  verb->add_option("--out", words->out, "a new directory for node1, node2 and so on")
       ->type_name("DIR")
       ->check(NotEmpty("name a directory that does not exist yet"))
       ->required();
   CLI::Option* skip = verb->add_flag(
       "--skip", words->skip,
-      "go on above all revisions that the source may have given out since the file was made");
+      "continue above all revisions that the source may have issued since the file was made");
   verb->add_option("--bump-revision", words->margin, "add N to the revision of the source")
       ->type_name("N")
       ->check(CLI::Range(Revision{0}, offline::kGreatestImportedNumber).description(""))

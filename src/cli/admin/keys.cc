@@ -143,7 +143,7 @@ int ReloadKeys(const Invocation& verb) {
 }  // namespace
 
 void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams) {
-  CLI::App* verb = app->add_subcommand("keys", "Make and show the keys of nodes and clients");
+  CLI::App* verb = app->add_subcommand("keys", "Create and show keys, certificates and tokens");
   verb->require_subcommand(1);
   const auto words = std::make_shared<KeyWords>();
   const auto add = [&](const char* name, const char* what,
@@ -159,21 +159,21 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
   };
   add("init", "Give keys to the nodes of a cluster file, and to one client", Init)
       ->add_option("--config", words->config,
-                   "the cluster file (else $CAIRN_CONFIG, else data/cluster.toml)")
+                   "the cluster file (default: $CAIRN_CONFIG, else the one that other verbs find)")
       ->type_name("FILE");
   CLI::App* make =
-      add("new", "Make the key of another client, and print its [[client]] table", New);
+      add("new", "Create the key of another client, and print its [[client]] table", New);
   make->add_option("NAME", words->name, "the client's name")->required();
-  make->add_option("--role", words->role, "reader, writer or admin (writer)")
+  make->add_option("--role", words->role, "the client's role (default: writer)")
       ->check(CLI::IsMember({"reader", "writer", "admin"}));
-  make->add_option("--out", words->file, "the new key file (NAME.key)")->type_name("FILE");
-  add("token", "Make a token, with which a client uses the page, HTTP and the API of etcd", Token);
+  make->add_option("--out", words->file, "the new key file (default: NAME.key)")->type_name("FILE");
+  add("token", "Create a token for the page, HTTP and etcd's API", Token);
   AddCertificates(verb, exit_code, streams);
   add("show", "Print the public half of a key file", Show)
       ->add_option("FILE", words->file, "the key file")
       ->required();
   AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
-          "Have all nodes read the keys and clients of their cluster files again",
+          "Make all nodes reload the keys and clients from their cluster files",
           std::make_shared<Words>(),
           [](const Invocation& call, const Words&) { return ReloadKeys(call); });
 }

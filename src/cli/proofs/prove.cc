@@ -255,8 +255,9 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_option("--key", words->key, "the receipt must be for this key")->type_name("KEY");
   verb->add_option("--value", words->value_file, "the receipt must be for the value in this file")
       ->type_name("FILE");
-  verb->add_option("--author", words->author,
-                   "and written by this client: its public key, or its name if it has no key")
+  verb->add_option(
+          "--author", words->author,
+          "the receipt must name this writer: its public key, or its name if it has no key")
       ->type_name("CLIENT");
   verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
   verb->add_option("--max-age", words->max_age, "the head's signature must be at most this old")
