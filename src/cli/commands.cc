@@ -48,8 +48,9 @@ int RunChain(const Invocation& verb, NodeId node, std::optional<Slot> from,
           *verb.streams.out << text::Dump(BlockJson(block, verb.client->cluster())) << "\n";
         } else {
           *verb.streams.out << BlockText(block, verb.client->cluster())
-                            << (block.slot() > decided ? "  (not yet known as decided there)\n"
-                                                       : "");
+                            << (block.slot() > decided
+                                    ? "  (this node does not yet know it as decided)\n"
+                                    : "");
         }
       });
   if (!status.ok()) {
@@ -175,14 +176,14 @@ int RunClientShell(const Context& context, client::Client* client, NodeId node) 
   if (editor.interactive()) {
     const Status status = client->Reconnect(node);
     *streams.err << (status.ok() ? "connected to node " + std::to_string(node) : status.message())
-                 << "; help lists the commands, e leaves\n";
+                 << "; type help for the commands, or e to exit\n";
   }
   const bool left = RunShell(&shell, &editor);
   if (!editor.error().ok()) {
     return Refuse(streams, context.global->json, "client",
                   Status(editor.error().code(), "can't read the commands from standard input: " +
                                                     editor.error().message() +
-                                                    "; the lines before were executed"));
+                                                    "; the earlier lines were executed"));
   }
   if (editor.interactive()) {
     *streams.err << (left ? "goodbye\n" : "\ngoodbye\n");

@@ -87,7 +87,8 @@ void AddGlobalOptions(CLI::App* verb, GlobalOptions* global) {
 int Written(const Streams& streams, Code code) {
   streams.out->flush();
   if (!*streams.out) {
-    *streams.err << "cairn: can't write to standard output; is its disk full or its reader gone?\n";
+    *streams.err
+        << "cairn: can't write to standard output; the disk may be full, or the pipe closed\n";
     return ExitCode(Code::kOther);
   }
   return ExitCode(code);

@@ -93,7 +93,7 @@ void AddRange(CLI::App* verb, const std::shared_ptr<Words>& words) {
   CLI::Option* end =
       verb->add_option("--to", words->end, "all keys from KEY up to, but not including, END");
   CLI::Option* from = verb->add_flag("--from-key", words->from_key, "all keys from KEY on");
-  end->check(NotEmpty("--from-key makes a range without an end"));
+  end->check(NotEmpty("use --from-key for a range without an end"));
   end->type_name("END")->excludes(prefix)->excludes(from);
   prefix->excludes(from);
 }

@@ -98,7 +98,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
       last = std::min(to.value_or(part->tip), part->tip);
       if (part->tip < first) {
         return Status::NotFound("node " + std::to_string(node) + " has no block " +
-                                std::to_string(first) + "; its newest one is " +
+                                std::to_string(first) + "; its newest block is " +
                                 std::to_string(part->tip));
       }
     }

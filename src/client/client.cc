@@ -271,7 +271,7 @@ Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool
     link.Close();  // A queued call must not reach the node's next life.
   }
   return Status::Unavailable(config::NodeText(link.address()) +
-                             (connected ? " is connected and does not answer"
+                             (connected ? " is connected but does not answer"
                                         : " does not answer; is `cairn server " +
                                               std::to_string(link.node()) + "` running there?"));
 }
@@ -432,7 +432,7 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
 Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
                     const std::function<void(const api::Entry&)>& visit, RangeRead* read) {
   if (range.from.size() > kMaxKeyBytes || range.to.size() > kMaxKeyBytes + 1) {
-    return Status::Usage("a range begins and ends with keys, and a key has at most " +
+    return Status::Usage("the bounds of a range are keys, and a key has at most " +
                          std::to_string(kMaxKeyBytes) + " bytes");
   }
   ops::Scan scan(

@@ -41,8 +41,8 @@ class File {
 
 Status Unusable(const std::string& path, const std::string& why) {
   return Status::Other("can't use " + path +
-                       ", which is what you remember of this cluster: " + why +
-                       "; correct that, or delete the file to meet the cluster for the first time");
+                       ", which stores the last verified head of this cluster: " + why +
+                       "; fix the file, or delete it to treat the cluster as new");
 }
 
 /// Empty if there is no such file.
@@ -302,7 +302,8 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven) 
   }
   const std::string sizes = SizesText(known, proven);
   if (known.size > proven.head.head.size) {
-    return Status::Unavailable(sizes + ": the node is behind, or hides the rest; ask another node");
+    return Status::Unavailable(sizes +
+                               ": the node is behind, or is withholding blocks; ask another node");
   }
   if (known.size != 0 && known.kinship == chain::Kinship::kUnknown) {
     return Status::Usage(sizes + ", and the proof does not compare them");

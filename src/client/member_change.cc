@@ -60,7 +60,7 @@ class FollowedChange {
         return Unfinished("no node with a majority answers");
       }
       if (watcher_.goes_on && !watcher_.goes_on()) {
-        return Unfinished("the wait has ended");
+        return Unfinished("stopped waiting");
       }
       client_.environment().sleep(kChangePause);
     }
@@ -134,7 +134,7 @@ class FollowedChange {
   std::optional<OperationResult> Judge() {
     const MemberState* const state = roll_.Find(order_.node);
     if (!recorded_ && !answered_at_ && !IsInTable(state)) {
-      Tell("waits for the leader to take the order");
+      Tell("waiting for the leader to accept the change");
       return std::nullopt;
     }
     if (!std::exchange(recorded_, true)) {
@@ -152,7 +152,7 @@ class FollowedChange {
       return std::nullopt;
     }
     if (state == nullptr) {
-      return Failed(Code::kNotFound, name_ + " was removed meanwhile, by another command");
+      return Failed(Code::kNotFound, name_ + " was removed by another command in the meantime");
     }
     const Member& member = state->member;
     if (order_.kind == OrderKind::kUpdate ||
@@ -214,11 +214,11 @@ class FollowedChange {
       return "";
     }
     if (own != nullptr && own->replica.installs != 0) {
-      return name_ + " fetches the checkpoint: " + text::CountText(own->replica.parts_here) +
+      return name_ + " is fetching the checkpoint: " + text::CountText(own->replica.parts_here) +
              " of " + text::CountText(own->replica.parts) + " parts";
     }
     if (state.counts && !runs_there) {
-      return "the old " + name_ + " still runs: stop it, and start the new one at " +
+      return "the old " + name_ + " is still running: stop it, and start the new one at " +
              HostAndPort(address.host, address.client_port);
     }
     if (!state.connected && runs_there && own->replica.removed != 0) {
@@ -227,19 +227,20 @@ class FollowedChange {
              "one";
     }
     if (!state.connected) {
-      return runs_there ? name_ + " runs; waits for the leader to reach it at " +
+      return runs_there ? name_ + " is running; waiting for the leader to reach it at " +
                               HostAndPort(address.host, address.peer_port)
-                        : "waits for " + name_ + " to run at " +
+                        : "waiting for " + name_ + " to run at " +
                               HostAndPort(address.host, address.client_port);
     }
     if (state.behind > api::kNewsBehind || state.decided < member.admitted) {
-      return name_ + " catches up: " + text::CountText(state.decided.value_or(0)) + " of " +
+      return name_ + " is catching up: " + text::CountText(state.decided.value_or(0)) + " of " +
              text::CountText(roll_.decided) + " blocks";
     }
     if (member.role == MemberRole::kLearner) {
-      return order_.kind != OrderKind::kReplace || runs_there ? "" : "waits for the new " + name_;
+      return order_.kind != OrderKind::kReplace || runs_there ? "" : "waiting for the new " + name_;
     }
-    return member.votes() ? "waits for the leader to readmit " + name_ : "waits for " + roll_.waits;
+    return member.votes() ? "waiting for the leader to readmit " + name_
+                          : "waiting for " + roll_.waits;
   }
 
   void Tell(const std::string& words) {
@@ -263,10 +264,10 @@ class FollowedChange {
         Code::kUnknownOutcome,
         why +
             (recorded_ || answered_at_
-                 ? "; the cluster has the order, and goes on with it"
-                 : "; the order is not confirmed, and may still be carried out") +
+                 ? "; the cluster has accepted the change, and continues with it"
+                 : "; the change is not confirmed, but may still be applied") +
             (order_.kind == OrderKind::kRemove ? ". Do not switch " + name_ + " off yet" : "") +
-            ". `cairn member list` shows how far it is, and it is safe to repeat the command");
+            ". `cairn member list` shows the progress, and it is safe to repeat the command");
   }
 
   Client& client_;
@@ -291,8 +292,8 @@ Status CheckMemberId(std::uint64_t id) {
   return id >= 1 && id <= kMaxNodes
              ? Status::Ok()
              : Status::Usage("there can be no node " + std::to_string(id) +
-                             ": a cluster has at most 9 nodes, with the ids 1 to 9. Take a free "
-                             "one of these, or remove a node first");
+                             ": a cluster has at most 9 nodes, with the ids 1 to 9. Choose a free "
+                             "id, or remove a node first");
 }
 
 ChangeOutcome ChangeMembers(Client& client, const MemberOrder& order,

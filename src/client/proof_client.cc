@@ -42,7 +42,7 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   }
   if (met.status().code() == Code::kCompacted) {
     // A cluster that has rewritten its history could say the same, so the user decides.
-    return Status(Code::kCompacted, met.status().message() + ", which you remember in " +
+    return Status(Code::kCompacted, met.status().message() + ", which is stored in " +
                                         memory_.PathOf(origin) +
                                         "; if you expect that, move this file away");
   }

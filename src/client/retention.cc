@@ -38,7 +38,7 @@ OperationResult ReadDecidedSlot(Client& client) {
 OperationResult Unconfirmed(OperationResult result, const std::string& next_step) {
   if (result.code == Code::kUnavailable) {
     result.code = Code::kUnknownOutcome;
-    result.message = "the order is not confirmed, and may still be carried out: " + result.message +
+    result.message = "the request is not confirmed, but may still be applied: " + result.message +
                      "; " + next_step;
   }
   return result;
@@ -52,9 +52,9 @@ std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
     }
   }
   if (leader == nullptr) {
-    return "waits for the leader";
+    return "waiting for the leader";
   }
-  std::string words = "waits for a checkpoint";
+  std::string words = "waiting for a checkpoint";
   if (leader->pending != 0) {
     const auto written = std::ranges::count_if(reports, [leader](const NodeReport& node) {
       return node.report && node.report->replica.pending == leader->pending &&
@@ -82,11 +82,12 @@ struct BaseMove {
     const api::ReplicaStatus& status = node.report->replica;
     done = status.base >= slot;
     has_reason = !status.pruning_waits.empty();
-    std::string words = status.installs != 0
-                            ? "it fetches the checkpoint: " + text::CountText(status.parts_here) +
-                                  " of " + text::CountText(status.parts) + " parts"
-                        : has_reason ? "it waits for " + status.pruning_waits
-                                     : "it has not moved its base yet";
+    std::string words =
+        status.installs != 0
+            ? "it is fetching the checkpoint: " + text::CountText(status.parts_here) + " of " +
+                  text::CountText(status.parts) + " parts"
+        : has_reason ? "it waits for " + status.pruning_waits
+                     : "it has not moved its base yet";
     if (words != why) {
       why = std::move(words);
       since = now;
@@ -180,7 +181,7 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
     return read;
   }
   const api::ManageCall call{.kind = api::ManageCall::Kind::kPrune, .slot = read.slot};
-  progress("asks for a checkpoint above slot " + text::CountText(call.slot));
+  progress("requesting a checkpoint above slot " + text::CountText(call.slot));
   int without_majority = 0;
   while (true) {
     OperationResult result = client.Manage(call);
@@ -191,7 +192,7 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
     without_majority = AnyHasQuorum(reports) ? 0 : without_majority + 1;
     // The first look may fall into an election.
     if (without_majority > 1 || environment.now() - began >= patience) {
-      return Unconfirmed(std::move(result), "it is safe to ask again");
+      return Unconfirmed(std::move(result), "it is safe to repeat the command");
     }
     progress(CheckpointProgress(reports));
     environment.sleep(kPruningPoll);
@@ -215,7 +216,7 @@ std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress&
     if (awaited.empty()) {
       break;
     }
-    progress("the checkpoint of slot " + text::CountText(slot) + " is agreed; waits for " +
+    progress("the checkpoint of slot " + text::CountText(slot) + " is agreed; waiting for " +
              text::NodesText(awaited));
     environment.sleep(kPruningPoll);
   }

@@ -38,7 +38,7 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, api::Rol
   }
   if (role == api::Role::kAdmin) {
     return reader.Wrong(*node,
-                        "an admin may do everything; take the prefixes out, or write role = "
+                        "an admin may do everything; remove the prefixes, or write role = "
                         "\"writer\"");
   }
   const toml::array* list = node->as_array();
@@ -51,8 +51,8 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, api::Rol
   // An empty list would mean "all keys", which nobody means who writes one.
   if (list == nullptr || list->empty() || prefixes.size() != list->size() ||
       prefixes.size() > kMaxPrefixes) {
-    return reader.Wrong(*node, "prefixes is a list of 1 to " + std::to_string(kMaxPrefixes) +
-                                   " texts; write prefixes = [\"billing/\"], or take the line out "
+    return reader.Wrong(*node, "prefixes must be a list of 1 to " + std::to_string(kMaxPrefixes) +
+                                   " strings; write prefixes = [\"billing/\"], or remove the line "
                                    "if this client may use all keys");
   }
   return prefixes;
@@ -67,9 +67,10 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
   const std::optional<std::string> text = node->value_exact<std::string>();
   const std::optional<Hash> hash = text ? ParseHash(*text) : std::nullopt;
   return hash ? Result<Hash>(*hash)
-              : reader.Wrong(*node,
-                             "token_sha256 has 64 hexadecimal digits; `cairn keys token` makes a "
-                             "token, and prints this line");
+              : reader.Wrong(
+                    *node,
+                    "token_sha256 must have 64 hexadecimal digits; `cairn keys token` creates a "
+                    "token, and prints this line");
 }
 
 Result<Client> ReadClient(const toml::table& table, const TableReader& reader, bool has_authority) {
@@ -130,7 +131,7 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
   }
   const toml::array* list = node->as_array();
   if (list == nullptr || list->size() > kMaxClients) {
-    return reader.Wrong(*node, "clients are at most " + std::to_string(kMaxClients) +
+    return reader.Wrong(*node, "clients must be given as at most " + std::to_string(kMaxClients) +
                                    " tables [[client]] (in double brackets)");
   }
   std::set<keys::PublicKey> keys(taken.begin(), taken.end());
@@ -138,7 +139,7 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
   std::set<Hash> tokens;
   for (const toml::node& each : *list) {
     if (!each.is_table()) {
-      return reader.Wrong(each, "a client is a table [[client]] with name, key and role");
+      return reader.Wrong(each, "a client must be a table [[client]] with name, key and role");
     }
     Result<Client> client = ReadClient(*each.as_table(), reader, has_authority);
     if (!client.ok()) {
@@ -147,7 +148,7 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
     if (!keys.insert(client->key).second || !names.insert(client->caller.name).second ||
         (!client->caller.token.IsZero() && !tokens.insert(client->caller.token).second)) {
       return reader.Wrong(each, "client " + Quoted(client->caller.name) +
-                                    " has the name, the key or the token of another one; give each "
+                                    " has the same name, key or token as another client; give each "
                                     "its own (`cairn keys new NAME`)");
     }
     clients.push_back(std::move(client).value());

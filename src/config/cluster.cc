@@ -152,9 +152,10 @@ class FileReader : private TableReader {
       const Result<std::string> key =
           Need<std::string>(table, "[cluster]", "key", "\"cairn/…\", which `cairn key` prints");
       if (!key.ok() || !chain::IsOrigin(key.value())) {
-        return key.ok() ? Wrong(*table.get("key"),
-                                Quoted(key.value()) + " is no cluster key; `cairn key` prints it")
-                        : key.status();
+        return key.ok()
+                   ? Wrong(*table.get("key"),
+                           Quoted(key.value()) + " is not a cluster key; `cairn key` prints it")
+                   : key.status();
       }
       cluster_.cluster_key = key.value();
     }
@@ -175,7 +176,7 @@ class FileReader : private TableReader {
     if (nodes.size() > kMaxNodes) {
       return Wrong(nodes[kMaxNodes], "there are " + std::to_string(nodes.size()) +
                                          " nodes; a cluster has 1 to " + std::to_string(kMaxNodes) +
-                                         ", so take the others out");
+                                         ", so remove the others");
     }
     for (const toml::node& node : nodes) {
       if (!node.is_table()) {
@@ -229,7 +230,7 @@ class FileReader : private TableReader {
     }
     if (cluster_.Find(node.id) != nullptr) {
       return Wrong(*table.get("id"), "there are two nodes with id " + std::to_string(node.id) +
-                                         "; give each node an id of its own");
+                                         "; give each node a unique id");
     }
     if (Status status = CheckHost(*table.get("host"), node.host); !status.ok()) {
       return status;
@@ -258,12 +259,12 @@ class FileReader : private TableReader {
   Status CheckHost(const toml::node& where, const std::string& host) const {
     if (const std::string plain = PlainHost(host); IsHostName(plain)) {
       return Wrong(where, "the host " + Quoted(host) +
-                              " is more than a host; write host = " + Quoted(plain) +
+                              " is not a plain host name; write host = " + Quoted(plain) +
                               ", without brackets, and the ports in client_port and peer_port");
     }
     if (!IsHostName(host)) {
       return Wrong(where, "the host " + Quoted(host) +
-                              " is no address; write the name or IP address by which the other "
+                              " is not an address; write the name or IP address by which the other "
                               "nodes and the clients reach this node");
     }
     return Status::Ok();
@@ -276,15 +277,16 @@ class FileReader : private TableReader {
       return CheckWithoutKeys();
     }
     if (without != cluster_.nodes.end()) {
-      return Wrong(lines_[without->id], "node " + std::to_string(without->id) +
-                                            " has no key, and others have one; write key = \"…\", "
-                                            "which `cairn keys show FILE` prints for its key file");
+      return Wrong(lines_[without->id],
+                   "node " + std::to_string(without->id) +
+                       " has no key, but other nodes have one; write key = \"…\", "
+                       "which `cairn keys show FILE` prints for its key file");
     }
     std::vector<keys::PublicKey> taken;
     for (const NodeAddress& node : cluster_.nodes) {
       if (std::ranges::find(taken, *node.key) != taken.end()) {
         return Wrong(lines_[node.id], "node " + std::to_string(node.id) +
-                                          " has the key of another node; each needs its own");
+                                          " has the same key as another node; each needs its own");
       }
       taken.push_back(*node.key);
     }
@@ -305,8 +307,8 @@ class FileReader : private TableReader {
   Status CheckWithoutKeys() {
     if (const toml::node* clients = root_.get("client"); clients != nullptr) {
       return Wrong(*clients,
-                   "there are [[client]] tables, and the nodes have no keys; `cairn keys "
-                   "init` gives them some");
+                   "there are [[client]] tables, but the nodes have no keys; `cairn keys init` "
+                   "creates them");
     }
     return CheckOpenHosts();
   }
@@ -383,7 +385,7 @@ class FileReader : private TableReader {
                                              std::to_string(node.id) + " both use ";
           return Wrong(lines_[node.id], whom + node.host + ":" + std::to_string(port) +
                                             (place->second == node.id ? " twice" : "") +
-                                            "; give every port of a host a number of its own");
+                                            "; the ports on one host must all differ");
         }
       }
     }
@@ -409,9 +411,8 @@ Result<std::string> ReadFile(const std::string& path) {
                          "; name another one with --config FILE");
   }
   if (text->size() > kMaxFileBytes) {
-    return Status::Usage(
-        "the cluster file " + path +
-        " has more than 1 MiB, so it is none; name another one with --config FILE");
+    return Status::Usage("the cluster file " + path +
+                         " is larger than the limit of 1 MiB; name another one with --config FILE");
   }
   return text;
 }

@@ -82,7 +82,7 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
 
   for (const std::string& path : {given.old_file, given.client}) {
     if (fs::exists(path, error)) {
-      return Status::Usage(path + " exists from an earlier time; move it away first");
+      return Status::Usage(path + " is left over from an earlier run; move it away first");
     }
   }
   const Result<std::string> text = ReadText(cluster->path);

@@ -90,14 +90,14 @@ Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const Ta
     return reader.Wrong(*list, "the value of \"http_urls\" is " + KindOf(*list) + advice);
   }
   if (!table.contains("http_port")) {
-    return reader.Wrong(*list, "the node has http_urls and serves no HTTP; write http_port = 8001");
+    return reader.Wrong(*list, "the node has http_urls but serves no HTTP; write http_port = 8001");
   }
   for (const toml::node& each : *list->as_array()) {
     const std::optional<std::string> text = each.value_exact<std::string>();
     std::optional<std::string> url = PlainUrl(text.value_or(""));
     if (!url) {
       return reader.Wrong(
-          each, (text ? Quoted(*text) : KindOf(each)) + " is no address of a page" + advice);
+          each, (text ? Quoted(*text) : KindOf(each)) + " is not a valid page URL" + advice);
     }
     urls.push_back(*std::move(url));
   }

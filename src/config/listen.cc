@@ -12,9 +12,10 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
   const std::string flag = "--listen " + text::Quote(listen);
   if (listen != "0.0.0.0" && listen != "::" &&
       (!IsHostName(listen) || !PlainHost(listen).empty())) {
-    return Status::Usage(flag +
-                         " is no address; write one of this machine, without brackets and port, or "
-                         "0.0.0.0 or :: for all of them");
+    return Status::Usage(
+        flag +
+        " is not an address; write an address of this machine, without brackets and port, or "
+        "0.0.0.0 or :: for all of them");
   }
   if ((!cluster.has_keys() || cluster.plain_links) && !cluster.insecure) {
     return Status::Usage(flag +
@@ -28,8 +29,8 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
     return Status::Usage(
         flag +
         " is not a loopback address, and HTTP is served there only with keys and a "
-        "certificate; run `cairn keys init` and write http_cert and http_key, or "
-        "take http_port and etcd_port out of node " +
+        "certificate; run `cairn keys init` and write http_cert and http_key, or remove http_port "
+        "and etcd_port from node " +
         std::to_string(self));
   }
   return Status::Ok();

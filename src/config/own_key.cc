@@ -88,10 +88,9 @@ Result<Cluster> WithClientKey(Cluster cluster, const std::string& flag) {
       return Load(std::move(cluster), path);
     }
   }
-  return Status::Usage(
-      "the links of this cluster have keys, and this client has none: there is no " + beside +
-      " and no " + InHome() +
-      "; `cairn keys new NAME` makes a key, and --key FILE names another file");
+  return Status::Usage("this cluster requires a key, and this client has none: there is no " +
+                       beside + " and no " + InHome() +
+                       "; `cairn keys new NAME` creates a key, and --key FILE names another file");
 }
 
 }  // namespace cairn::config

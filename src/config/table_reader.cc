@@ -23,7 +23,7 @@ std::string Quoted(std::string_view text) { return "\"" + text::Printable(text) 
 std::string KindOf(const toml::node& node) {
   switch (node.type()) {
     case toml::node_type::string:
-      return "a text in quotes";
+      return "a quoted string";
     case toml::node_type::integer:
       return "a whole number";
     case toml::node_type::floating_point:
@@ -73,7 +73,7 @@ Result<std::optional<keys::PublicKey>> TableReader::ReadKey(const toml::table& t
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(text.value());
   if (!key) {
     return Wrong(*table.get("key"),
-                 Quoted(text.value()) + " is no public key; write key = " + expected);
+                 Quoted(text.value()) + " is not a public key; write key = " + expected);
   }
   return key;
 }

@@ -86,11 +86,10 @@ Result<toml::table> ParseToml(const std::string& bytes, const std::string& path)
       why = text::Printable(error.description());
       const bool replaced =
           why.find('?') != std::string::npos && text.find('?') == std::string::npos;
-      why += replaced ? " (? stands for a character beyond ASCII)" : "";
+      why += replaced ? " (? stands for a non-ASCII character)" : "";
     }
-    return Status::Usage(path + ":" + std::to_string(where.line) + ": this is not TOML: " + why +
-                         "; correct the line (data/cluster.toml of the project is an example)" +
-                         Shown(line, at));
+    return Status::Usage(path + ":" + std::to_string(where.line) + ": invalid TOML: " + why +
+                         "; correct the line (`cairn init` writes an example)" + Shown(line, at));
   }
 }
 

@@ -86,7 +86,8 @@ Result<KeyFile> Parse(std::string_view text, const std::string& path) {
   KeyFile keys;
   Fields fields(text);
   if (fields.NextLine() != kVersionLine) {
-    return Status::Usage(path + " is no key file of version 1; `cairn keys new NAME` makes one");
+    return Status::Usage(path +
+                         " is not a key file of version 1; `cairn keys new NAME` creates one");
   }
   keys.name = fields.Take("name");
   const bool whole = CheckName(keys.name).ok() &&
@@ -118,7 +119,7 @@ Status CheckAccess(int file, const std::string& path) {
                          " is a symbolic link that another user has made; name the file itself");
   }
   if (::fstat(file, &info) != 0 || !S_ISREG(info.st_mode)) {
-    return Status::Usage(path + " is no file; name a key file with --key");
+    return Status::Usage(path + " is not a regular file; name a key file with --key");
   }
   if (!IsOursOrRoots(info)) {
     return Status::Usage(
@@ -141,7 +142,8 @@ Status CheckName(std::string_view name) {
   };
   return !name.empty() && name.size() <= kMaxNameBytes && std::ranges::all_of(name, allowed)
              ? Status::Ok()
-             : Status::Usage("a name of a key has 1 to 64 letters, digits, '.', '-', '_' and '@'");
+             : Status::Usage(
+                   "the name of a key must have 1 to 64 letters, digits, '.', '-', '_' and '@'");
 }
 
 KeyFile NewKeyFile(const std::string& name) {

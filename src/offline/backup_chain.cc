@@ -57,10 +57,11 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
     genesis_ = first;
     return base_;
   }
-  return Status::Integrity(fmt::format(
-      "the backup is of another cluster: it holds {}, and the cluster file describes {}. Name the "
-      "file of that cluster with --config. Nodes, addresses and keys in it may be new.",
-      ClusterText(theirs.value()), ClusterText(cluster_)));
+  return Status::Integrity(
+      fmt::format("the backup belongs to another cluster: it holds {}, and the cluster file "
+                  "describes {}. Name the "
+                  "file of that cluster with --config. Nodes, addresses and keys in it may be new.",
+                  ClusterText(theirs.value()), ClusterText(cluster_)));
 }
 
 Result<BlockPtr> BackupChain::NextBlock() {

@@ -89,8 +89,8 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
     if (end > reach && std::none_of(path + 2, named.end(), has_the_rest)) {
       std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
                 << " only slot " << reach
-                << ". The later archive files are left out; to take them, name the archive behind "
-                   "the backup, with --unsigned.\n";
+                << ". The later archive files are left out; to include them, name the archive "
+                   "after the backup, with --unsigned.\n";
     }
   }
   return paths;

@@ -58,7 +58,7 @@ class ImportRun {
     scratch_ = std::move(scratch).value();
     scratch_->state()->SetRebuilding(true);
     const auto goes_on = [this](const ImportCounts& counts) {
-      options_.progress("reads the keys", source_->read_bytes(), source_->bytes());
+      options_.progress("reading the keys", source_->read_bytes(), source_->bytes());
       // A state that meets a full disk ends the process.
       return NoRoomToSort(scratch_->CheckRoom(
           counts.bytes + std::min<std::uintmax_t>(counts.bytes, kImportScratchMargin)));
@@ -127,7 +127,7 @@ class ImportRun {
     const auto file =
         storage::NewCheckpoint::Write(directories->first(), content, [&](std::size_t bytes) {
           done += bytes;
-          options_.progress("writes the checkpoint", done / 2,
+          options_.progress("writing the checkpoint", done / 2,
                             std::max(done / 2, made_.counts.bytes));
           return true;
         });
@@ -137,7 +137,7 @@ class ImportRun {
     }
     made_.digest = file.value()->index()->digest();
     return directories->SetBase(file.value(), [this](std::uint64_t bytes, std::uint64_t all) {
-      options_.progress("fills the directories", bytes, all);
+      options_.progress("filling the directories", bytes, all);
     });
   }
 
@@ -171,7 +171,7 @@ class ImportRun {
 Status NoRoomToSort(const Status& why) {
   return why.ok() ? why
                   : Status(why.code(), "the keys can't be sorted: " + why.message() +
-                                           ". Name another folder with TMPDIR.");
+                                           ". Name another directory with TMPDIR.");
 }
 
 Result<Imported> Import(ImportSource* source, const ImportOptions& options) {

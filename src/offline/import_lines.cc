@@ -224,7 +224,7 @@ Result<ImportSource::Item> ImportLines::EndWith(const text::Json& line) {
   if (!more.ok()) {
     return more.status();
   }
-  return more.value() ? Wrong("the file goes on after its last line; an import takes one export")
+  return more.value() ? Wrong("the file has data after its last line; an import takes one export")
                       : Result<Item>(End{});
 }
 

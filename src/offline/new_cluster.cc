@@ -239,7 +239,7 @@ class ChainCopy {
     }
     if (kept_->slot() < read_->slot() && made_.cluster_key.empty()) {
       return Status::Usage(
-          "at that point the cluster had not yet formed and got its key. Name a later point. The "
+          "at that point the cluster had not yet formed, and had no key. Name a later point. The "
           "backup ends at slot " +
           std::to_string(read_->slot()) + ", of " + text::TimeText(read_->header.time) + ".");
     }

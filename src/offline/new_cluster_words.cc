@@ -75,8 +75,8 @@ std::string ConsequencesText(const NewCluster& made) {
       "They refuse every node that runs on an older directory.\n"
       "\n"
       "What clients must know:\n"
-      "- Writes after slot {0} (revision {1}) are lost. Leases have their full time again.\n"
-      "- Revisions go on from {2}, so none is given out twice. A read or a watch\n"
+      "- Writes after slot {0} (revision {1}) are lost. Leases restart with their full time.\n"
+      "- Revisions continue from {2}, so none is issued twice. A read or a watch\n"
       "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
       "- Restart programs that use the client of 3b89c5c: a write that they have queued\n"
       "  for a lost node could be applied twice.\n",
@@ -86,7 +86,7 @@ std::string ConsequencesText(const NewCluster& made) {
   }
   text += fmt::format(
       "- The cluster key stays, and receipts up to slot {} hold. The nodes sign with new keys, so\n"
-      "  whoever checks a new receipt, head or backup must add:\n\n ",
+      "  anyone who verifies a new receipt, head or backup must add:\n\n ",
       tip);
   for (const auto& recovery : made.recoveries) {
     text += " --accept-recovery " + chain::FormatRecovery(recovery);

@@ -26,11 +26,11 @@ Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
   }
   storage::FileDescriptor folder(::open(partial.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder.valid()) {
-    return storage::SystemError("open", partial, errno, "Name another place with --out.");
+    return storage::SystemError("open", partial, errno, "Name another directory with --out.");
   }
   if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return Status::Usage("another command makes directories in " + partial +
-                         ". Wait for it, or name another place with --out.");
+    return Status::Usage("another command is creating directories in " + partial +
+                         ". Wait for it, or name another directory with --out.");
   }
   return folder;
 }
@@ -51,10 +51,10 @@ Status ClearPartial(const std::string& partial) {
     }
     const auto ledger = storage::ListNames(fmt::format("{}/{}/ledger", partial, name));
     if (!ours || (!is_marked && ledger.ok() && !ledger->empty())) {
-      return Status::Usage(
-          fmt::format("{0}/{1} is in the way: the new directories are made in {0} first. Move it "
-                      "away, or name another place with --out.",
-                      partial, name));
+      return Status::Usage(fmt::format(
+          "{0}/{1} is in the way: the new directories are created in {0} first. Move it "
+          "away, or name another directory with --out.",
+          partial, name));
     }
   }
   Status status;
@@ -71,7 +71,7 @@ Status CheckFree(const std::string& out) {
   const Result<bool> taken = storage::Exists(place);
   return taken.ok() && taken.value()
              ? Status::Usage(place +
-                             " is there already. Move it away, or name another place with --out.")
+                             " already exists. Move it away, or name another directory with --out.")
              : taken.status();
 }
 
@@ -79,15 +79,16 @@ Status CheckRoom(std::uintmax_t bytes, std::size_t nodes, const std::string& par
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(partial, error);
   if (error) {
-    return storage::SystemError("ask for the room of", partial, error.value());
+    return storage::SystemError("get the free space of", partial, error.value());
   }
   const std::uintmax_t needed = nodes * (bytes * kRoomFactor + kRoomForRest);
   return space.available >= needed
              ? Status::Ok()
-             : Status::Other(fmt::format(
-                   "there is no room for the directories of {} nodes in {}: they may take {} MiB "
-                   "while they are written, and {} MiB are free. Name another place with --out.",
-                   nodes, partial, needed >> 20, space.available >> 20));
+             : Status::Other(fmt::format("there is not enough space for the directories of {} "
+                                         "nodes in {}: they may take {} MiB "
+                                         "while they are written, and {} MiB are free. Name "
+                                         "another directory with --out.",
+                                         nodes, partial, needed >> 20, space.available >> 20));
 }
 
 Status MakePlace(const std::string& out, const FillPlace& fill) {

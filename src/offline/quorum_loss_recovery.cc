@@ -31,14 +31,13 @@ namespace {
 constexpr int kMostNames = 1000;
 
 constexpr char kWarning[] =
-    "What may be lost: whatever only nodes that are not here had accepted. Writes that were\n"
+    "What may be lost: anything that only the missing nodes had accepted. Writes that were\n"
     "acknowledged after {} last heard from the others (its last block is of {})\n"
-    "may be among it, and from here nobody can count them. The directory of every other node that\n"
-    "can still be read is worth naming beside this one: the best of them is taken.\n"
+    "may be lost, and their number is unknown. Name the directory of every other node that\n"
+    "can still be read, too: the most complete one is used.\n"
     "\n"
-    "What must never be done afterwards: start a node on one of the old directories, also not on "
-    "a\n"
-    "lost one that comes back. The new nodes refuse it, but a majority of such nodes is\n"
+    "What must never be done afterwards: start a node on one of the old directories, even on a\n"
+    "lost one that turns up again. The new nodes refuse it, but a majority of such nodes is\n"
     "a second cluster under the same name.\n";
 
 std::string SurvivorText(const Survivor& survivor) {
@@ -146,7 +145,7 @@ std::string Situation(const Survivors& survivors, std::size_t chosen, const Memb
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
         "replaced, "
-        "start these nodes instead: a majority goes on by itself, and loses nothing.\n",
+        "start these nodes instead: a majority recovers by itself, and loses nothing.\n",
         whole, voters, QuorumOf(voters));
   }
   if (IdsOfNodes(nodes) != IdsOfNodes(members.all)) {
@@ -160,7 +159,7 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
                  std::ostream& err) {
   std::string typed = command.cluster_name.value_or("");
   if (!command.cluster_name) {
-    err << "\nType the name of the cluster to go on; anything else changes nothing: " << std::flush;
+    err << "\nType the name of the cluster to continue; anything else cancels: " << std::flush;
     std::array<char, 1024> line{};  // more than any name
     in.getline(line.data(), line.size());
     text::LineReader reader(line.data());
@@ -169,11 +168,12 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
       err << "\n";  // The answer ended without a newline.
     }
   }
-  return typed == name ? Status::Ok()
-                       : Status::Usage(text::Quote(typed) +
-                                       " is not the name of the cluster; "
-                                       "nothing was changed. To go on, type it, or give it with "
-                                       "--cluster-name.");
+  return typed == name
+             ? Status::Ok()
+             : Status::Usage(text::Quote(typed) +
+                             " is not the name of the cluster; "
+                             "nothing was changed. To continue, type the name or pass it with "
+                             "--cluster-name.");
 }
 
 /// True if the path exists or can't be checked. Only the commands that are shown depend on it:
@@ -216,8 +216,8 @@ std::string MadeText(const NewCluster& made, const Survivor& survivor) {
   std::string text = fmt::format(
       "made in {}: a directory for each node, with the chain of node {} up to slot {} and, at slot "
       "{}, the block that names the new incarnations\n\n"
-      "Put them into their places while no node runs (where a node lives on another machine, copy "
-      "its directory there whole):\n\n",
+      "Move them into place while no node is running (if a node is on another machine, copy its "
+      "complete directory there):\n\n",
       first.parent_path().string(), survivor.node(), made.decision->slot() - 1,
       made.decision->slot());
   for (const NewDirectory& directory : made.directories) {

@@ -82,7 +82,8 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(
   RemoveLeftovers(parent);
   std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
   if (::mkdtemp(path.data()) == nullptr) {
-    return Status::Other("no folder can be made in " + parent + ": " + storage::ErrnoText(errno));
+    return Status::Other("can't create a directory in " + parent + ": " +
+                         storage::ErrnoText(errno));
   }
   std::unique_ptr<ScratchState> scratch(new ScratchState(path));
   if (Status room = scratch->CheckRoom(bytes); !room.ok()) {

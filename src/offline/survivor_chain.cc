@@ -90,7 +90,7 @@ Status SurvivorChain::CheckFormed() const {
   }
   if (chosen_.base() > 0) {
     return Status::Usage(fmt::format(
-        "the blocks below slot {} in {} are pruned, and none from there on can be taken. Name a "
+        "the blocks below slot {} in {} are pruned, and no later block is usable. Name a "
         "later slot with --up-to, name other directories, or restore a backup.",
         chosen_.base(), chosen_.ledger->path()));
   }
@@ -98,8 +98,7 @@ Status SurvivorChain::CheckFormed() const {
     return each.directory->identity().formed || each.remembered > 1;
   });
   return Status::Usage(
-      "the chain in " + chosen_.ledger->path() +
-      " has no block but the first one, which the cluster file makes" +
+      "the chain in " + chosen_.ledger->path() + " has only the genesis block" +
       (member ? ", though its cluster has formed. Keep all directories as they are, and name one "
                 "that has blocks, or a backup."
               : ". If the cluster has ever served, name a directory that it had then, or a backup. "
@@ -178,8 +177,8 @@ Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const P
       return block.status();
     }
     problem = Status::Integrity(fmt::format(
-        "the checkpoint of slot {} in {} stands for the pruned blocks, and no directory here has "
-        "all of it: {} Name the directory of another node beside it, or restore a backup.",
+        "the checkpoint of slot {} in {} replaces the pruned blocks, and none of these directories "
+        "has all of it: {} Add the directory of another node, or restore a backup.",
         slot, owner->path(), file.status().message()));
   }
   const auto is_unpruned = [](const Survivor& each) {
@@ -225,11 +224,11 @@ Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
     }
   }
   return Status::Integrity(fmt::format(
-      "the block of slot {} in {} is lost or damaged. Name the directory of another node beside "
-      "it, from which lost blocks can be taken.{}",
+      "the block of slot {} in {} is lost or damaged. Add the directory of another node that has "
+      "the lost blocks.{}",
       slot, chosen_.ledger->path(),
       slot == 1 ? std::string()
-                : fmt::format(" If there is none, --up-to {} gives up all writes from that "
+                : fmt::format(" If there is none, --up-to {} discards all writes from that "
                               "block to slot {}.",
                               slot - 1, chosen_.head().tip)));
 }

@@ -118,7 +118,7 @@ class Ledgers {
       return present;
     }
     for (const std::string& path : aside.value()) {
-      if (Status added = Add(path, "its node has put it aside.", guards.value()); !added.ok()) {
+      if (Status added = Add(path, "its node has moved it aside.", guards.value()); !added.ok()) {
         return added;
       }
     }
@@ -185,8 +185,8 @@ Result<std::vector<Survivor>> OpenDirectory(const std::string& path, std::option
   if (directory.status().code() == Code::kIntegrity) {
     return Status::Integrity(
         directory.status().message() + " Start its node once on a copy of " + path +
-        ", which makes the identity again; stop it, and name the copy. Or leave this directory "
-        "out, if what it alone holds may be lost.");
+        ", which recreates the identity; stop it, and name the copy. Or leave this directory "
+        "out, if you can accept losing what only it holds.");
   }
   if (!directory.ok()) {
     return directory.status();
@@ -228,10 +228,10 @@ Status ReadGenesis(Survivors* survivors) {
     survivors->parameters = std::move(parameters).value();
     return Status::Ok();
   }
-  return Status::Integrity(
-      "the genesis block can't be read in " + survivors->all.front().ledger->path() +
-      ". Name any other directory of the cluster beside it: a new one will do, "
-      "which a node makes at its start.");
+  return Status::Integrity("the genesis block can't be read in " +
+                           survivors->all.front().ledger->path() +
+                           ". Add any other directory of the cluster; even a new one that a node "
+                           "creates at its start will do.");
 }
 
 }  // namespace

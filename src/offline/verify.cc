@@ -88,7 +88,7 @@ class ChainWalk {
         return Wrong(slot, link.message());
       }
     } else if (above_hole_ != nullptr && block.header.parent != above_hole_->hash) {
-      return Wrong(slot, "it does not stand on the lost block that is noted below it");
+      return Wrong(slot, "it does not link to the recorded hash of the lost block before it");
     }
     if (slot == ledger_->head().tip && block.hash != ledger_->tip_hash()) {
       return Wrong(slot, "its hash is " + block.hash.Hex() + ", and the head names " +
@@ -123,7 +123,8 @@ class ChainWalk {
   [[nodiscard]] Status OtherDigest() const {
     return Status::Integrity(fmt::format(
         "the checkpoint of slot {} in {} has the digest {}, and the chain names {}. Move the "
-        "directory away and start the node empty beside the others, or restore a backup.",
+        "directory away and start the node empty while the others are running, or restore a "
+        "backup.",
         report_.base, directory_->path(), ledger_->base_digest().Hex(), other_digest_->Hex()));
   }
   /// A broken link has two ends. To find out which is wrong, this checks the chain from the head
@@ -180,7 +181,7 @@ Status HolesText(const storage::DataDirectory& directory, const std::vector<repl
   const bool one = holes.size() == 1 && holes.front().first == holes.front().last;
   return Status::Integrity(
       fmt::format("blocks are missing in {}: {} {} {} fetched again from the other nodes as soon "
-                  "as this node runs beside them; all other blocks verify",
+                  "as this node rejoins them; all other blocks verify",
                   directory.Sub("ledger"), one ? "slot" : "slots", slots, one ? "is" : "are"));
 }
 
@@ -207,7 +208,7 @@ kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger
   }
   // Said at once: the memory may not suffice.
   std::cerr << "note: the chain is replayed in memory, not on a disk: "
-            << scratch.status().message() << ". Name another folder with TMPDIR.\n";
+            << scratch.status().message() << ". Name another directory with TMPDIR.\n";
   doubt->memory = std::make_unique<kv::MemoryTable>();
   if (base->slot() > 0) {
     doubt->problem = checkpoint::LoadTable(base->get()->reader(), doubt->memory.get());
@@ -261,12 +262,12 @@ Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledge
   if (status.code() == Code::kIntegrity) {
     const std::string& why = status.message();
     return Status::Integrity(why.substr(0, why.find_last_not_of('.') + 1) +
-                             ". Start the node beside the others, which send it what it lacks.");
+                             ". Start the node; the other nodes send it what is missing.");
   }
   if (status.ok() && base->slot() > 0 &&
       base->blocks().front()->hash != directory.identity().cluster) {
     return Status::Integrity("the file " + base->get()->path() +
-                             " begins with another genesis block than the identity names");
+                             " begins with a genesis block that does not match the identity");
   }
   return status.ok() ? history->Begin(*base) : status;
 }

@@ -31,7 +31,7 @@ std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes,
   auto scratch = ScratchState::Make(nullptr, bytes, std::move(base));
   if (!scratch.ok()) {
     std::cerr << "note: the backup is replayed in memory, not on a disk: "
-              << scratch.status().message() << ". Name another folder with TMPDIR.\n";
+              << scratch.status().message() << ". Name another directory with TMPDIR.\n";
     return nullptr;
   }
   scratch.value()->state()->SetRebuilding(true);
@@ -52,7 +52,7 @@ class BackupReplay {
       return backup::StoreInMemory(index, part);
     }
     const auto file = StoreCheckpoint(scratch_->path(), index, [&](std::size_t number) {
-      progress_->Show(number, index->parts(), [] { return "verifies the checkpoint"; });
+      progress_->Show(number, index->parts(), [] { return "verifying the checkpoint"; });
       return part(number);
     });
     const Status status = file.ok() ? base_->Set(file.value()) : file.status();
@@ -63,7 +63,7 @@ class BackupReplay {
     auto show = [&, done = std::uint64_t{0}](std::size_t bytes) mutable {
       const std::uint64_t all = base.file.index()->file_bytes();
       progress_->Show(done = std::min(all, done + bytes), all,
-                      [] { return "loads the checkpoint"; });
+                      [] { return "loading the checkpoint"; });
     };
     Status status =
         scratch_ ? scratch_->state()->LoadBase(show) : checkpoint::LoadTable(base.file, &memory_);

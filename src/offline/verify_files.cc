@@ -17,9 +17,10 @@ Result<std::unique_ptr<storage::State>> OpenDerived(
   if (table.status().code() == Code::kNotFound) {
     const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
     if (tables.ok() && !tables->empty()) {
-      return Status::Integrity("the file " + directory.Sub(name) +
-                               "/CURRENT is gone. Move its folder away and start the node, which "
-                               "rebuilds it from the chain.");
+      return Status::Integrity(
+          "the file " + directory.Sub(name) +
+          "/CURRENT is missing. Move its directory away and start the node, which "
+          "rebuilds it from the chain.");
     }
   }
   const Status verified = table.ok() ? table.value()->VerifyFiles() : table.status();
@@ -40,7 +41,7 @@ Status VerifyOtherFiles(const storage::DataDirectory& directory) {
   const std::string path = directory.Sub(storage::kSalvageMark);
   const auto mark = storage::ReadSmallFile(path, storage::kMaxSalvageReasonBytes);
   if (mark.ok()) {
-    return Status::Integrity("its node has met damage, which " + path +
+    return Status::Integrity("its node has found damage, which " + path +
                              " names. Start the node, which salvages its ledger.");
   }
   return mark.status().code() == Code::kNotFound ? Status::Ok() : mark.status();

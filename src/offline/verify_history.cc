@@ -109,7 +109,7 @@ void HistoryCheck::CompareEntry(std::size_t level, std::uint64_t index, const Ha
         Status::Integrity("the history for proofs in " + path_ + "/" + std::to_string(level) +
                           " differs from the chain at block " + std::to_string(last) +
                           ". Remove the directory's numbered files and start the node, "
-                          "which makes them again from the chain.");
+                          "which rebuilds them from the chain.");
   }
 }
 
@@ -170,7 +170,7 @@ Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) con
     if (std::ranges::none_of(lists_, [&](const SignerList& list) {
           return std::ranges::any_of(list.signers, made_it);
         })) {
-      return Status::Integrity("one of its signatures is of no key that the chain names");
+      return Status::Integrity("one of its signatures matches no key in the chain");
     }
   }
   return std::ranges::any_of(lists_,

@@ -89,11 +89,11 @@ StateReplay::Entry StateReplay::Describe(const std::string& key) const {
   const std::optional<std::string> record = table_->Get(key);
   switch (key.empty() ? '\0' : key.front()) {
     case 'a':
-      return {"where it stands", stands_.applied};
+      return {"the applied position", stands_.applied};
     case 'c':
     case 'd':
     case 'n':
-      return {"who is who", roster_slot_};
+      return {"the membership table", roster_slot_};
     case 'e':
       if (key.size() >= 1 + sizeof(Slot)) {
         const Slot slot = ParseOrderedU64(std::string_view(key).substr(1, sizeof(Slot)));
@@ -153,7 +153,7 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
   }
   const std::string how = !stored_->Get(first)  ? "is missing"
                           : !table_->Get(first) ? "was never written by the chain"
-                                                : "is another one";
+                                                : "is different";
   std::string text = fmt::format(
       "the state in {} differs from the replay of the chain up to slot {} in {}: {}{} {}. {}", path,
       stands_.applied, count == 1 ? "one entry" : fmt::format("{} entries, the first one", count),

@@ -56,7 +56,7 @@ std::string BearsText(const client::Roll& roll) {
   const std::size_t serving = roll.CountServing();
   return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " + all +
          (serving < QuorumOf(voters)
-              ? (serving == 1 ? " is no majority" : " are no majority")
+              ? (serving == 1 ? " is not a majority" : " are not a majority")
               : " bear " + FailuresText(roll.CountSpare(), " further failure"));
 }
 
@@ -137,8 +137,8 @@ std::string NonMemberLines(const std::vector<client::NodeReport>& others, const 
   for (const client::NodeReport& node : others) {
     const FormerMember* const removal = table.RemovalOf(node.node);
     lines +=
-        "node " + std::to_string(node.node) + " runs, and " +
-        (removal == nullptr ? "is no member"
+        "node " + std::to_string(node.node) + " is running, but " +
+        (removal == nullptr ? "is not a member"
                             : "was removed at slot " + text::CountText(removal->until) +
                                   (removal == table.Leaving() ? "" : ": it may be switched off")) +
         "\n";

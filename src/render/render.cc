@@ -170,8 +170,7 @@ std::string RequestText(const Request& request, const std::string& author) {
            who;
   }
   if (const auto end = api::DecodeRevoke(request.value); request.op == Op::kRevoke && end) {
-    return "revoke " + text::ClientText(end->id) +
-           (request.client == 0 ? "  (its time is over)" : who);
+    return "revoke " + text::ClientText(end->id) + (request.client == 0 ? "  (expired)" : who);
   }
   if (const auto first = api::DecodeCompaction(request.value);
       request.op == Op::kCompact && first) {
@@ -206,8 +205,8 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
   const api::ReplicaStatus& status = report.replica;
   std::vector<std::string> notes;
   if (status.installs != 0) {
-    notes.push_back("installs the checkpoint of slot " + text::CountText(status.installs) + ": " +
-                    (status.parts == 0 ? "it fetches the index"
+    notes.push_back("installing the checkpoint of slot " + text::CountText(status.installs) + ": " +
+                    (status.parts == 0 ? "fetching the index"
                                        : text::CountText(status.parts_here) + " of " +
                                              text::CountText(status.parts) + " parts"));
   } else if (status.goal > status.decided + api::kNewsBehind) {
@@ -257,7 +256,7 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
     text += "cluster identity: " + summary.formed->Hex() + " (the hash of block 1)\n";
   }
   if (!summary.cluster_key.empty()) {
-    text += "cluster key: " + summary.cluster_key + " (it checks proofs)\n";
+    text += "cluster key: " + summary.cluster_key + " (verifies proofs)\n";
   }
   text += RetentionLines(reports) + LastBackupLine(reports);
   for (const client::NodeReport& report : reports) {

@@ -91,9 +91,9 @@ std::string TooManyForgot(const Attendance& there) {
            std::to_string(quorum) + (quorum == 1 ? " is needed" : " are needed");
   if (there.voters.size() + there.silent.size() < quorum) {
     words +=
-        ". If no older directory of theirs can be found, only an operator's decision helps: "
+        ". If none of their older directories can be found, an operator must step in: "
         "stop all nodes and run `cairn recover` on the directories of " +
-        (there.voters.empty() ? "those that know most" : text::NodesText(there.voters));
+        (there.voters.empty() ? "the nodes with the most data" : text::NodesText(there.voters));
   }
   return words;
 }
@@ -136,7 +136,7 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
   } else if (there.forming && there.newest->tip == 0) {
-    words = "the cluster is forming, for which all its nodes must be up once: " + there.Count();
+    words = "the cluster is forming, which needs all of its nodes to be up: " + there.Count();
   } else if (there.answering() < quorum) {
     words = "no majority: " + there.Count() + "; " + std::to_string(quorum) +
             (quorum == 1 ? " is needed" : " are needed");
@@ -152,7 +152,7 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
     words += "; no answer from " + text::NodesText(there.silent);
   }
   if (const std::vector<NodeId> old = NotHeeded(reports); !old.empty()) {
-    words += "; of an old cluster or disk, and not heeded by the others: " + text::NodesText(old);
+    words += "; from an old cluster or disk, and ignored by the others: " + text::NodesText(old);
   }
   return words + WithoutVoteText(reports, table);
 }

@@ -79,9 +79,8 @@ bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part) {
 
 std::string CutText(const api::TxnOperation& operation) {
   return "the result of " + std::visit(OperationText{}, operation) +
-         " is not complete, because a transaction looks at 4,096 keys with 8 MiB of "
-         "values and returns 256 KiB at most; "
-         "`cairn get --at REVISION` reads all";
+         " is not complete, because a transaction reads at most 4,096 keys and 8 MiB of values, "
+         "and returns at most 256 KiB; `cairn get --at REVISION` reads everything";
 }
 
 std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part) {

@@ -76,7 +76,7 @@ class Sink : public StandardError {
     const auto write = [this, kept = spdlog::details::log_msg_buffer(message)](std::uint64_t lost) {
       if (lost > 0) {
         const std::string words =
-            std::to_string(lost) + " lines are missing here: nobody read them for too long";
+            std::to_string(lost) + " lines are missing here: the log was not read fast enough";
         Write({kept.logger_name, spdlog::level::warn, words});
       }
       Write(kept);
@@ -180,7 +180,7 @@ LogFiles::LogFiles()
 void LogFiles::Reopen() const {
   if (std::ranges::all_of(files_, [](const File& file) { return file.path.empty(); })) {
     spdlog::info(
-        "SIGHUP: the log goes to no file that could be opened again; this node goes on (SIGTERM "
+        "SIGHUP: the log is not a file that can be reopened; this node keeps running (SIGTERM "
         "stops it)");
     return;
   }
@@ -190,17 +190,15 @@ void LogFiles::Reopen() const {
     }
     const bool log = file.fd == STDERR_FILENO;
     if (log) {
-      spdlog::info("SIGHUP: the log is opened again, and what follows is in {}", file.path);
+      spdlog::info("SIGHUP: reopening the log, which continues in {}", file.path);
     }
     if (!OpenAgain(file.fd, file.path)) {
       spdlog::error(
-          "SIGHUP: could not open {} again: {}. What was open stays open. Check that this user may "
+          "SIGHUP: could not reopen {}: {}. The old file stays open. Check that this user may "
           "write there",
           file.path, std::strerror(errno));
     } else if (log) {
-      spdlog::info(
-          "SIGHUP: the log was opened again; what came before is in the file that was "
-          "here");
+      spdlog::info("SIGHUP: the log was reopened; earlier lines are in the previous file");
     }
   }
 }

@@ -83,8 +83,8 @@ class Signals {
       }
       const char* name = sigabbrev_np(number);
       spdlog::warn(
-          "signal {}{} came from {} and means nothing to a server: this node goes on (SIGTERM "
-          "stops it, SIGHUP has it read keys and clients again, and open its log again)",
+          "signal {}{} came from {} and is ignored: this node keeps running (SIGTERM stops it; "
+          "SIGHUP reloads keys and clients, and reopens the log)",
           number, name == nullptr ? "" : fmt::format(" (SIG{})", name), who);
     }
     return false;
@@ -144,7 +144,7 @@ void StartConsole(ConsoleChannel* channel, NodeId id) {
     }
     if (editor->interactive()) {
       std::cout << "\nGoodbye: the console is closed, and node " << id
-                << " goes on serving (Ctrl-C stops it).\n"
+                << " keeps serving (Ctrl-C stops it).\n"
                 << std::flush;
     }
   }).detach();
@@ -183,7 +183,7 @@ class SignalsDuringStart {
         manager->Alive();
         if (signals.TakeStop()) {
           keeper.Restore();
-          spdlog::info("stops cleanly, before its start was over");
+          spdlog::info("stops cleanly, before its start-up finished");
           ::_exit(0);
         }
       }
@@ -232,8 +232,9 @@ void WarnOfWriters(const config::Cluster& cluster) {
   struct stat info{};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
       (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    spdlog::warn("other users may write {}, and so may let anybody in: chmod go-w ends that",
-                 cluster.path);
+    spdlog::warn(
+        "other users may write {}, and could grant themselves access: run chmod go-w on it",
+        cluster.path);
   }
 }
 
@@ -241,13 +242,13 @@ void WarnOfWriters(const config::Cluster& cluster) {
 std::string LinksText(const config::Cluster& cluster) {
   if (cluster.has_keys()) {
     return cluster.plain_links
-               ? "; links have keys, but links without keys are accepted, too, and who "
-                 "has no key may do everything (plain_links in the cluster file)"
+               ? "; links have keys, but links without keys are accepted, too, and a client "
+                 "without a key may do everything (plain_links in the cluster file)"
                : "; links have keys";
   }
   return cluster.insecure
              ? "; links have no keys: anybody who reaches this node can read and change "
-               "everything (insecure in the cluster file; `cairn keys init` ends it)"
+               "everything (insecure in the cluster file; run `cairn keys init` to secure it)"
              : "";
 }
 
@@ -321,7 +322,7 @@ Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
       known.push_back(node.id);
     }
     return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
-                         ": start one of its own, " + text::JoinWords(known, "or") +
+                         ": choose one of its nodes, " + text::JoinWords(known, "or") +
                          ", or name another file with --config");
   }
   cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
@@ -385,7 +386,7 @@ int RunServer(const ServerCommand& command) {
   manager.Stopping();
   Depart(node->get(), signals);
   if (const auto& why = node.value()->must_restart()) {
-    spdlog::warn("stops, and its next start deals with this: {}", *why);
+    spdlog::warn("stopping; the next start handles this: {}", *why);
     keeper.Restore();
     ::_exit(0);  // The node has given up its data, so nothing may be written.
   }

@@ -58,23 +58,24 @@ Page Sentence(std::string text) { return {std::move(text) + "\n", false, false};
 const std::vector<Console::Command>& Console::Commands() {
   static const std::vector<Command> commands = {
       {"printBlockchain", "printBlockchain [N | FROM TO]",
-       "the blocks (pb): slot, hash, previous hash, nonce, time, operations; the last N alone",
+       "the blocks (pb): slot, hash, previous hash, nonce, time, operations; with N, only the last "
+       "N",
        &Console::PrintBlockchain},
       {"printKVStore", "printKVStore", "the keys and their values, in order (pkv)",
        &Console::PrintKvStore},
-      {"printQueue", "printQueue", "the requests that wait, and for what (pq)",
+      {"printQueue", "printQueue", "the pending requests, and what they wait for (pq)",
        &Console::PrintQueue},
       {"status", "status", "role, ballots, slots and links of this node (state)",
        &Console::PrintStatus},
       {"failLink", "failLink(A,B)", "cuts the link between two nodes; failLink(B): this one and B",
        &Console::FailLink},
-      {"fixLink", "fixLink(A,B)", "mends it", &Console::FixLink},
-      {"failProcess", "failProcess", "this process dies at once, as by kill -9 (crash)",
+      {"fixLink", "fixLink(A,B)", "restores the link", &Console::FixLink},
+      {"failProcess", "failProcess", "kills this process at once, like kill -9 (crash)",
        &Console::FailProcess},
       {"trace", "trace on [KINDS] | off",
-       "a line a message, decision and sync; KINDS: peers, blocks, disk, all, heartbeats",
+       "logs each message, decision and sync; KINDS: peers, blocks, disk, all, heartbeats",
        &Console::Trace},
-      {"reconnect", "reconnect [IDS]", "connects anew to all nodes but those named",
+      {"reconnect", "reconnect [IDS]", "reconnects to all nodes except those named",
        &Console::Reconnect},
       {"c", "c", "says how this node is connected (nodes connect by themselves)",
        &Console::Connect},
@@ -115,9 +116,8 @@ Page Console::Execute(const std::string& line) {
     if (command_line.Is(command.name)) {
       // failProcess(3) must not end another node than node 3.
       if (std::string_view(command.form) == command.name && !command_line.arguments.empty()) {
-        return Sentence(
-            fmt::format("{} takes no arguments: it is about this node, node {}, or what it has",
-                        command.name, node_->self()));
+        return Sentence(fmt::format("{} takes no arguments: it applies only to this node, node {}",
+                                    command.name, node_->self()));
       }
       return (this->*command.run)(command_line.arguments);
     }
@@ -299,7 +299,7 @@ Page Console::ChangeLink(bool cut, const Arguments& arguments) {
     ends = std::vector<NodeId>{node_->self(), ends->front()};
   }
   if (!ends.ok() || ends.value().size() != 2) {
-    return Sentence(fmt::format("{0} wants the two ends of a link, for example {0}({1},{2})",
+    return Sentence(fmt::format("{0} needs the two ends of a link, for example {0}({1},{2})",
                                 cut ? "failLink" : "fixLink", node_->self(),
                                 node_->self() == 1 ? 2 : 1));
   }

@@ -178,11 +178,11 @@ Status BaseFetcher::Commit(const BlockPtr& block) {
 
 std::string BaseFetcher::Progress() const {
   CAIRN_CHECK(fetch_.has_value(), "a file is being fetched");
-  return fetch_->parts() == 0
-             ? fmt::format("waits for the index of the checkpoint of slot {}", fetch_->base().slot)
-             : fmt::format("has {} of {} parts of the checkpoint of slot {}",
-                           fetch_->parts() - fetch_->missing(), fetch_->parts(),
-                           fetch_->base().slot);
+  return fetch_->parts() == 0 ? fmt::format("waiting for the index of the checkpoint of slot {}",
+                                            fetch_->base().slot)
+                              : fmt::format("has {} of {} parts of the checkpoint of slot {}",
+                                            fetch_->parts() - fetch_->missing(), fetch_->parts(),
+                                            fetch_->base().slot);
 }
 
 }  // namespace cairn::start

@@ -103,7 +103,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const Members& members,
   if (FetchLinks::IsAlone(cluster, members, directory)) {
     return Status::Integrity(fmt::format(
         "slots {} to {} of {} are lost, and there is no other node that could have them: "
-        "put back a copy of {} if there is one, or see what `cairn recover` makes of this one",
+        "restore a copy of {} if there is one, or try `cairn recover` on this one",
         holes.front().first, holes.back().last, directory.Sub("ledger"), directory.path()));
   }
   const auto opened = FetchLinks::Open(cluster, members, directory, ledger);
@@ -122,7 +122,7 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const Members& members,
     if (blocks.InVain() && (links->greatest_base() <= blocks.highest() || links->IsAccused())) {
       return Status::NotFound(
           fmt::format("the block of slot {} in {}, which is not decided, can't be read, and no "
-                      "other node sends it, though a majority works",
+                      "other node sends it, although a majority is working",
                       blocks.highest(), directory.Sub("ledger")));
     }
     if (IsTimeToSay(&said)) {
@@ -131,8 +131,8 @@ Status FetchBeforeReplay(const config::Cluster& cluster, const Members& members,
               : fmt::format(
                     "{} blocks of {} are lost and needed for the state: they are fetched from the "
                     "other nodes; until then this node neither votes nor serves. If that takes "
-                    "long, see "
-                    "whether they run, and what their logs say of this node. If no node has them, "
+                    "long, check that they are running, and what their logs say about this node. "
+                    "If no node has them, "
                     "stop all "
                     "nodes and run `cairn recover`",
                     blocks.missing(), directory.Sub("ledger")));
@@ -182,11 +182,12 @@ Status FetchBaseBeforeReplay(const config::Cluster& cluster, const Members& memb
   base.RepairOwn(file);
   say(problem +
       ": it is fetched from the other nodes; until then this node neither votes nor "
-      "serves. If that takes long, see whether they run, and what their logs say. If no "
-      "node has a sound copy of it, restore a backup");
+      "serves. If that takes long, check that they are running, and read their logs. If no node "
+      "has an intact copy of it, restore a backup");
   for (Micros said = system::MonotonicNow(); !base.done();) {
     if (links->LedInVain() && (links->greatest_base() < own || links->IsAccused())) {
-      return Status::NotFound(problem + ", and no other node sends it, though a majority works");
+      return Status::NotFound(problem +
+                              ", and no other node sends it, although a majority is working");
     }
     if (IsTimeToSay(&said)) {
       say(base.Progress());

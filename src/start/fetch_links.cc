@@ -101,12 +101,13 @@ void FetchLinks::Turn(const std::function<void(const replica::Inbound&)>& take) 
     }
   }
   while (const auto call = door_->Next()) {
-    door_->Reply(call->address, api::Answer{Code::kUnavailable,
-                                            "this node fetches blocks that its disk has lost, and "
-                                            "serves nothing until it has them",
-                                            0,
-                                            {},
-                                            0});
+    door_->Reply(call->address,
+                 api::Answer{Code::kUnavailable,
+                             "this node is fetching blocks that its disk has lost, and "
+                             "serves nothing until it has them",
+                             0,
+                             {},
+                             0});
   }
 }
 

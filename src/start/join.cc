@@ -25,7 +25,7 @@ constexpr Micros kNewReasonAfter = kSecond;
 constexpr Micros kSameReasonAfter = 30 * kSecond;
 
 std::string HowToForm(const config::Cluster& cluster) {
-  return "To form a new, empty cluster instead, take `key` out of [cluster] in " + cluster.path;
+  return "To form a new, empty cluster instead, remove `key` from [cluster] in " + cluster.path;
 }
 
 /// Why this node is of no help.
@@ -36,7 +36,7 @@ std::string ObstacleAt(const client::NodeReport& node) {
   }
   return node.report->cluster_key.empty() || !node.report->formed
              ? who + " knows no cluster key yet"
-             : who + " is of another cluster, whose key is " +
+             : who + " belongs to another cluster, whose key is " +
                    Printable(node.report->cluster_key, 80);
 }
 
@@ -53,8 +53,8 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
   if (is_denied) {
     return Status::Denied(fmt::format(
         "the nodes do not admit this one. If it is new, run `cairn member add {0}` with this file; "
-        "if it was added with another key, `cairn member update {0}`; if it takes the place of a "
-        "lost machine, `cairn member replace {0}` ({1})",
+        "if it was added with another key, `cairn member update {0}`; if it replaces a lost "
+        "machine, `cairn member replace {0}` ({1})",
         self, obstacles));
   }
   return Status::Unavailable(fmt::format("no node shows the cluster key of its file ({}). {}",
@@ -89,7 +89,7 @@ Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& no
   expected.nodes = parameters->nodes;
   if (parameters.value() != expected) {
     return Status::Usage(fmt::format(
-        "node {} is of the cluster {}: write that name into {}, and run the same program",
+        "node {} belongs to the cluster {}: write that name into {}, and run the same program",
         node.node, text::Quote(parameters->name), client->cluster().path));
   }
   return Founding{genesis.value(), first.value()->hash, node.node, node.report->replica.decided,
@@ -156,7 +156,7 @@ Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
   }
   const Result<std::unique_ptr<WaitingDoor>> door = WaitingDoor::Open(
       cluster, self,
-      fmt::format("node {} has no chain and waits to join its cluster; its log says for what",
+      fmt::format("node {} has no chain and is waiting to join its cluster; its log says why",
                   self));
   if (!door.ok()) {
     return door.status();
@@ -174,7 +174,7 @@ Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
       const std::string& reason = founding.status().message();
       const Micros now = system::MonotonicNow();
       if (said.empty() || now - said_at >= (reason == said ? kSameReasonAfter : kNewReasonAfter)) {
-        say("waits to join: " + reason);
+        say("waiting to join: " + reason);
         said = reason;
         said_at = now;
       }

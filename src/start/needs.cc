@@ -89,7 +89,7 @@ Status CheckThreads(const Needs& needs) {
       const bool known = ::getrlimit(RLIMIT_NPROC, &now) == 0 && now.rlim_cur != RLIM_INFINITY;
       return Status::Other(fmt::format(
           "only {} of the {} threads that {} needs can be started ({}): raise the limit of "
-          "processes (ulimit -u, which is {}) or the one of its control group (pids.max), and "
+          "processes (ulimit -u, which is {}) or that of its control group (pids.max), and "
           "start again",
           crowd.size(), needs.threads, needs.who, storage::ErrnoText(error),
           known ? std::to_string(now.rlim_cur) : "unlimited"));
@@ -146,7 +146,7 @@ Status CheckRoom(const std::string& directory) {
   const std::string path = storage::AbsolutePath(directory);
   struct statvfs disk{};
   if (::statvfs(Nearest(path).c_str(), &disk) != 0) {
-    return storage::SystemError("ask for the room of the disk of", path, errno);
+    return storage::SystemError("get the free disk space of", path, errno);
   }
   const Result<std::uint64_t> logs = BytesIn(path + "/ledger", ".log");
   const Result<std::uint64_t> left = BytesIn(path + "/" + storage::kBuilding, "");

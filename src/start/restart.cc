@@ -58,7 +58,7 @@ bool MayRestart() {
   if (!arguments.empty()) {
     ::execv("/proc/self/exe", argv.data());
   }
-  StopNow(Status::Integrity(why + ". It could not start anew by itself: start it again"));
+  StopNow(Status::Integrity(why + ". It could not restart by itself: start it again"));
 }
 
 }  // namespace
@@ -67,16 +67,16 @@ void RestartNow(const std::string& sentence) {
   const std::string why = sentence.substr(0, sentence.find_last_not_of('.') + 1);
   const std::vector<std::string> arguments = Arguments();
   if (!MayRestart() || arguments.empty()) {
-    StopNow(Status::Integrity(why + ". It could not be mended by starting anew several times: keep "
+    StopNow(Status::Integrity(why + ". Several restarts did not fix it: keep "
                                     "the data directory as it is, and start this node with an "
                                     "empty one"));
   }
-  spdlog::warn("{}. This node starts anew.", why);
+  spdlog::warn("{}. This node restarts.", why);
   ExecuteAgain(arguments, why);
 }
 
 void RestartOnNewBase(const std::string& sentence) {
-  spdlog::info("{}. This node starts anew.", sentence);
+  spdlog::info("{}. This node restarts.", sentence);
   ExecuteAgain(Arguments(), sentence);
 }
 

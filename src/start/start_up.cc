@@ -199,12 +199,12 @@ Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
   memory->state.reset();
   Clock::time_point said_at = Clock::now();
   const auto load = [&] {
-    inform("loads the state from " + memory->base->get()->path());
+    inform("loading the state from " + memory->base->get()->path());
     return storage::LoadState(
         path, StateOptions(*memory, cluster, talk), [&](std::uint64_t done, std::uint64_t all) {
           if (Clock::now() - said_at >= kLoadIsToldEvery) {
             said_at = Clock::now();
-            inform(fmt::format("loads the state: {} of {} MiB", done >> 20, all >> 20));
+            inform(fmt::format("loading the state: {} of {} MiB", done >> 20, all >> 20));
           }
         });
   };

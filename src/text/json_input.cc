@@ -32,7 +32,7 @@ Status CheckShape(std::string_view text, std::size_t* wrong_at, std::size_t most
       last = text.substr(begin, at + 1 - begin);
     } else if (c == ':' && !open.empty() && !last.empty() && !open.back().insert(last).second) {
       *wrong_at = begin;
-      return Status::Usage("this field stands twice in one object; keep one of the two");
+      return Status::Usage("this field appears twice in one object; remove one of them");
     } else if (c == '{' || c == '[') {
       open.emplace_back();
     } else if ((c == '}' || c == ']') && !open.empty()) {
@@ -42,7 +42,7 @@ Status CheckShape(std::string_view text, std::size_t* wrong_at, std::size_t most
     if (open.size() > kMaxJsonDepth) {
       *wrong_at = at;
       return Status::Usage("this JSON is more than " + std::to_string(kMaxJsonDepth) +
-                           " levels deep; write it flatter");
+                           " levels deep; nest it less deeply");
     }
   }
   return Status::Ok();
@@ -70,7 +70,7 @@ Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t
     const std::string_view rest = text.substr(*wrong_at);
     const bool closes = rest.starts_with(']') || rest.starts_with('}');
     why = closes && Trim(text.substr(0, *wrong_at)).ends_with(',')
-              ? "take out the comma before this bracket"
+              ? "remove the comma before this bracket"
               : Lookalike(rest);
     why = why.empty() ? Reason(error.what()) : why;
   } catch (const Json::out_of_range&) {

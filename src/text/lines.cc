@@ -101,7 +101,7 @@ void LineReader::DecodeUtf16() {
   }
   raw_.erase(0, at);
   if (broken || (at_end_ && !raw_.empty())) {
-    flaw_ = "is no whole UTF-16, as which the text begins";
+    flaw_ = "is not valid UTF-16, although the text begins as UTF-16";
   }
 }
 

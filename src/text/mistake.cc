@@ -97,8 +97,7 @@ Status WithClause(const Status& status, std::string_view clause) {
 std::string Lookalike(std::string_view text) {
   if (const std::string_view quote = FirstOf(text, kCurlyQuotes); !quote.empty()) {
     return Printable(quote) +
-           " is a curly quote, as word processors write them; write straight quotes (\"), between "
-           "which curly ones are data";
+           " is a curly quote; write straight quotes (\"), which may contain curly ones as data";
   }
   const std::string_view unseen = FirstOf(text, kUnseen);
   return unseen.empty() ? ""

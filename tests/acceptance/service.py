@@ -171,7 +171,7 @@ systemctl stop cairn@{1,2,3}
 rm -r /var/lib/cairn/node{1,2,3}
 sed -i "/^\[cluster\]/a key = \"$key\"" $CAIRN_CONFIG
 systemctl start --no-block cairn@3
-await '[[ $(of 3 StatusText) == *"waits to join"* ]]'
+await '[[ $(of 3 StatusText) == *"waiting to join"* ]]'
 await '(($(of 3 WatchdogTimestampMonotonic) - $(of 3 ExecMainStartTimestampMonotonic) > WATCHDOG * 1200000))'
 echo "a long start: $(of 3 ActiveState), $(of 3 NRestarts) restarts"
 systemctl stop cairn@3

@@ -214,7 +214,7 @@ TEST_F(ClientCallsTest, SaysWhereAChainEnds) {
   ServeChain(3, MakeChain(2));
   std::vector<Slot> slots;
   EXPECT_EQ(Visit(3, 7, std::nullopt, &slots).message(),
-            "node 3 has no block 7; its newest one is 2");
+            "node 3 has no block 7; its newest block is 2");
   EXPECT_EQ(Visit(3, 2, 1, &slots).code(), Code::kUsage);
   EXPECT_EQ(Visit(8, 0, std::nullopt, &slots).message(),
             "there is no node 8; /etc/cairn/cluster.toml has nodes 1, 2, 3, 4 and 5");

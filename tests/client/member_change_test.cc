@@ -48,8 +48,9 @@ TEST_F(MemberChangeTest, AnAdditionIsOrderedOnceAndFollowedUntilTheNodeVotes) {
         }
       });
   EXPECT_EQ(result.value, "node 4 votes") << result.message;
-  EXPECT_EQ(said_,
-            "waits for node 4 to run at 127.0.0.1:5004\nnode 4 catches up: 10 of 1,001 blocks\n");
+  EXPECT_EQ(
+      said_,
+      "waiting for node 4 to run at 127.0.0.1:5004\nnode 4 is catching up: 10 of 1,001 blocks\n");
   ASSERT_EQ(cluster_.orders.size(), 1U);
   EXPECT_EQ(cluster_.orders[0].slot, 1000U) << "a slot from before the order";
   EXPECT_EQ(roll_.CountServing(), 4U);
@@ -67,7 +68,7 @@ TEST_F(MemberChangeTest, ALearnerIsThereWhenItHasCaughtUpAndCountsNowhere) {
                }
              });
   EXPECT_EQ(result.value, "node 4 is a learner") << result.message;
-  EXPECT_TRUE(Contains(said_, "node 4 catches up")) << said_;
+  EXPECT_TRUE(Contains(said_, "node 4 is catching up")) << said_;
   EXPECT_EQ(roll_.CountServing(), 3U);
 }
 
@@ -103,8 +104,8 @@ TEST_F(MemberChangeTest, WithoutAMajorityNothingIsSentAndALostOneLeavesTheOutcom
   cluster_.quorum = true;
   const OperationResult result = Change(order, [&](int /*round*/) { cluster_.quorum = false; });
   EXPECT_EQ(result.code, Code::kUnknownOutcome);
-  EXPECT_TRUE(
-      result.message.starts_with("no node with a majority answers; the cluster has the order"))
+  EXPECT_TRUE(result.message.starts_with(
+      "no node with a majority answers; the cluster has accepted the change"))
       << result.message;
 }
 
@@ -120,15 +121,17 @@ TEST_F(MemberChangeTest, AReplacementWaitsForTheReadmission) {
         }
       });
   EXPECT_EQ(result.value, "node 3 votes") << result.message;
-  EXPECT_EQ(said_,
-            "waits for node 3 to run at 127.0.0.1:5003\nwaits for the leader to readmit node 3\n");
+  EXPECT_EQ(
+      said_,
+      "waiting for node 3 to run at 127.0.0.1:5003\nwaiting for the leader to readmit node 3\n");
 }
 
 TEST_F(MemberChangeTest, APredecessorThatStillRunsIsNotTakenForItsSuccessor) {
   const OperationResult result =
       Change({.kind = Kind::kReplace, .node = 3, .address = FakeMembers::AddressOf(8)});
   EXPECT_EQ(result.code, Code::kUnknownOutcome);
-  EXPECT_EQ(said_, "the old node 3 still runs: stop it, and start the new one at 127.0.0.1:5008\n");
+  EXPECT_EQ(said_,
+            "the old node 3 is still running: stop it, and start the new one at 127.0.0.1:5008\n");
 }
 
 TEST_F(MemberChangeTest, AReplacementThatWouldCostTheMajorityIsNotSent) {

@@ -86,7 +86,7 @@ TEST_F(ClusterTest, TheClusterKeyIsTakenInItsOwnFormOnly) {
   };
   EXPECT_EQ(ErrorOf(with("\"" + key + "\"")), "no error");
   EXPECT_EQ(ErrorOf(with("\"" + key + "a\"")),
-            ":3: \"" + key + "a\" is no cluster key; `cairn key` prints it");
+            ":3: \"" + key + "a\" is not a cluster key; `cairn key` prints it");
 }
 
 TEST_F(ClusterTest, SaysWhatToWriteWhenSomethingIsMissing) {
@@ -108,10 +108,10 @@ TEST_F(ClusterTest, SaysWhatToWriteWhenATypeIsWrong) {
             ":2: the value of \"name\" is a whole number; write name = \"a name for this "
             "cluster\"");
   EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\nallow_faults = \"yes\"\n") + kNode1),
-            ":3: the value of \"allow_faults\" is a text in quotes; write allow_faults = true or "
+            ":3: the value of \"allow_faults\" is a quoted string; write allow_faults = true or "
             "false");
   EXPECT_EQ(ErrorOf("[cluster]\nname = \"x\"\n[[node]]\nid = \"1\"\n"),
-            ":4: the value of \"id\" is a text in quotes; write id = 1 (a whole number, 1 to 9)");
+            ":4: the value of \"id\" is a quoted string; write id = 1 (a whole number, 1 to 9)");
   EXPECT_EQ(ErrorOf("node = [1]\n[cluster]\nname = \"x\"\n"),
             ":1: a node is a whole number; write a table [[node]] with id, host, client_port and "
             "peer_port");
@@ -150,7 +150,7 @@ TEST_F(ClusterTest, TakesOneToNineNodes) {
     EXPECT_TRUE(Load(text).ok()) << id;
   }
   EXPECT_EQ(ErrorOf(text + kNode1),
-            ":48: there are 10 nodes; a cluster has 1 to 9, so take the others out");
+            ":48: there are 10 nodes; a cluster has 1 to 9, so remove the others");
 }
 
 TEST_F(ClusterTest, HttpIsServedOnLoopbackAddressesOnly) {
@@ -169,14 +169,13 @@ TEST_F(ClusterTest, HttpIsServedOnLoopbackAddressesOnly) {
 TEST_F(ClusterTest, RefusesTwoNodesWithOneIdOrAddress) {
   const std::string head = "[cluster]\nname = \"x\"\n";
   EXPECT_EQ(ErrorOf(head + kNode1 + kNode1),
-            ":9: there are two nodes with id 1; give each node an id of its own");
+            ":9: there are two nodes with id 1; give each node a unique id");
   EXPECT_EQ(ErrorOf(head + kNode1 +
                     "[[node]]\nid = 2\nhost = \"127.0.0.1\"\nclient_port = 5101\npeer_port = 1\n"),
-            ":8: nodes 1 and 2 both use 127.0.0.1:5101; give every port of a host a number of "
-            "its own");
+            ":8: nodes 1 and 2 both use 127.0.0.1:5101; the ports on one host must all differ");
   EXPECT_EQ(
       ErrorOf(head + "[[node]]\nid = 2\nhost = \"::1\"\nclient_port = 5101\npeer_port = 5101\n"),
-      ":3: node 2 uses ::1:5101 twice; give every port of a host a number of its own");
+      ":3: node 2 uses ::1:5101 twice; the ports on one host must all differ");
 }
 
 TEST_F(ClusterTest, ListensOnLoopbackOnlyUnlessTheFileSaysInsecure) {
@@ -215,12 +214,13 @@ TEST_F(ClusterTest, ServesHttpAndClientsOfEtcdOnLoopbackOnly) {
 
 TEST_F(ClusterTest, RefusesAHostThatNobodyCanReach) {
   for (const char* host : {"", "*", "0.0.0.0", "::", "a b", "tcp://x"}) {
-    EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\ninsecure = true\n[[node]]\nid = "
-                                  "1\nhost = \"") +
-                      host + "\"\nclient_port = 1\npeer_port = 2\n"),
-              std::string(":6: the host \"") + host +
-                  "\" is no address; write the name or IP address by which the other nodes and the "
-                  "clients reach this node");
+    EXPECT_EQ(
+        ErrorOf(std::string("[cluster]\nname = \"x\"\ninsecure = true\n[[node]]\nid = "
+                            "1\nhost = \"") +
+                host + "\"\nclient_port = 1\npeer_port = 2\n"),
+        std::string(":6: the host \"") + host +
+            "\" is not an address; write the name or IP address by which the other nodes and the "
+            "clients reach this node");
   }
 }
 
@@ -234,18 +234,19 @@ TEST_F(ClusterTest, AHostWithAPortOrBracketsGetsAHint) {
     EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\ninsecure = true\n[[node]]\nid = "
                                   "1\nhost = \"") +
                       host + "\"\nclient_port = 1\npeer_port = 2\n"),
-              std::string(":6: the host \"") + host + "\" is more than a host; write host = \"" +
-                  plain + "\", without brackets, and the ports in client_port and peer_port");
+              std::string(":6: the host \"") + host +
+                  "\" is not a plain host name; write host = \"" + plain +
+                  "\", without brackets, and the ports in client_port and peer_port");
   }
 }
 
 TEST_F(ClusterTest, NamesTheLineThatIsNotToml) {
   const std::string error = ErrorOf("[cluster]\nname = \n");
-  EXPECT_EQ(error.find(":2: this is not TOML: "), 0U) << error;
-  EXPECT_NE(ErrorOf(std::string("\x00\xff\xfe garbage", 11)).find("this is not TOML"),
+  EXPECT_EQ(error.find(":2: invalid TOML: "), 0U) << error;
+  EXPECT_NE(ErrorOf(std::string("\x00\xff\xfe garbage", 11)).find("invalid TOML"),
             std::string::npos);
-  EXPECT_EQ(ErrorOf("[cluster]\n[!node]\n").find(":2: this is not TOML: "), 0U);
-  EXPECT_EQ(ErrorOf("[cluster]\nname = 1 \u03d7\n").find(":2: this is not TOML: "), 0U);
+  EXPECT_EQ(ErrorOf("[cluster]\n[!node]\n").find(":2: invalid TOML: "), 0U);
+  EXPECT_EQ(ErrorOf("[cluster]\nname = 1 \u03d7\n").find(":2: invalid TOML: "), 0U);
 }
 
 // toml++ has undefined behaviour when it asks whether one of these letters is space.
@@ -254,8 +255,8 @@ TEST_F(ClusterTest, LettersBeyondAsciiStandOnlyInStringsAndComments) {
     for (const std::string& line : {letter + " = 1", "a = 1" + letter, "[" + letter + "]",
                                     "a = 'b'" + letter, R"(a = """\)" + letter + R"(""")"}) {
       const std::string error = ErrorOf("[cluster]\n" + line + "\n");
-      EXPECT_EQ(error.find(":2: this is not TOML: "), 0U) << error;
-      EXPECT_NE(error.find("beyond ASCII"), std::string::npos) << error;
+      EXPECT_EQ(error.find(":2: invalid TOML: "), 0U) << error;
+      EXPECT_NE(error.find("non-ASCII"), std::string::npos) << error;
     }
     EXPECT_EQ(ErrorOf("a = \"\"\"\\\n  " + letter + "\"\"\"\n").find(":2: a line after a"), 0U);
     const std::string text = "\ufeff# x\n'x' = ['x', \"x\\\\x\", '''\nx''', \"\"\"\nx\"\"\"] #x\n";

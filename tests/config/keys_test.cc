@@ -105,7 +105,7 @@ TEST_F(KeysTest, MistakesInClientsAreNamedWithTheirLine) {
             std::string::npos);
   EXPECT_NE(ErrorWith(head + "role = \"reader\"\n" + head + "role = \"reader\"\n").find("another"),
             std::string::npos);
-  EXPECT_NE(ErrorWith("\n[[client]]\nname = \"bill\"\nkey = \"AAAA\"\n").find("no public key"),
+  EXPECT_NE(ErrorWith("\n[[client]]\nname = \"bill\"\nkey = \"AAAA\"\n").find("not a public key"),
             std::string::npos);
   EXPECT_NE(ErrorWith(head + "role = \"reader\"\ntoken_sha256 = \"secret\"\n").find("keys token"),
             std::string::npos);
@@ -119,7 +119,7 @@ TEST_F(KeysTest, ATokenBelongsToOneClient) {
   const std::string other = "\n[[client]]\nname = \"bill\"\nkey = \"" +
                             keys::NewLinkKeys().public_key.Text() + "\"\nrole = \"reader\"\n";
   EXPECT_EQ(ErrorWith(other), "");
-  EXPECT_NE(ErrorWith(other + token).find("the token of another one"), std::string::npos);
+  EXPECT_NE(ErrorWith(other + token).find("or token as another client"), std::string::npos);
 }
 
 TEST_F(KeysTest, OverANetworkHttpNeedsKeysAndACertificate) {

@@ -88,7 +88,7 @@ TEST_F(KeyFileTest, ALinkOrAFileOfAnotherUserIsRefused) {
 }
 
 TEST_F(KeyFileTest, WhatIsNoFileIsRefused) {
-  EXPECT_NE(Refusal(directory_.path()).find("is no file"), std::string::npos);
+  EXPECT_NE(Refusal(directory_.path()).find("is not a regular file"), std::string::npos);
   EXPECT_NE(Refusal(directory_.Sub("none")).find("cairn keys new"), std::string::npos);
 }
 

@@ -146,7 +146,7 @@ TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {
 
 TEST_F(BackupChainTest, AnotherClusterOrOrderIsRefused) {
   ExpectRefused(Restore({stage_.File()}, {}, kRestoredAt, "other"), Code::kIntegrity,
-                "is of another cluster");
+                "belongs to another cluster");
   ExpectRefused(Restore({backup::BackupStage("again").File()}), Code::kIntegrity, "file");
   ExpectRefused(Restore({stage_.File(10, 19), stage_.File(0, 9)}), Code::kIntegrity, "file");
 }

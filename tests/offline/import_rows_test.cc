@@ -121,7 +121,7 @@ TEST_F(ImportRowsTest, AMistakeOfFormNamesItsLine) {
            {"[1]", "one JSON object"},
            {"{}", "none of the fields"},
            {R"({"key":"a"})", "the field \"value\" is missing"},
-           {R"({"key":"a","key":"b"})", "stands twice"},
+           {R"({"key":"a","key":"b"})", "appears twice"},
            {R"({"cairn":1,"revision":3})", "another export begins"},
            {R"({"lease":7,"ttl":5})", "hexadecimal digits"},
            {R"({"lease":"7"})", "the field \"ttl\" is missing"},
@@ -136,7 +136,7 @@ TEST_F(ImportRowsTest, AMistakeOfFormNamesItsLine) {
     ExpectRefused(ExportOf({line}), "line 2");
     ExpectRefused(ExportOf({line}), words);
   }
-  ExpectRefused(ExportOf({}) + ExportOf({}), "line 3: the file goes on");
+  ExpectRefused(ExportOf({}) + ExportOf({}), "line 3: the file has data after");
 }
 
 TEST_F(ImportRowsTest, ALineWithManyElementsIsRefusedBeforeItIsParsed) {

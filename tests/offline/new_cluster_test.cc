@@ -146,7 +146,7 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
   EXPECT_EQ(SkipOf(made->decision->requests.back(), &doubted), kNow);
   EXPECT_EQ(doubted, 2U);
   EXPECT_EQ(NewClusterJson(made.value())["new_revision"], kNow);
-  EXPECT_NE(ConsequencesText(made.value()).find("go on from 5000000"), std::string::npos);
+  EXPECT_NE(ConsequencesText(made.value()).find("continue from 5000000"), std::string::npos);
 }
 
 TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {

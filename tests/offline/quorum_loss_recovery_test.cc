@@ -95,7 +95,7 @@ TEST_F(RecoverTest, WhatCantBeDoneIsSaidBeforeTheNameIsAsked) {
   storage::WriteFile(dir_.Sub("recovered"), "precious");
   EXPECT_EQ(Run({{Path(2)}, "", {}, false}, "test\n"), 2);
   EXPECT_EQ(err_.find("Type the name"), std::string::npos);
-  ExpectSays(err_, dir_.Sub("recovered") + " is there already");
+  ExpectSays(err_, dir_.Sub("recovered") + " already exists");
 }
 
 TEST_F(RecoverTest, OfSeveralTheChosenOneIsNamed) {
@@ -146,7 +146,7 @@ TEST_F(RecoverTest, BlocksAboveALostOneAreGivenUpOnlyOnRequest) {
   Write(2, {.round = 7, .tip = 6, .decided = 6});
   Lose(2, 4, 4);
   EXPECT_EQ(Run({{Path(2)}, "", "test", false}), 6);
-  ExpectSays(err_, "--up-to 3 gives up");
+  ExpectSays(err_, "--up-to 3 discards");
   EXPECT_EQ(Run({{Path(2)}, "", "test", false, 3}), 0) << err_;
   ExpectSays(err_, "MISSING: slots 4..6");
   ExpectSays(out_, "up to slot 3 and");

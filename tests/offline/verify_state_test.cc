@@ -82,7 +82,7 @@ TEST_F(VerifyStateTest, EachByteOfEachRecordCounts) {
 TEST_F(VerifyStateTest, AnAlteredEntryIsNamedByTheSlotThatWroteIt) {
   const std::string record = *stored_.Get("kkey5");
   stored_.Put("kkey5", record.substr(0, 8) + "forged");
-  ExpectFound("in one entry: the entry of key \"key5\", last written at slot 5, is another one", 5);
+  ExpectFound("in one entry: the entry of key \"key5\", last written at slot 5, is different", 5);
   stored_.Put("kkey5", Writer().U64(3).bytes() + "value");
   ExpectFound("\"key5\", last written at slot 5,", 5);
   stored_.Erase("kkey3");
@@ -104,18 +104,18 @@ TEST_F(VerifyStateTest, AnAlteredSessionIsNamedByItsClientAndItsSlot) {
   std::string record = stored_.Get(key).value();
   record[1] = static_cast<char>(record[1] ^ 1);
   stored_.Put(key, record);
-  ExpectFound("the session of client 0000000000000007, last written at slot 6, is another one", 6);
+  ExpectFound("the session of client 0000000000000007, last written at slot 6, is different", 6);
 }
 
 TEST_F(VerifyStateTest, AnotherRosterIsNamedByTheSlotThatMadeIt) {
   stored_.Put("c", EncodeIncarnations({{1, 0xA}, {2, 0xD}}));
-  ExpectFound("who is who, last written at slot 4, is another one", 4);
+  ExpectFound("the membership table, last written at slot 4, is different", 4);
 }
 
 TEST_F(VerifyStateTest, AStateThatSaysItStandsElsewhereIsFound) {
   const std::string record = *stored_.Get("a");
   stored_.Put("a", Writer().U8(4).U64(6).Digest(Hash{}).U64(1).bytes());
-  ExpectFound("where it stands, last written at slot 6, is another one", 6);
+  ExpectFound("the applied position, last written at slot 6, is different", 6);
   kv::MemoryTable earlier;
   kv::StateMachine machine(&earlier, 10);
   std::for_each(chain_.begin(), chain_.begin() + 5, [&](const auto& b) { machine.Apply(*b); });

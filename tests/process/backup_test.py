@@ -101,7 +101,7 @@ class Backup(SharedClusterTest):
         (self.folder / "letter.new").write_text("no draft")
         before = {path: path.read_bytes() for path in self.folder.iterdir()}
         for words, code, reason in (
-            ([notes], 2, "exists and is no backup"),
+            ([notes], 2, "exists and is not a backup"),
             ([self.folder], 2, "not a regular file"),
             ([later, "--after", later], 2, "a restore needs that file"),
             ([self.file, "--after", later], 2, "a restore needs that file"),

@@ -206,7 +206,7 @@ class InstallOfABase(ProcessTest):
 
         wait_until("node 3 has all parts but one", lacks_one_part)
         cluster[3].says(f"fetches the checkpoint of slot {past.base}")
-        words = f"node 3: installs the checkpoint of slot {past.base}: "
+        words = f"node 3: installing the checkpoint of slot {past.base}: "
         wait_until("status says so", lambda: words in cluster.cairn("status").text)
         wait_until("node 1 lacks it, too", lambda: report_of(cluster, 1)["lost_parts"] == 1)
         words = f"node 3: not compared: it has not reached slot {past.base}"

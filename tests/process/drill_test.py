@@ -42,7 +42,7 @@ class Drill(unittest.TestCase):
         self.assertRegex(done.stdout, "receipt holds")
 
     def test_undecided(self):
-        self.assert_plays("undecided", "not yet known as decided there", "Red it is")
+        self.assert_plays("undecided", "does not yet know it as decided", "Red it is")
 
     def test_deposed(self):
         self.assert_plays("deposed", "Two nodes lead now", r'"value": "red"')

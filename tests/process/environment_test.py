@@ -75,7 +75,7 @@ class Environment(ProcessTest):
         node.start(wrap=refusals.wrap(node.data / "ledger", errno.EINTR, "read"))
         node.says("data in .*node1")
         self.assertEqual(node.stop(), 0)
-        self.assertIn("stops cleanly, before its start was over", node.log())
+        self.assertIn("stops cleanly, before its start-up finished", node.log())
         self.assert_all_is_there(cluster)
 
     def test_a_ledger_without_permission_is_no_damage(self):

@@ -62,7 +62,7 @@ class Gate(ProcessTest):
         self.assertEqual(done.code, 4, done)
         done = cluster.cairn("upgrade", "--without", str(absent))
         self.assertEqual(done.code, 0, done)
-        self.assertIn("no way back", done.err)
+        self.assertIn("can't be undone", done.err)
         self.assertRegex(done.text, r"^cluster version 4 from slot \d+\n$")
         again = cluster.cairn("upgrade", "--json").json
         self.assertEqual((again["cluster_version"], again["changed"]), (4, False))

@@ -95,13 +95,13 @@ class Http(ProcessTest):
 
     def test_the_service_manager_learns_why_a_new_node_waits(self):
         self.cluster.enlist(4).start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}"])
-        self.told("STATUS=not ready: waits to join")
+        self.told("STATUS=not ready: waiting to join")
 
     def test_the_watchdog_is_fed_while_a_start_says_nothing(self):
         self.cluster.enlist(4)
         self.cluster.kill()
         self.cluster[4].start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}", "WATCHDOG_USEC=30000"])
-        self.told("STATUS=not ready: waits to join")
+        self.told("STATUS=not ready: waiting to join")
         wait_until("signs of life follow each other",
                    lambda: {self.manager.recv(4096) for _ in range(5)} == {b"WATCHDOG=1"})
 

@@ -205,7 +205,7 @@ class ImportInput(ImportCase):
         done = self.cluster.cairn("import", "missing.jsonl", "--out", self.out)
         self.assert_nothing_is_made(done, "missing.jsonl", "`cairn export`")
         self.out.mkdir()
-        self.assertIn("is there already", self.run_import(whole, "--json").json["message"])
+        self.assertIn("already exists", self.run_import(whole, "--json").json["message"])
 
     def test_a_killed_import_leaves_no_directory_and_the_next_one_clears_its_files(self):
         scratch = self.cluster.directory / "scratch"

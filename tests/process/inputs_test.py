@@ -84,7 +84,7 @@ class TypedCommands(SharedClusterTest):
         for words, text, cause in (
             (["txn"], "version(“color”) = 0\n\nput color red", "curly quote"),
             (["txn"], "value(color) != ‘green’\n\nput color red", "curly quote"),
-            (["txn"], "\ndel annual –prefix", "long dash"),
+            (["txn"], "\ndel annual –prefix", "typographic dash"),
             (["batch"], "put a “x”", "curly quote"),
             (["batch"], "put a “x”".encode("cp1252"), "curly quote"),
             (["batch"], "put a {“x”: 1}", "curly quote"),
@@ -215,7 +215,7 @@ class SavedFiles(ProcessTest):
         forged = self.chain.line(40, 5, "5", mangle=lambda signature: signature[::-1])
         for lines in (line(16, 150000), forged, "", "<html>\n"):
             done = run_cairn("head", "join", path, self.keep("l", lines))
-            self.assertIn("stays as it is", done.err)
+            self.assertIn("was not changed", done.err)
             self.assertEqual((done.code != 0, path.read_bytes()), (True, good))
 
     def test_a_server_closes_its_console_at_a_line_without_end_and_serves_on(self):

@@ -127,7 +127,7 @@ class PrunedBackup(PrunedCase, ProcessTest):
             content[content.index(b"k" + key.encode(), 100) + 1000] ^= 1
             file.write_bytes(content)
         recover = ("recover", "--cluster-name", cluster.name, "--out", self.out, cluster[1].data)
-        self.fails(6, "no directory here has all of it", *recover)
+        self.fails(6, "none of these directories has all of it", *recover)
         self.fails(2, "are pruned", *recover, "--up-to", "3")
         made = self.ok(*recover, cluster[2].data, "--json").json
         self.assertEqual(made["base"], base)

@@ -167,7 +167,7 @@ class Recover(ProcessTest):
 
         def is_named():
             status = cluster.cairn("status").text
-            summary = re.search(r"5 of 5 nodes answer; of an old cluster .*: node 1\n", status)
+            summary = re.search(r"5 of 5 nodes answer; from an old cluster .*: node 1\n", status)
             return summary and "1 other era" in status
 
         wait_until("status names node 1 as one of an old cluster", is_named)

@@ -161,7 +161,7 @@ class Refusal(SharedClusterTest):
     def test_a_bad_cluster_file_is_named_with_its_line(self):
         good = self.cluster.file_text()
         bad = {
-            "this is not TOML": (":1", "not TOML"),
+            "this is not TOML": (":1", "invalid TOML"),
             good.replace("client_port", "client_prot", 1): ('"client_prot"', '"client_port"'),
             good.replace("id = 2", "id = 1"): ("two nodes with id 1",),
             good.replace('name = "cairn-test"', ""): ('"name"',),

@@ -227,7 +227,7 @@ class RestoreInput(RestoreCase):
         done = cluster.cairn("restore", later, self.backup, "--out", self.out)
         self.assert_nothing_is_made(done, 6, str(later))
         done = cluster.cairn("restore", self.backup, "--out", cluster[1].data)
-        self.assert_nothing_is_made(done, 2, "is there already")
+        self.assert_nothing_is_made(done, 2, "already exists")
 
         text = self.ok("restore", "-", "--out", self.out, stdin=self.backup.read_bytes()).text
         self.assertRegex(text, rf"^restored to slot \d+, revision {self.kept['revision']}, ")
@@ -245,7 +245,7 @@ class RestoreInput(RestoreCase):
             self.assert_nothing_is_made(cluster.cairn(*words, option, "99"), 2, "before that point")
         self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "the value is empty")
         done = self.ok(*words, "--at-time", "2100-01-01T00:00:00Z")
-        self.assertIn("no block of the time that you named", done.text)
+        self.assertIn("ends before the time that you named", done.text)
         for point, early in ((("--at-time", "2100-01-01T00:00:00Z"), True), ((), False)):
             shutil.rmtree(self.out)
             self.assertIs(self.ok(*words, *point, "--json").json["ends_early"], early)
@@ -285,4 +285,4 @@ class RestoreInput(RestoreCase):
         backup = self.ok("backup", "-").out
         self.out = disk.path / "restored"
         done = self.cluster.cairn("restore", "-", "--out", self.out, stdin=backup)
-        self.assert_nothing_is_made(done, 1, "Name another place with --out")
+        self.assert_nothing_is_made(done, 1, "Name another directory with --out")

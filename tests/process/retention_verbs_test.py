@@ -77,7 +77,7 @@ class RetentionVerbs(ProcessTest):
         ) as prune:
             self.assertTrue(any("is agreed" in line for line in prune.stderr))
             prune.send_signal(signal.SIGINT)
-            self.assertRegex(prune.stderr.read(), "the order stands.*`cairn status`")
+            self.assertRegex(prune.stderr.read(), "pruning continues.*`cairn status`")
         self.assertEqual(prune.returncode, -signal.SIGINT)
         archive.mkdir()
         wait_until("the base moves", lambda: report_of(cluster, 1)["base"])

@@ -130,7 +130,7 @@ class Rot(ProcessTest):
         other = next(n for n in self.cluster.nodes if n != self.node.id)
         done = self.cluster.cairn("get", "--stale", "--node", str(self.node.id), "w1-1")
         self.assertEqual(done.code, 4, done)
-        self.assertIn("fetches blocks", done.err)
+        self.assertIn("is fetching blocks", done.err)
         self.cluster.start(other)
         self.node.says("the blocks that were lost are back")
         self.cluster.leader()
@@ -186,7 +186,7 @@ class Rot(ProcessTest):
         self.node.says("listens on")
         blocks = self.node.data / "ledger" / "000001.blocks"
         flip(blocks, 0.01)
-        self.node.says(r"(?s)is damaged.*This node starts anew")
+        self.node.says(r"(?s)is damaged.*This node restarts")
         self.assertIn(str(blocks), self.node.log())
         self.node.says("the damaged one was moved to .*quarantine/ledger-1")
         self.node.says("leads")

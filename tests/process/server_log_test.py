@@ -96,7 +96,7 @@ class ServerLog(ProcessTest):
             node.signal(signal.SIGHUP)
             wait_until("the log is opened again", lambda: node.log_path.exists())
             node._log_start = 0
-            node.says("the log was opened again")
+            node.says("the log was reopened")
             self.assertIn(str(node.log_path), old.read_text("utf-8").splitlines()[-1])
             cluster.put("k", "served still")
         self.assertEqual(node.stop(), 0)
@@ -191,7 +191,7 @@ class ServerTerminal(ProcessTest):
         self.addCleanup(terminal.close)
         terminal.sees(r"node 1 leads")
         terminal.type("\x1c")  # Ctrl-\
-        terminal.sees(r"SIGQUIT\) came .* this node goes on")
+        terminal.sees(r"SIGQUIT\) came .* this node keeps running")
         cluster.put("k", "served still")
         terminal.type("\x03")
         terminal.sees(r"stops cleanly")
@@ -219,7 +219,7 @@ class ServerTerminal(ProcessTest):
         self.addCleanup(terminal.close)
         terminal.sees(r"node 1 leads")
         terminal.type("\x04")
-        terminal.sees(r"Goodbye: .*node 1 goes on serving")
+        terminal.sees(r"Goodbye: .*node 1 keeps serving")
         cluster.put("k", "served still")
         terminal.process.send_signal(signal.SIGHUP)
         terminal.sees(r"SIGHUP")

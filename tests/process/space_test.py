@@ -78,7 +78,7 @@ class SpaceComesBack(Writes, ProcessTest):
 
         for node in cluster.nodes.values():
             node.says("has given back the space of the blocks below slot")
-            self.assertNotIn("starts anew", node.log())
+            self.assertNotIn("node restarts", node.log())
         self.await_less_than(4 * MIB)  # The ledger's log reserves 2 MiB.
         self.assertLess(space_of(cluster[1].data / "state"), MIB)
         self.assertEqual(cluster.get("stays"), b"value")

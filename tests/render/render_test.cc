@@ -76,7 +76,7 @@ TEST(RenderTest, LeasesInABlockAreNamedByTheirIds) {
   EXPECT_NE(BlockText(*block, {})
                 .find("    lease 000000000000001e of 10 s  (client 00000000000000ab, "
                       "sequence 3)\n"
-                      "    revoke 000000000000001e  (its time is over)\n"
+                      "    revoke 000000000000001e  (expired)\n"
                       "    compact 17  (client 00000000000000ab, "),
             std::string::npos)
       << BlockText(*block, {});
@@ -218,7 +218,7 @@ TEST(RenderTest, StatusShowsBasesAndInstalls) {
   const std::string text = StatusText(reports, Summarize(reports));
   EXPECT_NE(text.find("base: slot 800 at node 1 (the blocks below it are pruned)\n"
                       "node 1: 1 part of its checkpoint is damaged and being fetched again\n"
-                      "node 2: installs the checkpoint of slot 800: 12 of 40 parts\n"),
+                      "node 2: installing the checkpoint of slot 800: 12 of 40 parts\n"),
             std::string::npos)
       << text;
   const text::Json json = StatusJson(reports, Summarize(reports))["nodes"];

@@ -48,7 +48,7 @@ TEST(SummaryTest, NamesANodeThatAnswersAndThatTheOthersDoNotHeed) {
                                              Report(3, "follower", 9, 2, true)};
   reports[1].report->links = {{1, "replaced"}, {3, "up"}};
   EXPECT_EQ(Summarize(reports).words,
-            "node 2 leads; 3 of 3 nodes answer; of an old cluster or disk, and not heeded by the "
+            "node 2 leads; 3 of 3 nodes answer; from an old cluster or disk, and ignored by the "
             "others: node 1");
 }
 
@@ -76,7 +76,7 @@ TEST(SummaryTest, SaysThatTheClusterIsForming) {
   client::NodeReport one = Report(1, "forming", 0, 0, false);
   one.report->replica.ballot = {};
   EXPECT_EQ(Summarize({one, Silent(2)}).words,
-            "the cluster is forming, for which all its nodes must be up once: 1 of 2 nodes "
+            "the cluster is forming, which needs all of its nodes to be up: 1 of 2 nodes "
             "answer; no answer from node 2");
 }
 
@@ -87,8 +87,8 @@ TEST(SummaryTest, NamesTheWayOutWhenAMajorityHasForgotten) {
       Report(5, "candidate", 9, 0, false)};
   EXPECT_EQ(Summarize(reports).words,
             "no majority that knows the chain: nodes 1, 2 and 3 have lost what they knew and can't "
-            "vote; 2 others answer, 3 are needed. If no older directory of theirs can be found, "
-            "only an operator's decision helps: stop all nodes and run `cairn recover` on the "
+            "vote; 2 others answer, 3 are needed. If none of their older directories can be found, "
+            "an operator must step in: stop all nodes and run `cairn recover` on the "
             "directories of nodes 4 and 5");
   reports = {Report(1, "learner", 9, 0, false), Report(2, "follower", 9, 0, false), Silent(3)};
   EXPECT_EQ(Summarize(reports).words,

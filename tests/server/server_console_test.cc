@@ -268,7 +268,7 @@ TEST_F(ConsoleTest, TheCommandToLeaveLeaves) {
 TEST_F(ConsoleTest, ArgumentsForACommandThatTakesNoneChangeNothing) {
   Start();
   EXPECT_EQ(Say("failProcess(3)"),
-            "failProcess takes no arguments: it is about this node, node 1, or what it has\n");
+            "failProcess takes no arguments: it applies only to this node, node 1\n");
   EXPECT_TRUE(Contains(Say("e 2"), "e takes no arguments"));
 }
 
@@ -286,7 +286,7 @@ TEST_F(ConsoleOfTwoTest, ALinkIsCutAndMended) {
 TEST_F(ConsoleOfTwoTest, WrongEndsOfALinkAreAnsweredWithTheRightForm) {
   Start();
   for (const std::string line : {"failLink", "failLink(1,2,1)", "failLink(a,b)"}) {
-    EXPECT_EQ(Say(line), "failLink wants the two ends of a link, for example failLink(1,2)\n");
+    EXPECT_EQ(Say(line), "failLink needs the two ends of a link, for example failLink(1,2)\n");
   }
   EXPECT_TRUE(Contains(Say("fixLink"), "for example fixLink(1,2)"));
   EXPECT_TRUE(Contains(Say("failLink(1)"), "two different nodes"));

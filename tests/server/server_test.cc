@@ -50,7 +50,7 @@ TEST_F(ServerDeathTest, ABadClusterFileIsUsageWithItsLine) {
 TEST_F(ServerDeathTest, ANodeThatTheClusterFileDoesNotNameIsUsage) {
   const std::string file = WriteCluster(node::testing::FreePorts(4));
   EXPECT_EXIT(Serve({7, file, ""}), ExitedWithCode(2),
-              "there is no node 7 in .*cluster.toml: start one of its own, 1 or 2");
+              "there is no node 7 in .*cluster.toml: choose one of its nodes, 1 or 2");
 }
 
 TEST_F(ServerDeathTest, ATakenPortIsSaidWithItsAddress) {

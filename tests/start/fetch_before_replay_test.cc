@@ -162,7 +162,8 @@ TEST(FetchBeforeReplayTest, AClientIsToldWhyNothingIsServed) {
   ASSERT_TRUE(reply.has_value());
   const auto& answer = std::get<api::Answer>(reply->body);
   EXPECT_EQ(answer.code, Code::kUnavailable);
-  EXPECT_TRUE(Contains(answer.message, "fetches blocks that its disk has lost")) << answer.message;
+  EXPECT_TRUE(Contains(answer.message, "is fetching blocks that its disk has lost"))
+      << answer.message;
 }
 
 }  // namespace

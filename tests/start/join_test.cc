@@ -61,7 +61,7 @@ TEST_F(AskForFoundingTest, AClusterWithAnotherKeyIsNotJoined) {
   report_.cluster_key = "cairn/" + std::string(64, 'b');
   const Status waits = Ask().status();
   EXPECT_TRUE(Contains(waits, "whose key is " + report_.cluster_key)) << waits.message();
-  EXPECT_TRUE(Contains(waits, "take `key` out")) << waits.message();
+  EXPECT_TRUE(Contains(waits, "remove `key` from")) << waits.message();
 }
 
 TEST_F(AskForFoundingTest, BlocksOfAnotherChainAreRefused) {

@@ -58,7 +58,8 @@ TEST(LineReaderTest, OtherBytesStayAsTheyAre) {
 
 TEST(LineReaderTest, ALineThatCannotBeDecodedIsNamedAndNoPartOfItIsReturned) {
   const Lines expected = {
-      "a", "line 2 is no whole UTF-16, as which the text begins; save the text as UTF-8"};
+      "a",
+      "line 2 is not valid UTF-16, although the text begins as UTF-16; save the text as UTF-8"};
   EXPECT_EQ(Read(Utf16(u"a\nb", false) + "c", 3), expected);
   EXPECT_EQ(Read(Utf16(u"a\nb\xd800x\nc\n", false), 99), expected);
   EXPECT_EQ(Read(std::string("\xff\xfe\0\0a\0\0\0", 8), 1),

@@ -59,7 +59,7 @@ Result<NodeId> ParseNode(const std::string& word, const config::Cluster& cluster
   }
   return Status::Usage("--node " + word + ": there is no such node; the cluster has " +
                        (known.size() == 1 ? "node " : "nodes ") + text::JoinWords(known) +
-                       ", --node leader means the one that leads, and --node all every one");
+                       ". You can also write --node leader or --node all");
 }
 
 Result<NodeId> FindLeader(const Summary& summary) {
@@ -198,7 +198,7 @@ Status Bench::Fill(load::LoadOptions options) {
                 << static_cast<std::uint64_t>(run->result.Throughput()) << " per second\n"
                 << load::BenchRemarks(run.value());
   const Code worst = run->result.WorstError();
-  return worst == Code::kOk ? Status::Ok() : Status(worst, "not every key could be put");
+  return worst == Code::kOk ? Status::Ok() : Status(worst, "--fill could not write every key");
 }
 
 Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOptions& options,

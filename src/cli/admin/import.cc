@@ -143,7 +143,7 @@ std::string ImportedText(const offline::Imported& made, const config::Cluster& c
   if (!cluster.cluster_key.empty()) {
     text += "the cluster file names another key; replace it there, or no proof will verify\n";
   }
-  text += "\nCopy each directory whole to its node's machine, and start the node on it:\n\n" +
+  text += "\nCopy each complete directory to its node's machine, and start the node on it:\n\n" +
           offline::StartLines(made.directories);
   text += fmt::format(
       "\nWhat clients must know:\n"

@@ -53,8 +53,7 @@ Status Init(const KeyWords& words, const Streams& streams) {
   for (const auto& [node, path] : given->nodes) {
     *streams.out << path << "\n  only for the machine of node " << node << "\n";
   }
-  *streams.out << given->client
-               << "\n  for the machine from which you work: it may do everything\n";
+  *streams.out << given->client << "\n  for your own machine: it has admin rights\n";
   if (!config::LoadCluster(file.value()).ok()) {
     *streams.out << "Next: `cairn keys certs` makes the certificates that the HTTP ports need.\n";
   }

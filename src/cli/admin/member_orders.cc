@@ -28,7 +28,7 @@ Status CheckFileOfJoiner(client::Client* client) {
              ? Status::Ok()
              : Status::Integrity("the nodes have the cluster key " + roll.cluster_key + ", and " +
                                  file.path +
-                                 " has another one: compare its addresses, or correct its `key`");
+                                 " has a different one: check its addresses, or correct its `key`");
 }
 
 Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kind,
@@ -65,18 +65,20 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
   std::vector<std::string> advice;
   const bool needs_start = order.kind == MemberKind::kAdd || order.kind == MemberKind::kReplace;
   if (needs_start && state != nullptr && !state->connected) {
-    advice.push_back("start node " + id +
-                     " with this file and an empty data directory, unless it runs: cairn server " +
-                     id + " --config " + file.path);
+    advice.push_back(
+        "start node " + id +
+        " with this file and an empty data directory, unless it is running: cairn server " + id +
+        " --config " + file.path);
   }
   if (order.kind == MemberKind::kAdd) {
     advice.emplace_back(
-        "give this file to the other nodes, too: with an older one that has no `key` and names no "
-        "other node, a node that loses its directory forms a new cluster");
+        "copy this file to the other nodes, too: if a node loses its directory while its file has "
+        "no `key` and names no other node, it forms a new cluster");
   }
   if (order.kind == MemberKind::kRemove && file.Find(order.node) != nullptr) {
     advice.push_back(
-        "a cluster file works while it names one member; `cairn member list --toml` "
+        "a cluster file keeps working as long as it names at least one member; `cairn member list "
+        "--toml` "
         "prints one without node " +
         id);
   }

@@ -50,7 +50,7 @@ Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
   if (words.time && !point.time) {
     return Status::Usage(
         "--at-time takes a date, a time and a zone, such as 2026-05-01T12:00:00Z or "
-        "'2026-05-01 14:00 +02:00', and not " +
+        "'2026-05-01 14:00 +02:00', not " +
         text::Quote(*words.time));
   }
   return point;
@@ -81,7 +81,7 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
     });
   };
   const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {
-    shown.Show(done, all, [] { return "restores the checkpoint"; });
+    shown.Show(done, all, [] { return "restoring the checkpoint"; });
   };
   Result<offline::NewCluster> made =
       offline::Rebuild(&old, {words.out, config::TableEntriesOf(cluster.value()), point.value(),
@@ -116,15 +116,16 @@ std::string RestoredText(const Restored& restored) {
   }
   if (restored.ends_early) {
     text +=
-        "the backup has no block of the time that you named, or later; if its series has further "
-        "files, restore again with them\n";
+        "the backup ends before the time that you named; if its series has more files, restore "
+        "again with them\n";
   }
   if (!restored.key_given) {
     text +=
         "no cluster key was given, so make sure that this one is yours: " + made.cluster_key + "\n";
   }
   text +=
-      "\nStop all old nodes. Copy each directory whole to its node's machine, and start the node "
+      "\nStop all old nodes. Copy each complete directory to its node's machine, and start the "
+      "node "
       "on it:\n\n";
   return text + offline::StartLines(made.directories) + "\n" + offline::ConsequencesText(made);
 }

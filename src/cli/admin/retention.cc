@@ -13,7 +13,8 @@ namespace {
 /// More than any name of a cluster has.
 constexpr std::size_t kMostTypedNameBytes = 1024;
 constexpr const char* kPruneInterrupted =
-    "cairn prune: interrupted; the order stands if the cluster has received it, and `cairn status` "
+    "cairn prune: interrupted; pruning continues if the cluster has received the request, and "
+    "`cairn status` "
     "shows the progress\n";
 
 struct RetentionWords {
@@ -25,12 +26,11 @@ struct RetentionWords {
 
 /// The first line of the input; empty if it can't be read.
 std::string AskForClusterName(const Invocation& verb) {
-  *verb.streams.err << "This deletes all blocks of cluster "
-                    << text::Quote(verb.client->cluster().name)
-                    << " up to now: old revisions, and the record of who wrote what. The present "
-                       "keys stay.\nType the name of the cluster to go on; anything else changes "
-                       "nothing: "
-                    << std::flush;
+  *verb.streams.err
+      << "This deletes all blocks of cluster " << text::Quote(verb.client->cluster().name)
+      << " up to now: old revisions, and the record of who wrote what. The current keys are "
+         "kept.\nType the name of the cluster to continue; anything else cancels: "
+      << std::flush;
   const Result<std::string> typed = verb.streams.read_some(kMostTypedNameBytes);
   if (!verb.streams.to_terminal || !typed.ok() || !typed->ends_with('\n')) {
     *verb.streams.err << "\n";

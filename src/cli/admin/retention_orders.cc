@@ -40,12 +40,12 @@ OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool wa
   };
   OrderOutcome outcome;
   outcome.more = {{"base", nullptr}, {"pending_nodes", nullptr}};
-  outcome.result =
-      name == client->cluster().name
-          ? client::Prune(*client, kPruneOrderPatience, tell)
-          : client::ResultOf(Status::Usage(
-                text::Quote(name) + " is not the name of the cluster; nothing was "
-                                    "deleted. To go on, type it, or use `cairn prune --yes`"));
+  outcome.result = name == client->cluster().name
+                       ? client::Prune(*client, kPruneOrderPatience, tell)
+                       : client::ResultOf(Status::Usage(
+                             text::Quote(name) +
+                             " is not the name of the cluster; nothing was "
+                             "deleted. To continue, type the name or use `cairn prune --yes`"));
   if (!outcome.result.ok()) {
     return outcome;
   }

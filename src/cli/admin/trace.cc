@@ -109,7 +109,7 @@ Status Watching::Run() {
     }
     Print(merge_.Take(now_()));
   }
-  return Status::Other("can't write to standard output; is its disk full or its reader gone?");
+  return Status::Other("can't write to standard output; the disk may be full, or the pipe closed");
 }
 
 void Watching::Take(const News& news) {
@@ -118,8 +118,9 @@ void Watching::Take(const News& news) {
   switch (news.kind) {
     case Kind::kTold:
       if (news.part.gap) {
-        *streams_.err << node
-                      << ": events are missing here, which came faster than they were read\n";
+        *streams_.err
+            << node
+            << ": some events were dropped because they arrived faster than they were read\n";
       }
       merge_.Add(news.node, news.part, now_());
       break;
@@ -129,7 +130,7 @@ void Watching::Take(const News& news) {
       break;
     case Kind::kSilent:
       answering_.erase(news.node);
-      *streams_.err << (said_ ? node + " does not answer any more\n" : "");
+      *streams_.err << (said_ ? node + " no longer answers\n" : "");
       break;
     case Kind::kRefuses:
       refusing_.insert(news.node);
@@ -144,9 +145,9 @@ void Watching::SayWhoAnswers() {
   std::vector<NodeId> others;
   std::ranges::copy_if(nodes_, std::back_inserter(others),
                        [&](NodeId node) { return !answering_.contains(node); });
-  *streams_.err << "watches " << text::NodesText(answering_)
+  *streams_.err << "watching " << text::NodesText(answering_)
                 << (others.empty() ? "" : "; no answer from " + text::NodesText(others))
-                << "; Ctrl-C ends it\n";
+                << "; press Ctrl-C to stop\n";
   streams_.err->flush();
 }
 

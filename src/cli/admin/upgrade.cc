@@ -47,7 +47,7 @@ int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
   } else if (!result.ok()) {
     *verb.streams.err << "cairn upgrade: " << result.message << "\n";
   } else if (changed) {
-    *verb.streams.err << "There is no way back: from now on, every node needs a program that runs "
+    *verb.streams.err << "This can't be undone: from now on, every node needs a program that runs "
                       << "cluster version " << after << ".\n";
     *verb.streams.out << "cluster version " << after
                       << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))

@@ -180,12 +180,12 @@ class Comparison {
     node->first_difference = low;
     node->problem = Status::Integrity(
         "DISAGREEMENT: " + Name(node->node) + " and " + Name(reference_->node) +
-        " know different blocks as decided from slot " + std::to_string(low) +
+        " have different decided blocks from slot " + std::to_string(low) +
         (base != 0 && low == base ? " on, or earlier: " : " on: ") + its->Hex() + " and " +
         reference->Hex() +
         (eras_[node->node] == eras_[reference_->node]
              ? ". This must never happen: stop both and run `cairn verify` on their directories."
-             : ". They are of different eras: stop the one that runs on a directory from before "
+             : ". They belong to different eras: stop the one that uses a directory from before "
                "the last `cairn restore` or `cairn recover`."));
   }
 
@@ -210,8 +210,9 @@ class Comparison {
         *client_, node->node, node->base, node->decided, [&](const Block& block, Slot /*decided*/) {
           if (block.slot() == 0 && !IsGenesisOfFile(block)) {
             node->problem = Status::Integrity(
-                Name(node->node) + " begins with another genesis block than the cluster file " +
-                client_->cluster().path + " makes: " + block.hash.Hex());
+                Name(node->node) +
+                " has a different genesis block from the one that the cluster file " +
+                client_->cluster().path + " defines: " + block.hash.Hex());
           }
           ++node->blocks;
           requests += block.requests.size();
@@ -245,8 +246,9 @@ class Comparison {
     }
     return reference_ != nullptr && reference_->reachable
                ? proofs_
-               : Status::Unavailable(Name(verdict_.reference) +
-                                     " has gone while its chain was being verified; try again");
+               : Status::Unavailable(
+                     Name(verdict_.reference) +
+                     " stopped answering while its chain was being verified; try again");
   }
 
   client::Client* client_;

@@ -57,7 +57,7 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   if (key_given) {
     return;
   }
-  out << "not proven: that this is your cluster's backup, and no forgery. It names the key " << key
+  out << "not proven: that this is a genuine backup of your cluster. It names the key " << key
       << "; add --cluster-key with the key that you have kept";
   for (const auto& [slot, hash] : series.trusted.recoveries) {
     out << ", and --accept-recovery " << slot << ":" << hash.Hex() << " if that recovery was yours";

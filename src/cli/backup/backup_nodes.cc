@@ -23,7 +23,7 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
     }
     if (part->base > 0 &&
         (part->index_bytes == 0 || part->index_bytes > checkpoint::kMaxIndexBytes)) {
-      return Status::Integrity("node " + std::to_string(node) + " names a base that can't exist");
+      return Status::Integrity("node " + std::to_string(node) + " reported an impossible base");
     }
     if (part->items.empty()) {
       return backup::BaseName{part->base, part->digest, part->index_bytes};
@@ -33,7 +33,7 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
       const Result<chain::Head> head = backup::ReadHead(note);
       if (!head.ok() || head->origin != newest.origin || head->size < first ||
           head->size > newest.size) {
-        return Status::Integrity("node " + std::to_string(node) + " sends a wrong kept head");
+        return Status::Integrity("node " + std::to_string(node) + " sent an invalid stored head");
       }
       nodes->heads.try_emplace(head->size, note);
       first = head->size + 1;

@@ -12,10 +12,9 @@ namespace cairn::cli {
 namespace {
 
 Status StillNeeded(const std::string& file) {
-  return Status::Usage(
-      "an incremental backup does not replace " + file +
-      ", because a restore needs that file, too; name another one, or remove it if "
-      "its series is over");
+  return Status::Usage("an incremental backup does not replace " + file +
+                       ", because a restore needs that file, too; name another one, or remove it "
+                       "if you no longer need its series");
 }
 
 /// As many of the file's first bytes as the magic has.
@@ -60,7 +59,7 @@ Result<BackupPlace> LookAtBackupPlace(const std::string& file, const std::string
     return files.status();
   }
   if (files->bytes > 0 && FrontOfFile(file) != backup::kMagic) {
-    return Status::Usage(file + " exists and is no backup; name another file, or remove it");
+    return Status::Usage(file + " exists and is not a backup; name another file, or remove it");
   }
   const fs::path target = fs::is_symlink(file, unknown) ? fs::canonical(file, unknown) : "";
   BackupPlace place{target.empty() ? file : target.string()};

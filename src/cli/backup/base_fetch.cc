@@ -21,7 +21,7 @@ Result<checkpoint::IndexPtr> FetchIndexOfBase(client::Client* client,
                      return piece.size() == std::min<std::uint64_t>(backup::kIndexPieceBytes,
                                                                     base.index_bytes - bytes.size())
                                 ? Status::Ok()
-                                : Status::Integrity("its piece of the index has a wrong length");
+                                : Status::Integrity("its piece of the index has the wrong length");
                    });
   while (bytes.size() < base.index_bytes) {
     const Result<std::string_view> piece = fetch.Next();
@@ -34,7 +34,7 @@ Result<checkpoint::IndexPtr> FetchIndexOfBase(client::Client* client,
   return index.status().code() != Code::kIntegrity
              ? index
              : Status::Integrity("node " + std::to_string(fetch.node()) +
-                                 " sends a wrong checkpoint: " + index.status().message() +
+                                 " sent an invalid checkpoint: " + index.status().message() +
                                  "; name another node with --node");
 }
 

@@ -28,7 +28,7 @@ Status BlockFetch::Take(Slot slot, std::string_view encoded) {
   }
   block_ = std::move(block).value();
   if (block_->slot() != slot || (parent_ && block_->header.parent != *parent_)) {
-    return Status::Integrity("its block does not stand on the one before");
+    return Status::Integrity("its block does not link to the previous one");
   }
   parent_ = block_->hash;
   return Status::Ok();

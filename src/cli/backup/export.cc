@@ -24,7 +24,7 @@ class ExportLines {
     Status listed = PrintLeases(0);
     if (leases_.size() == api::kMostListedLeases) {
       *verb_.streams.err << "note: beyond the first " << text::CountText(leases_.size())
-                         << " leases, the export has only those with keys\n";
+                         << " leases, the export includes only those that have keys\n";
     }
     return listed;
   }

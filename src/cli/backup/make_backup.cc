@@ -43,7 +43,7 @@ Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* p
   }
   return backup::ReadFileEnd(files->sources.back(), [&](std::uint64_t bytes) {
     progress->Show(bytes, files->sources.size() == 1 ? files->bytes : 0,
-                   [] { return "checking the backup before"; });
+                   [] { return "checking the previous backup"; });
   });
 }
 
@@ -118,7 +118,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   }
   chain::Trusted trusted = order.trusted;
   trusted.advice =
-      " to `cairn backup` and `cairn backup verify`, also where cron runs them, and make the next "
+      " to `cairn backup` and `cairn backup verify`, in cron jobs too, and make the next "
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
   Result<client::HeadMemory::Met> head = MeetCluster(verb, &proofs, progress);
@@ -141,9 +141,10 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   // Only a head that is newer than the first sight of a base is sure to cover the base's kPrune.
   for (Slot seen = 0, heads = 1; status.ok() && made.nodes.base.slot > seen; ++heads) {
     seen = made.nodes.highest_base;
-    status = heads < kMostBackupHeads
-                 ? EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made)
-                 : Status::Unavailable("the nodes keep moving their bases; try again");
+    status =
+        heads < kMostBackupHeads
+            ? EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made)
+            : Status::Unavailable("the nodes kept pruning blocks during the backup; try again");
   }
   return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
@@ -214,9 +215,10 @@ Status WriteBackup(client::Client* client, const std::string& after, const backu
 
 Status WriteToOutput(const Streams& streams, std::string_view bytes) {
   streams.out->write(bytes.data(), static_cast<std::streamsize>(bytes.size())).flush();
-  return *streams.out ? Status::Ok()
-                      : Status::Other(
-                            "can't write to standard output; is its disk full or its reader gone?");
+  return *streams.out
+             ? Status::Ok()
+             : Status::Other(
+                   "can't write to standard output; the disk may be full, or the pipe closed");
 }
 
 /// Pipes and sockets can't be synced.
@@ -239,7 +241,9 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
     draft = std::move(begun).value();
     draft->RemoveAtSignals();
   } else if (verb.streams.to_terminal) {
-    return Status::Usage("a backup is not for a terminal; name a file, or redirect the output");
+    return Status::Usage(
+        "standard output is a terminal, and a backup is binary data; name a file, or redirect the "
+        "output");
   }
   system::Progress progress(system::Progress::Terminal());
   Result<MadeBackup> planned = PlanBackup(verb, order, &progress);
@@ -299,11 +303,13 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
                << "\n";
   }
   if (!noted) {
-    *words.err << "the backup is complete, but no node has noted it, so they report an older one\n";
+    *words.err << "the backup is complete, but no node recorded it, so `cairn status` still shows "
+                  "an older one\n";
   }
   if (made->first_use && !verb.json && !verb.client->heads_at().empty()) {
-    *words.err << "keep the cluster key apart from the backup; it shows that the file is genuine: "
-               << head.head.head.origin << "\n";
+    *words.err
+        << "store the cluster key separately from the backup; it proves that the file is genuine: "
+        << head.head.head.origin << "\n";
   }
   return Written(words, Code::kOk);
 }

@@ -130,7 +130,7 @@ Status PieceFetch::Take(api::ClientReply reply) {
     (void)items.String();
   }
   if (!items.ok() || count == 0 || count - 1 > piece->last - piece->first) {
-    return Status::Integrity("it sends other items than it was asked for");
+    return Status::Integrity("it sent items that were not requested");
   }
   // Three quarters of a reply leave room for items that are somewhat larger.
   span_ =

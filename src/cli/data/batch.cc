@@ -247,7 +247,7 @@ class BatchRun {
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
       if (operations[i].write == Op::kTxn && result.value.empty()) {
         *streams_.err << "cairn batch: line " << sent[i].number
-                      << " was executed, but what it read is no longer remembered\n";
+                      << " was executed, but the values that it read are no longer available\n";
       }
       Show(operations[i], result);
     }

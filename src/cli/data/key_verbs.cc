@@ -39,7 +39,7 @@ void SayWatched(const Invocation& verb, const api::Entry& change, const api::Ent
 }
 
 void SayThatItWaits(const Invocation& verb, const std::string& why) {
-  *verb.streams.err << "cairn watch: " << why << "; it goes on as soon as a node answers\n";
+  *verb.streams.err << "cairn watch: " << why << "; the watch resumes as soon as a node answers\n";
 }
 
 /// Reads what the change has replaced. If that can't be read, it prints the change alone.
@@ -134,8 +134,8 @@ int RunRange(const Invocation& verb, const api::RangeCall& range, NodeId stale_n
   } else if (range.count_only) {
     *verb.streams.out << read.count << "\n";
   } else if (read.next && !verb.json) {
-    *verb.streams.err << "there are more keys, the next one is " << text::Quote(*read.next)
-                      << "; --at " << read.revision << " shows them as they were now\n";
+    *verb.streams.err << "there are more keys; the next one is " << text::Quote(*read.next)
+                      << "; --at " << read.revision << " continues at the same revision\n";
   }
   return Written(verb.streams, status.code());
 }
@@ -203,7 +203,8 @@ int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<R
     range.revision = now.revision;
     range.goes_on = true;
   }
-  *verb.streams.err << "watches from revision " << range.revision + 1 << " on; Ctrl-C ends it\n";
+  *verb.streams.err << "watching from revision " << range.revision + 1
+                    << "; press Ctrl-C to stop\n";
   range.with_previous = previous;
   ops::WatchQuery query = verb.client->WatchOf(range);
   bool reached = true;

@@ -66,12 +66,13 @@ Result<Compare> WithOperand(Compare compare, const Line& line, std::size_t at) {
   if (compare.field == Compare::Field::kLease && word.value() != "0") {
     compare.number = json::ParseLease(word.value()).value_or(0);
     return compare.number != 0 ? Result<Compare>(compare)
-                               : Wrong(line, at, "lease is compared with the id of a lease, or 0");
+                               : Wrong(line, at, "lease must be compared with a lease id or 0");
   }
   const auto number =
       terminal::ParseNumber(word.value(), std::numeric_limits<std::uint64_t>::max());
   if (!number) {
-    return Wrong(line, at, std::string(json::NameOf(compare.field)) + " is compared with a number");
+    return Wrong(line, at,
+                 std::string(json::NameOf(compare.field)) + " must be compared with a number");
   }
   compare.number = *number;
   return compare;
@@ -94,7 +95,7 @@ Result<Compare> ParseCompare(const Line& line) {
   const std::size_t open = line.text.find('(');
   if (field == nullptr || open == std::string_view::npos) {
     return Wrong(line, Skip(line, 0),
-                 std::string(kCompareForm) + "; operations stand behind an empty line");
+                 std::string(kCompareForm) + "; put an empty line before the operations");
   }
   // The closing parenthesis is the first one behind the key, which may be quoted.
   std::size_t close = open;
@@ -164,8 +165,8 @@ Result<api::Transaction> ParseParts(std::string_view text) {
           .push_back(std::move(operation).value());
     } else {
       return Wrong(*line, Skip(*line, 0),
-                   "a transaction has three parts: comparisons, operations, and operations for "
-                   "the other case; an empty line ends each");
+                   "a transaction has three parts: comparisons, operations on success, and "
+                   "operations on failure; an empty line ends each part");
     }
   }
   return transaction;
@@ -324,7 +325,7 @@ Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line, Secon
   if (given.size() == 2 && (line.text.substr(words.places[1]).starts_with("–") ||
                             line.text.substr(words.places[1]).starts_with("—"))) {
     return Wrong(line, words.places[1],
-                 "this is a long dash, as word processors write them; write -- for an option, or "
+                 "this is a typographic dash; write -- for an option, or "
                  "quotes around a key");
   }
   if (keys.to && keys.to->empty()) {

@@ -23,7 +23,7 @@ namespace {
 
 using api::Compare;
 
-constexpr char kLost[] = "; what the transaction read is no longer remembered";
+constexpr char kLost[] = "; the values that the transaction read are no longer available";
 
 std::vector<Compare> ComparesOf(const std::string& key, const Condition& condition) {
   std::vector<Compare> compares;
@@ -64,9 +64,9 @@ api::Transaction Conditional(const std::string& key, const api::TxnOperation& ch
 std::string EffectText(const api::Transaction& transaction, bool held,
                        const api::TxnResult& returned) {
   if (held && transaction.then.empty()) {
-    return transaction.otherwise.empty()
-               ? "no operation ran; "
-               : "no operation ran, because all are in the third part, for the other case; ";
+    return transaction.otherwise.empty() ? "no operation ran; "
+                                         : "no operation ran, because all are in the third part, "
+                                           "which runs only if a comparison fails; ";
   }
   std::uint64_t deleted = 0;
   VisitParts(transaction, returned, [&deleted](const auto& operation, const auto& part) {
@@ -250,9 +250,8 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
   if (result.code == Code::kTooLarge) {
     return Reject(
         verb, "del",
-        Status::Usage(
-            "at cluster version 1 a transaction can't take so large a range: leave out --prev, "
-            "take a smaller one, or run `cairn upgrade`"));
+        Status::Usage("the range is too large for a transaction at cluster version 1: leave out "
+                      "--prev, choose a smaller range, or run `cairn upgrade`"));
   }
   part.count = op.deleted();
   return SayChange(

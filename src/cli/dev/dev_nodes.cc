@@ -113,7 +113,7 @@ Status DevNodes::Start(NodeId node) {
   // A node that a fault has killed closes its connections a moment before its process is gone.
   changed_.wait_for(lock, kTimeToDie, [&] { return children_[node].pid == 0; });
   if (over_ || children_[node].pid != 0) {
-    return Status::Usage("node " + std::to_string(node) + " runs already");
+    return Status::Usage("node " + std::to_string(node) + " is already running");
   }
   ended_.erase(node);
   children_[node].pid = -1;  // in a moment
@@ -198,14 +198,15 @@ Status DevNodes::Type(NodeId node, const std::string& line) {
   const std::lock_guard lock(mutex_);
   const auto child = children_.find(node);
   if (child == children_.end() || child->second.pid <= 0) {
-    return Status::Usage("node " + std::to_string(node) + " does not run: start " +
+    return Status::Usage("node " + std::to_string(node) + " is not running: start " +
                          std::to_string(node) + " starts it");
   }
   const std::string typed = line + "\n";
   return ::write(child->second.input, typed.data(), typed.size()) ==
                  static_cast<ssize_t>(typed.size())
              ? Status::Ok()
-             : Status::Other("the console of node " + std::to_string(node) + " takes nothing");
+             : Status::Other("the console of node " + std::to_string(node) +
+                             " does not accept input");
 }
 
 bool DevNodes::End(NodeId node, int signal) {

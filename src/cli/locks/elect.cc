@@ -41,7 +41,7 @@ int RunCandidate(const Election& election, client::Client* client, const Streams
     Say(streams, json, election.value, place.revision());
     while (status.ok() && goes_on()) {
       ::usleep(client::KeptLease::kKeepEvery);
-      status = lease.Keep() ? Status::Ok() : Status::Unavailable("the leadership is lost");
+      status = lease.Keep() ? Status::Ok() : Status::Unavailable("the leadership was lost");
     }
   }
   lease.End();

@@ -86,7 +86,7 @@ int List(const Context& context, client::Client& client, const LeaseWords& /*wor
   const client::OperationResult result = client.AskLease({});
   const std::vector<api::LeaseState> leases = api::DecodeLeases(result.value);
   if (leases.size() == api::kMostListedLeases) {
-    *context.streams.err << "cairn lease list: a list has the first "
+    *context.streams.err << "cairn lease list: the list is limited to the first "
                          << text::CountText(leases.size())
                          << " leases; `cairn lease ttl ID` shows any other one\n";
   }

@@ -23,7 +23,7 @@ int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Str
       command.SetDeadline(lost ? std::min(lease->LostAt(), system::MonotonicNow())
                                : lease->LostAt());
       if (lost) {
-        *streams.err << "cairn lock: the lock is lost; the command is told to end\n" << std::flush;
+        *streams.err << "cairn lock: the lock was lost; stopping the command\n" << std::flush;
       }
     }
     if (!lost && code == SupervisedCommand::kCantRun) {
@@ -44,7 +44,7 @@ int RunLock(const LockCommand& lock, client::Client* client, const Streams& stre
   client::Place place(lock.name, "waits", &lease, client);
   const Result<bool> first = place.Enter([] { return TakeEnd() == 0; });
   Status status = first.ok() && (!first.value() || TakeEnd() != 0)
-                      ? Status::Other("ended while it waited for the lock")
+                      ? Status::Other("interrupted while waiting for the lock")
                       : first.status();
   if (status.ok()) {
     ::setenv("CAIRN_LOCK_REVISION", std::to_string(place.revision()).c_str(), 1);

@@ -63,7 +63,8 @@ Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) 
     progress.Show(next - file.first, slot + 1 - file.first, [&] { return "reads " + file.path; });
   }
   return Status::Integrity(
-      file.path + " does not have the blocks that its name says; use the archive of another node");
+      file.path +
+      " does not contain the blocks that its name indicates; use the archive of another node");
 }
 
 }  // namespace
@@ -83,7 +84,7 @@ Result<std::uint32_t> FindWrite(const Block& block, const std::string& key,
   if (places.size() > 1) {
     return Status::Usage(std::to_string(places.size()) + " requests of the pruned block at slot " +
                          slot + " put this value; name one of them, such as " + slot + ":" +
-                         std::to_string(places.back()) + ", in the place of --of");
+                         std::to_string(places.back()) + ", instead of --of");
   }
   return places.front();
 }
@@ -124,7 +125,7 @@ Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
     met = begun.ok() ? proofs->Refresh(begun.value()) : begun.status();
     if (begun.ok() && met.status().code() == Code::kIntegrity) {
       met = Status::Integrity(met.status().message() + "; the block is from " + file.path +
-                              ", which may be of another cluster or from before a restore");
+                              ", which may belong to another cluster or from before a restore");
     }
   }
   return met;

@@ -185,7 +185,7 @@ Status CheckFile(const std::string& bytes) {
 Result<std::vector<chain::NoteSignature>> ReadSignatures(const std::string& path) {
   const Result<std::string> lines = ReadSignedText(path, chain::kMaxProofBytes);
   if (lines.ok() && lines->empty()) {
-    return Status::Usage("it is empty, so ask the witness again");
+    return Status::Usage("the file is empty; ask the witness again");
   }
   return lines.ok() ? chain::ParseSignatures(lines.value()) : lines.status();
 }
@@ -193,7 +193,7 @@ Result<std::vector<chain::NoteSignature>> ReadSignatures(const std::string& path
 Answer JoinSignatures(const HeadWords& words) {
   const auto refuse = [&words](const std::string& what, const Status& why) {
     return Answer{text::WithClause(Status(why.code(), what + ": " + why.message()),
-                                   words.file + " stays as it is"),
+                                   words.file + " was not changed"),
                   ""};
   };
   Result<chain::Proof> proof = ReadProof(words.file);
@@ -217,11 +217,11 @@ Answer JoinSignatures(const HeadWords& words) {
   with_lines.head = chain::FormatNote(joined);
   const std::string bytes = chain::FormatProof(with_lines);
   if (const Status after = CheckFile(bytes); !after.ok()) {
-    return refuse("with these signatures the proof would not hold", after);
+    return refuse("the proof would not verify with these signatures", after);
   }
   const Status written = storage::ReplaceFile(storage::AbsolutePath(words.file), bytes);
   return {written,
-          names.empty() ? words.file + " had these signatures already"
+          names.empty() ? words.file + " already has these signatures"
                         : words.file + " has the signature of " +
                               text::Printable(text::JoinWords(names)) + " now",
           {{"added", names}}};

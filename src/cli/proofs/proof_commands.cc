@@ -108,11 +108,12 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
   }
   const auto renewed = client::ProofClient(verb.client, trusted).Refresh(proof.value());
   if (renewed.ok() && renewed->proof.header != proof->header) {
-    return Reject(verb, "receipt",
-                  Status::Integrity("the cluster has another block at slot " +
-                                    std::to_string(proof->slot) + " than " + file +
-                                    ": the file is of another cluster, a restore has lost its "
-                                    "block, or somebody rewrote the history; it stays as it is"));
+    return Reject(
+        verb, "receipt",
+        Status::Integrity("the cluster has another block at slot " + std::to_string(proof->slot) +
+                          " than " + file +
+                          ": the file belongs to another cluster, a restore has lost its block, or "
+                          "somebody rewrote the history; the file was not changed"));
   }
   return WriteProof(verb, "receipt", renewed, file);
 }
@@ -150,8 +151,8 @@ int RecoverKeys(const Invocation& verb) {
     *verb.streams.out << text::Dump(json) << "\n";
     return Written(verb.streams, Code::kOk);
   }
-  *verb.streams.err << (words.empty() ? "the cluster gives proofs, and needs no recovery\n"
-                                      : "the cluster gives proofs; to verify new ones, add:\n");
+  *verb.streams.err << (words.empty() ? "the cluster can issue proofs, and needs no recovery\n"
+                                      : "the cluster can issue proofs; to verify new ones, add:\n");
   for (const std::string& word : words) {
     *verb.streams.out << "--accept-recovery " << word << "\n";
   }
@@ -174,12 +175,12 @@ int PrintClusterKey(const Invocation& verb, KeyForm form) {
     }
   }
   if (keys.size() != 1) {
-    return Reject(
-        verb, "key",
-        keys.empty()
-            ? Status::Unavailable("no node that answers knows a cluster key: all nodes must be up "
-                                  "once with a program that can prove things")
-            : Status::Integrity("the nodes name different cluster keys: " + text::JoinWords(keys)));
+    return Reject(verb, "key",
+                  keys.empty() ? Status::Unavailable(
+                                     "no node that answers knows a cluster key: all nodes must "
+                                     "first run together with a program that supports proofs")
+                               : Status::Integrity("the nodes report different cluster keys: " +
+                                                   text::JoinWords(keys)));
   }
   const std::string& key = *keys.begin();
   std::vector<std::string> lines;

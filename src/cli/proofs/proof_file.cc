@@ -49,8 +49,7 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
     const auto recovery = chain::ParseRecovery(BareWord(word));
     if (!recovery) {
       return Status::Usage(
-          "--accept-recovery takes the slot and the hash of a block, with a colon "
-          "between them, and not " +
+          "--accept-recovery takes the slot and the hash of a block as SLOT:HASH, not " +
           text::Quote(word, 80));
     }
     trusted.recoveries.insert(*recovery);
@@ -67,7 +66,7 @@ Result<chain::Trusted> TrustedOf(const TrustWords& words) {
   trusted.cluster_key = ConfiguredKey();
   return trusted.cluster_key.empty()
              ? Status::Usage(
-                   "a proof is checked against the key of its cluster: add --cluster-key "
+                   "verifying a proof needs the cluster key: add --cluster-key "
                    "cairn/… with the line that `cairn key` prints, or write it into the "
                    "cluster file")
              : Result<chain::Trusted>(std::move(trusted));

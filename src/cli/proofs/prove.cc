@@ -44,7 +44,7 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
     return Status::Ok();
   }
   if (!proven.request || api::IsTransaction(proven.request->request.op)) {
-    return Status::Usage("--key and --value are of a receipt for one key, and this is " +
+    return Status::Usage("--key and --value apply only to a receipt for one key, and this is " +
                          std::string(proven.request ? "one for a transaction" : "a head"));
   }
   const chain::ProvenRequest& request = *proven.request;
@@ -61,7 +61,7 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
   }
   return chain::Sha256(value.value()) == request.digest
              ? Status::Ok()
-             : Status::Integrity("the receipt is for another value than that of " +
+             : Status::Integrity("the value in the receipt differs from the content of " +
                                  words.value_file);
 }
 
@@ -90,7 +90,7 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
   if (!words.witness.empty()) {
     const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(words.witness));
     if (!witness) {
-      return Status::Usage("--witness takes a verifier key of C2SP: name+id+key");
+      return Status::Usage("--witness takes a C2SP verifier key: name+id+key");
     }
     if (!chain::HasSignature(file.proof.head, *witness)) {
       return Status::Integrity("the witness " + witness->name + " did not sign its head");

@@ -67,9 +67,9 @@ constexpr std::array<std::pair<const char*, const char*>, 8> kServerWords = {
      {"pb", "chain prints the blocks (as `cairn chain` does)"},
      {"printKVStore", "scan prints all keys and their values"},
      {"pkv", "scan prints all keys and their values"},
-     {"printQueue", "an operation that waits is one that has not been answered yet"},
-     {"pq", "an operation that waits is one that has not been answered yet"},
-     {"state", "status says how all nodes are"},
+     {"printQueue", "there is no queue: each operation finishes before the next one starts"},
+     {"pq", "there is no queue: each operation finishes before the next one starts"},
+     {"state", "status shows the state of all nodes"},
      {"crash", "failProcess(N) kills the process of node N"}}};
 
 }  // namespace
@@ -86,7 +86,7 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"del", "del KEY", "deletes the key", &Shell::RunDel},
       {"cas", "cas KEY OLD NEW", "writes NEW if the key has the value OLD", &Shell::RunCas},
       {"history", "history KEY", "the versions of the key, newest first", &Shell::RunHistory},
-      {"status", "status", "how the nodes are, and who leads", &Shell::RunStatus},
+      {"status", "status", "the state of the nodes, and the leader", &Shell::RunStatus},
       {"chain", "chain [--node N] [--from SLOT] [--to SLOT]", "the blocks, as a node has them",
        &Shell::RunChain},
       {"member",
@@ -99,19 +99,19 @@ const std::vector<Shell::Command>& Shell::Commands() {
       {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay",
        &Shell::RunPrune},
       {"fault", "fault failLink A B, fault fixLink A B, fault failProcess N or fault STOP N",
-       "makes a fault, if the cluster file allows it; `cairn fault --help` lists the faults",
+       "injects a fault, if the cluster file allows it; `cairn help fault` lists the faults",
        &Shell::RunFault},
       {"failLink", "failLink(A, B)", "cuts the link between two nodes", &Shell::RunFailLink},
-      {"fixLink", "fixLink(A, B)", "mends it", &Shell::RunFixLink},
+      {"fixLink", "fixLink(A, B)", "restores the link", &Shell::RunFixLink},
       {"failProcess", "failProcess(N)", "kills the process of a node", &Shell::RunFailProcess},
       {"reconnect", "reconnect N", "talks to node N first from now on", &Shell::RunReconnect},
-      {"verify", "cairn verify DIR, typed outside of this console", "checks a stopped directory",
+      {"verify", "cairn verify DIR, typed outside this console", "checks a stopped directory",
        &Shell::RunVerify},
       {"help", "help", "this list", &Shell::RunHelp},
       {"?", "?", "this list", &Shell::RunHelp},
-      {"e", "e", "leaves", &Shell::RunExit},
-      {"exit", "exit", "leaves", &Shell::RunExit},
-      {"quit", "quit", "leaves", &Shell::RunExit},
+      {"e", "e", "exits", &Shell::RunExit},
+      {"exit", "exit", "exits", &Shell::RunExit},
+      {"quit", "quit", "exits", &Shell::RunExit},
   };
   return commands;
 }
@@ -373,10 +373,9 @@ Shell::Reply Shell::RunReconnect(const Arguments& arguments) {
 }
 
 Shell::Reply Shell::RunVerify(const Arguments& /*arguments*/) {
-  return Wrong(
-      "verify",
-      "verify looks into the directory of a stopped node, or compares all nodes; leave with "
-      "e and type cairn verify DIR, or cairn verify --cluster");
+  return Wrong("verify",
+               "verify is not available in the console; exit with e, and run cairn verify DIR, or "
+               "cairn verify --cluster");
 }
 
 Shell::Reply Shell::RunHelp(const Arguments& /*arguments*/) {
@@ -386,7 +385,7 @@ Shell::Reply Shell::RunHelp(const Arguments& /*arguments*/) {
     reply.text += std::string(command.form) + "\n    " + command.what + "\n";
   }
   reply.text +=
-      "Upper and lower case count as equal in commands. Quotes (\" or ') allow commas, "
+      "Commands are not case-sensitive. Quotes (\" or ') allow commas, "
       "spaces and \\\" \\n \\xNN. A line that begins with # is a comment.\n";
   reply.more["message"] = reply.text;
   return reply;
@@ -423,7 +422,7 @@ Shell::Reply Shell::RunStop(const StopVerb& verb, const Arguments& arguments) {
       terminal::ParseNodeIds(arguments.empty() ? arguments : Arguments{arguments.front()});
   if (!node.ok() || node->size() != 1) {
     return Wrong("fault", std::string("write fault ") + verb.name + " N " + verb.arguments +
-                              ", N being the node");
+                              ", where N is the node");
   }
   const Result<api::FaultCall> call =
       ParseStop(verb, Arguments(arguments.begin() + 1, arguments.end()));

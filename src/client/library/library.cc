@@ -39,7 +39,7 @@ Client::Reply RangeReply(const cairn::Status& status, const client::RangeRead& r
 
 cairn::Status CheckLife(std::chrono::seconds life) {
   return life.count() < api::kMinLeaseSeconds || life.count() > api::kMaxLeaseSeconds
-             ? cairn::Status::Usage("a lease lives for 1 s to 365 days")
+             ? cairn::Status::Usage("the time to live of a lease must be between 1 s and 365 days")
              : cairn::Status::Ok();
 }
 
@@ -101,7 +101,7 @@ std::unique_ptr<Client> Client::Open(const Options& options, std::string* error)
     return fail(cluster.status());
   }
   if (options.timeout.count() <= 0) {
-    return fail(cairn::Status::Usage("the time-out must be more than 0"));
+    return fail(cairn::Status::Usage("the timeout must be greater than 0"));
   }
   if (options.preferred_node != 0 && cluster->Find(options.preferred_node) == nullptr) {
     return fail(cairn::Status::Usage("there is no node " + std::to_string(options.preferred_node) +
@@ -485,7 +485,7 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
     return ReplyOf(checked.status());
   }
   if (!checked->request) {
-    return ReplyOf(cairn::Status::Usage("this is the proof of a head, and not a receipt"));
+    return ReplyOf(cairn::Status::Usage("this is the proof of a head, not a receipt"));
   }
   *proven = {.request = RequestOf(checked->request->request),
              .value_hash = checked->request->digest.Hex(),

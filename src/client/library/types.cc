@@ -150,10 +150,11 @@ Client::Membership MembershipOf(const client::Roll& roll) {
 Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address) {
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(address.key);
   if (!key && !address.key.empty()) {
-    return Status::Usage("a node's key is what `cairn keys show` prints; nothing was sent");
+    return Status::Usage(
+        "invalid node key: use the line that `cairn keys show` prints; nothing was sent");
   }
   if (address.host.size() > kMaxHostBytes) {
-    return Status::Usage("a host's name has at most 255 bytes; nothing was sent");
+    return Status::Usage("the host name is longer than 255 bytes; nothing was sent");
   }
   return MemberAddress{address.host,      address.client_port, address.peer_port,
                        address.http_port, address.etcd_port,   key ? key->bytes : LinkKey{}};

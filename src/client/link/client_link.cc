@@ -38,7 +38,7 @@ api::Answer RefusalAnswer(net::RefusalWatch::Refusal refusal, const std::string&
   if (refusal == Refusal::kOwnKey && !keys) {
     answer.code = Code::kDenied;
     answer.message = "the node at " + endpoint +
-                     " accepts only clients with a key; take the cluster file that the nodes have";
+                     " accepts only clients with a key; use the same cluster file as the nodes";
   } else if (refusal == Refusal::kOwnKey) {
     answer.code = Code::kDenied;
     answer.message = "the node at " + endpoint + " does not know this client's key " +
@@ -53,7 +53,7 @@ api::Answer RefusalAnswer(net::RefusalWatch::Refusal refusal, const std::string&
     answer.code = Code::kDenied;
     answer.message =
         "the node at " + endpoint +
-        " has no key, and the cluster file has one for it; start it with the same file";
+        " has no key, but the cluster file has one for it; start it with the same file";
   }
   return answer;
 }
@@ -287,7 +287,7 @@ Status ClientLink::Send(std::uint64_t id, const api::CallBody& body) {
     impl_->Flush();
   }
   if (impl_->unsent() >= kMaxWaiting) {
-    return Status::Unavailable("too many calls wait for the connection");
+    return Status::Unavailable("too many calls are waiting for the connection");
   }
   if (!impl_->open.Fits(body)) {
     impl_->Close();

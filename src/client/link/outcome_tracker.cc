@@ -30,10 +30,10 @@ Status OfAnotherCluster(const config::NodeAddress& asked, const Hash& formed, co
                         const std::string& kept_at) {
   return Status::Integrity(
       config::NodeText(asked) +
-      " belongs to another cluster than the one that this cluster file has led to: its block 1 "
+      " belongs to another cluster than the one that this cluster file reached before: its block 1 "
       "is " +
       formed.Hex().substr(0, kShortHash) + ", and " + known.Hex().substr(0, kShortHash) +
-      " is known; compare the addresses in the cluster file with those of the nodes" +
+      " was expected; compare the addresses in the cluster file with those of the nodes" +
       (kept_at.empty() ? "" : ", or, if the cluster was recreated, remove " + kept_at));
 }
 

@@ -33,7 +33,7 @@ Status HeldLease::Lock(const std::string& name, Micros patience) {
   const Result<bool> first = place.Enter([until] { return system::MonotonicNow() < until; });
   token_ = place.revision();
   return StartIf(first.ok() && !first.value()
-                     ? Status::Unavailable("the lock was not free within that time")
+                     ? Status::Unavailable("the lock did not become free before the timeout")
                      : first.status());
 }
 

@@ -58,7 +58,7 @@ TEST_F(MemberVerbsTest, TheListShowsEachMemberAndWhatTheClusterBears) {
 TEST_F(MemberVerbsTest, WithoutAMajorityTheListShowsWhatIsKnown) {
   fake_.nodes[2].up = fake_.nodes[3].up = cluster_.quorum = false;
   EXPECT_EQ(Cairn({"member", "list"}), 4);
-  EXPECT_TRUE(out_.ends_with("without nodes 2 and 3, 1 of 3 voters is no majority\n")) << out_;
+  EXPECT_TRUE(out_.ends_with("without nodes 2 and 3, 1 of 3 voters is not a majority\n")) << out_;
 }
 
 TEST_F(MemberVerbsTest, TheListAsAFileHasTheKeyAndTheMembersThatTheOldOneLacks) {
@@ -83,9 +83,10 @@ TEST_F(MemberVerbsTest, ARemovalEndsWithWhatTheClusterBearsAndStatusNamesTheNode
   ASSERT_EQ(Cairn({"member", "remove", "3"}), 0) << err_;
   EXPECT_EQ(out_, "node 3 may be switched off; 2 voters bear no failure\n");
   ASSERT_EQ(Cairn({"status"}), 0) << err_;
-  EXPECT_TRUE(Contains(out_,
-                       "2 of 2 nodes answer\nnode 3 runs, and was removed at slot 1,001: it may be "
-                       "switched off\n"))
+  EXPECT_TRUE(
+      Contains(out_,
+               "2 of 2 nodes answer\nnode 3 is running, but was removed at slot 1,001: it may be "
+               "switched off\n"))
       << out_;
   ASSERT_EQ(Cairn({"status", "--json"}), 0) << err_;
   EXPECT_EQ(text::Json::parse(out_)["nodes"].size(), 2U);

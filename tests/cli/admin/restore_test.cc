@@ -30,7 +30,7 @@ TEST_F(RestoreVerb, BadInputIsNamedAndMakesNothing) {
   EXPECT_EQ(Restore(to_ + " --at-time noon"), 2);
   EXPECT_NE(err_.find("a date, a time and a zone"), std::string::npos) << err_;
   EXPECT_EQ(Restore("--out " + File()), 2);
-  EXPECT_NE(err_.find("is there already"), std::string::npos) << err_;
+  EXPECT_NE(err_.find("already exists"), std::string::npos) << err_;
   EXPECT_EQ(Restore(to_ + " --json"), 6);
   EXPECT_NE(err_.find(R"("error":"integrity")"), std::string::npos) << err_;
   EXPECT_THROW(Restore(to_ + " --at 3 --at-revision 3"), CLI::ExcludesError);

@@ -103,7 +103,7 @@ TEST_F(RetentionVerbsTest, ALongPruningRepeatsOneOrderAndShowsItsProgress) {
   status_[2].pending_bytes = 1000;
   ASSERT_EQ(Cairn({"prune", "--yes"}), 0) << err_;
   EXPECT_EQ(err_,
-            "cairn prune: asks for a checkpoint above slot 20\n"
+            "cairn prune: requesting a checkpoint above slot 20\n"
             "cairn prune: 1 of 3 nodes have written the checkpoint of slot 21\n");
   ASSERT_GT(orders_.size(), 1U);
   EXPECT_EQ(orders_.front().slot, 20U);

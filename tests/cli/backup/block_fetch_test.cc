@@ -98,7 +98,7 @@ TEST_F(BlockFetchTest, GivesUpWithTheReasonOfEachNode) {
   EXPECT_EQ(status.code(), Code::kIntegrity);
   EXPECT_EQ(status.message(),
             "no node sends the block at slot 200; node 1: it does not answer; node 2: behind; node "
-            "3: its block does not stand on the one before; see `cairn status`, and try again");
+            "3: its block does not link to the previous one; see `cairn status`, and try again");
 }
 
 TEST_F(BlockFetchTest, FollowersComeFirstAndOldNodesAreLeftOut) {

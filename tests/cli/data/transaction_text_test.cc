@@ -71,7 +71,7 @@ TEST(TransactionTextTest, WhatItCannotReadIsNamedByItsLine) {
            {"valu(\"a\") = 1", "line 1, column 1: a comparison is written as"},
            {"value(\"a\" = 1", "line 1, column 6: a comparison is written as"},
            {"value(a) ~ 1", "line 1, column 10: a comparison is written as"},
-           {"version(a) = x", "line 1, column 14: version is compared with a number"},
+           {"version(a) = x", "line 1, column 14: version must be compared with a number"},
            {"\nput a", "line 2, column 6: an operation is put KEY VALUE"},
            {"\ndel a b --prefix", "line 2, column 7: an operation is"},
            {"\ndel a --prefx", "line 2, column 7: del has no option \"--prefx\""},

@@ -90,7 +90,7 @@ TEST_F(ShellTest, StopsAreToldToTheNodeThatIsNamed) {
   EXPECT_EQ(Say("fault hold 3 accepted"), "the link is cut\n");
   EXPECT_EQ(fake_.order.back(), 3U);
   EXPECT_EQ(Say("fault hold accepted"),
-            "usage: write fault hold N accepted|promise|decided, N being the node\n");
+            "usage: write fault hold N accepted|promise|decided, where N is the node\n");
   EXPECT_EQ(Say("fault hold 3"), "usage: write hold accepted|promise|decided\n");
 }
 

@@ -52,7 +52,7 @@ TEST_F(StartAtBaseTest, PlacedValuesOutliveTheirBlocks) {
   }
   ExpectWhole(StartAt(kTip), kBase);
   EXPECT_FALSE(std::filesystem::exists(path_ + "/quarantine"));
-  EXPECT_FALSE(said_.Has("loads the state"));
+  EXPECT_FALSE(said_.Has("loading the state"));
 }
 
 TEST_F(StartAtBaseTest, StateAndHistoryAreLoadedFromTheBase) {
@@ -60,7 +60,7 @@ TEST_F(StartAtBaseTest, StateAndHistoryAreLoadedFromTheBase) {
   std::filesystem::remove_all(path_ + "/state");
   std::filesystem::remove_all(path_ + "/history");
   const node::DurableState node = StartAt(kTip);
-  EXPECT_TRUE(said_.Has("loads the state from " + path_ + "/checkpoints/300"));
+  EXPECT_TRUE(said_.Has("loading the state from " + path_ + "/checkpoints/300"));
   EXPECT_TRUE(IsPlaced(node, "large10"));
   ExpectWhole(node, kBase);
 }
