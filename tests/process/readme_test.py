@@ -68,7 +68,7 @@ def type_session(case, shell, environment=None, after=lambda command: None):
             while not (line := bash.stdout.readline()).startswith(ENDED):
                 case.assertTrue(line, f"the shell has ended at: {command}\n{said}")
                 said += line
-            return said, int(line.split()[1])
+            return said, int(line.split()[-1])
 
         home = run("pwd -P")[0].strip()
         try:
