@@ -31,6 +31,7 @@
 #include "render/colours.h"
 #include "server/terminal_keeper.h"
 #include "terminal/line_editor.h"
+#include "text/text.h"
 
 namespace cairn::cli {
 namespace {
@@ -236,7 +237,7 @@ sigset_t TakeEndSignals() {
 /// when its folder is deleted, because no command could reach it any more.
 void EndAtSignal(const sigset_t& set, const DevSite* site, std::function<void()> stop) {
   std::thread([set, site, stop = std::move(stop)] {
-    const timespec interval{.tv_sec = 1, .tv_nsec = 0};
+    const timespec interval{.tv_sec = 0, .tv_nsec = 200'000'000};
     while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
            !(site->background && site->presence->IsDeleted())) {
     }
@@ -328,8 +329,12 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
     return obeys;
   }
   const auto stop = [&] {
-    nodes.Stop();
-    EndDevOrders(site->folder);
+    if (site->presence->IsDeleted()) {
+      nodes.Stop(SIGKILL);  // A new cluster may have the path by now, so nothing there is touched.
+    } else {
+      nodes.Stop();
+      EndDevOrders(site->folder);
+    }
     site->presence->Withdraw();
     keeper.Restore();
   };

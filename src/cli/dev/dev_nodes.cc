@@ -86,12 +86,12 @@ DevNodes::DevNodes(std::string cluster_file, std::uint16_t dev_port,
       dev_port_(std::string(kDevPort) + "=" + std::to_string(dev_port)),
       print_(std::move(print)) {}
 
-void DevNodes::Stop() {
+void DevNodes::Stop(int signal) {
   std::unique_lock lock(mutex_);
   over_ = true;
   for (const auto& [node, child] : children_) {
     if (child.pid > 0) {
-      ::kill(child.pid, SIGTERM);
+      ::kill(child.pid, signal);
     }
   }
   changed_.wait(lock, [this] { return threads_ == 0; });

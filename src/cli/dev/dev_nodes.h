@@ -3,6 +3,7 @@
 // this process, however it ends.
 
 #include <condition_variable>
+#include <csignal>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -24,7 +25,7 @@ class DevNodes {
   DevNodes& operator=(const DevNodes&) = delete;
 
   /// Stops all nodes for good, and waits for their ends.
-  void Stop();
+  void Stop(int signal = SIGTERM);
   /// Usage if the cluster file has no such node, or if it runs already.
   Status Start(NodeId node);
   /// Sends the signal to the node and waits for its end. False if it did not run.
