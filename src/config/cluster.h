@@ -94,9 +94,9 @@ struct Cluster {
 /// first characters of the key. Empty: there is no author.
 [[nodiscard]] std::string AuthorText(const Cluster& cluster, const Author& author);
 
-/// The cluster file to use: `flag` if not empty, otherwise $CAIRN_CONFIG, otherwise
-/// data/cluster.toml below the working directory, otherwise ../data/cluster.toml beside the
-/// program. Usage, naming the places, if there is none.
+/// The cluster file to use: `flag` if not empty, otherwise $CAIRN_CONFIG, otherwise the first one
+/// that exists of those that find_cluster_file.h lists.
+/// Usage, naming the places, if there is none.
 [[nodiscard]] Result<std::string> FindClusterFile(const std::string& flag);
 
 /// The default data directory of node `id`: node<ID> beside the cluster file.

@@ -16,6 +16,7 @@ ENDED = "-- the command has ended with"
 # What differs between two runs of the same session, and what stands for it.
 VARIES = (
     (re.compile(r"(?m)^node \d: (the longest turn of its loop|the disk .* is slow).*"), ""),
+    (re.compile(r"\(by \S+…"), "(by AUTHOR"),
     (re.compile(r"\b[0-9a-f]{12,}\b|\b[0-9a-f]{4,}…|\b[0-9a-f]{64}\b"), "HASH"),
     (re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} UTC"), "TIME"),
     (re.compile(r"(nodes? [\d, and]+ did not answer within|tried nodes? [\d, and]+ for) [\d.]+ s"),

@@ -226,14 +226,15 @@ std::string InitSteps(const InitPlan& plan) {
   if (!plan.is_local) {
     steps += StartStepsOnHosts(plan);
   } else if (plan.cluster.path == config::kSystemClusterFile) {
-    steps += "Start the nodes:\n\n  systemctl enable --now";
+    steps += "Run the following commands as root. Start the nodes:\n\n  systemctl enable --now";
     for (const config::NodeAddress& node : plan.cluster.nodes) {
       steps += " cairn@" + std::to_string(node.id);
     }
     steps += "\n";
   } else {
     const bool is_here = plan.folder == storage::AbsolutePath(".");
-    steps += "Start all nodes, or each in a terminal of its own with `cairn server N`:\n\n" +
+    steps += "Start all nodes, or each in a terminal of its own with `cairn server N" +
+             (is_here ? "" : " --config " + offline::ShellWord(plan.cluster.path)) + "`:\n\n" +
              cairn + " dev " + (is_here ? "." : offline::ShellWord(plan.folder)) +
              " --background\n";
   }
