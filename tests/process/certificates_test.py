@@ -1,4 +1,4 @@
-"""Clients with certificates at both HTTP ports: `cairn keys certs`, rights, refusals and reloads."""
+"""Clients with certificates at both HTTP ports: `cairn keys certs`, rights, refusals, reloads."""
 
 import base64
 import datetime
@@ -37,7 +37,8 @@ class Certificates(ProcessTest):
         made = self.must("keys", "token", "--json").json
         self.token = {"Authorization": f"Bearer {made['token']}"}
         self.edit('name = "billing"\n',
-                  f'name = "billing"\nprefixes = ["billing/"]\ntoken_sha256 = "{made["token_sha256"]}"\n')
+                  'name = "billing"\nprefixes = ["billing/"]\n'
+                  f'token_sha256 = "{made["token_sha256"]}"\n')
         self.authority = (self.certs / "ca.pem").read_text()
         self.cluster.form()
         self.http, self.etcd = self.cluster.http_port(1), self.cluster.etcd_port(1)
@@ -63,7 +64,8 @@ class Certificates(ProcessTest):
         """For "kube", valid between so many seconds from now."""
         (self.certs / "signing").write_text(SIGNING)
         (self.certs / "index").touch()
-        self.openssl("req", *NEW_KEY, "-subj", "/CN=kube", "-keyout", f"{file}.key", "-out", "request")
+        self.openssl("req", *NEW_KEY, "-subj", "/CN=kube", "-keyout", f"{file}.key",
+                     "-out", "request")
         now = datetime.datetime.now(datetime.timezone.utc)
         begin, end = (f"{now + datetime.timedelta(seconds=s):%y%m%d%H%M%SZ}" for s in (begin, end))
         self.openssl("ca", "-batch", "-config", "signing", "-cert", "ca.pem", "-keyfile", "ca.key",
@@ -96,13 +98,15 @@ class Certificates(ProcessTest):
     def puts(self, who, key, headers=None, **options):
         """The statuses of a put at `http_port` and at `etcd_port`."""
         body = json.dumps({"key": encoded(key)})
-        return [self.status(self.connect(who, self.http, **options), f"/put?key={key}", "", headers),
-                self.status(self.connect(who, self.etcd, **options), "/v3/kv/put", body, headers)]
+        at_http, at_etcd = (self.connect(who, port, **options) for port in (self.http, self.etcd))
+        return [self.status(at_http, f"/put?key={key}", "", headers),
+                self.status(at_etcd, "/v3/kv/put", body, headers)]
 
     def watch(self, who, key):
         """The lines of a watch through the gateway, after the one that says that it has begun."""
         connection = self.connect(who, self.etcd)
-        connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": encoded(key)}}))
+        request = {"create_request": {"key": encoded(key)}}
+        connection.request("POST", "/v3/watch", json.dumps(request))
         reply = connection.getresponse()
         self.assertIn(b"created", reply.readline())
         return reply
@@ -118,9 +122,11 @@ class Certificates(ProcessTest):
 
     def etcdctl(self, who, *words):
         process = subprocess.Popen(
-            ["etcdctl", "--endpoints", f"https://localhost:{self.etcd}", "--cacert", self.certs / "ca.pem",
+            ["etcdctl", "--endpoints", f"https://localhost:{self.etcd}",
+             "--cacert", self.certs / "ca.pem",
              "--cert", self.certs / f"{who}.pem", "--key", self.certs / f"{who}.key", *words],
-            env={**os.environ, "ETCDCTL_API": "3"}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            env={**os.environ, "ETCDCTL_API": "3"},
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             text=True, preexec_fn=die_with_the_tests)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
@@ -133,7 +139,8 @@ class Certificates(ProcessTest):
         self.assertIn(f"--etcd-servers=https://127.0.0.1:{self.etcd}", self.printed)
         self.assertIn(f"--etcd-keyfile={self.certs}/kube.key", self.printed)
         self.assertEqual(self.puts("kube", "secret"), [200, 200])
-        self.assertEqual(self.puts("billing", "billing/1", version=ssl.TLSVersion.TLSv1_2), [200, 200])
+        self.assertEqual(self.puts("billing", "billing/1", version=ssl.TLSVersion.TLSv1_2),
+                         [200, 200])
         self.assertEqual(self.puts("billing", "secret"), [403, 403])
         self.assertEqual(self.puts(None, "secret"), [401, 401])
         for port, path in ((self.http, "/livez"), (self.http, "/metrics"), (self.etcd, "/health"),
@@ -149,17 +156,19 @@ class Certificates(ProcessTest):
         self.assertEqual(self.must("history", "color", "--json").json["author"], "kube")
         receipt = self.cluster.directory / "receipt"
         self.must("receipt", "--of", "color", "-o", receipt)
-        verify = ("prove", "verify", receipt, "--cluster-key", self.must("key").text.strip(), "--author")
+        key = self.must("key").text.strip()
+        verify = ("prove", "verify", receipt, "--cluster-key", key, "--author")
         self.assertIn("by kube,", self.must(*verify, "kube").text)
         self.assertEqual(self.cluster.cairn(*verify, "billing").code, 6)
 
     def test_a_page_of_another_origin_can_not_use_a_browsers_certificate(self):
         own = {"Origin": f"https://127.0.0.1:{self.http}", "Sec-Fetch-Site": "same-origin"}
         self.assertEqual(self.puts("kube", "a", own), [200, 403])
-        self.assertEqual(self.puts("kube", "a", {"Origin": "https://elsewhere.example"}), [403, 403])
-        self.assertEqual(self.puts("kube", "a", {"Origin": f"https://localhost:{self.http}"}), [401, 403])
-        self.assertEqual(
-            self.status(self.connect("kube", self.http), "/keys", None, {"Sec-Fetch-Site": "cross-site"}), 401)
+        for origin, statuses in (("https://elsewhere.example", [403, 403]),
+                                 (f"https://localhost:{self.http}", [401, 403])):
+            self.assertEqual(self.puts("kube", "a", {"Origin": origin}), statuses)
+        foreign = {"Sec-Fetch-Site": "cross-site"}
+        self.assertEqual(self.status(self.connect("kube", self.http), "/keys", None, foreign), 401)
 
     def test_a_bad_certificate_gets_nothing_and_the_log_says_why(self):
         self.make_for_a_time("past", -7200, -3600)
@@ -168,13 +177,15 @@ class Certificates(ProcessTest):
         self.make("other-ca", "/CN=other", None)
         self.make("other", "/CN=kube", "other-ca")
         # The log takes five lines at once from the handshakes, and five from the requests.
-        for who, why in (("past", '"kube" from 127.0.0.1: it expired at 2'), ("future", "not yet valid"),
+        for who, why in (("past", '"kube" from 127.0.0.1: it expired at 2'),
+                         ("future", "not yet valid"),
                          ("own", "it is self-signed"), ("other", "it is of another authority"),
                          ("node1", "it is not for clients")):
             self.assertEqual(self.puts(who, "a"), [None, None], who)
             self.cluster[1].says(f"refused the certificate .*{why}")
-        for subject, why in (("/CN=kube\n\x1b[2J", r'"kube\\n\\x1b\[2J" from 127.0.0.1: no \[\[client\]\] table'),
-                             ("/O=kube", "it has no common name"), ("/CN=kube/CN=admin", "several common names"),
+        for subject, why in (("/CN=kube\n\x1b[2J", r'"kube\\n\\x1b\[2J" .*: no \[\[client\]\]'),
+                             ("/O=kube", "it has no common name"),
+                             ("/CN=kube/CN=admin", "several common names"),
                              ("/CN=node1", "the name of a node")):
             self.make("odd", subject)
             self.assertEqual(self.puts("odd", "a"), [401, 403], subject)
@@ -204,14 +215,15 @@ class Certificates(ProcessTest):
         self.assert_ends_without_events(lost)
         self.assertNotIn("after", over_grpc.communicate(timeout=PATIENCE)[0])
         self.assertEqual(self.status(connection, "/status"), 401)
-        self.assertEqual(self.puts("billing", "billing/1"), [200, 200], "with its renewed certificate")
+        self.assertEqual(self.puts("billing", "billing/1"), [200, 200], "it was renewed")
 
     def test_a_reload_adds_and_removes_authorities(self):
         self.make("root", "/CN=root", None)
         self.make("second", "/CN=second", "root")
         self.make("new", "/CN=kube", "second")
         file, second = self.certs / "ca.pem", (self.certs / "second.pem").read_text()
-        for text, why in (("", "it has no certificate"), (self.authority + second[:300], "is damaged")):
+        for text, why in (("", "it has no certificate"),
+                          (self.authority + second[:300], "is damaged")):
             file.write_text(text)
             done = self.cluster.cairn("keys", "reload")
             self.assertEqual(done.code, 2, done)
@@ -235,8 +247,9 @@ class Certificates(ProcessTest):
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
             context, session = self.context("kube", version), None
             for _ in range(2):
-                with context.wrap_socket(socket.create_connection(("127.0.0.1", self.http), PATIENCE),
-                                         server_hostname="127.0.0.1", session=session) as tls:
+                plain = socket.create_connection(("127.0.0.1", self.http), PATIENCE)
+                with context.wrap_socket(plain, session=session,
+                                         server_hostname="127.0.0.1") as tls:
                     tls.sendall(b"GET /status HTTP/1.0\r\n\r\n")
                     self.assertIn(b" 200 ", tls.recv(100))
                     self.assertFalse(tls.session_reused)
