@@ -290,7 +290,7 @@ class Keys(AtThePage):
             new MutationObserver(() => document.querySelectorAll('#stage .dot').forEach((dot) => marks.add(dot.classList[1])))
               .observe(document.querySelector('#stage'), { childList: true, subtree: true })""")
         self.write("fruit", "fig", through=follower)
-        self.reads("#written .good", f"Node {follower} answers: decided in block")
+        self.reads("#written .good", f"Node {follower} answered: decided in block")
         self.browser.wait("it has travelled", "return ['request', 'block', 'vote'].every((mark) => marks.has(mark))")
         self.reads("#blocks", 'put "fruit"\\sconditional')
         self.write("fruit", "plum")

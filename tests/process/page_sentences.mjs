@@ -171,6 +171,8 @@ const TESTS = {
     const reports = new World(OK, [], 1).reports({ 2: { quorum: true, leader: 1 } });
     Object.assign(reports[0], { up: false, hidden: true, now: null });
     assert.match(said(assess(reports)), /^Node 1 leads, and all 5 .* Node 1 runs, but does not answer this page/);
+    assert.match(told(healthy, assess(reports)), /^Node 1 runs, but does not answer this page\. Other nodes hear it\. Writes go on/);
+    assert.doesNotMatch(told(healthy, after(new World(OK.map(() => 'down')))), /majority|Writes/, 'the page may be what is cut off');
     const promoted = { role: 'learner', members: [{ id: 2, role: 'learner' }] };
     assert.strictEqual(told(healthy, after(new World(OK, [], 1), { 2: promoted })), '');
   },

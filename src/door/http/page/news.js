@@ -27,7 +27,7 @@ export function news(old, now, lastLeader) {
 export function roleNews(oldRoles, state) {
   const [old, now] = [new Map(oldRoles), new Map(rolesOf(state))];
   const majority = `${state.quorum} of ${plural(state.voters, 'voter')}`;
-  const overlap = `A majority is ${majority} now. Voters change one at a time, so it shares a node with every majority before.`;
+  const overlap = `A majority is ${majority} now. Voters change one at a time, so it shares a node with every majority of the previous voters.`;
   const words = {
     joining: ['joins.', `It fetches the chain without a vote, so a majority stays ${majority} until it has caught up.`],
     learner: ['is a learner.', 'It gets all blocks and serves clients, and counts in no majority.'],
@@ -43,9 +43,14 @@ export function roleNews(oldRoles, state) {
 
 function nodeNews(was, node, old, now) {
   const say = (words, why, kind) => event(`Node ${node.id} ${words}`, why, kind);
-  const effect = text(old.leader === node.id && 'It was the leader.', old.majority && !now.majority && 'The majority is gone.', outlook(now));
+  // If no node answers, the page may be what is cut off.
+  const effect = text(old.leader === node.id && 'It was the leader.',
+    now.nodes.some(({ up }) => up) && [old.majority && !now.majority && 'The majority is gone.', outlook(now)]);
+  if (node.hidden) {
+    return [!was.hidden && say('runs, but does not answer this page.', text('Other nodes hear it.', outlook(now)), 'busy')];
+  }
   if (!node.up) {
-    return [(was.up || was.hidden) && !node.hidden && say('does not answer any more.', effect, 'bad')];
+    return [(was.up || was.hidden) && say('does not answer any more.', effect, 'bad')];
   }
   if (was.joins || node.joins) {
     return [];  // The table tells its story.

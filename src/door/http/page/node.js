@@ -108,8 +108,8 @@ export class NodePanel {
       up && !paused && (full ? ['Free its disk', `cairn fault fullDisk ${id} off`, fault('freeDisk')]
         : ['Fill its disk', `cairn fault fullDisk ${id} on`, fault('fullDisk')]),
       up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
-      !up && ['Start it', `cairn server ${id}`, this.cluster.dev && dev('start')],
-      this.cluster.dev && ['Damage a file', `damage ${id}`, dev('damage')],
+      !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
+      this.cluster.dev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
       node.role && ['Remove it', `cairn member remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
     ].filter(Boolean);
     return h('div', {}, h('h2', {}, `Try it on node ${id}`),

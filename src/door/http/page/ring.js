@@ -150,7 +150,8 @@ export class Ring {
         return;
       }
       this.travelling.add(way);
-      this.travel(this.places.get(node.id), this.places.get(event.to), mark, event.cut, turn * TRAVEL_MS)
+      const isLost = event.cut || !this.cluster.state.nodes.some(({ id, active }) => id === event.to && active);
+      this.travel(this.places.get(node.id), this.places.get(event.to), mark, isLost, turn * TRAVEL_MS)
         .finally(() => this.travelling.delete(way));
     });
   }

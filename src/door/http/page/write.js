@@ -1,6 +1,6 @@
 // The form beside the ring, which writes a key through a node; and the question before a key is overwritten.
 
-import { $, count, encoded, h, put, shown } from './dom.js';
+import { $, clock, count, encoded, h, put, shown } from './dom.js';
 
 const [CONDITION_FAILED, OUTCOME_UNKNOWN] = [412, 504];  // statuses of HTTP
 const SHOWN_TEXT = 300;
@@ -68,7 +68,7 @@ export class WriteForm {
     const { sent } = this;
     const say = (words, kind = '') => {
       if (sent === this.sent) {
-        put($('written'), h('span', { class: kind }, words));
+        put($('written'), h('time', {}, clock(Date.now())), ' ', h('span', { class: kind }, words));
       }
     };
     if (!node || !node.up) {
@@ -80,13 +80,13 @@ export class WriteForm {
       const done = await putWithCare(this.cluster, key, value, { node, revision: this.written.get(key) });
       if (done) {
         this.written.set(key, done.revision);
-        say(`Node ${node.id} answers: decided in block ${count(done.slot)}.`, 'good');
+        say(`Node ${node.id} answered: decided in block ${count(done.slot)}.`, 'good');
       } else {
         say('The key keeps its value.');
       }
     } catch (error) {
-      say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answers: ${error.message}`
-        : `The outcome is unknown. ${node.up ? `Node ${node.id} reports: ${node.now.words}` : `Node ${node.id} does not answer`}.`, 'bad');
+      say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answered: ${error.message}`
+        : `The outcome is unknown. ${node.up ? `Node ${node.id} reported: ${node.now.words}` : `Node ${node.id} did not answer`}.`, 'bad');
     }
   }
 }
