@@ -133,11 +133,14 @@ Status ImportSnapshot::NoteKey(const bolt::Element& element) {
   if (!record.ok()) {
     return record.status();
   }
+  revision_ = std::max(revision_, place->revision);
+  if (element.value.bytes == 0) {  // `etcdutl snapshot restore --bump-revision` leaves such a one.
+    return Status::Ok();
+  }
   if (!place->is_deletion && (record->revision != place->revision || record->key.bytes == 0)) {
     return file_.Damaged(
         fmt::format("the record of revision {} has no key, or another revision", place->revision));
   }
-  revision_ = std::max(revision_, place->revision);
   const Result<std::string_view> key =
       file_.View({record->key.offset, std::min<std::uint64_t>(record->key.bytes, kMaxKeyBytes)});
   if (!key.ok()) {

@@ -65,10 +65,11 @@ class Etcd:
         etcdctl(port, "snapshot", "save", self.folder / name, program=self.client)
         return self.folder / name
 
-    def restore(self, file, name):
+    def restore(self, file, name, *words):
         """Returns the revision that the file's status names."""
         status = etcdctl(None, "snapshot", "status", file, "-w", "json", program=self.utility)
-        etcdctl(None, "snapshot", "restore", file, *self.member_words(name), program=self.utility)
+        etcdctl(None, "snapshot", "restore", file, *self.member_words(name), *words,
+                program=self.utility)
         return json.loads(status)["revision"]
 
 
@@ -140,6 +141,16 @@ def move_out(etcd, file, state):
         check("cairn on a snapshot of that etcd", port, state)
 
 
+def move_bumped(etcd, file, state):
+    etcd.restore(file, "bumped", "--bump-revision", 1000, "--mark-compacted")
+    state = state | {"revision": state["revision"] + 1000}
+    with etcd.running("bumped") as port:
+        check("etcd on the snapshot of cairn, with a margin", port, state)
+        again = etcd.save(port, "of-bumped")
+    with cairn_from(again) as port:
+        check("cairn on a snapshot of that etcd", port, state)
+
+
 def move_nothing(etcd):
     with cairn_from(None) as port:
         state, file = state_of(port), etcd.save(port, "empty")
@@ -164,6 +175,8 @@ def main():
             write_many(port)
             state, file = state_of(port), etcd.save(port, "of-cairn")
         move_out(etcd, file, state)
+        if etcd.utility != etcd.client:  # Only etcdutl has a margin.
+            move_bumped(etcd, file, state)
         move_nothing(etcd)
 
 

@@ -83,6 +83,12 @@ TEST_F(ImportSnapshotTest, ACompactionMayBeAboveAllRecords) {
   EXPECT_EQ(Read(Snapshot())->revision, 9U);
 }
 
+TEST_F(ImportSnapshotTest, TheEmptyRecordOfABumpedRevisionIsNoKey) {
+  etcd_.buckets["key"][bolt::EncodeRecordKey({1000})] = "";
+  EXPECT_EQ(Read(Snapshot())->revision, 1000U);
+  EXPECT_TRUE(Keys().empty());
+}
+
 TEST_F(ImportSnapshotTest, AllThatIsBeyondALimitIsNamedUnlessItWasReplaced) {
   const std::string longest(kMaxKeyBytes, 'k');
   etcd_.Grant(1, api::kMaxLeaseSeconds + 1);
