@@ -98,11 +98,12 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
 
 }  // namespace
 
-Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb) {
-  const std::string wanted = "a file that `cairn " + verb + "` wrote";
+Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
+                                const std::string& makers) {
+  const std::string wanted = "a file that " + makers + " wrote";
   struct stat info{};
   if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
-    return Status::Usage("standard input is a terminal; name a file, or pipe the " + verb + " in");
+    return Status::Usage("standard input is a terminal; name a file, or pipe the " + kind + " in");
   }
   if (path == "-" ? ::fstat(STDIN_FILENO, &info) != 0
                   : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
@@ -150,7 +151,7 @@ Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   BackupFiles files;
   bool sized = true;
   for (const std::string& path : all.value()) {
-    Result<InputFile> file = OpenInputFile(path, "backup");
+    Result<InputFile> file = OpenInputFile(path, "backup", "`cairn backup`");
     if (!file.ok()) {
       return file.status();
     }

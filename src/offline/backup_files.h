@@ -15,8 +15,10 @@ struct InputFile {
   backup::Source source = {};
   std::optional<std::uint64_t> bytes = {};  ///< A pipe has no size.
 };
-/// One file, as in OpenBackupFiles. `verb`: the one that writes such files, for messages.
-[[nodiscard]] Result<InputFile> OpenInputFile(const std::string& path, const std::string& verb);
+/// One file, as in OpenBackupFiles. For messages: `kind` is what the file is, and `makers` the commands that
+/// write such files.
+[[nodiscard]] Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
+                                              const std::string& makers);
 
 struct BackupFiles {
   std::vector<backup::Source> sources = {};

@@ -109,7 +109,8 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
                          " is a data directory of etcd; name a file that `etcdctl snapshot save` "
                          "wrote, or else the file member/snap/db in it");
   }
-  const Result<InputFile> file = OpenInputFile(path, "export");
+  const Result<InputFile> file =
+      OpenInputFile(path, "export or snapshot", "`cairn export` or `etcdctl snapshot save`");
   if (!file.ok()) {
     return file.status();
   }
