@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import socket
+import urllib.request
 
 from case import ProcessTest
 from cluster import wait_until
@@ -92,3 +93,15 @@ class SnapshotRights(WithTokens, ProcessTest):
         self.assertEqual(snapshot("billing")[0], 403)
         file = file_of(snapshot("admin")[1].splitlines())
         self.assertEqual(hashlib.sha256(file[:-32]).digest(), file[-32:])
+
+    def test_a_reload_ends_the_transfer_to_a_client_that_is_gone(self):
+        for number in range(24):  # More than the buffers of the sockets hold.
+            self.assertEqual(self.cluster.cairn("put", str(number), "-", stdin=bytes(1 << 20)).code, 0)
+        request = urllib.request.Request(
+            f"https://127.0.0.1:{self.cluster.etcd_port(1)}/v3/maintenance/snapshot", b"{}",
+            {"Authorization": f"Bearer {self.tokens['admin']}"})
+        with urllib.request.urlopen(request, timeout=120, context=self.trust) as answers:
+            digest = hashlib.sha256(self.tokens["admin"].encode()).hexdigest()
+            self.cluster.config.write_text(self.cluster.config.read_text().replace(digest, "0" * 64))
+            self.assertEqual(self.cluster.cairn("keys", "reload").code, 0)
+            self.assertEqual(json.loads(list(answers)[-1])["error"]["http_code"], 403)

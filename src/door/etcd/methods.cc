@@ -70,8 +70,8 @@ std::span<const Method> Methods() {
                                                  "Maintenance/Defragment"),
       Row<MoveLeaderRequest, MoveLeaderResponse>("maintenance/transfer-leadership",
                                                  "Maintenance/MoveLeader"),
-      Method{"maintenance/snapshot", "Maintenance/Snapshot", Method::Kind::kStream, nullptr,
-             nullptr, nullptr, &BeginSnapshot},
+      Method{"maintenance/snapshot", "Maintenance/Snapshot", Method::Kind::kFeed, nullptr, nullptr,
+             nullptr, &BeginSnapshot},
       Row<HashRequest, HashResponse>("maintenance/hash", "Maintenance/Hash"),
       Row<HashKVRequest, HashKVResponse>("maintenance/hashkv", "Maintenance/HashKV"),
       Row<AuthenticateRequest, AuthenticateResponse>("auth/authenticate", "Auth/Authenticate",
@@ -173,7 +173,7 @@ std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
 void AddMethodsTo(CallCounts* calls) {
   calls->Add(CountedName(nullptr), "bidi_stream");
   for (const Method& method : Methods()) {
-    const bool feeds = method.kind == Method::Kind::kFeed || method.begin != nullptr;
+    const bool feeds = method.kind == Method::Kind::kFeed;
     calls->Add(CountedName(&method), feeds                                  ? "server_stream"
                                      : method.kind == Method::Kind::kStream ? "bidi_stream"
                                                                             : "unary");

@@ -15,6 +15,7 @@ namespace {
 
 /// Reads of all keys, of which each may lose its revision to pruning.
 constexpr int kMostSnapshotReads = 3;
+constexpr std::uint64_t kPiecesBetweenRights = 8;
 
 class SnapshotCall final : public Receiver, public std::enable_shared_from_this<SnapshotCall> {
  public:
@@ -176,7 +177,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
 
   void SendPiece() {
     etcdserverpb::SnapshotResponse response;
-    if (!std::exchange(has_sent_, true)) {
+    if (sent_++ == 0) {
       port_->Head(scan_->summary().revision, response.mutable_header());
     }
     response.set_remaining_bytes(work_->piece.remaining);
@@ -185,8 +186,17 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     const std::shared_ptr<SnapshotCall> self = shared_from_this();  // Sending may end the call.
     channel_->Send(response);
     if (work_ != nullptr) {
-      is_last ? End({}) : MakePiece();
+      is_last ? End({}) : sent_ % kPiecesBetweenRights == 0 ? AskRights() : MakePiece();
     }
+  }
+
+  /// A reload may have removed the client, or given it prefixes, of which none covers the empty key.
+  void AskRights() {
+    task_.Stop();
+    const api::RangeCall nothing{.to = api::KeyAfter({}), .count_only = true, .stale = true};
+    task_.Run(&ask_.emplace(nothing), [this](Task::Event /*end*/) {
+      ask_->status().code() == Code::kDenied ? End(RefusalOf(ask_->status())) : MakePiece();
+    });
   }
 
   Port* const port_;
@@ -197,9 +207,9 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   std::optional<Places::Ticket> place_;
   std::shared_ptr<Work> work_;
   std::uint64_t dropped_ = 0;  // counts DropWork
+  std::uint64_t sent_ = 0;     // pieces
   int reads_ = 0;
   bool has_request_ = false;
-  bool has_sent_ = false;
 };
 
 }  // namespace
