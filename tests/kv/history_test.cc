@@ -465,7 +465,7 @@ class PlacedValuesOfHistoryTest : public HistoryTest {
     update.then.emplace_back(api::TxnPut{.key = name, .value = std::string(2'000, letter) + name});
     ++sequence_;
     Request request{1, sequence_, sequence_, 0, Op::kTxn, {}, api::EncodeTransaction(update)};
-    request.author.bytes.fill(static_cast<std::uint8_t>(key));
+    request.author.bytes.fill(9);
     return request;
   }
   History::ReadBlock CountedBlocks() {
