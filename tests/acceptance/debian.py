@@ -9,8 +9,8 @@ is not tested. The scripts install all else themselves. The steps:
          on the first again; with merged tables, large values, and a log that a kill has left
   test   scripts/test.sh
   package
-         scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types the
-         session of docs/use/getting-started.md there. Then its systemd runs the tests of service.py
+         scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types
+         the session of docs/use/getting-started.md there. Then its systemd passes service.py
 
 It needs root and a network, and takes an hour on two cores. Mounts and processes are in namespaces
 of their own and end with the run. The network is the host's, so the demo's ports must be free.
@@ -365,7 +365,8 @@ def main():
     options = parse_options()
     names = [options.system] if options.system else SYSTEMS
     if options.inside:
-        failed = run_steps([Root(options.inside, name) for name in names], options.steps, options.deb)
+        roots = [Root(options.inside, name) for name in names]
+        failed = run_steps(roots, options.steps, options.deb)
         print(f"Failed: {'; '.join(failed)}" if failed else "All steps are green.")
         return 1 if failed else 0
     commit = run("git", "-C", REPOSITORY, "rev-parse", "HEAD").decode().strip()
@@ -374,11 +375,13 @@ def main():
         folder = (options.roots or pathlib.Path(temporary)).resolve()
         folder.mkdir(parents=True, exist_ok=True)
         for name in names:
-            if not options.deb and not attempt(f"{name}: a root with {commit[:7]} in {folder / name}",
-                                               Root(folder, name).prepare, options.mirror, commit):
+            if not options.deb and not attempt(
+                    f"{name}: a root with {commit[:7]} in {folder / name}",
+                    Root(folder, name).prepare, options.mirror, commit):
                 return 1
             if "package" in options.steps and not attempt(
-                    f"{name}: a bare root for the package", PackageRoot(folder, name).renew, options.mirror):
+                    f"{name}: a bare root for the package",
+                    PackageRoot(folder, name).renew, options.mirror):
                 return 1
         # The shell is process 1 there, and reaps orphans.
         return subprocess.call(["unshare", "--mount", "--pid", "--kill-child", "--mount-proc",
