@@ -9,6 +9,8 @@
 #   scripts/bench.sh --peers --only failover --results FILE     one part again, into an old file
 #   scripts/bench.sh --etcd PATH --only disk --duration 3600    disk, memory and p99 over an hour
 #   scripts/bench.sh --only members                             writes while all nodes are replaced
+#   scripts/bench.sh --etcd PATH --only kubernetes              updates, a watch, lists, compactions
+#   scripts/bench.sh --only large                               one node with 16 GB
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
 #   scripts/bench.sh --help       all options
@@ -49,6 +51,7 @@ prepare=yes
 peers=
 etcd=
 plots=
+etcd_client=
 for word in "$@"; do
   case $word in
     -h | --help | --report | --report=*) prepare= ;;
@@ -56,6 +59,7 @@ for word in "$@"; do
     --etcd | --etcd=*) etcd=yes ;;
     *disk*) plots=yes ;;
   esac
+  [[ $word != *kubernetes* && $word != *large* ]] || etcd_client=yes
 done
 if [[ -n $prepare ]]; then
   if [[ -z ${CAIRN_PROGRAM:-} ]]; then
@@ -63,9 +67,9 @@ if [[ -n $prepare ]]; then
     build_quietly cairn cairn-model-bench
   fi
   [[ -z $peers$etcd$plots ]] || ensure_packages python3-matplotlib
-  if [[ -n $peers$etcd ]]; then
+  if [[ -n $peers$etcd$etcd_client ]]; then
     peer_packages=(etcd-client golang-go golang-etcd-server-dev)
-    [[ -n $etcd ]] || peer_packages+=(etcd-server)
+    [[ -n $etcd || -z $peers ]] || peer_packages+=(etcd-server)
     [[ -z $peers ]] || peer_packages+=(zookeeper default-jre-headless libzookeeper-mt-dev)
     mask_services "${peer_packages[@]}"
     ensure_packages "${peer_packages[@]}"

@@ -16,6 +16,7 @@ import bulk
 import cost
 import disk
 import door
+import kubernetes
 import machine
 import members
 import model
@@ -32,10 +33,14 @@ OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "model": (model.model, model.model_seconds), "door": (door.door, door.door_seconds),
           "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds),
           "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds),
-          "members": (members.members, members.members_seconds)}  # fmt: skip
+          "members": (members.members, members.members_seconds),
+          "kubernetes": (kubernetes.kubernetes, kubernetes.kubernetes_seconds),
+          "large": (kubernetes.large, kubernetes.large_seconds)}  # fmt: skip
+# It needs more disk than most machines have free, so it runs only if it is named.
+ON_REQUEST = ("large",)
 # Unless the options say otherwise.
-USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300}
-QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10}
+USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300, "gigabytes": 16}
+QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10, "gigabytes": 0.1}
 
 
 class Bench:
@@ -45,12 +50,13 @@ class Bench:
         peers = [Etcd, ZooKeeper] if options.peers else [Etcd] if options.etcd else []
         Etcd.program = options.etcd or Etcd.program
         self.classes = [Cairn, *peers]
-        self.only = options.only or ["put", "get", *(OTHERS if peers else ())]
+        self.only = options.only or ["put", "get", *(name for name in OTHERS if peers and name not in ON_REQUEST)]
         self.ops = [parts.OPS[name] for name in self.only if name in parts.OPS]
         self.nodes, self.clients = options.nodes, options.clients
         self.seconds, self.runs, self.trials = options.seconds, options.runs, options.trials
         self.keys, self.missed = options.keys, min(parts.MISSED_WRITES, options.keys)
         self.duration, self.rate, self.value_size = options.duration, options.rate, options.value_size
+        self.gigabytes = options.gigabytes
         self.generators = RESULTS
         self.failures = 0
         self._began = time.monotonic()
@@ -154,7 +160,7 @@ def parse(words):
     add("--etcd", type=_program, metavar="PATH",
         help="compare with this etcd program; with ZooKeeper only if --peers is given")  # fmt: skip
     add("--only", type=_names, metavar="PART[,PART...]",
-        help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all)")  # fmt: skip
+        help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all but large)")  # fmt: skip
     add("--seconds", type=float, help="that a run is measured (5)")
     add("--runs", type=int, help="of each case (3)")
     add("--trials", type=int, help="of failover, stop and members (5)")
@@ -162,8 +168,9 @@ def parse(words):
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
     add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000)")
-    add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk (300)")
-    add("--rate", type=_positive, default=0, metavar="N", help="puts a second in disk and members (closed loop)")
+    add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk, and of kubernetes (300)")
+    add("--gigabytes", type=_positive, metavar="N", help="of values in large (16)")
+    add("--rate", type=_positive, default=0, metavar="N", help="writes a second in disk, members and kubernetes (closed loop)")
     add("--value-size", type=_positive, default=VALUE_BYTES, metavar="BYTES", help="in disk (100)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip

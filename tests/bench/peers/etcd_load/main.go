@@ -5,6 +5,8 @@
 //	load    clients over a few connections, each connection to one endpoint
 //	scan    read all keys in pages, again and again
 //	watch   clients that watch one key, which is put as fast as one client can
+//	list    read all keys once, in large pages
+//	kubernetes  conditional updates, a watch of all keys with previous values, lists and compactions
 //	put     put one key, and try until it is put
 //	await   wait until the endpoint has a value, by a linearizable read or (--local) of its own
 //
@@ -24,25 +26,27 @@ import (
 )
 
 type options struct {
-	endpoints   []string
-	op          string
-	clients     int
-	connections int
-	keys        int
-	valueSize   int
-	seconds     float64
-	operations  int64
-	rate        float64
-	tryTimeout  time.Duration
-	key, value  string
-	local       bool
-	patience    time.Duration
+	endpoints    []string
+	op           string
+	clients      int
+	connections  int
+	keys         int
+	valueSize    int
+	seconds      float64
+	operations   int64
+	rate         float64
+	tryTimeout   time.Duration
+	key, value   string
+	local        bool
+	patience     time.Duration
+	noise        int
+	compactEvery time.Duration
 }
 
 func parse(words []string) options {
 	var o options
 	var endpoints string
-	var tryTimeout, patience float64
+	var tryTimeout, patience, compactEvery float64
 	flags := flag.NewFlagSet("etcd-load", flag.ExitOnError)
 	flags.StringVar(&endpoints, "endpoints", "", "HOST:PORT[,HOST:PORT...]")
 	flags.StringVar(&o.op, "op", "put", "load: put, get (linearizable) or cas (compare-and-set)")
@@ -60,7 +64,10 @@ func parse(words []string) options {
 	flags.StringVar(&o.value, "value", "", "put, await: the value")
 	flags.BoolVar(&o.local, "local", false, "await: what the endpoint has, possibly old")
 	flags.Float64Var(&patience, "patience", 300, "put, await: seconds until it gives up")
+	flags.IntVar(&o.noise, "noise", 4096, "fill: values are cut from so many random bytes")
+	flags.Float64Var(&compactEvery, "compact-every", 60, "kubernetes: seconds between compactions")
 	flags.Parse(words)
+	o.compactEvery = seconds(compactEvery)
 	o.endpoints = strings.Split(endpoints, ",")
 	o.tryTimeout = seconds(tryTimeout)
 	o.patience = seconds(patience)
@@ -113,7 +120,7 @@ func report(figures map[string]interface{}) {
 
 func main() {
 	if len(os.Args) < 2 {
-		fail("which verb? fill, load, scan, watch, put or await")
+		fail("which verb? fill, load, scan, watch, list, kubernetes, put or await")
 	}
 	o := parse(os.Args[2:])
 	switch os.Args[1] {
@@ -125,11 +132,15 @@ func main() {
 		scan(o)
 	case "watch":
 		watch(o)
+	case "list":
+		listOnce(o)
+	case "kubernetes":
+		kubernetes(o)
 	case "put":
 		putOne(o)
 	case "await":
 		await(o)
 	default:
-		fail("there is no verb %q; there are fill, load, scan, watch, put and await", os.Args[1])
+		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, put and await", os.Args[1])
 	}
 }

@@ -23,7 +23,7 @@ const (
 // fill puts all keys, many in a transaction: how fast that is says nothing about puts.
 func fill(o options) {
 	began := time.Now()
-	noise := make([]byte, o.valueSize+4096)
+	noise := make([]byte, o.valueSize+o.noise)
 	rand.New(rand.NewSource(began.UnixNano())).Read(noise)
 	batch := fillPerBatch
 	if batch*o.valueSize > fillBytes {
@@ -51,7 +51,7 @@ func fill(o options) {
 func fillBatch(connection *clientv3.Client, o *options, first, batch int, noise []byte) {
 	var puts []clientv3.Op
 	for i := first; i < first+batch && i < o.keys; i++ {
-		from := i % 4096
+		from := i * 1_000_003 % o.noise
 		puts = append(puts, clientv3.OpPut(keyOf(i), string(noise[from:from+o.valueSize])))
 	}
 	for deadline := time.Now().Add(o.patience); ; time.Sleep(pauseAfterError) {
