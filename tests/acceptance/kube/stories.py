@@ -53,7 +53,7 @@ def say(sentence, *lines):
 def show(command, output):
     print(f"{' ' * 12}$ {command}", flush=True)
     for line in output.splitlines():
-        print(" " * 12 + (line if len(line) <= 140 else line[:139] + "…"), flush=True)
+        print(" " * 12 + (line if len(line) <= 163 else f"{line[:100]} … {line[-60:]}"), flush=True)
 
 
 def _event(name):
@@ -113,8 +113,8 @@ def _prove(stage, key):
     stage.server.kill()
     stage.cluster.kill()
     say("Kubernetes and all nodes are off. The receipt needs only the cluster key.")
-    words = ("prove", "verify", "password.proof", "--key", key, "--cluster-key", cluster_key)
-    stage.cairn(*words, "--author", CLIENT)
+    words = ("prove", "verify", "password.proof", "--cluster-key", cluster_key)
+    assert f'put "{key}"' in stage.cairn(*words, "--author", CLIENT).text
     assert stage.cluster.cairn(*words, "--author", "somebody-else", cwd=stage.folder).code == 6
     say(f"The receipt proves that {CLIENT} wrote the Secret.")
 
@@ -180,7 +180,7 @@ def upkeep(stage):
             writers.go_on()
     cluster.ok("verify", "--cluster")
     say(f"All {len(writers.acknowledged)} acknowledged ConfigMaps are there, and the watch saw each once. "
-        f"{writers.failed} requests failed.")
+        f"Failed requests: {writers.failed}.")
 
 
 def _objects(server):
