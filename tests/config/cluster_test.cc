@@ -73,10 +73,10 @@ TEST_F(ClusterTest, SuggestsTheNearestKnownKeyWithItsLine) {
 }
 
 TEST_F(ClusterTest, NamesTheKnownKeysWhenNoneIsNear) {
-  EXPECT_EQ(
-      ErrorOf(std::string("[cluster]\nname = \"x\"\nzzzzzzzzz = 1\n") + kNode1),
-      ":3: unknown key \"zzzzzzzzz\" in [cluster]; known here: \"name\", \"allow_faults\", "
-      "\"insecure\", \"plain_links\", \"key\", \"http_cert\", \"http_key\", \"http_client_ca\"");
+  EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\nzzzzzzzzz = 1\n") + kNode1),
+            ":3: unknown key \"zzzzzzzzz\" in [cluster]; known here: \"name\", \"allow_faults\", "
+            "\"insecure\", \"plain_links\", \"etcd_progress_seconds\", \"key\", \"http_cert\", "
+            "\"http_key\", \"http_client_ca\"");
 }
 
 TEST_F(ClusterTest, TheClusterKeyIsTakenInItsOwnFormOnly) {

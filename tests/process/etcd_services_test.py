@@ -16,7 +16,8 @@ def encoded(text):
 
 class EtcdServices(ProcessTest):
     def begin(self, path, request=None, node=1, headers=None):
-        connection = http.client.HTTPConnection("127.0.0.1", self.cluster.etcd_port(node), timeout=PATIENCE)
+        port = self.cluster.etcd_port(node)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
         self.addCleanup(connection.close)
         if request is None:
             connection.request("GET", path)
@@ -32,7 +33,8 @@ class EtcdServices(ProcessTest):
 
     def await_keys(self, count, node=1):
         queue = {"key": encoded("q/"), "range_end": encoded("q0")}
-        wait_until(f"{count} keys", lambda: self.ask("kv/range", queue, node).get("count") == str(count))
+        wait_until(f"{count} keys",
+                   lambda: self.ask("kv/range", queue, node).get("count") == str(count))
 
     def test_the_service_etcdctl_and_cairn_share_a_queue_over_a_change_of_leader(self):
         cluster = self.cluster = self.make_cluster(3, etcd=True).form()
@@ -45,8 +47,9 @@ class EtcdServices(ProcessTest):
         quitter = self.begin("lock/lock", {"name": encoded("q"), "lease": self.lease(node)}, node)
         self.await_keys(3, node)
         cluster.adopt(subprocess.Popen(
-            ["etcdctl", "--endpoints", f"127.0.0.1:{cluster.etcd_port(node)}", "lock", "--ttl", "120", "q", "--",
-             "sh", "-c", f"echo etcdctl >> {order}"], env={**os.environ, "ETCDCTL_API": "3"}))
+            ["etcdctl", "--endpoints", f"127.0.0.1:{cluster.etcd_port(node)}", "lock",
+             "--ttl", "120", "q", "--", "sh", "-c", f"echo etcdctl >> {order}"],
+            env={**os.environ, "ETCDCTL_API": "3"}))
         self.await_keys(4, node)
         last = self.begin("lock/lock", {"name": encoded("q"), "lease": self.lease(node)}, node)
         self.await_keys(5, node)
@@ -65,14 +68,18 @@ class EtcdServices(ProcessTest):
         name = {"name": encoded("q")}
 
         def campaign(value, headers=None):
-            return self.begin("election/campaign", {**name, "lease": self.lease(), "value": encoded(value)}, 1, headers)
+            request = {**name, "lease": self.lease(), "value": encoded(value)}
+            return self.begin("election/campaign", request, headers=headers)
+
+        def observed():
+            return base64.b64decode(json.loads(observer.readline())["result"]["kv"]["value"])
 
         def status(path):
             return self.begin(path).getresponse().status
 
         first = json.load(campaign("first").getresponse())["leader"]
         observer = self.begin("election/observe", name).getresponse()
-        self.assertEqual(json.loads(observer.readline())["result"]["kv"]["value"], encoded("first"))
+        self.assertEqual(observed(), b"first")
         impatient = campaign("impatient", {"Grpc-Metadata-hasleader": "true"})
         self.await_keys(2)
         patient = campaign("patient")
@@ -81,22 +88,25 @@ class EtcdServices(ProcessTest):
 
         cluster.kill(2)
         self.assertEqual(json.load(impatient.getresponse())["message"], "etcdserver: no leader")
-        self.assertEqual([status(path) for path in ("/readyz", "/health", "/livez", "/health?serializable=true")],
-                         [503, 503, 200, 200])
+        probes = ("/readyz", "/health", "/livez", "/health?serializable=true")
+        self.assertEqual([status(path) for path in probes], [503, 503, 200, 200])
 
         cluster.start(2)
         self.await_keys(2)
         self.ask("election/resign", {"leader": first})
         self.assertIn("leader", json.load(patient.getresponse()))
-        self.assertEqual(json.loads(observer.readline())["result"]["kv"]["value"], encoded("patient"))
+        self.assertEqual(observed(), b"patient")
 
     def test_the_cluster_file_sets_the_interval_of_progress(self):
         cluster = self.cluster = self.make_cluster(1, etcd=True)
-        cluster.config.write_text(cluster.file_text().replace("[cluster]\n", "[cluster]\netcd_progress_seconds = 1\n"))
+        cluster.config.write_text(
+            cluster.file_text().replace("[cluster]\n", "[cluster]\netcd_progress_seconds = 1\n"))
         cluster.form()
-        watch = self.begin("watch", {"create_request": {"key": encoded("quiet"), "progress_notify": True}}).getresponse()
+        create = {"key": encoded("quiet"), "progress_notify": True}
+        watch = self.begin("watch", {"create_request": create}).getresponse()
         self.assertTrue(json.loads(watch.readline())["result"]["created"])
         revision = self.ask("kv/put", {"key": encoded("other")})["header"]["revision"]
-        wait_until("progress", lambda: json.loads(watch.readline())["result"]["header"]["revision"] == revision)
+        wait_until("progress",
+                   lambda: json.loads(watch.readline())["result"]["header"]["revision"] == revision)
         status = self.ask("maintenance/status", {})
         self.assertGreater(int(status["dbSizeQuota"]), int(status["dbSize"]))

@@ -58,8 +58,10 @@ class ServicesTest : public ::testing::Test {
                : reply.code + " " + reply.text;
   }
   void AwaitKeys(int count) {
-    const text::Json all = {{"key", "AA=="}, {"range_end", "AA=="}};
+    const text::Json all = {{"key", "AA=="}, {"range_end", "AA=="}, {"count_only", true}};
+    const Micros until = net::http::Loop::now() + 30 * kSecond;  // It ends a broken run only.
     while (Post("kv/range", all).value("count", "0") != std::to_string(count)) {
+      ASSERT_LT(net::http::Loop::now(), until) << "there are not " << count << " keys";
       grpc_.Ping();
     }
   }
@@ -163,14 +165,11 @@ TEST_F(ServicesTest, WaitersLeaveRoomForOtherCalls) {
 
   etcdserverpb::CampaignRequest large;
   large.set_name("q");
-  large.set_value(std::string(1'500'000, 'x'));
+  large.set_value(std::string(1'000'000, 'x'));
   EXPECT_EQ(KeyOf(Lock(1)), "q/1");
-  for (int keys = 2; keys <= 6; ++keys) {
+  for (int keys = 2; keys <= 9; ++keys) {
     (void)Start("/v3electionpb.Election/Campaign", large);
-    const text::Json count = {{"key", "AA=="}, {"range_end", "AA=="}, {"count_only", true}};
-    while (Post("kv/range", count)["count"] != std::to_string(keys)) {
-      grpc_.Ping();
-    }
+    AwaitKeys(keys);
   }
   EXPECT_EQ(End(Start("/v3electionpb.Election/Campaign", large)).text,
             "etcdserver: too many requests");
