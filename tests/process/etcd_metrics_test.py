@@ -20,16 +20,18 @@ class EtcdMetrics(ProcessTest):
             return reply.read().decode()
 
     def series(self, node):
-        return {name: float(value) for name, value in re.findall(r"(?m)^(\w\S*) (\S+)$", self.text(node))}
+        lines = re.findall(r"(?m)^(\w\S*) (\S+)$", self.text(node))
+        return {name: float(value) for name, value in lines}
 
     def reaches(self, node, name, condition):
         wait_until(name, lambda: name in (now := self.series(node)) and condition(now[name]))
 
     def ctl(self, node, *words):
-        return subprocess.run(["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}",
-                               "--dial-timeout=60s", "--command-timeout=60s", *words],
-                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True,
-                              timeout=120, check=False)
+        return subprocess.run(
+            ["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}",
+             "--dial-timeout=60s", "--command-timeout=60s", *words],
+            env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=120,
+            check=False)
 
     def test_the_series_follow_a_write_a_failed_call_and_the_death_of_nodes(self):
         self.cluster = self.make_cluster(3, etcd=True).form()
@@ -38,7 +40,8 @@ class EtcdMetrics(ProcessTest):
         members = json.loads(self.ctl(node, "member", "list", "-w", "json").stdout)["members"]
         ids = {int(member["name"].removeprefix("node")): f"{member['ID']:x}" for member in members}
         self.reaches(node, "etcd_server_has_leader", bool)
-        self.reaches(node, f'etcd_network_peer_round_trip_time_seconds_count{{To="{ids[leader]}"}}', bool)
+        trips = f'etcd_network_peer_round_trip_time_seconds_count{{To="{ids[leader]}"}}'
+        self.reaches(node, trips, bool)
         before = self.series(node)
         self.assertIn(f'etcd_server_id{{server_id="{ids[node]}"}}', before)
 
@@ -61,18 +64,20 @@ class EtcdMetrics(ProcessTest):
             self.reaches(node, name, lambda value, least=before.get(name, 0) + more: value >= least)
         now = self.series(node)
         self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
-        self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"], now["etcd_server_quota_backend_bytes"])
+        self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"],
+                        now["etcd_server_quota_backend_bytes"])
         manual = section(page("operate/monitoring.md"), "etcd's dashboard and alerts")
         self.assertCountEqual(
             re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|", manual),
-            re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)", self.text(node)))
+            re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)",
+                       self.text(node)))
 
         self.cluster.kill(leader)
         for name in ("etcd_server_leader_changes_seen_total",
                      f'etcd_network_peer_sent_failures_total{{To="{ids[leader]}"}}'):
             self.reaches(node, name, lambda value, least=now[name]: value > least)
-        self.reaches(node, f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}',
-                     lambda value: value == 0)
+        active = f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}'
+        self.reaches(node, active, lambda value: value == 0)
 
         self.cluster.kill(third)
         self.reaches(node, "etcd_server_has_leader", lambda value: value == 0)

@@ -77,10 +77,12 @@ class TwoClusters(ProcessTest):
 class ClusterFormsAnew(ProcessTest):
     def test_a_put_for_the_old_cluster_is_not_applied_by_one_that_forms_at_its_ports(self):
         cluster = self.make_cluster(2).form()
-        environment = clean_environment(CAIRN_CONFIG=cluster.config, XDG_STATE_HOME=cluster.directory / "known")
+        environment = clean_environment(CAIRN_CONFIG=cluster.config,
+                                        XDG_STATE_HOME=cluster.directory / "known")
 
         def put(key, seconds):
-            return run_cairn("put", key, "1", "--node", "1", "--timeout", seconds, environment=environment)
+            return run_cairn("put", key, "1", "--node", "1", "--timeout", seconds,
+                             environment=environment)
 
         self.assertEqual(put("old", "30").code, 0)  # The client now knows block 1.
         cluster.kill()
