@@ -1,6 +1,7 @@
 """A real kube-apiserver runs on three nodes of cairn, with mutual TLS and `retain compacted`.
 
-It takes kube-apiserver and kubectl from the path, or installs 1.34 with micromamba into build/kubernetes.
+It takes kube-apiserver and kubectl from the path, or installs 1.34 with micromamba into
+build/kubernetes.
 
 packages: etcd-client etcd-server openssl
 """
@@ -30,15 +31,21 @@ def play(story, found, etcd):
             traceback.print_exc()
             print(stage.cluster.tails(), file=sys.stderr)
             if stage.server.log.exists():
-                print("--- kube-apiserver", stage.server.log.read_text(errors="replace")[-3000:], sep="\n",
-                      file=sys.stderr)
+                print(
+                    "--- kube-apiserver",
+                    stage.server.log.read_text(errors="replace")[-3000:],
+                    sep="\n",
+                    file=sys.stderr,
+                )
             return False
 
 
 def main():
     parser = argparse.ArgumentParser(
-        prog="scripts/acceptance.sh kubernetes", description=__doc__.split("\n\npackages:")[0],
-        epilog=" ".join(f"{name}: {story.__doc__}" for name, story in STORIES.items()))
+        prog="scripts/acceptance.sh kubernetes",
+        description=__doc__.split("\n\npackages:")[0],
+        epilog=" ".join(f"{name}: {story.__doc__}" for name, story in STORIES.items()),
+    )
     parser.add_argument("stories", nargs="*", metavar="STORY", help=f"{', '.join(STORIES)} (all)")
     parser.add_argument("--etcd", default="etcd", metavar="PATH", help="the etcd of the migration")
     options = parser.parse_args()
@@ -51,7 +58,11 @@ def main():
     # So that processes end and files go also when this is told to stop.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     found = programs.find()
-    failed = [name for name in names if not play(STORIES[name], found, etcd and pathlib.Path(etcd).absolute())]
+    failed = [
+        name
+        for name in names
+        if not play(STORIES[name], found, etcd and pathlib.Path(etcd).absolute())
+    ]
     return f"These stories failed: {', '.join(failed)}" if failed else 0
 
 

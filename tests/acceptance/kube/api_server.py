@@ -19,7 +19,12 @@ BROKEN = (OSError, http.client.HTTPException)
 
 
 def config_map(name, value="value"):
-    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"key": value}}
+    return {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": name},
+        "data": {"key": value},
+    }
 
 
 def versions(objects):
@@ -36,26 +41,48 @@ class ApiServer:
         self.log = folder / "apiserver.log"
         folder.mkdir()
         (folder / "tokens.csv").write_text(f"{self._token},admin,1,system:masters\n")
-        subprocess.run(["openssl", "genrsa", "-out", folder / "accounts.key", "2048"], check=True,
-                       capture_output=True)
+        subprocess.run(
+            ["openssl", "genrsa", "-out", folder / "accounts.key", "2048"],
+            check=True,
+            capture_output=True,
+        )
 
     def start(self, store, *flags):
         with open(self.log, "wb") as log:
             self._process = subprocess.Popen(
-                [self._programs["kube-apiserver"], *store.flags(), "--bind-address=127.0.0.1",
-                 "--advertise-address=127.0.0.1", f"--secure-port={self._ports[0]}", "--permit-address-sharing",
-                 "--endpoint-reconciler-type=none", "--cert-dir=.", "--token-auth-file=tokens.csv",
-                 "--authorization-mode=RBAC", "--service-cluster-ip-range=10.0.0.0/24",
-                 "--service-account-issuer=https://127.0.0.1", "--service-account-key-file=accounts.key",
-                 "--service-account-signing-key-file=accounts.key", *flags],
-                cwd=self._folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_the_tests)
+                [
+                    self._programs["kube-apiserver"],
+                    *store.flags(),
+                    "--bind-address=127.0.0.1",
+                    "--advertise-address=127.0.0.1",
+                    f"--secure-port={self._ports[0]}",
+                    "--permit-address-sharing",
+                    "--endpoint-reconciler-type=none",
+                    "--cert-dir=.",
+                    "--token-auth-file=tokens.csv",
+                    "--authorization-mode=RBAC",
+                    "--service-cluster-ip-range=10.0.0.0/24",
+                    "--service-account-issuer=https://127.0.0.1",
+                    "--service-account-key-file=accounts.key",
+                    "--service-account-signing-key-file=accounts.key",
+                    *flags,
+                ],
+                cwd=self._folder,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                preexec_fn=die_with_the_tests,
+            )
         self.until("kube-apiserver is ready", lambda: self.ask("GET", "/readyz")[0] == 200)
         self.until("it has its namespace", lambda: self.ask("GET", DEFAULT)[0] == 200)
 
     def until(self, what, holds):
         """As wait_until; a broken connection counts as "not yet"."""
+
         def tried():
-            assert self._process.poll() is None, f"kube-apiserver has ended: {self.log.read_text()[-2000:]}"
+            assert (
+                self._process.poll() is None
+            ), f"kube-apiserver has ended: {self.log.read_text()[-2000:]}"
             try:
                 return holds() or time.sleep(0.2)
             except BROKEN:
@@ -74,10 +101,18 @@ class ApiServer:
 
     def send(self, method, path, body=None, timeout=60):
         """Returns the connection, whose response is still to be read."""
-        connection = http.client.HTTPSConnection("127.0.0.1", self._ports[0], timeout=timeout,
-                                                 context=ssl.create_default_context(cafile=self._authority))
-        connection.request(method, path, body and json.dumps(body),
-                           {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"})
+        connection = http.client.HTTPSConnection(
+            "127.0.0.1",
+            self._ports[0],
+            timeout=timeout,
+            context=ssl.create_default_context(cafile=self._authority),
+        )
+        connection.request(
+            method,
+            path,
+            body and json.dumps(body),
+            {"Authorization": f"Bearer {self._token}", "Content-Type": "application/json"},
+        )
         return connection
 
     def ask(self, method, path, body=None):
@@ -99,9 +134,19 @@ class ApiServer:
 
     def kubectl(self, *words):
         done = subprocess.run(
-            [self._programs["kubectl"], f"--server=https://127.0.0.1:{self._ports[0]}", f"--token={self._token}",
-             f"--certificate-authority={self._authority}", *words],
-            env={"HOME": str(self._folder)}, capture_output=True, text=True, check=False, timeout=PATIENCE)
+            [
+                self._programs["kubectl"],
+                f"--server=https://127.0.0.1:{self._ports[0]}",
+                f"--token={self._token}",
+                f"--certificate-authority={self._authority}",
+                *words,
+            ],
+            env={"HOME": str(self._folder)},
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=PATIENCE,
+        )
         assert done.returncode == 0, f"kubectl {words}: {done.stderr}"
         return done.stdout
 
@@ -119,7 +164,9 @@ class Watch:
     def _follow(self, server, path, version):
         while not self._over.wait(0.1):
             try:
-                connection = server.send("GET", f"{path}?watch=1&resourceVersion={version}", timeout=None)
+                connection = server.send(
+                    "GET", f"{path}?watch=1&resourceVersion={version}", timeout=None
+                )
                 for event in map(json.loads, connection.getresponse()):
                     if event.get("type", "ERROR") == "ERROR":
                         self.error = event
@@ -131,7 +178,9 @@ class Watch:
 
     def names(self, kind):
         assert not self.error, f"the watch has ended: {self.error}"
-        return [each["object"]["metadata"]["name"] for each in list(self.events) if each["type"] == kind]
+        return [
+            each["object"]["metadata"]["name"] for each in list(self.events) if each["type"] == kind
+        ]
 
     def close(self):
         self._over.set()
@@ -159,7 +208,9 @@ class Writers:
     def _write(self):
         while not self._over.wait(0.05):
             try:
-                status, made = self._server.ask("POST", self.PATH, config_map(f"load-{secrets.token_hex(8)}"))
+                status, made = self._server.ask(
+                    "POST", self.PATH, config_map(f"load-{secrets.token_hex(8)}")
+                )
             except BROKEN:
                 status = None
             if status == 201:
@@ -185,6 +236,9 @@ class Writers:
         listed = versions(self._server.must("GET", self.PATH)["items"])
         lost = self.acknowledged.items() - listed.items()
         assert not lost, f"acknowledged objects are lost or changed: {sorted(lost)[:10]}"
-        self._server.until("the watch has seen all", lambda: set(self.acknowledged) <= set(self._watch.names("ADDED")))
+        self._server.until(
+            "the watch has seen all",
+            lambda: set(self.acknowledged) <= set(self._watch.names("ADDED")),
+        )
         seen = self._watch.names("ADDED")
         assert len(seen) == len(set(seen)), "the watch has seen an object twice"

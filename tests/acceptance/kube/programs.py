@@ -17,11 +17,28 @@ def find():
         if all(found.values()):
             return found
     if not shutil.which("micromamba"):
-        sys.exit("This needs kube-apiserver and kubectl 1.34. Put both on the path, or install "
-                 "micromamba, which then fetches them from conda-forge.")
+        sys.exit(
+            "This needs kube-apiserver and kubectl 1.34. Put both on the path, or install "
+            "micromamba, which then fetches them from conda-forge."
+        )
     print(f"Installing {' and '.join(PACKAGES)} from conda-forge into {PREFIX}", flush=True)
-    done = subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", PREFIX,
-                           "--override-channels", "--channel", "conda-forge", *PACKAGES], check=False)
+    done = subprocess.run(
+        [
+            "micromamba",
+            "create",
+            "--yes",
+            "--quiet",
+            "--prefix",
+            PREFIX,
+            "--override-channels",
+            "--channel",
+            "conda-forge",
+            *PACKAGES,
+        ],
+        check=False,
+    )
     if done.returncode != 0:
-        sys.exit("micromamba failed; its message is above. Put kube-apiserver and kubectl on the path.")
+        sys.exit(
+            "micromamba failed; its message is above. Put kube-apiserver and kubectl on the path."
+        )
     return {name: str(PREFIX / "bin" / name) for name in NAMES}

@@ -22,7 +22,9 @@ class Stage(contextlib.ExitStack):
     def __init__(self, programs, etcd):
         super().__init__()
         self.etcd = etcd
-        self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="cairn-kubernetes-")))
+        self.folder = pathlib.Path(
+            self.enter_context(tempfile.TemporaryDirectory(prefix="cairn-kubernetes-"))
+        )
         self.cluster = self.closing(SecuredCluster())
         self.server = self.closing(ApiServer(programs, self.folder / "apiserver"))
 
@@ -30,8 +32,12 @@ class Stage(contextlib.ExitStack):
         return self.enter_context(contextlib.closing(thing))
 
     def begin(self, *flags):
-        say("Three nodes of cairn start, with keys and mutual TLS.",
-            "$ cairn keys init", f"$ cairn keys certs {CLIENT}", "$ cairn retain compacted --drop-hashes")
+        say(
+            "Three nodes of cairn start, with keys and mutual TLS.",
+            "$ cairn keys init",
+            f"$ cairn keys certs {CLIENT}",
+            "$ cairn retain compacted --drop-hashes",
+        )
         self.cluster.form()
         self.cluster.ok("retain", "compacted", "--drop-hashes")
         say("kube-apiserver starts on them. Its only credential is its client certificate.")
@@ -60,6 +66,11 @@ def _event(name):
     return {"metadata": {"name": name}, "involvedObject": {"name": "shop", "namespace": "default"}}
 
 
+def _outcome(writers):
+    count = len(writers.acknowledged)
+    return f"All {count} acknowledged ConfigMaps are there, and the watch saw each once."
+
+
 def demo(stage):
     """Objects outlast crashes and a rotten file, and a receipt proves who wrote a Secret."""
     cluster, server = stage.cluster, stage.server
@@ -69,13 +80,19 @@ def demo(stage):
     stage.kubectl("create", "secret", "generic", "password", "--from-literal=database=swordfish")
     refused = cluster.etcdctl(None, "get", "/registry/secrets/default/password")
     assert refused.returncode != 0 and "swordfish" not in refused.stdout, refused
-    say("A client without a certificate can't read that Secret.", refused.stderr.strip().splitlines()[-1])
+    say(
+        "A client without a certificate can't read that Secret.",
+        refused.stderr.strip().splitlines()[-1],
+    )
     with Writers(server) as writers:
         leader = cluster.leader()
-        say(f"Three clients create ConfigMaps, and one watches them. The leader, node {leader}, gets kill -9.")
+        say(f"Clients create and watch ConfigMaps. The leader, node {leader}, gets kill -9.")
         cluster.kill(leader)
         writers.go_on()
-        say(f"Node {cluster.leader(other_than=leader)} leads, and writes go on. Node {leader} starts again.")
+        say(
+            f"Node {cluster.leader(other_than=leader)} leads, and writes go on. "
+            f"Node {leader} starts again."
+        )
         cluster.start(leader)
         cluster.catch_up(leader)
         say("All three nodes get kill -9, and start again.")
@@ -84,7 +101,7 @@ def demo(stage):
         writers.go_on()
         _rot(cluster)
         writers.go_on()
-    say(f"All {len(writers.acknowledged)} acknowledged ConfigMaps are there, and the watch saw each once.")
+    say(_outcome(writers))
     stage.kubectl("get", "deployments,secrets")
     secret = server.must("GET", f"{DEFAULT}/secrets/password")
     assert base64.b64decode(secret["data"]["database"]) == b"swordfish", secret
@@ -100,10 +117,15 @@ def _rot(cluster):
     assert cluster.cairn("verify", node.data).code == 6
     node.start()
     node.says("quarantine/ledger")
-    wait_until(f"node {node.id} has every block again", lambda: cluster.report(node.id).get("lost") == 0)
+    wait_until(
+        f"node {node.id} has every block again", lambda: cluster.report(node.id).get("lost") == 0
+    )
     cluster.catch_up(node.id)
     cluster.ok("verify", "--cluster", "--full")
-    say(f"Node {node.id} has found the damage and fetched the blocks from its peers. All three chains verify.")
+    say(
+        f"Node {node.id} has found the damage and fetched the blocks from its peers. "
+        "All three chains verify."
+    )
 
 
 def _prove(stage, key):
@@ -132,19 +154,27 @@ def features(stage):
     page = server.must("GET", f"{DEFAULT}/configmaps?limit=10")
     server.must("POST", f"{DEFAULT}/configmaps", config_map("page-later"))
     rest = f"{DEFAULT}/configmaps?limit=100&continue={page['metadata']['continue']}"
-    assert list(versions(page["items"] + server.must("GET", rest)["items"])) == [f"page-{n:02}" for n in range(30)]
+    assert list(versions(page["items"] + server.must("GET", rest)["items"])) == [
+        f"page-{n:02}" for n in range(30)
+    ]
     say("A watch begins with the present objects, and a bookmark ends them.")
-    with contextlib.closing(server.send(
-            "GET", f"{DEFAULT}/configmaps?watch=1&sendInitialEvents=true&allowWatchBookmarks=true"
-                   "&resourceVersionMatch=NotOlderThan")) as connection:
+    with contextlib.closing(
+        server.send(
+            "GET",
+            f"{DEFAULT}/configmaps?watch=1&sendInitialEvents=true&allowWatchBookmarks=true"
+            "&resourceVersionMatch=NotOlderThan",
+        )
+    ) as connection:
         reply = connection.getresponse()
         kinds = [json.loads(reply.readline())["type"] for _ in range(32)]
     assert kinds == ["ADDED"] * 31 + ["BOOKMARK"], kinds
     say("A consistent list comes from the watch cache, which asks cairn for progress.")
     stage.cluster.put("elsewhere", "moves the revision")
     assert len(server.must("GET", f"{DEFAULT}/configmaps")["items"]) == 31
-    assert server.metric(r'apiserver_watch_cache_consistent_read_total\{fallback="false".*'
-                         r'resource="configmaps",success="true"\}')
+    assert server.metric(
+        r'apiserver_watch_cache_consistent_read_total\{fallback="false".*'
+        r'resource="configmaps",success="true"\}'
+    )
     say("An Event expires with its lease, and a compaction ends an old list.")
     server.until("the Event expires", lambda: "short" in events.names("DELETED"))
     server.until("the old list is gone", lambda: server.ask("GET", rest)[0] == 410)
@@ -154,7 +184,10 @@ def features(stage):
     before = versions(server.must("GET", f"{DEFAULT}/configmaps")["items"])
     server.kill()
     server.start(stage.cluster, *flags)
-    assert versions(server.must("GET", f"{DEFAULT}/configmaps")["items"]) == before and len(before) == 71
+    assert (
+        versions(server.must("GET", f"{DEFAULT}/configmaps")["items"]) == before
+        and len(before) == 71
+    )
 
 
 def upkeep(stage):
@@ -173,20 +206,29 @@ def upkeep(stage):
             writers.go_on()
         stage.cairn("upgrade")
         say("Kubernetes' compactions make the nodes prune.")
-        wait_until("all nodes have pruned", lambda: all(each["base"] for each in cluster.status()["nodes"]), 180)
+        wait_until(
+            "all nodes have pruned",
+            lambda: all(each["base"] for each in cluster.status()["nodes"]),
+            180,
+        )
         for node_id in cluster.nodes:
             say(f"Node {node_id} dies. A machine with an empty disk and a new key takes its place.")
             cluster.replace(node_id)
             writers.go_on()
     cluster.ok("verify", "--cluster")
-    say(f"All {len(writers.acknowledged)} acknowledged ConfigMaps are there, and the watch saw each once. "
-        f"Failed requests: {writers.failed}.")
+    say(_outcome(writers), f"Failed requests: {writers.failed}")
 
 
 def _objects(server):
     """Whole objects, with their resource versions."""
-    paths = ("/api/v1/configmaps", "/api/v1/secrets", "/api/v1/namespaces", "/apis/apps/v1/deployments",
-             "/apis/rbac.authorization.k8s.io/v1/clusterroles", f"{DEFAULT}/events")
+    paths = (
+        "/api/v1/configmaps",
+        "/api/v1/secrets",
+        "/api/v1/namespaces",
+        "/apis/apps/v1/deployments",
+        "/apis/rbac.authorization.k8s.io/v1/clusterroles",
+        f"{DEFAULT}/events",
+    )
     return {path: server.must("GET", path)["items"] for path in paths}
 
 
@@ -194,13 +236,19 @@ def _goes_on(server, before, name):
     """The objects are those of `before`, an old one can be updated, and versions go on rising."""
     after = _objects(server)
     for path, objects in before.items():
-        assert objects and after[path] == objects, f"{path}: {versions(objects)} became {versions(after[path])}"
-    newest = max(int(version) for objects in before.values() for version in versions(objects).values())
+        assert (
+            objects and after[path] == objects
+        ), f"{path}: {versions(objects)} became {versions(after[path])}"
+    newest = max(
+        int(version) for objects in before.values() for version in versions(objects).values()
+    )
     old = server.must("GET", f"{DEFAULT}/configmaps/color")
     new = server.must("PUT", f"{DEFAULT}/configmaps/color", {**old, "data": {"key": name}})
     assert int(new["metadata"]["resourceVersion"]) > newest, new
     assert server.ask("PUT", f"{DEFAULT}/configmaps/color", old)[0] == 409
-    say(f"All {sum(map(len, before.values()))} objects have their resource versions, and updates go on.")
+    say(
+        f"All {sum(map(len, before.values()))} objects have their resource versions. Updates go on."
+    )
 
 
 def migration(stage):
@@ -227,7 +275,9 @@ def migration(stage):
     cluster.leader()
     server.start(cluster)
     _goes_on(server, before, "cairn")
-    event = json.loads(cluster.etcdctl(CLIENT, "get", "/registry/events/default/leased", "-w", "json").stdout)
+    event = json.loads(
+        cluster.etcdctl(CLIENT, "get", "/registry/events/default/leased", "-w", "json").stdout
+    )
     assert event["kvs"][0].get("lease"), event
 
     before = _objects(server)

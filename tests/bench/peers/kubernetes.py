@@ -1,4 +1,4 @@
-"""Kubernetes' traffic through etcd's client, beside etcd; and one node that holds twice what etcd advises."""
+"""Kubernetes' traffic through etcd's client, beside etcd; and one node with many gigabytes."""
 
 import concurrent.futures
 import functools
@@ -48,8 +48,17 @@ def kubernetes(bench):
 
 
 def _fill(system, keys, value_bytes):
-    return Running([*system.generator_words("fill"), "--keys", keys, "--value-size", value_bytes,
-                    "--noise", NOISE_BYTES])
+    return Running(
+        [
+            *system.generator_words("fill"),
+            "--keys",
+            keys,
+            "--value-size",
+            value_bytes,
+            "--noise",
+            NOISE_BYTES,
+        ]
+    )
 
 
 def _sampled(bench, system, load):
@@ -58,7 +67,9 @@ def _sampled(bench, system, load):
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         figures = pool.submit(load.figures, None)
         while True:
-            disk.append(max(meter.disk_bytes(system.directory_of(node_id)) for node_id in system.ids))
+            disk.append(
+                max(meter.disk_bytes(system.directory_of(node_id)) for node_id in system.ids)
+            )
             memory.append(round(max(meter.memory(system.pids()).values()), 1))
             if len(disk) % 30 == 0:
                 bench.say(f"disk {disk[-1] / 1e6:,.0f} MB, memory {memory[-1]:,.0f} MB")
@@ -71,16 +82,42 @@ def _traffic(bench, system):
     _fill(system, OBJECTS, OBJECT_BYTES).figures()
     interval = min(COMPACT_EVERY_SECONDS, bench.duration / (LEAST_COMPACTIONS + 1))
     before = meter.Sample(system.pids())
-    figures, disk, memory = _sampled(bench, system, Running([
-        *system.generator_words("kubernetes"), "--clients", CLIENTS, "--keys", OBJECTS,
-        "--value-size", OBJECT_BYTES, "--seconds", bench.duration, "--rate", bench.rate,
-        "--compact-every", interval]))
+    figures, disk, memory = _sampled(
+        bench,
+        system,
+        Running(
+            [
+                *system.generator_words("kubernetes"),
+                "--clients",
+                CLIENTS,
+                "--keys",
+                OBJECTS,
+                "--value-size",
+                OBJECT_BYTES,
+                "--seconds",
+                bench.duration,
+                "--rate",
+                bench.rate,
+                "--compact-every",
+                interval,
+            ]
+        ),
+    )
     cost = meter.between(before, meter.Sample(system.pids()), figures["operations"])
     # The history first fills two intervals, and then a checkpoint must come to lie below it.
     fifth = max(1, len(disk) // 5)
-    bench.record("kubernetes", system, run=1, **figures, **cost, memory_mb=max(memory), disk=disk,
-                 failed=sum(figures["errors"].values()), disk_before=max(disk[:-fifth] or disk),
-                 disk_last=max(disk[-fifth:]))
+    bench.record(
+        "kubernetes",
+        system,
+        run=1,
+        **figures,
+        **cost,
+        memory_mb=max(memory),
+        disk=disk,
+        failed=sum(figures["errors"].values()),
+        disk_before=max(disk[:-fifth] or disk),
+        disk_last=max(disk[-fifth:]),
+    )
 
 
 def large_seconds(bench):
@@ -88,23 +125,38 @@ def large_seconds(bench):
 
 
 def large(bench):
-    needed, free = DISK_A_BYTE * bench.gigabytes, shutil.disk_usage(tempfile.gettempdir()).free / 1e9
+    needed, free = (
+        DISK_A_BYTE * bench.gigabytes,
+        shutil.disk_usage(tempfile.gettempdir()).free / 1e9,
+    )
     if free < needed:
-        raise BenchError(f"the part large needs {needed:.0f} GB in {tempfile.gettempdir()}, which has "
-                         f"{free:.0f} GB free; set TMPDIR, or give fewer --gigabytes")
+        raise BenchError(
+            f"the part large needs {needed:.0f} GB in {tempfile.gettempdir()}, which has "
+            f"{free:.0f} GB free; set TMPDIR, or give fewer --gigabytes"
+        )
     with Turns(bench, [CairnByDoor], 1) as turns:
-        turns.each(f"filling one node with {bench.gigabytes:g} GB", functools.partial(_large, bench))
+        turns.each(
+            f"filling one node with {bench.gigabytes:g} GB", functools.partial(_large, bench)
+        )
 
 
 def _large(bench, system):
     keys = round(bench.gigabytes * 1e9 / LARGE_VALUE_BYTES)
 
     def record(step, seconds):
-        bench.record(step, system, run=1, gigabytes=bench.gigabytes, seconds=round(seconds, 2),
-                     memory_mb=round(meter.peak_memory(system.process_of(1).pid), 1),
-                     disk_bytes=meter.disk_bytes(system.directory_of(1)))
+        bench.record(
+            step,
+            system,
+            run=1,
+            gigabytes=bench.gigabytes,
+            seconds=round(seconds, 2),
+            memory_mb=round(meter.peak_memory(system.process_of(1).pid), 1),
+            disk_bytes=meter.disk_bytes(system.directory_of(1)),
+        )
 
-    record("large_fill", _sampled(bench, system, _fill(system, keys, LARGE_VALUE_BYTES))[0]["seconds"])
+    record(
+        "large_fill", _sampled(bench, system, _fill(system, keys, LARGE_VALUE_BYTES))[0]["seconds"]
+    )
     system.put("mark", "full")
     system.kill(1)
     began = time.monotonic()
@@ -113,5 +165,7 @@ def _large(bench, system):
     record("large_restart", time.monotonic() - began)
     listed = _sampled(bench, system, Running(system.generator_words("list")))[0]
     if (listed["keys"], listed["bytes"]) != (keys, keys * LARGE_VALUE_BYTES):
-        raise BenchError(f"the list has {listed['keys']:,} of {keys:,} keys, and {listed['bytes']:,} bytes")
+        raise BenchError(
+            f"the list has {listed['keys']:,} of {keys:,} keys, and {listed['bytes']:,} bytes"
+        )
     record("large_list", listed["seconds"])
