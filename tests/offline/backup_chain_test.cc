@@ -119,7 +119,7 @@ TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
   }
   ExpectRefused(Restore({pruned.FileWithBase(19, true)}), Code::kIntegrity, "digest");
   ExpectRefused(Restore({file.substr(0, file.size() / 2)}), Code::kIntegrity, "is cut");
-  ExpectRefused(Restore({file}, {}, kRestoredAt, "other"), Code::kIntegrity, "of another cluster");
+  ExpectRefused(Restore({file}, {}, kRestoredAt, "other"), Code::kIntegrity, "to another cluster");
 }
 
 TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {

@@ -136,7 +136,7 @@ TEST(FetchBeforeReplayTest, WithoutAnotherNodeItSaysWhatAPersonCanPutBack) {
   const Status alone = torn.Fetch(5);
   EXPECT_EQ(alone.code(), Code::kIntegrity);
   EXPECT_TRUE(Contains(alone, "slots 3 to 5 of ")) << alone.message();
-  EXPECT_TRUE(Contains(alone, "put back a copy")) << alone.message();
+  EXPECT_TRUE(Contains(alone, "restore a copy")) << alone.message();
 }
 
 TEST(FetchBeforeReplayTest, AClientIsToldWhyNothingIsServed) {
