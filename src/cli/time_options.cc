@@ -13,9 +13,9 @@ namespace {
 /// Replaces a duration by its seconds, and leaves a number as it is. Returns the error, if any.
 std::string DurationToSeconds(std::string& word) {
   if (const std::optional<Micros> time = text::ParseDuration(word)) {
-    const Micros fraction = *time % kSecond;
-    word = std::to_string(*time / kSecond) +
-           (fraction == 0 ? "" : "." + std::to_string(kSecond + fraction).substr(1));
+    std::string fraction = std::to_string(kSecond + *time % kSecond).substr(1);
+    fraction.erase(fraction.find_last_not_of('0') + 1);
+    word = std::to_string(*time / kSecond) + (fraction.empty() ? "" : "." + fraction);
     return "";
   }
   double seconds = 0;

@@ -286,7 +286,7 @@ int SayParseError(const CLI::App& app, const CLI::ParseError& error,
   }
   const Place place = Innermost(typed);
   if (error.get_exit_code() == 0 || words.empty()) {
-    *streams.out << HelpText(*place.verb);
+    *(words.empty() ? streams.err : streams.out) << HelpText(*place.verb);
     return Written(streams, words.empty() ? Code::kUsage : Code::kOk);
   }
   const int code = refuse(*place.verb, ExplainParseError(app, place, error));

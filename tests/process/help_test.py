@@ -13,7 +13,7 @@ from cluster import PATIENCE, clean_environment, run_cairn
 PARSER_WORDS = re.compile(
     r"\b(TEXT|U?INT|FLOAT|BOOLEAN|ENUM|REQUIRED|POSITIVE|NONNEGATIVE|SUBCOMMAND|[Ss]ubcommands?"
     r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|not in (range|\{)|Could not convert"
-    r"|is required|not expected|At (Most|least)|\d required|Run with --help")
+    r"|is required|not expected|At (Most|least)|\d required|Run with --help|information and exit")
 # The parser complains of this last, so a command line that has it is checked but not run.
 STOP = "--zzzzzzzz"
 
@@ -41,9 +41,12 @@ def arguments(example):
 
 class Help(ProcessTest):
     def test_the_program_alone_and_both_ways_to_ask_print_the_same(self):
-        for words, code in (((), 2), (("--help",), 0), (("-h",), 0)):
-            done = run_cairn(*words)
-            self.assertEqual((done.code, done.text), (code, helps()[()]))
+        done = run_cairn()
+        self.assertEqual((done.code, done.text, done.err), (2, "", helps()[()]))
+        for flag in ("--help", "-h"):
+            done = run_cairn(flag)
+            self.assertEqual((done.code, done.text), (0, helps()[()]))
+        self.assertEqual([verb for verb, text in helps().items() if "Exit codes: 0" in text], [()])
         for words in (("lease", "grant", "--help"), ("--help", "lease", "grant")):
             self.assertEqual(run_cairn(*words).text, helps()["lease", "grant"])
         self.assertEqual(run_cairn("help", "delete").text, helps()["del",])

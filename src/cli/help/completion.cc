@@ -104,7 +104,11 @@ std::string ZshAction(const OptionDoc& option) {
 
 /// ":MESSAGE:ACTION" for _arguments.
 std::string ZshValue(const OptionDoc& option) {
-  return ":" + ZshEscaped(option.value, "\\:") + ":" + ZshAction(option);
+  const std::string action = ZshAction(option);
+  // A bare message in the place of an argument would keep options from being completed there.
+  return ":" + ZshEscaped(option.value, "\\:") + ":" +
+         (action == " " && option.names.empty() ? "_guard \"^-*\" \"" + option.value + "\""
+                                                : action);
 }
 
 std::string ZshFunctionName(const VerbDoc& verb) {
@@ -124,9 +128,10 @@ std::string ZshVerbChoice(const VerbDoc& verb) {
       cases += " | " + alias;
     }
     // The arguments of help are the verbs.
-    cases += ") " + ZshFunctionName(inner) + " && result=0" +
-             (inner.Path() == "help" ? "; " + ZshFunctionName(verb) + " && result=0" : "") +
-             " ;;\n";
+    cases += inner.Path() == "help"
+                 ? ") if [[ $words[2] == -* ]]; then _cairn_help; else _cairn; fi"
+                 : ") " + ZshFunctionName(inner);
+    cases += " && result=0 ;;\n";
   }
   const std::string own = verb.arguments.empty() ? " " : ZshAction(verb.arguments.front());
   return " \\\n    '1: :->verb' '*:: :->rest' && result=0\n  case $state in\n    verb)\n"

@@ -59,7 +59,7 @@ std::string RoffPage(const VerbDoc& verb, const std::string& name, const std::st
   for (char& letter : title) {
     letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
   }
-  return ".TH " + Roff(title) + " 1 \"\" cairn \"cairn manual\"\n.nh\n.ad l\n" +
+  return ".TH " + Roff(title) + " 1 \"\" cairn \"cairn manual\"\n.nr HY 0\n.nh\n.ad l\n" +
          RoffSection("NAME", Roff(name + " - " + verb.summary) + "\n") +
          RoffSection("SYNOPSIS", RoffLines(verb.Usages())) +
          RoffSection("DESCRIPTION", RoffDescription(verb)) +

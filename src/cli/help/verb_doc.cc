@@ -62,13 +62,19 @@ VerbDoc DescribeVerb(const CLI::App& app, const std::string& command) {
   verb.name = command.substr(command.rfind(' ') + 1);
   verb.command = command;
   verb.summary = app.get_description();
-  verb.notes = app.get_footer();
+  // The parser copies a footer into the verbs that are added after it.
+  if (app.get_parent() == nullptr || app.get_parent()->get_footer() != app.get_footer()) {
+    verb.notes = app.get_footer();
+  }
   verb.needs_verb = app.get_require_subcommand_min() > 0;
   for (const CLI::Option* option : app.get_options()) {
     if (option == app.get_help_ptr() || option->get_group().empty()) {
       continue;  // An option without a group is hidden.
     }
     OptionDoc doc = DescribeOption(*option);
+    if (option == app.get_version_ptr()) {
+      doc.text = "print the version";
+    }
     if (option->nonpositional()) {
       verb.options.push_back(doc);
     }
