@@ -24,6 +24,7 @@ inline constexpr std::size_t kBucketHeadBytes = 16;
 /// Of a meta page: the bytes that are used, and where its checksum stands.
 inline constexpr std::size_t kMetaBytes = 80;
 inline constexpr std::size_t kMetaChecksumAt = 72;
+inline constexpr std::size_t kSignatureBytes = kPageHeadBytes + 4;  ///< Up to the end of the magic.
 /// A page has the size of a page of memory on the machine that made the file.
 inline constexpr std::uint32_t kLeastPageBytes = 512;
 inline constexpr std::uint32_t kMostPageBytes = 64 * 1024;
@@ -51,6 +52,7 @@ struct Meta {
 /// Requires: kMetaChecksumAt bytes at least.
 [[nodiscard]] std::uint64_t MetaChecksum(std::string_view page);
 /// Whether a file that begins so is meant to be one of bbolt, though it may be damaged or cut.
+/// It looks at kSignatureBytes.
 [[nodiscard]] bool BeginsLikeBolt(std::string_view start);
 
 }  // namespace cairn::bolt

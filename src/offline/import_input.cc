@@ -22,7 +22,7 @@ constexpr std::size_t kSnapshotCopiedAtATime = std::size_t{1} << 20;
 
 /// Returns the first bytes, or all of a shorter file. The source still gives them.
 Result<std::string> PeekAtStart(backup::Source* source) {
-  std::string start(bolt::kMetaBytes, '\0');
+  std::string start(bolt::kSignatureBytes, '\0');
   std::size_t filled = 0;
   for (bool goes_on = true; goes_on && filled < start.size();) {
     const Result<std::size_t> count = source->read(std::span(start).subspan(filled));
@@ -77,7 +77,7 @@ Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportPro
     if (const Status kept = copy->Append({piece.data(), count.value()}); !kept.ok()) {
       return NoRoomToSort(Status::Other(kept.message()));
     }
-    progress("copies the snapshot", copy->bytes(), 0);
+    progress("copying the snapshot", copy->bytes(), 0);
   }
 }
 

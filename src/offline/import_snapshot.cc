@@ -42,7 +42,8 @@ Result<Hash> ImportSnapshot::HashOf(bolt::Extent extent, bool shown) {
       return piece.status();
     }
     sum.Add(piece.value());
-    if (Status status = shown ? goes_on_("checks the snapshot", done, extent.bytes) : Status::Ok();
+    if (Status status =
+            shown ? goes_on_("checking the snapshot", done, extent.bytes) : Status::Ok();
         !status.ok()) {
       return status;
     }
@@ -163,7 +164,7 @@ Status ImportSnapshot::Index(const std::string& row, bolt::Extent record) {
     return Status::Ok();
   }
   index_->EndBlock();
-  return goes_on_("finds the newest versions", file_.walked_bytes(), file_.meta().bytes());
+  return goes_on_("finding the newest versions", file_.walked_bytes(), file_.meta().bytes());
 }
 
 void ImportSnapshot::Refill() {

@@ -1,7 +1,8 @@
 """`cairn import` reads real snapshots of etcd, and refuses damaged ones.
 
-The files in snapshots/ are what etcd 3.4 and 3.5 saved, and what they answered at that moment. They were
-made by `scripts/acceptance.sh etcd_snapshot --etcd PATH --keep tests/process/snapshots`.
+The files in snapshots/ are what etcd 3.4 and 3.5 saved, and what they answered at that moment.
+They were made by
+`scripts/acceptance.sh etcd_snapshot --etcd PATH --keep tests/process/snapshots`.
 """
 
 import fcntl
@@ -53,7 +54,8 @@ class SnapshotImport(ProcessTest):
 
     def assert_past_begins_at(self, revision):
         self.assertEqual(post(self.port, "kv/range", **EVERYTHING, revision=revision)[0], 200)
-        self.assertIn("compacted", post(self.port, "kv/range", **EVERYTHING, revision=revision - 1)[1]["message"])
+        _, refusal = post(self.port, "kv/range", **EVERYTHING, revision=revision - 1)
+        self.assertIn("compacted", refusal["message"])
         self.assertEqual(put(self.port, "next", "v"), revision + 1)
 
     def test_a_snapshot_of_3_4_gives_what_etcd_had(self):

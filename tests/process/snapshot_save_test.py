@@ -1,4 +1,4 @@
-"""`etcdctl snapshot save` against cairn gives a file that etcd's tools and `cairn import` accept."""
+"""`etcdctl snapshot save` against cairn gives a file that etcdctl and `cairn import` accept."""
 
 import base64
 import contextlib
@@ -73,7 +73,7 @@ class SnapshotSave(ProcessTest):
         third = self.begin()
         ask(self.port, "kv/compaction", revision=put(self.port, "large/9", "changed"))
         self.assertEqual(self.scratch_files(), 2)
-        # The third one begins only when a place is free, so it has a write that came after its request.
+        # The third one waits for a place, so it has a write that came after its request.
         last = put(self.port, "last", "v")
         abandoned.close()
         gone.close()
@@ -96,12 +96,14 @@ class SnapshotRights(WithTokens, ProcessTest):
 
     def test_a_reload_ends_the_transfer_to_a_client_that_is_gone(self):
         for number in range(24):  # More than the buffers of the sockets hold.
-            self.assertEqual(self.cluster.cairn("put", str(number), "-", stdin=bytes(1 << 20)).code, 0)
+            done = self.cluster.cairn("put", str(number), "-", stdin=bytes(1 << 20))
+            self.assertEqual(done.code, 0, done)
         request = urllib.request.Request(
             f"https://127.0.0.1:{self.cluster.etcd_port(1)}/v3/maintenance/snapshot", b"{}",
             {"Authorization": f"Bearer {self.tokens['admin']}"})
         with urllib.request.urlopen(request, timeout=120, context=self.trust) as answers:
             digest = hashlib.sha256(self.tokens["admin"].encode()).hexdigest()
-            self.cluster.config.write_text(self.cluster.config.read_text().replace(digest, "0" * 64))
+            config = self.cluster.config
+            config.write_text(config.read_text().replace(digest, "0" * 64))
             self.assertEqual(self.cluster.cairn("keys", "reload").code, 0)
             self.assertEqual(json.loads(list(answers)[-1])["error"]["http_code"], 403)
