@@ -42,7 +42,8 @@ class EtcdServices(ProcessTest):
         node = leader % 3 + 1
         held = self.ask("lock/lock", {"name": encoded("q"), "lease": self.lease(node)}, node)
         order = cluster.directory / "order"
-        cluster.start_client("lock", "q", "--ttl", "120", "--", "sh", "-c", f"echo cairn >> {order}")
+        cluster.start_client("lock", "q", "--ttl", "120", "--",
+                             "sh", "-c", f"echo cairn >> {order}")
         self.await_keys(2, node)
         quitter = self.begin("lock/lock", {"name": encoded("q"), "lease": self.lease(node)}, node)
         self.await_keys(3, node)
