@@ -72,6 +72,21 @@ bool ShareAnAddress(const Cluster& one, const Cluster& other) {
   });
 }
 
+/// Then the two files describe the same cluster.
+bool ShareAKey(const Cluster& one, const Cluster& other) {
+  return std::ranges::any_of(one.nodes, [&other](const NodeAddress& node) {
+    const NodeAddress* const its = other.Find(node.id);
+    return node.key && its != nullptr && its->key == node.key;
+  });
+}
+
+/// Earlier releases reached a `cairn dev` through such a file.
+bool IsDefaultOfAClone(const Cluster& file) {
+  return fs::path(file.path).parent_path().filename() == "data" && !IsWrittenByInit(file.path) &&
+         std::ranges::none_of(file.nodes,
+                              [](const NodeAddress& node) { return node.key.has_value(); });
+}
+
 }  // namespace
 
 Result<std::string> SearchClusterFile(const SearchPlaces& places) {
@@ -132,12 +147,28 @@ Result<std::string> FindClusterFileToAsk(const std::string& flag) {
   if (!found.ok() || IsClusterFileNamed(flag)) {
     return found;
   }
-  for (const RunningDev& dev : RunningDevs(Normal("."))) {
-    const Result<Cluster> meant = LoadCluster(found.value());
+  const std::string& file = found.value();
+  const std::string working = Normal(".");
+  const std::vector<RunningDev> devs = RunningDevs(working);
+  const auto runs_it = [&file](const RunningDev& dev) {
+    std::error_code error;
+    return fs::equivalent(dev.file(), file, error);
+  };
+  if (devs.empty() || std::ranges::any_of(devs, runs_it)) {
+    return found;
+  }
+  const Result<Cluster> meant = LoadCluster(file);
+  for (const RunningDev& dev : devs) {
     const Result<Cluster> running = LoadCluster(dev.file());
-    if (meant.ok() && running.ok() && ShareAnAddress(meant.value(), running.value())) {
+    if (!meant.ok() || !running.ok() || !ShareAnAddress(meant.value(), running.value()) ||
+        ShareAKey(meant.value(), running.value())) {
+      continue;
+    }
+    if (IsDevOf(dev, working) || (!dev.is_local && IsDefaultOfAClone(meant.value()))) {
       return dev.file();
     }
+    return Status::Usage("the `cairn dev` in " + dev.folder + " uses the ports of " + file +
+                         "; stop it, or choose its cluster with --config " + dev.file());
   }
   return found;
 }

@@ -35,8 +35,8 @@ struct SearchPlaces {
 /// Whether `flag` or $CAIRN_CONFIG names the file.
 [[nodiscard]] bool IsClusterFileNamed(const std::string& flag);
 
-/// FindClusterFile for a client. If a `cairn dev` listens at an address of a file that was not named, this is
-/// the file of that `cairn dev`. Else the client would remember the wrong cluster for the file.
+/// FindClusterFile for a client. A `cairn dev` of another cluster may listen at an address of a file that was not
+/// named. If the user has started it here, or reaches it through the file of a clone, this is its file. Else Usage.
 [[nodiscard]] Result<std::string> FindClusterFileToAsk(const std::string& flag);
 
 }  // namespace cairn::config

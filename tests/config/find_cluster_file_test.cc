@@ -112,5 +112,19 @@ TEST_F(FindClusterFileTest, AClientTakesTheFileOfTheDevThatItWouldReachAnyway) {
   EXPECT_EQ(FindClusterFile("").value(), file);
 }
 
+TEST_F(FindClusterFileTest, AClientRefusesTheDevOfAnotherFolderAtThePortsOfItsOwnCluster) {
+  const std::string file = Put("work", 5001, kInitMark);
+  std::filesystem::current_path(Path("work"));
+  for (const bool is_local : {true, false}) {
+    const auto other = RunDev("other", "other", is_local);
+    const Status refused = FindClusterFileToAsk("").status();
+    EXPECT_EQ(refused.code(), Code::kUsage);
+    EXPECT_NE(refused.message().find(Path("other/cluster.toml")), std::string::npos);
+    EXPECT_EQ(FindClusterFileToAsk(file).value(), file);
+  }
+  const auto own = RunDev("work/cairn-dev", "work", false);
+  EXPECT_EQ(FindClusterFileToAsk("").value(), Path("work/cairn-dev/cluster.toml"));
+}
+
 }  // namespace
 }  // namespace cairn::config
