@@ -15,7 +15,7 @@ void NameFoundFile(const Context& context, const client::Client& client) {
       code == ExitCode(Code::kUsage) || code >= ExitCode(Code::kUnavailable);
   if (may_be_the_file && !context.global->json &&
       !config::IsClusterFileNamed(context.global->config)) {
-    *context.streams.err << "cluster file in use: " << client.cluster().path << "\n";
+    *context.streams.err << "the cluster file was " << client.cluster().path << "\n";
   }
 }
 

@@ -124,7 +124,8 @@ Result<std::unique_ptr<DevPresence>> DevPresence::Claim(const RunningDev& dev) {
   if (::fcntl(file, F_OFD_SETLK, &lock) != 0) {
     return errno == EAGAIN || errno == EACCES
                ? Status::Usage("`cairn dev` already runs in " + dev.folder +
-                               "; stop it with `cairn dev stop`, or name another folder")
+                               "; stop it with `cairn dev stop --config " + dev.file() +
+                               "`, or name another folder")
                : failure(errno);
   }
   const std::string text =

@@ -133,7 +133,7 @@ class DevByCommand(ProcessTest):
         self.assertIn("node 1 does not answer", late.err)
         self.cairn("dev", "stop", "2")
         late = self.cairn("wait", "--leader", "--timeout", "0.1", code=4)
-        self.assertIn(f"cluster file in use: {self.folder.resolve() / name}/cluster.toml", late.err)
+        self.assertIn(f"the cluster file was {self.folder.resolve() / name}/cluster.toml", late.err)
         self.cairn("dev", "start", "1", "2")
         self.cairn("wait", "--same-tip")
         self.cairn("dev", "damage", "3")

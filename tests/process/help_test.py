@@ -108,6 +108,7 @@ class Help(ProcessTest):
             for verb, text in helps().items():
                 page = (pages / ("-".join(("cairn", *verb[:1])) + ".1")).read_text("utf-8")
                 self.assertNotRegex(page, PARSER_WORDS)
+                self.assertLessEqual(page.count("A TIME is a number"), 1, verb)
                 for word in (" ".join(verb), *(name for name, _ in options(text))):
                     self.assertIn(word.replace("-", "\\-"), page)
             done = run_cairn("help", "--man", str(pages / "cairn.1"))

@@ -11,6 +11,7 @@
 #include "cli/dev/dev.h"
 #include "cli/dev/dev_orders.h"
 #include "config/find_cluster_file.h"
+#include "config/running_dev.h"
 #include "render/render.h"
 
 namespace cairn::cli {
@@ -46,7 +47,11 @@ Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& 
   const Result<std::string> file =
       directory.empty() ? config::FindClusterFileToAsk(words.config) : directory + "/cluster.toml";
   if (!file.ok()) {
-    return file.status();
+    const bool is_none =
+        !config::IsClusterFileNamed(words.config) && config::RunningDevs(".").empty();
+    return is_none ? Status::Unavailable(
+                         "no `cairn dev` is running; `cairn dev --background` starts one")
+                   : file.status();
   }
   std::vector<std::string> orders(std::max<std::size_t>(words.nodes.size(), 1), verb);
   for (std::size_t i = 0; i < words.nodes.size(); ++i) {

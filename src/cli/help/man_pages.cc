@@ -69,13 +69,17 @@ std::string RoffPage(const VerbDoc& verb, const std::string& name, const std::st
          RoffSection("SEE ALSO", see_also);
 }
 
-std::string RoffInnerVerbs(const VerbDoc& verb) {
+/// `common`: the program's notes, which verbs inherit. No inner verb repeats them, or those of its parent.
+std::string RoffInnerVerbs(const VerbDoc& verb, const std::string& common) {
   std::string roff;
-  for (const VerbDoc& inner : verb.verbs) {
+  for (VerbDoc inner : verb.verbs) {
+    if (inner.notes == common || inner.notes == verb.notes) {
+      inner.notes.clear();
+    }
     roff += ".SS \"" + Roff(inner.Usages().front()) + "\"\n" + RoffDescription(inner) +
             RoffOptions(inner.arguments) + RoffOptions(inner.options) +
             (inner.examples.empty() ? "" : ".PP\nExample:\n" + RoffLines(inner.examples)) +
-            RoffInnerVerbs(inner);
+            RoffInnerVerbs(inner, common);
   }
   return roff;
 }
@@ -88,7 +92,8 @@ std::map<std::string, std::string> ManPages(const VerbDoc& program) {
   std::string group;
   for (const VerbDoc& verb : program.verbs) {
     const std::string name = "cairn-" + verb.name;
-    pages[name + ".1"] = RoffPage(verb, name, RoffInnerVerbs(verb), ".BR cairn (1)\n");
+    pages[name + ".1"] =
+        RoffPage(verb, name, RoffInnerVerbs(verb, program.notes), ".BR cairn (1)\n");
     overview += verb.group == group ? "" : ".SS \"" + Roff(verb.group) + "\"\n";
     group = verb.group;
     overview += ".TP\n.BR " + Roff(name) + " (1)\n" + Roff(verb.summary) + ".\n" +
