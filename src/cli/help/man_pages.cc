@@ -69,17 +69,13 @@ std::string RoffPage(const VerbDoc& verb, const std::string& name, const std::st
          RoffSection("SEE ALSO", see_also);
 }
 
-/// `common`: the program's notes, which verbs inherit. No inner verb repeats them, or those of its parent.
-std::string RoffInnerVerbs(const VerbDoc& verb, const std::string& common) {
+std::string RoffInnerVerbs(const VerbDoc& verb) {
   std::string roff;
-  for (VerbDoc inner : verb.verbs) {
-    if (inner.notes == common || inner.notes == verb.notes) {
-      inner.notes.clear();
-    }
+  for (const VerbDoc& inner : verb.verbs) {
     roff += ".SS \"" + Roff(inner.Usages().front()) + "\"\n" + RoffDescription(inner) +
             RoffOptions(inner.arguments) + RoffOptions(inner.options) +
             (inner.examples.empty() ? "" : ".PP\nExample:\n" + RoffLines(inner.examples)) +
-            RoffInnerVerbs(inner, common);
+            RoffInnerVerbs(inner);
   }
   return roff;
 }
@@ -92,8 +88,7 @@ std::map<std::string, std::string> ManPages(const VerbDoc& program) {
   std::string group;
   for (const VerbDoc& verb : program.verbs) {
     const std::string name = "cairn-" + verb.name;
-    pages[name + ".1"] =
-        RoffPage(verb, name, RoffInnerVerbs(verb, program.notes), ".BR cairn (1)\n");
+    pages[name + ".1"] = RoffPage(verb, name, RoffInnerVerbs(verb), ".BR cairn (1)\n");
     overview += verb.group == group ? "" : ".SS \"" + Roff(verb.group) + "\"\n";
     group = verb.group;
     overview += ".TP\n.BR " + Roff(name) + " (1)\n" + Roff(verb.summary) + ".\n" +
