@@ -444,6 +444,7 @@ TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
 class PlacedValuesOfHistoryTest : public HistoryTest {
  protected:
   PlacedValuesOfHistoryTest() {
+    Add({VersionRequest(kSecondVersion)});
     for (int block = 0; block < 8; ++block) {
       std::vector<Request> updates;
       for (int i = 0; i < 32; ++i) {
@@ -508,11 +509,19 @@ TEST_F(PlacedValuesOfHistoryTest, AnOldVersionIsTheSameAsInItsBlockAlsoIfItsByte
   }
 }
 
-TEST_F(HistoryTest, AnIndexOfTheFormatWithoutPlacesStaysInUse) {
-  Build(5, 20);
-  index_table_.Put("a", "\x02" + index_table_.Get("a").value().substr(1));
+TEST_F(HistoryTest, TheIndexKeepsTheFormatOfTheLastReleaseUntilTheClusterIsUpgraded) {
+  const auto put_two = [&](Sequence first) {
+    Add({{1, first, first, 0, Op::kPut, "a", std::string(5'000, 'a')},
+         {1, first + 1, first + 1, 0, Op::kPut, "b", std::string(5'000, 'b')}});
+    return index_.Find("a", machine_.revision()).value().value.has_value();
+  };
+  EXPECT_FALSE(put_two(1));
+  EXPECT_EQ(index_table_.Get("a").value().front(), 2);
   ASSERT_TRUE(VersionIndex::IsKnown(index_table_));
   EXPECT_EQ(VersionIndex(&index_table_).slot(), index_.slot());
+  Add({VersionRequest(kSecondVersion)});
+  EXPECT_TRUE(put_two(3));
+  EXPECT_EQ(index_table_.Get("a").value().front(), 3);
 }
 
 /// The parameter: the keys of a piece of effects.
