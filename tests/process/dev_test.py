@@ -112,6 +112,15 @@ class DevByCommand(ProcessTest):
         self.addCleanup(run_cairn, "dev", "stop", "--config", started["cluster_file"])
         return started
 
+    def test_init_takes_no_number_for_a_folder_and_its_cluster_takes_no_damage(self):
+        self.assertIn("--nodes 3", self.cairn("init", "3", code=2).err)
+        self.assertIn("DIR is empty", self.cairn("init", "", code=2).err)
+        self.assertFalse((self.folder / "3").exists())
+        file = pathlib.Path(self.begin("--nodes", "1")["cluster_file"])
+        file.write_text(file.read_text().replace("allow_faults = true", "allow_faults = false"))
+        self.assertIn("allow_faults = true", self.cairn("dev", "damage", "1", code=7).err)
+        self.cairn("put", "color", "green")
+
     def test_commands_find_it_and_control_its_nodes(self):
         # The address of a Unix socket is shorter than this.
         name = "long-" * 30

@@ -52,6 +52,13 @@ struct InitPlan {
 };
 
 Status CheckInitWords(const InitWords& words) {
+  if (words.directory.empty()) {
+    return Status::Usage("DIR is empty; leave it out to use the current folder");
+  }
+  if (words.directory.find_first_not_of("0123456789") == std::string::npos) {
+    return Status::Usage("write --nodes " + words.directory + " for so many nodes, or ./" +
+                         words.directory + " for a folder of that name");
+  }
   if (words.name.empty() || words.name.size() > kMostClusterNameBytes ||
       !text::IsUtf8(words.name)) {
     return Status::Usage("--name takes 1 to " + std::to_string(kMostClusterNameBytes) +

@@ -241,6 +241,11 @@ Result<std::string> DevNodes::Damage(NodeId node) {
   if (!cluster.ok()) {
     return cluster.status();
   }
+  if (!cluster->allow_faults) {
+    return Status::Denied(
+        "this cluster allows no faults; set allow_faults = true under [cluster] in " +
+        cluster->path);
+  }
   End(node, SIGKILL);
   const Result<std::string> file =
       LargestFile(config::DefaultDataDirectory(cluster.value(), node) + "/ledger");

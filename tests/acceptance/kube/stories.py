@@ -283,7 +283,7 @@ def migration(stage):
     before = _objects(server)
     say("It stops again. etcdctl saves a snapshot of cairn, and etcd restores it.")
     server.kill()
-    cluster.ok("keys", "certs", "backup", "--role", "admin")
+    cluster.ok("keys", "certs", "backup", "--role", "reader")
     cluster.ok("keys", "reload")
     saved = cluster.etcdctl("backup", "snapshot", "save", stage.folder / "cairn.db")
     assert saved.returncode == 0, saved
