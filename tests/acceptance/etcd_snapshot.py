@@ -1,7 +1,8 @@
 """A store moves from a real etcd to cairn and back, with its keys, revisions, versions and leases.
 
-In: cairn imports a snapshot of etcd, and the file of its stopped member. Out: etcd restores a snapshot of
-cairn, and takes writes and a compaction on it. The tools beside the program `etcd` save and restore.
+In: cairn imports a snapshot of etcd, and the file of its stopped member. Out: etcd restores a
+snapshot of cairn, and takes writes and a compaction on it. The tools beside the program `etcd` save
+and restore.
 
 packages: etcd-server etcd-client
 """
@@ -88,7 +89,8 @@ def cairn_from(file, size=1):
 def check(what, port, state):
     """The store has the state, and no past."""
     found = state_of(port)
-    assert found == state, f"{what}: {[name for name in state if found[name] != state[name]]} differ"
+    different = [name for name in state if found[name] != state[name]]
+    assert not different, f"{what}: {different} differ"
     if state["revision"] > 1:
         _, refusal = post(port, "kv/range", **EVERYTHING, revision=state["revision"] - 1)
         assert "compacted" in refusal.get("message", ""), f"{what}: its past is not compacted"

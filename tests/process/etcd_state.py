@@ -57,8 +57,8 @@ def state_of(port):
 
 
 def fill(port):
-    """Leaves what a snapshot can have: old versions, deletions, revisions with many keys, values of
-    many pages, leases with and without keys, a compaction, and a revision above that of every key."""
+    """Leaves what a snapshot can have: old versions, deletions, revisions with many keys, values
+    of many pages, leases with and without keys, a compaction, and a revision above every key's."""
     for lease, seconds in ((7, 3600), (-2, 7200), (1 << 62, 86400), (9, 3600)):
         ask(port, "lease/grant", ID=str(lease), TTL=seconds)
     put(port, "again", "first life")

@@ -214,6 +214,8 @@ class ImportInput(ImportCase):
         words = ("import", "-", "--out", self.out)
         first = self.cluster.adopt(subprocess.Popen([PROGRAM, *words], env=environment,
                                                     stdin=subprocess.PIPE))
+        first.stdin.write(text_of(GIVEN[:1]).encode())  # The first bytes tell the format.
+        first.stdin.flush()
         wait_until("the import sorts", lambda: list(scratch.glob("*/replay")))
         self.assertIn("another command", self.run_import(text_of(GIVEN)).err)
         first.kill()
