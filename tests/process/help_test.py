@@ -12,8 +12,9 @@ from cluster import PATIENCE, clean_environment, run_cairn
 
 PARSER_WORDS = re.compile(
     r"\b(TEXT|U?INT|FLOAT|BOOLEAN|ENUM|REQUIRED|POSITIVE|NONNEGATIVE|SUBCOMMAND|[Ss]ubcommands?"
-    r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|not in (range|\{)|Could not convert"
-    r"|is required|not expected|At (Most|least)|\d required|Run with --help|information and exit")
+    r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|not in (range|\{)"
+    r"|Could not convert|is required|not expected|At (Most|least)|\d required|Run with --help"
+    r"|information and exit")
 # The parser complains of this last, so a command line that has it is checked but not run.
 STOP = "--zzzzzzzz"
 
@@ -142,7 +143,8 @@ class Help(ProcessTest):
         script = run_cairn("help", "--completion", "zsh").text
         self.assertTrue(script.startswith("#compdef cairn\n"))
         for verb, text in helps().items():
-            function = script.split("\n_" + "_".join(("cairn", *verb)) + "() {\n")[1].split("\n}")[0]
+            start = "\n_" + "_".join(("cairn", *verb)) + "() {\n"
+            function = script.split(start)[1].split("\n}")[0]
             specs = " ".join(shlex.split(function))
             for name, _ in options(text):
                 self.assertRegex(specs, name + r"=?\[")

@@ -87,7 +87,8 @@ class MemberProcedures(ProcessTest):
         cluster.start(1)
         cluster[1].says("removed")
         wait_until("status names the removed node",
-                   lambda: "node 1 is running, but was removed at slot" in cluster.cairn("status").text)
+                   lambda: "node 1 is running, but was removed at slot"
+                   in cluster.cairn("status").text)
         self.assertEqual(cluster.members(), {2: "voter", 3: "voter"})
         cluster.put("after", "all")
 

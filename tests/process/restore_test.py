@@ -241,7 +241,8 @@ class RestoreInput(RestoreCase):
         cluster = self.cluster
         words = ("restore", self.backup, "--out", self.out)
         for option in ("--at", "--at-revision"):
-            self.assert_nothing_is_made(cluster.cairn(*words, option, "0"), 2, "must be a number from 1 up")
+            self.assert_nothing_is_made(cluster.cairn(*words, option, "0"), 2,
+                                        "must be a number from 1 up")
             self.assert_nothing_is_made(cluster.cairn(*words, option, "99"), 2, "before that point")
         self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "the value is empty")
         done = self.ok(*words, "--at-time", "2100-01-01T00:00:00Z")
