@@ -198,6 +198,7 @@ std::string WrongWords(const CLI::App& app, const Place& place) {
     return "unexpected argument " + text::Quote(left.front()) + and_missing;
   }
   std::vector<std::string> known;
+  known.reserve(place.verb->options.size());
   for (const OptionDoc& option : place.verb->options) {
     known.push_back(option.names.back().substr(2));
   }

@@ -170,7 +170,7 @@ Status MakeCertificates(const CertificateWords& words, const Streams& streams) {
 
 }  // namespace
 
-void AddCertificates(CLI::App* keys, int* exit_code, Streams streams) {
+void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<CertificateWords>();
   CLI::App* verb = keys->add_subcommand(
       "certs", "Make an authority, and the TLS certificates of the nodes and of clients");

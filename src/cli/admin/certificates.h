@@ -8,6 +8,6 @@
 namespace cairn::cli {
 
 /// Adds the verb below `cairn keys`. The pointers must stay valid until the parsing ends.
-void AddCertificates(CLI::App* keys, int* exit_code, Streams streams);
+void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -70,6 +70,7 @@ class WaitRound {
   /// `goal`: the slot that a node must have applied to have caught up.
   [[nodiscard]] std::string Lack(const WaitConditions& wanted, Slot goal) const {
     std::vector<std::string> lacks;
+    lacks.reserve(wanted.up.size());
     for (const NodeId node : wanted.up) {
       lacks.push_back(client::ReportOf(all_, node) != nullptr ? ""
                                                               : NodeWords(node, "does not answer"));
