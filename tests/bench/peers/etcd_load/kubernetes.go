@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 )
 
 const (
@@ -15,12 +16,16 @@ const (
 	listPause = 5 * time.Second
 )
 
-// list reads all keys of the load in pages at one revision, and returns their number and bytes.
+// list reads all keys of the load in pages at one revision, and returns their number and bytes. If a
+// compaction overtakes it, both are 0.
 func list(connection *clientv3.Client, limit int64, each func(key string, revision int64)) (keys, bytes int64) {
 	var revision int64
 	for from := "bench-"; from != ""; {
 		page, err := connection.Get(context.Background(), from, clientv3.WithRange("bench."),
 			clientv3.WithLimit(limit), clientv3.WithRev(revision))
+		if err == rpctypes.ErrCompacted {
+			return 0, 0
+		}
 		if err != nil {
 			fail("a page can't be read: %v", err)
 		}
@@ -118,7 +123,11 @@ func (t *traffic) follow(changes clientv3.WatchChan) {
 func (t *traffic) listAgainAndAgain(connection *clientv3.Client) {
 	for ; time.Until(t.end) > listPause; time.Sleep(listPause) {
 		began := time.Now()
-		if keys, _ := list(connection, listPage, func(string, int64) {}); keys != int64(t.o.keys) {
+		var keys int64
+		for keys == 0 { // kube-apiserver begins again, too
+			keys, _ = list(connection, listPage, func(string, int64) {})
+		}
+		if keys != int64(t.o.keys) {
 			fail("a list has %d of %d objects", keys, t.o.keys)
 		}
 		t.lists = append(t.lists, time.Since(began))
