@@ -63,13 +63,18 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
 
 /// One at a time, because a node that has pruned keeps these blocks outside its chain.
 Result<BlockPtr> AskForBlock(client::Client* client, NodeId node, Slot slot) {
-  const Result<api::ChainPart> part =
-      client::Expect<api::ChainPart>(client->Ask(node, api::ChainCall{slot, slot}, true));
-  if (part.ok() && !part->blocks.empty() && part->blocks.front()->slot() == slot) {
+  // Not client::Expect: with it, g++ 14 warns here of an uninitialized value.
+  const Result<api::ReplyBody> reply = client->Ask(node, api::ChainCall{slot, slot}, true);
+  std::string why;
+  if (!reply.ok()) {
+    why = ": " + reply.status().message();
+  } else if (const auto* answer = std::get_if<api::Answer>(&reply.value())) {
+    why = ": " + client::RefusalOf(*answer).message();
+  } else if (const auto* part = std::get_if<api::ChainPart>(&reply.value());
+             part != nullptr && !part->blocks.empty() && part->blocks.front()->slot() == slot) {
     return part->blocks.front();
   }
-  return Status::Unavailable(fmt::format("node {} does not send block {}{}", node, slot,
-                                         part.ok() ? "" : ": " + part.status().message()));
+  return Status::Unavailable(fmt::format("node {} does not send block {}{}", node, slot, why));
 }
 
 Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& node) {
