@@ -341,7 +341,7 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>
   }
   std::size_t bytes = 0;
   std::size_t n = 0;
-  for (; n < found.size() && bytes < 2 * limits_.bytes; ++n) {
+  for (; n < found.size() && bytes < limits_.bytes; ++n) {
     if (n > 0 && replaced[n].exists && !replaced[n].place && HasToldEnough()) {
       break;
     }

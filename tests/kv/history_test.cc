@@ -454,7 +454,7 @@ class PlacedValuesOfHistoryTest : public HistoryTest {
     }
     before_ = machine_.revision();
     std::vector<Request> updates;
-    for (int key = 0; key < 100; ++key) {
+    for (int key = 0; key < 60; ++key) {
       updates.push_back(Update(key, 'b'));
     }
     Add(updates);
@@ -491,8 +491,8 @@ TEST_F(PlacedValuesOfHistoryTest, OnePartHasAllPreviousValuesAndReadsNoneOfTheir
       history.Read({.view = api::View::kChanges, .revision = before_, .with_previous = true})
           .value();
   EXPECT_EQ(blocks_, 1);
-  ASSERT_EQ(part.previous.size(), 100U);
-  for (std::size_t key = 0; key < 100; ++key) {
+  ASSERT_EQ(part.previous.size(), 60U);
+  for (std::size_t key = 0; key < 60; ++key) {
     EXPECT_EQ(part.previous[key].value, std::string(2'000, 'a') + std::to_string(key));
     EXPECT_EQ(part.previous[key].version, 1U);
   }
