@@ -20,8 +20,14 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
                              rocksdb::EntryType type, rocksdb::SequenceNumber /*sequence*/,
                              std::uint64_t /*file_size*/) override {
     if (key.ToStringView().starts_with(kv::kEntryPrefix)) {
-      const bool is_record = type == rocksdb::kEntryPut || type == rocksdb::kEntryMerge;
-      Count(key.ToStringView(), is_record ? std::optional(value.ToStringView()) : std::nullopt);
+      const std::string_view row = key.ToStringView();
+      std::optional<std::size_t> bytes;
+      if (type == rocksdb::kEntryPut || type == rocksdb::kEntryMerge) {
+        bytes = kv::EntryView{row.substr(1), value.ToStringView()}.bytes();
+      } else if (type == rocksdb::kEntryBlobIndex) {
+        bytes = row.size() + value.size();  // A count that skips the record never opens its file.
+      }
+      Count(row, bytes);
     }
     return rocksdb::Status::OK();
   }
@@ -38,15 +44,16 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
   [[nodiscard]] const char* Name() const override { return kProperty; }
 
  private:
-  void Count(std::string_view key, std::optional<std::string_view> record) {
+  /// `bytes`: of the record; nothing for anything else.
+  void Count(std::string_view key, std::optional<std::size_t> bytes) {
     if (tally_.entries == 0) {
       first_ = key;
       is_plain_ = true;
     }
     // A file keeps the older records of a key that a snapshot needs.
-    is_plain_ = is_plain_ && record && key != last_;
+    is_plain_ = is_plain_ && bytes && key != last_;
     last_ = key;
-    tally_.bytes += record ? kv::EntryView{key.substr(1), *record}.bytes() : 0;
+    tally_.bytes += bytes.value_or(0);
     if (++tally_.entries == kStretchEntries) {
       EndStretch();
     }
