@@ -139,13 +139,14 @@ class PartReader {
         range_.counts_rest ? range_.count_only || IsFull()
                            : range_.limit == 0 ||
                                  (range_.filter == api::RevisionFilter{} && count <= range_.limit);
+    const std::uint64_t bytes = range_.counts_rest ? 0 : tally.bytes;  // They are never read.
     if (!needs_no_heads || count > kCountedPerSent * limits_.entries ||
-        passed_bytes_ + tally.bytes > kCountedPerSent * limits_.bytes) {
+        passed_bytes_ + bytes > kCountedPerSent * limits_.bytes) {
       return false;
     }
     part_.count = count;
     admitted_ += tally.entries;
-    passed_bytes_ += tally.bytes;
+    passed_bytes_ += bytes;
     return true;
   }
 

@@ -13,6 +13,8 @@ namespace {
 constexpr const char* kProperty = "cairn.tallies.1";
 /// RocksDB keeps properties in memory. Each part of a count reads about one stretch key by key.
 constexpr std::size_t kStretchEntries = 256;
+/// Stands for the size of a record in a blob file, which a collector does not see: more than any part holds.
+constexpr std::size_t kUnknownBytes = std::size_t{1} << 32;
 
 class TallyCollector final : public rocksdb::TablePropertiesCollector {
  public:
@@ -25,7 +27,7 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
       if (type == rocksdb::kEntryPut || type == rocksdb::kEntryMerge) {
         bytes = kv::EntryView{row.substr(1), value.ToStringView()}.bytes();
       } else if (type == rocksdb::kEntryBlobIndex) {
-        bytes = row.size() + value.size();  // A count that skips the record never opens its file.
+        bytes = kUnknownBytes;
       }
       Count(row, bytes);
     }

@@ -214,6 +214,23 @@ TEST_F(TalliesTest, TheKeyBehindManyDeletedOnesIsFoundInBoundedSteps) {
   EXPECT_LT(counters.internal_delete_skipped_count - before, 3'000U);
 }
 
+TEST_F(TalliesTest, TheRestIsCountedWithoutMostOfItsLargeValues) {
+  constexpr std::size_t kKeys = 3'000;
+  constexpr std::size_t kBytes = 5'000;
+  Write(0, kKeys, kBytes);
+  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
+  const std::uint64_t before = counters.blob_read_byte;
+  api::RangeCall range{.count_only = true, .counts_rest = true};
+  std::uint64_t count = 0;
+  do {
+    const api::RangePart part = kv::ReadRange(*state_, {}, range);
+    count += part.count;
+    range.from = part.next;
+  } while (!range.from.empty());
+  EXPECT_EQ(count, kKeys);
+  EXPECT_LT(counters.blob_read_byte - before, kKeys * kBytes / 4);
+}
+
 TEST_F(TalliesTest, TheRestIsCountedAlikeWithTallies) {
   Write(0, 20'000, 1);
   const api::RangePart part = kv::ReadRange(*state_, {}, {.limit = 30, .counts_rest = true});
