@@ -64,6 +64,8 @@ void Ascent::Ask() {
                       .goes_on = asked.goes_on,
                       .lease = asked.lease};
   call.keys_only = call.keys_only && !call.count_only;
+  // If nobody cuts at the ends of the parts, the node may count large values without reading them.
+  call.counts_rest = call.count_only && starts_ == nullptr;
   if (!sifts_ && !call.count_only) {
     call.filter = shape().filter;
     if (shape().limit != 0) {
