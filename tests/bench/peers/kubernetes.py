@@ -121,7 +121,7 @@ def _traffic(bench, system):
 
 
 def large_seconds(bench):
-    return 10 + 30 * bench.gigabytes
+    return 10 + 25 * bench.gigabytes
 
 
 def large(bench):
