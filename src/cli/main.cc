@@ -237,8 +237,9 @@ int main(int argc, char** argv) {
   cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::ExpandHomeInPaths(&app);
   cairn::cli::ReadDurationsAsSeconds(&app);
+  const std::vector<std::string> typed(argv + 1, argv + argc);
   const std::vector<std::string> words =
-      cairn::cli::VerbFirst(cairn::cli::DescribeProgram(app), {argv + 1, argv + argc});
+      cairn::cli::VerbFirst(cairn::cli::DescribeProgram(app), typed);
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);
   if (const int short_of = CheckNeeds(words); short_of != 0) {
@@ -247,7 +248,7 @@ int main(int argc, char** argv) {
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {
-    exit_code = cairn::cli::SayParseError(app, error, words, cairn::cli::RealStreams());
+    exit_code = cairn::cli::SayParseError(app, error, typed, cairn::cli::RealStreams());
   }
   std::cout.flush();
   // The console's thread may still wait for a line, so no destructor of a global may wait for it.

@@ -9,6 +9,7 @@
 
 #include "cli/help/help_text.h"
 #include "cli/help/verb_table.h"
+#include "cli/word_order.h"
 #include "text/nearest.h"
 #include "text/text.h"
 
@@ -270,22 +271,26 @@ std::string NoSuchVerb(const VerbDoc& parent, const std::string& word) {
 }
 
 int SayParseError(const CLI::App& app, const CLI::ParseError& error,
-                  const std::vector<std::string>& words, const Streams& streams) {
+                  const std::vector<std::string>& typed, const Streams& streams) {
   if (dynamic_cast<const CLI::CallForVersion*>(&error) != nullptr) {
     *streams.out << error.what() << "\n";
     return Written(streams, Code::kOk);
   }
   const VerbDoc program = DescribeProgram(app);
+  const std::vector<std::string> words = VerbFirst(program, typed);
   const bool json = WantJson(words);
+  // Programs rely on `op` being the last verb before the first option, if there is one.
+  const VerbDoc* const leading = PlaceOf(app, program, typed).verb;
   const auto refuse = [&](const VerbDoc& verb, const std::string& message) {
-    return Refuse(streams, json, json && &verb != &program ? verb.name : verb.Path(),
+    const VerbDoc& op = leading != &program ? *leading : verb;
+    return Refuse(streams, json, json && &op != &program ? op.name : verb.Path(),
                   Status::Usage(message));
   };
-  const Place typed = PlaceOf(app, program, words);
-  if (IsAtUnknownVerb(typed)) {
-    return refuse(*typed.verb, NoSuchVerb(*typed.verb, *typed.next));
+  const Place reached = PlaceOf(app, program, words);
+  if (IsAtUnknownVerb(reached)) {
+    return refuse(*reached.verb, NoSuchVerb(*reached.verb, *reached.next));
   }
-  const Place place = Innermost(typed);
+  const Place place = Innermost(reached);
   if (error.get_exit_code() == 0 || words.empty()) {
     *(words.empty() ? streams.err : streams.out) << HelpText(*place.verb);
     return Written(streams, words.empty() ? Code::kUsage : Code::kOk);

@@ -10,11 +10,11 @@
 
 namespace cairn::cli {
 
-/// Handles `error`, which was thrown when `words` (without the program's name) were parsed. Prints
-/// the help or the version if that was requested, else the error; as JSON if --json is among the
-/// words. Returns the exit code.
+/// Handles `error`, which was thrown when `typed` (without the program's name) was parsed in the
+/// order of VerbFirst. Prints the help or the version if that was requested, else the error; as JSON
+/// if --json is among the words. Returns the exit code.
 [[nodiscard]] int SayParseError(const CLI::App& app, const CLI::ParseError& error,
-                                const std::vector<std::string>& words, const Streams& streams);
+                                const std::vector<std::string>& typed, const Streams& streams);
 
 /// The error for `word`, which is none of the verbs of `parent`, with the verb that may be meant.
 [[nodiscard]] std::string NoSuchVerb(const VerbDoc& parent, const std::string& word);

@@ -57,7 +57,7 @@ class CommandFixture : public ::testing::Test {
     try {
       app.parse(last_first);
     } catch (const CLI::ParseError& error) {
-      code = SayParseError(app, error, words, streams);
+      code = SayParseError(app, error, typed, streams);
     }
     out_ = out.str();
     err_ = err.str();

@@ -44,6 +44,18 @@ TEST_F(UsageTest, WithJsonWrongWordsAreAnsweredWithOneJsonObject) {
   }
 }
 
+TEST_F(UsageTest, TheOpOfAnErrorIsTheLastVerbBeforeAnOption) {
+  const std::vector<std::pair<std::vector<std::string>, std::string>> cases = {
+      {{"backup", "verify", "--json"}, "verify"},
+      {{"backup", "--json", "verify"}, "backup"},
+      {{"fault", "--json", "failLink"}, "fault"},
+      {{"--json", "put"}, "put"}};
+  for (const auto& [words, op] : cases) {
+    EXPECT_EQ(Run(words), 2);
+    EXPECT_EQ(text::Json::parse(out_)["op"], op) << out_;
+  }
+}
+
 TEST_F(UsageTest, WordsThatDoNotAskForJsonAreAnsweredInPlainText) {
   for (const std::vector<std::string>& words :
        std::vector<std::vector<std::string>>{{"put", "--json=false"}, {"put", "--", "--json"}}) {
