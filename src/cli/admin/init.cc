@@ -37,6 +37,7 @@ struct InitWords {
   bool keys = false;
   bool allow_faults = false;
   bool json = false;
+  bool directory_follows_hosts = false;
 };
 
 /// All that is to be written.
@@ -58,6 +59,11 @@ Status CheckInitWords(const InitWords& words) {
   if (words.directory.find_first_not_of("0123456789") == std::string::npos) {
     return Status::Usage("write --nodes " + words.directory + " for so many nodes, or ./" +
                          words.directory + " for a folder of that name");
+  }
+  if (words.directory_follows_hosts && words.hosts.size() == 1 &&
+      config::IsHostName(words.directory) && !words.directory.starts_with('.')) {
+    return Status::Usage("write --hosts " + words.hosts.front() + "," + words.directory +
+                         " for two hosts, or ./" + words.directory + " for a folder of that name");
   }
   if (words.name.empty() || words.name.size() > kMostClusterNameBytes ||
       !text::IsUtf8(words.name)) {
@@ -305,7 +311,13 @@ void AddInit(CLI::App* app, int* exit_code, const Streams& streams) {
   verb->add_flag("--allow-faults", words->allow_faults,
                  "allow `cairn fault`, which can kill nodes and wipe their data");
   verb->add_flag("--json", words->json, "print JSON");
-  verb->callback([=] { *exit_code = RunInit(*words, streams); });
+  verb->callback([=] {
+    const std::vector<CLI::Option*>& order = verb->parse_order();
+    const auto directory = std::ranges::find(order, verb->get_option("DIR"));
+    words->directory_follows_hosts = directory != order.begin() && directory != order.end() &&
+                                     *(directory - 1) == verb->get_option("--hosts");
+    *exit_code = RunInit(*words, streams);
+  });
 }
 
 }  // namespace cairn::cli

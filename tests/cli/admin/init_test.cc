@@ -18,10 +18,13 @@ class InitVerbTest : public ::testing::Test {
   InitVerbTest() { keys::InitSodium(); }
 
   int Init(std::vector<std::string> words) {
+    words.insert(words.begin(), {"init", folder_});
+    return Parse(words);
+  }
+  int Parse(const std::vector<std::string>& words) {
     CLI::App app;
     int code = -1;
     AddInit(&app, &code, {nullptr, &said_, &said_, nullptr});
-    words.insert(words.begin(), {"init", folder_});
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
     return code;
   }
@@ -67,6 +70,12 @@ TEST_F(InitVerbTest, ItWritesNothingBesideWhatAnEarlierClusterHasLeft) {
     EXPECT_EQ(std::distance(std::filesystem::recursive_directory_iterator(folder_), {}), 2);
     std::filesystem::remove_all(folder_);
   }
+}
+
+TEST_F(InitVerbTest, ASecondHostIsNotTakenForTheFolder) {
+  EXPECT_EQ(Parse({"init", "--hosts", "a.example", "b.example"}), 2);
+  EXPECT_NE(said_.str().find("write --hosts a.example,b.example"), std::string::npos);
+  EXPECT_EQ(Parse({"init", "--hosts", "a.example", folder_}), 0);
 }
 
 TEST_F(InitVerbTest, BadWordsLeaveNoFolder) {
