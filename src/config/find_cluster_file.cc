@@ -10,6 +10,7 @@
 #include "config/cluster.h"
 #include "config/running_dev.h"
 #include "system/home.h"
+#include "system/ownership.h"
 #include "text/text.h"
 
 namespace cairn::config {
@@ -103,14 +104,17 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return OnlyDevFile(local_here);
   }
   const std::string beside = Normal(places.working + "/cluster.toml");
-  if (IsWrittenByInit(beside)) {
+  const bool is_foreign = system::IsOfAStranger(beside);
+  if (!is_foreign && IsWrittenByInit(beside)) {
     return beside;
   }
   std::vector<std::string> files = {Normal(places.working + "/data/cluster.toml")};
   if (!places.program.empty()) {
     files.push_back(Normal(places.program + "/../data/cluster.toml"));
   }
-  files.push_back(beside);
+  if (!is_foreign) {
+    files.push_back(beside);
+  }
   std::error_code error;
   for (const std::string& file : files) {
     if (fs::exists(file, error)) {
@@ -125,8 +129,9 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return places.system_file;
   }
   return Status::Usage(
-      "there is no cluster file: looked for " + beside + ", " + files.front() +
-      ", a running `cairn dev` and " + places.system_file +
+      "there is no cluster file: looked for " + beside +
+      (is_foreign ? " (ignored: another user has put it into a public folder), " : ", ") +
+      files.front() + ", a running `cairn dev` and " + places.system_file +
       "; create one with `cairn init`, or name one with --config FILE or CAIRN_CONFIG" +
       (local_elsewhere.empty() ? ""
                                : " (a `cairn dev` of another directory uses " +

@@ -15,6 +15,7 @@
 
 #include "system/clock.h"
 #include "system/home.h"
+#include "system/ownership.h"
 #include "system/read_all.h"
 
 namespace cairn::config {
@@ -95,7 +96,10 @@ std::vector<RunningDev> RunningDevs(const std::string& directory) {
     folders.push_back(folder);
   }
   std::ranges::sort(folders);
-  folders.push_back((fs::path(directory) / kDevFolder).string());
+  if (const std::string here = (fs::path(directory) / kDevFolder).string();
+      !system::IsOfAStranger(here)) {
+    folders.push_back(here);
+  }
   std::vector<RunningDev> running;
   for (const std::string& folder : folders) {
     const bool is_known = std::ranges::any_of(running, [&folder](const RunningDev& dev) {

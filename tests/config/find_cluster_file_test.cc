@@ -1,6 +1,7 @@
 #include "config/find_cluster_file.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -93,6 +94,23 @@ TEST_F(FindClusterFileTest, TheDevOfAnotherScriptIsNamedAndNotUsed) {
   const auto other = RunDev("other", "other", true);
   EXPECT_TRUE(Found().starts_with("there is no cluster file")) << Found();
   EXPECT_NE(Found().find(Path("other/cluster.toml")), std::string::npos);
+}
+
+TEST_F(FindClusterFileTest, WhatAnotherUserHasPutIntoAPublicFolderIsIgnored) {
+  constexpr uid_t kNobody = 65534;
+  setenv("XDG_STATE_HOME", "/dev/null", 1);
+  const std::string file = Put("work", 5001, kInitMark);
+  const auto dev = RunDev("work/cairn-dev", "work", true);
+  if (::geteuid() != 0 || ::chown(file.c_str(), kNobody, kNobody) != 0 ||
+      ::chown(Path("work/cairn-dev").c_str(), kNobody, kNobody) != 0) {
+    GTEST_SKIP() << "only root can give a file away";
+  }
+  std::filesystem::permissions(Path("work"), std::filesystem::perms::owner_all);
+  EXPECT_EQ(Found(), Path("work/cairn-dev/cluster.toml"));
+  std::filesystem::permissions(Path("work"), std::filesystem::perms::all);
+  EXPECT_NE(Found().find(file + " (ignored: another user"), std::string::npos) << Found();
+  ASSERT_EQ(::chown(file.c_str(), ::geteuid(), kNobody), 0);
+  EXPECT_EQ(Found(), file);
 }
 
 TEST_F(FindClusterFileTest, NobodyGuessesBetweenTwoDevs) {
