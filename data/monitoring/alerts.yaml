@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has done nothing for {{ $value | humanizeDuration }}, and serves nobody."
-          action: Look at its disk and at the kernel's log, for most likely a sync does not return.
+          action: Check its disk and the kernel log: most likely a sync hangs.
 
       - alert: CairnNodeNotReady
         expr: cairn_ready == 0 unless cairn_is_removed == 1

@@ -28,13 +28,13 @@ std::string DescribeOutcome(Code code) {
       return "the cluster no longer remembers this client's session: the request may or may not "
              "have been applied; read the key to see";
     case Code::kFull:
-      return "the cluster has no room for this client's session: it remembers the answers of as "
-             "many clients and open requests as it may, and each was active within the last " +
+      return "the cluster has no room for this client's session: its table of sessions and open "
+             "requests is full, and all were active within the last " +
              std::to_string(kSessionRest / kSecond) +
              " seconds; one client's key may have half of the sessions; try again later, with "
-             "fewer clients or with fewer requests under way";
+             "fewer clients or with fewer open requests";
     case Code::kDenied:
-      return "another key has begun this session: nothing was applied";
+      return "this session belongs to another key: nothing was applied";
     case Code::kUsage:
       return "too many requests of one session are open: at most " +
              std::to_string(kMaxOpenRequests);

@@ -78,16 +78,16 @@ Status CheckBody(Op op, std::string_view value) {
     return Status::Usage("a lease lives for 1 second to 365 days, and has an id above 0");
   }
   if (op == Op::kCompact && !DecodeCompaction(value)) {
-    return Status::Usage("a compaction names a revision");
+    return Status::Usage("a compaction needs a revision");
   }
   return op != Op::kRevoke || DecodeRevoke(value) ? Status::Ok()
-                                                  : Status::Usage("a revoke names a lease");
+                                                  : Status::Usage("a revoke needs a lease");
 }
 
 Status CheckOperation(Op op, std::string_view key, std::string_view value) {
   const OperationRow* row = FindOperation(op);
   if (row == nullptr || !row->of_clients) {
-    return Status::Denied("\"" + NameOf(op) + "\" is no operation of clients");
+    return Status::Denied("\"" + NameOf(op) + "\" is not a client operation");
   }
   if (Status status = row->has_key ? CheckKey(key) : Status::Ok(); !status.ok()) {
     return status;

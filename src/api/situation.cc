@@ -17,7 +17,7 @@ std::string AndFull(const Situation& situation) {
 
 std::string DescribeForming(const Situation& situation) {
   return "the cluster is forming: at the first start all nodes must be up once; " +
-         (situation.missing.empty() ? std::string("all are there")
+         (situation.missing.empty() ? std::string("all are up")
                                     : "it waits for " + Names(situation.missing)) +
          AndFull(situation);
 }
@@ -31,11 +31,11 @@ std::string DescribeRemoved(const Situation& situation) {
 
 std::string DescribeNotHeeded(const std::string& node) {
   return "the chain has replaced " + node +
-         " as it is in this data directory (by `cairn recover`, or because it had lost its "
-         "disk): the other nodes say so, and do not heed it. Unless the cluster was recovered, "
-         "it begins anew as soon as the directory that replaced it is silent. Otherwise stop "
-         "it, move its data directory away, and start it with the one that the chain knows, "
-         "or with an empty one";
+         " as it is in this data directory (by `cairn recover`, or because it had lost its disk): "
+         "the other nodes report this and ignore it. Unless the cluster was recovered, it starts "
+         "over as soon as the directory that replaced it is silent. Otherwise stop it, move its "
+         "data directory away, and start it with the one that the chain knows, or with an empty "
+         "one";
 }
 
 std::string DescribeMajorityForgot(const Situation& situation) {
@@ -59,7 +59,7 @@ std::string Describe(const FullDisks& full) {
     case FullDisks::Effect::kNoWrites:
       return words + ": writes are refused until there is room again";
     case FullDisks::Effect::kReadsOnly:
-      return words + ": reads go on, writes are refused until there is room again";
+      return words + ": reads continue, writes are refused until there is room again";
     case FullDisks::Effect::kStuck:
       break;
   }
@@ -74,10 +74,10 @@ std::string Describe(const Situation& situation) {
   const std::string other = "node " + std::to_string(situation.other);
   switch (situation.kind) {
     case Kind::kTooOld:
-      return "the program of " + node + " is too old: the cluster has gone to version " +
+      return "the program of " + node + " is too old: the cluster was upgraded to version " +
              std::to_string(situation.needed) + ", and it runs versions up to " +
              std::to_string(situation.speaks) +
-             ". It takes no further block, and its data is unharmed. Start it with a newer program";
+             ". It accepts no more blocks, and its data is intact. Start it with a newer program";
     case Kind::kRemoved:
       return DescribeRemoved(situation);
     case Kind::kJoining:
@@ -102,7 +102,8 @@ std::string Describe(const Situation& situation) {
       return DescribeNotHeeded(node);
     case Kind::kDoubted:
       return other + " says that it remembers more of " + node +
-             " than there is in its data directory: it asks back, and does not vote until it knows";
+             " than there is in its data directory: it asks again, and does not vote until that is "
+             "settled";
     case Kind::kReplaced:
       return node +
              " is not the one that the chain knows (its data directory was replaced): it learns, "
@@ -121,9 +122,9 @@ std::string Describe(const Situation& situation) {
       return DescribeMajorityForgot(situation);
     case Kind::kNoBallotLeft:
       return node +
-             " has promised the last ballot that there can be, which a false message named: it "
-             "votes for nothing any more. Stop it, move its data directory away and start it with "
-             "an empty one; if a majority is like that, stop all nodes and run `cairn recover`";
+             " has promised the highest possible ballot because of a false message, so it can no "
+             "longer vote. Stop it, move its data directory away and start it with an empty one; "
+             "if a majority is affected, stop all nodes and run `cairn recover`";
     case Kind::kLeaderOutOfReach:
       return node + " does not hear the leader, but its neighbours do: ask one of them";
     case Kind::kNoLeader:
@@ -148,9 +149,9 @@ std::string Describe(const LostProofs& lost) {
   if (lost.same.size() + lost.silent.size() >= QuorumOf(all)) {
     words += "Start " + Names(lost.silent) + ", if the disk is still there. If not, ";
   } else {
-    words += "The data are not harmed, and old receipts hold. ";
+    words += "The data is intact, and old receipts stay valid. ";
   }
-  return words + "`cairn key recover` gives proofs again, marked as after a recovery";
+  return words + "`cairn key recover` restores proofs, and they will show the recovery";
 }
 
 }  // namespace cairn::api

@@ -112,8 +112,8 @@ Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words) {
       const auto* const kind = std::ranges::find(kKinds, one, &decltype(kKinds)::value_type::first);
       if (kind == kKinds.end()) {
         return Status::Usage("\"" + std::string(one) +
-                             "\" is nothing that can be traced: write peers, blocks, disk, "
-                             "heartbeats or all, which is the first three");
+                             "\" can't be traced: write peers, blocks, disk, heartbeats or all, "
+                             "which is the first three");
       }
       kinds |= kind->second;
       begin = end + 1;

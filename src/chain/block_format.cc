@@ -92,7 +92,7 @@ Result<Hash> DecodeRequests(const BlockHeader& header, std::string_view bytes, b
     records.push_back({record, request.value.size(), CommittedForm(request)});
   }
   if (!r.AtEnd()) {
-    return Status::Integrity("the block goes on after its last request");
+    return Status::Integrity("the block has bytes after its last request");
   }
   return RequestsRoot(records);
 }
@@ -211,7 +211,7 @@ Result<GenesisParameters> ReadGenesis(const Block& genesis) {
   if (genesis.slot() != 0 || !genesis.header.parent.IsZero() || genesis.header.time != 0 ||
       genesis.requests.size() != 1 || genesis.requests.front().op != Op::kGenesis) {
     return Status::Integrity("the block at slot " + std::to_string(genesis.slot()) +
-                             " is no genesis block");
+                             " is not a genesis block");
   }
   return DecodeParameters(genesis.requests.front().value);
 }
@@ -317,8 +317,7 @@ std::size_t EncodedSize(const Request& request) {
 Status VerifyLink(const Block& parent, const Block& child) {
   const std::string at = "the block at slot " + std::to_string(child.slot());
   if (child.slot() != parent.slot() + 1) {
-    return Status::Integrity(at + " stands behind the one at slot " +
-                             std::to_string(parent.slot()));
+    return Status::Integrity(at + " follows the one at slot " + std::to_string(parent.slot()));
   }
   if (child.header.parent != parent.hash) {
     return Status::Integrity(at + " names " + child.header.parent.Hex() +

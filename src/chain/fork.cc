@@ -21,7 +21,8 @@ Result<Proof> TakeProof(std::string_view name, std::string_view* file) {
           ? text::FromBase64(file->substr(name.size(), end - name.size()))
           : std::nullopt;
   if (!bytes) {
-    return Status::Integrity("this is no evidence of a fork: it has another form, or is cut off");
+    return Status::Integrity(
+        "this is not evidence of a fork: it has another format, or is cut off");
   }
   file->remove_prefix(end + 1);
   return ParseProof(*bytes);
@@ -70,7 +71,7 @@ Result<Fork> ParseFork(std::string_view file) {
     return newer.status();
   }
   return rest.empty() ? Result<Fork>({std::move(older).value(), std::move(newer).value()})
-                      : Status::Integrity("the evidence goes on after its end");
+                      : Status::Integrity("the evidence has bytes after its end");
 }
 
 }  // namespace cairn::chain

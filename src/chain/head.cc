@@ -52,9 +52,8 @@ Result<Head> ParseHead(std::string_view text) {
     std::ranges::copy(*root, head.root.bytes.begin());
   }
   // A head has one form only: a signature is over its bytes.
-  return FormatHead(head) == text
-             ? Result<Head>(std::move(head))
-             : Status::Integrity("a line of the head is not written as cairn writes it");
+  return FormatHead(head) == text ? Result<Head>(std::move(head))
+                                  : Status::Integrity("a line of the head is malformed");
 }
 
 std::string OriginOf(const Hash& block) { return std::string(kOriginPrefix) + block.Hex(); }
@@ -108,7 +107,8 @@ Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
     return head.status();
   }
   if (head->origin != origin) {
-    return Status::Integrity("the head is of another cluster: " + text::Quote(head->origin, 80));
+    return Status::Integrity("the head belongs to another cluster: " +
+                             text::Quote(head->origin, 80));
   }
   SignedHead opened{std::move(head).value(), {}};
   for (const auto& [node, signer] : signers) {

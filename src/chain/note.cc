@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kDash = "\xe2\x80\x94 ";
 
 Status NoNote(const std::string& why) {
-  return Status::Integrity("this is no signed note: " + why);
+  return Status::Integrity("this is not a signed note: " + why);
 }
 
 std::optional<NoteSignature> ParseSignature(std::string_view line) {
@@ -78,9 +78,9 @@ Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text, std::s
     const std::size_t end = lines.find('\n');
     std::optional<NoteSignature> signature = ParseSignature(lines.substr(0, end));
     if (end == std::string_view::npos || !signature) {
-      return Status::Integrity(text::MistakeIn(
-          text, text.size() - lines.size(),
-          "this is no signature: one line in UTF-8 with a long dash, a name and base64"));
+      return Status::Integrity(text::MistakeIn(text, text.size() - lines.size(),
+                                               "this is not a signature: expected one line in "
+                                               "UTF-8 with a long dash, a name and base64"));
     }
     signatures.push_back(std::move(*signature));
     lines.remove_prefix(end + 1);

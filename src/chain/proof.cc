@@ -137,11 +137,11 @@ std::string_view TakeLine(std::string_view* text) {
 
 /// `line` is a part of the file.
 Status Malformed(std::string_view file, std::string_view line, const std::string& which) {
-  return Status::Integrity(text::MistakeIn(
-      file, static_cast<std::size_t>(line.data() - file.data()),
-      "the " + which +
-          " line of the proof is not written as cairn writes it; if a mail program has wrapped "
-          "it, get the file as an attachment"));
+  return Status::Integrity(text::MistakeIn(file,
+                                           static_cast<std::size_t>(line.data() - file.data()),
+                                           "the " + which +
+                                               " line of the proof is malformed; if a mail program "
+                                               "has wrapped it, get the file as an attachment"));
 }
 
 /// Takes the lines before the head, which are a part of the file.
@@ -188,7 +188,7 @@ Result<Proof> ParseProof(std::string_view file) {
   }
   const std::size_t end = file.find("\n\n");
   if (!file.starts_with(kFirstLine) || end == std::string_view::npos) {
-    return Status::Integrity("this is no proof file: it does not begin like one, or is cut off");
+    return Status::Integrity("this is not a proof file: it has no proof header, or is cut off");
   }
   Proof proof;
   proof.head = file.substr(end + 2);

@@ -25,7 +25,7 @@ Result<ProvenRequest> OpenRequest(const BlockHeader& block, const RequestProof& 
   if (proof.shown) {
     if (api::IsTransaction(proven.request.op) &&
         !api::DecodeTransaction(proven.request.value).ok()) {
-      return Status::Integrity("the request is no transaction that this program knows");
+      return Status::Integrity("the request is not a transaction that this program knows");
     }
     proven.digest = DigestOf(proven.request);
   } else if (proven.request.value.size() == proven.digest.bytes.size()) {
@@ -69,7 +69,7 @@ class Walk {
     if (signers_.last == 0) {
       if (leg.steps.empty() || OriginOf(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
         return Status::Integrity("the proof does not begin with the block of the cluster key " +
-                                 trusted_.cluster_key + ": it is of another cluster");
+                                 trusted_.cluster_key + ": it belongs to another cluster");
       }
       status = Change(leg.steps[given++], SignersAfter);
     }
@@ -160,9 +160,9 @@ class Walk {
     if (IsClosing(DecodeHeader(header).value())) {
       return Status::Integrity(
           "the cluster was restored to slot " + std::to_string(slot - 1) +
-          ", says this proof, and no key that you know vouches for that. Later writes are lost. If "
-          "your operator has run `cairn restore` or `cairn recover`, and it has printed the same "
-          "value, add --accept-recovery " +
+          ", according to this proof, and no key that you know vouches for that. Later writes are "
+          "lost. If your operator has run `cairn restore` or `cairn recover`, and it has printed "
+          "the same value, add --accept-recovery " +
           FormatRecovery({slot, Sha256(header)}) + trusted_.advice);
     }
     return Status::Integrity(
@@ -251,7 +251,7 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
   for (const ProofLeg& leg : proof.legs) {
     const bool last = &leg == &proof.legs.back();
     if (leg.head.empty() != last) {
-      return Status::Integrity("the last head of the proof, and it alone, stands at its end");
+      return Status::Integrity("the proof must end with its last head, and only with that one");
     }
     if (Status status = walk.Take(leg, last ? proof.head : leg.head); !status.ok()) {
       return status;
@@ -265,7 +265,7 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
     return block.status();
   }
   if (block->slot != proof.slot) {
-    return Status::Integrity("the block says that it stands " + AtSlot(block->slot) +
+    return Status::Integrity("the block says that it is " + AtSlot(block->slot) +
                              ", and the proof puts it at " + std::to_string(proof.slot));
   }
   Proven proven{walk.head(), walk.signers(), std::move(block).value(), Sha256(proof.header),

@@ -86,7 +86,7 @@ class LegMaker {
       }
       if (next == nullptr) {
         return Status::Unavailable(
-            "the node has no head yet that a majority of the members signed; try again");
+            "a majority of the members has not signed a head yet; try again");
       }
       Result<ProofLeg> leg = LegTo(*next, std::move(given));
       if (!leg.ok()) {
@@ -247,9 +247,8 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
                          " is not in the head of " + std::to_string(known->head.size) + " blocks");
   }
   if (!archive.tiles.Covers(proof.slot)) {
-    return HashesAreDropped(archive,
-                            "a proof of slot " + std::to_string(proof.slot) +
-                                " gets no newer head; one that was made before still holds");
+    return HashesAreDropped(archive, "a proof of slot " + std::to_string(proof.slot) +
+                                         " can't get a newer head; an existing proof stays valid");
   }
   std::optional<MerklePath> path = InclusionPath(proof.slot, known->head.size, archive.history);
   if (!path) {

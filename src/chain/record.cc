@@ -112,8 +112,8 @@ Status CheckRequest(const Request& request, Slot slot) {
                              " is unknown to this program");
   }
   if (slot < row->first || (row->last && slot > *row->last)) {
-    return Status::Integrity("a " + std::string(row->name) + " request stands at slot " +
-                             std::to_string(slot) + ", where none may be");
+    return Status::Integrity("a " + std::string(row->name) + " request is at slot " +
+                             std::to_string(slot) + ", where it is not allowed");
   }
   if (request.key.size() > kMaxKeyBytes) {
     return TooLong("key", request.key.size(), kMaxKeyBytes);

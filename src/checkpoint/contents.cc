@@ -68,7 +68,7 @@ std::optional<TablePosition> DecodePosition(std::string_view row) {
 }
 
 Status NoCheckpoint(Code code, const Source& source, const std::string& why) {
-  return {code, "there can be no checkpoint at slot " + std::to_string(source.slot) + ": " + why};
+  return {code, "a checkpoint is not possible at slot " + std::to_string(source.slot) + ": " + why};
 }
 
 /// The slot of the list of signers before the one in this block; 0: it is the first.

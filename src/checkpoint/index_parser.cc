@@ -97,7 +97,7 @@ Status IndexParser::ReadLengths() {
 
 Result<IndexPtr> IndexParser::Finish() {
   if (count_ == 0 || measured_ < count_ || at_ != bytes_) {
-    return WrongIndex("is cut off, or has bytes behind its end");
+    return WrongIndex("is cut off, or has bytes after its end");
   }
   index_.digest_ = digest_.Finish();
   return std::make_shared<const Index>(std::move(index_));

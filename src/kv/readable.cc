@@ -21,7 +21,7 @@ Status CheckReadable(const StateMachine& machine, const Base& base, const api::R
   const bool is_change = call.view == api::View::kChanges;
   if (const Skip* const skip = SkipOver(machine, call)) {
     return Status(Code::kCompacted, "the cluster was restored to revision " +
-                                        std::to_string(skip->from) + " and went on at revision " +
+                                        std::to_string(skip->from) + " and continued at revision " +
                                         std::to_string(skip->to) +
                                         ": what it had in between is lost, so read the keys again");
   }

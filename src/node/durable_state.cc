@@ -12,10 +12,9 @@ std::string WordsOfALostMember(const DurableState& durable) {
   return fmt::format(
       "node {0} was a member of a cluster that had formed ({1}/identity says so), and has no chain "
       "any more. It learns the chain from a node that has it, and never takes part in forming a "
-      "new "
-      "cluster. If no node has the chain: put back what was moved away ({1}/quarantine), or run "
-      "`cairn recover` on the directories that are left. Who gives up all data and wants a new, "
-      "empty cluster stops every node and moves its directory away, here with `mv -T {1} "
+      "new cluster. If no node has the chain: put back what was moved away ({1}/quarantine), or "
+      "run `cairn recover` on the directories that are left. To discard all data and start an "
+      "empty cluster, stop every node and move its directory away, here with `mv -T {1} "
       "{1}.given-up`",
       durable.directory.identity().node, path);
 }

@@ -68,7 +68,7 @@ void HeadSigner::SayWhoIsTheCluster() {
   }
   if (cluster_key_ != heads.origin()) {
     cluster_key_ = heads.origin();
-    spdlog::info("the cluster key is {}: who has it can check proofs", cluster_key_);
+    spdlog::info("the cluster key is {}: anyone who has it can verify proofs", cluster_key_);
   }
   if (forks_ < heads.forks().size()) {
     forks_ = heads.forks().size();

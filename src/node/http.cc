@@ -33,7 +33,8 @@ Result<Member> LookUpInFile(const std::string& path, const std::string& host,
     }
   }
   if (!config::IsHostName(host)) {
-    return Status::Usage(text::Quote(host) + " is no name or address at which others reach a node");
+    return Status::Usage(text::Quote(host) +
+                         " is not a name or address at which others can reach a node");
   }
   if (!file->has_keys() && !file->insecure && !config::IsLoopback(host)) {
     return Status::Usage(

@@ -327,11 +327,11 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
   }
   const NodeId peer = a == self_ ? b : a;
   if ((a != self_ && b != self_) || !HasPeer(peer)) {
-    return Status::Usage(
-        "a link has two different nodes of the cluster for its ends and this is node " +
-        std::to_string(self_) + ": say it at one of the ends, for example " +
-        (cut ? "failLink(" : "fixLink(") + std::to_string(self_) + "," +
-        std::to_string(self_ == 1 ? 2 : 1) + ")");
+    return Status::Usage("a link connects two different nodes of the cluster, and this is node " +
+                         std::to_string(self_) +
+                         ": give the command to one of the two, for example " +
+                         (cut ? "failLink(" : "fixLink(") + std::to_string(self_) + "," +
+                         std::to_string(self_ == 1 ? 2 : 1) + ")");
   }
   const std::string link =
       "the link between node " + std::to_string(self_) + " and node " + std::to_string(peer);
@@ -362,7 +362,7 @@ Result<std::string> Node::Stop(const api::FaultCall& call) {
     return done;
   }
   std::string words = "node " + std::to_string(self_) + ": " + done.value();
-  spdlog::warn("a stop: {}", done.value());
+  spdlog::warn("injected fault: {}", done.value());
   return words;
 }
 
@@ -385,8 +385,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
                                            " were closed and are being opened again";
   if (!leave_out.empty()) {
     done += "; " + text::NodesText(leave_out) + (leave_out.size() == 1 ? " is" : " are") +
-            " left out: nothing is sent there and nothing is taken from there until the next "
-            "reconnect";
+            " left out: no messages go there or come from there until the next reconnect";
   }
   if (!cut.empty()) {
     done += "; the " + std::string(cut.size() == 1 ? "link to " : "links to ") +
@@ -489,7 +488,7 @@ std::vector<std::string> Node::Notes() const {
   }
   if (const auto made = memory_->history->progress(); made.size + kShortWork < made.all) {
     notes.push_back(
-        fmt::format("makes the history for proofs: {} of {} blocks", made.size, made.all));
+        fmt::format("builds the history for proofs: {} of {} blocks", made.size, made.all));
   }
   for (const auto& [node, words] : replica_.heads().forks()) {
     notes.push_back("THE HISTORY FORKS: " + words);
@@ -510,10 +509,9 @@ std::vector<std::string> Node::Notes() const {
     notes.push_back(*clock_.words());
   }
   if (longest_turn_ > kLongTurn) {
-    notes.push_back(
-        fmt::format("the longest turn of its loop took {} ms of a processor, of which {} are meant "
-                    "to be enough",
-                    longest_turn_ / 1000, kLongTurn / 1000));
+    notes.push_back(fmt::format(
+        "the longest turn of its loop took {} ms of processor time; the target is {} ms",
+        longest_turn_ / 1000, kLongTurn / 1000));
   }
   return notes;
 }

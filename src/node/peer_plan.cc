@@ -170,11 +170,11 @@ std::vector<std::string> DifferencesOf(const Members& members, const config::Clu
           id));
     } else if (listed != nullptr && removal != nullptr) {
       sentences.push_back(fmt::format(
-          "node {} is in the cluster file, and was removed at slot {}: its entry may go", id,
-          removal->until));
+          "node {} is in the cluster file, and was removed at slot {}: you can delete its entry",
+          id, removal->until));
     } else if (listed != nullptr) {
       sentences.push_back(fmt::format(
-          "node {} is in the cluster file, and is no member: `cairn member add {}` makes it one",
+          "node {} is in the cluster file, but is not a member: `cairn member add {}` makes it one",
           id, id));
     }
   }

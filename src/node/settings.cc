@@ -133,8 +133,8 @@ void Settings::SayIfItRunsElsewhere() {
                          PlaceOfNode(config::AddressOf(*own)) != PlaceOfNode(*cluster_.Find(self));
   if (!std::exchange(runs_elsewhere_, elsewhere) && elsewhere) {
     spdlog::warn(
-        "runs at another address than the chain knows ({}, client_port {}, peer_port {}): only who "
-        "has the new one in a cluster file reaches it, until `cairn member update {}` records it",
+        "runs at another address than the chain knows ({}, client_port {}, peer_port {}): only a "
+        "cluster file with the new address reaches it, until `cairn member update {}` records it",
         own->address.host, own->address.client_port, own->address.peer_port, self);
   }
 }
@@ -172,13 +172,13 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
   const config::NodeAddress* const own = cluster.Find(self);
   if (own == nullptr) {
     return Status::Usage("node " + std::to_string(self) + " is no longer in " + cluster.path +
-                         ": put it back, or stop it if it was removed; nothing was taken over");
+                         ": put it back, or stop it if it was removed; nothing was reloaded");
   }
   if (PlaceOfNode(*own) != PlaceOfNode(*cluster_.Find(self)) || cluster.name != cluster_.name ||
       cluster.has_keys() != cluster_.has_keys()) {
     return Status::Usage("the name, this node's address or the use of keys has changed in " +
                          cluster.path +
-                         ", which only a restart of this node can follow; nothing was taken over");
+                         ", which only a restart of this node can follow; nothing was reloaded");
   }
   const Members& members = replica_->members();
   for (const Member& member : members.all) {
@@ -186,8 +186,8 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
         cluster_.Find(member.id) != nullptr) {
       return Status::Usage(
           "node " + std::to_string(member.id) + " is no longer in " + cluster.path +
-          ", and the chain has no address of it: put it back. After `cairn "
-          "upgrade`, `cairn member remove` takes a node out; nothing was taken over");
+          ", and the chain has no address of it: put it back. After `cairn upgrade`, `cairn member "
+          "remove` takes a node out; nothing was reloaded");
     }
   }
   return config::CheckListen(cluster, self, cluster_.listen);
@@ -223,7 +223,7 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
     const Result<std::function<void()>> use = door_->TryCertificate(file.tls);
     if (!use.ok()) {
       return Status::Usage(use.status().message() +
-                           "; nothing was taken over: correct it, and reload again");
+                           "; nothing was reloaded: correct it, and reload again");
     }
     use.value()();  // nothing below can fail
     more = "; the certificate is that of " + file.tls.certificate;
@@ -250,7 +250,8 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
   return "the keys of " + std::to_string(cluster_.nodes.size()) + " nodes and " +
          std::to_string(cluster_.clients.size()) + " clients are those of " + cluster_.path +
          " now" +
-         (cluster_.plain_links ? "; who has no key may do everything, too (plain_links)" : "") +
+         (cluster_.plain_links ? "; clients without a key may also do everything (plain_links)"
+                               : "") +
          more;
 }
 

@@ -147,8 +147,9 @@ void Write::Cancel() {
   if (phase_ != Phase::kRefused && phase_ != Phase::kPausing) {
     answer_.message = kNoAnswer;
     answer_.message +=
-        sent_.Doubtful() ? ": the write may be applied now or later; read the key before you go on"
-                         : "";
+        sent_.Doubtful()
+            ? ": the write may be applied now or later; read the key before you continue"
+            : "";
   }
   answer_.code = sent_.Unsettled();
   answer_.slot = 0;  // No block has decided this outcome.

@@ -411,7 +411,7 @@ void ClientRequests::ServeReads() {
         of_admins_.push_back(*read);
       } else {
         Reject(read->origin,
-               Status::Unavailable("too many commands of admins are open: try again in a moment"));
+               Status::Unavailable("too many admin commands are open: try again in a moment"));
       }
       continue;
     }
@@ -465,7 +465,7 @@ std::vector<api::QueueEntry> ClientRequests::Queue() const {
     const std::string waits_for =
         waiting.handed_to == 0 ? "a leader"
         : waiting.handed_to == core_.options.self
-            ? "a majority's word that this node still leads"
+            ? "a majority to confirm that this node still leads"
             : "the answer of the leader, node " + std::to_string(waiting.handed_to);
     entries.push_back({what, waits_for});
   }

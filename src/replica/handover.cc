@@ -37,7 +37,7 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
   if (failed_ == node && failed_at_ > since) {
     return refuse(Status::Other(name + " did not take over in time, and " +
                                 NodeNamed(core_.options.self) +
-                                " goes on leading; look at `cairn status` and try again"));
+                                " still leads; check `cairn status` and try again"));
   }
   if (const Status fit = CheckFit(node); !fit.ok()) {
     return refuse(fit);

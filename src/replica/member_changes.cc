@@ -339,7 +339,7 @@ std::string MemberChanges::Waits() const {
       return each.removed && each.member.id == joining.id && each.member.votes();
     });
     return name + " to run at " + ClientAddressOf(joining.address) +
-           (is_reused ? ", begun with an empty data directory" : "");
+           (is_reused ? ", started with an empty data directory" : "");
   }
   if (heads_.lost()) {
     return "a majority of the keys that verifiers know; if they are gone, run `cairn key recover`";

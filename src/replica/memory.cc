@@ -191,7 +191,7 @@ void Replica::OnTellMemory(NodeId from, Incarnation /*incarnation*/, const TellM
   }
   forgotten_ =
       "node " + std::to_string(from) + " remembers commit " + std::to_string(told.seen.commits) +
-      " of this node, whose ledger began this life with " + std::to_string(began_.commits) +
+      " of this node, whose ledger started this run with " + std::to_string(began_.commits) +
       ", and said so again when it was asked: this is an older copy of what the node had, "
       "and promises made since are lost";
 }

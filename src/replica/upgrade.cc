@@ -126,7 +126,7 @@ Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
     if (speaks == 0 && (call.without >> node & 1U) == 0) {
       absent = Status::Unavailable(
           "node " + id +
-          " is not connected to the leader, so nobody knows which program it runs: " +
+          " is not connected to the leader, so the version of its program is unknown: " +
           "start it, or leave it out with --without " + id + "; nothing was changed");
     }
   }

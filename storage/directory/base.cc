@@ -21,7 +21,7 @@ Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFi
   const auto file = CheckpointFile::Open(directory, ledger.base(), ledger.base_digest());
   if (file.status().code() == Code::kNotFound) {
     return Status::Integrity("the file " + CheckpointPath(directory, ledger.base()) +
-                             ", which stands for the pruned blocks, is missing");
+                             ", which replaces the pruned blocks, is missing");
   }
   Status status = file.ok() && verifies ? file.value()->Verify() : file.status();
   status = status.ok() ? base->Set(file.value()) : status;

@@ -182,8 +182,9 @@ Status RestoreIdentity(const std::string& path, const std::string& problem, Iden
   }
   if (say) {
     say(problem + moved +
-        (owner.value() ? " The ledger beside it names its owner, and so it was made again: "
-                       : " The ledger does not say either whose it is, so this is somebody new: ") +
+        (owner.value()
+             ? " The ledger beside it names its owner, so it was recreated: "
+             : " The ledger does not name its owner either, so the node gets a new identity: ") +
         Owner(*wanted) + ", incarnation " + FormatIncarnation(wanted->incarnation) + ".");
   }
   return Status::Ok();
@@ -195,8 +196,8 @@ Status CheckFinished(const std::string& path) {
       parent.ends_with(kUnfinishedEnding) ? Exists(parent + "/" + kUnfinishedMark) : false;
   return marked.ok() && marked.value()
              ? Status::Usage(path +
-                             " is not whole: `cairn restore` or `cairn recover` did not finish it. "
-                             "Run that command again, which removes " +
+                             " is incomplete: `cairn restore` or `cairn recover` did not finish "
+                             "it. Run that command again, which removes " +
                              parent + ".")
              : marked.status();
 }
@@ -213,7 +214,8 @@ Result<DataDirectory> DataDirectory::Open(const std::string& path, const Hash& c
                                           const std::string& cluster_name, NodeId node,
                                           const Say& say) {
   if (HasControlCharacters(cluster_name)) {
-    return Status::Usage("the cluster's name has control characters. Name it in printable ones.");
+    return Status::Usage(
+        "the cluster's name has control characters. Use printable characters only.");
   }
   const std::string absolute = AbsolutePath(path);
   if (Status finished = CheckFinished(absolute); !finished.ok()) {

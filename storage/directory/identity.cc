@@ -71,8 +71,7 @@ std::map<std::string, std::string, std::less<>> ParseLines(std::string_view text
 Status Damaged(const std::string& path) {
   return Status::Integrity(
       "the identity file " + path +
-      " is damaged: it does not fit its checksum, so it can't tell which node the directory "
-      "belongs to.");
+      " is damaged: it does not match its checksum, so the directory's owner is unknown.");
 }
 
 }  // namespace

@@ -39,7 +39,8 @@ Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
       return cut;
     }
     say("the last " + std::to_string(tail.end.size()) + " bytes of " + path +
-        " are what a power loss left of a write that nothing rests on; they were moved to " +
+        " are the remains of an unacknowledged write that a power loss interrupted; they were "
+        "moved to " +
         kept.value() + ".");
   }
   return !tails->empty();
@@ -61,13 +62,13 @@ void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, con
   for (const replica::Hole& hole : salvaged.holes) {
     say("of the " + KindOfBlocks(hole, salvaged) + "blocks of " + Range(hole.first, hole.last) +
         " in " + ledger +
-        " some are lost, and the other ones can't be verified without these; they are fetched from "
-        "the other nodes, and neither replayed nor passed on before.");
+        " some are lost, and the rest can't be verified without them; the node fetches them from "
+        "its peers before it replays or serves them.");
   }
-  say("the ledger was built anew from all that could be read and verified (" +
+  say("the ledger was rebuilt from all that could be read and verified (" +
       (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged) + " lost") +
       "); the damaged one was moved to " + salvaged.quarantined +
-      ". This node still knows all that it has promised and accepted, and goes on.");
+      ". This node still knows all that it has promised and accepted, and continues.");
 }
 
 class Opening {
@@ -93,7 +94,7 @@ class Opening {
       return mark.status();
     }
     if (mark.ok()) {
-      say_("an earlier run of this node met damage and asked for a salvage: " +
+      say_("an earlier run of this node found damage and requested a salvage: " +
            Sentence(mark.value()));
       return SalvageOrForget();
     }
@@ -139,8 +140,8 @@ class Opening {
 
   Result<OpenedLedger> SalvageOrForget() {
     say_("what can be read of the ledger " + directory_->Sub("ledger") +
-         " is collected and verified from its newest block down; that takes its time if it is "
-         "long.");
+         " is collected and verified from its newest block down; that takes a while if the chain "
+         "is long.");
     Result<Salvaged> salvaged = Salvage(directory_->path(), genesis_, options_, at_step_);
     if (!salvaged.ok()) {
       return salvaged.status();
@@ -208,11 +209,12 @@ Status BeginAnew(DataDirectory* directory, Ledger* ledger, const std::string& re
     return renewed;
   }
   ledger->BeginAnew(directory->identity().incarnation);
-  say(Sentence(reason) + " So it does not vote as who it was. It has the new incarnation " +
+  say(Sentence(reason) +
+      " So it does not vote under its old identity. It has the new incarnation " +
       FormatIncarnation(directory->identity().incarnation) +
       ", learns what it lacks from the other nodes, and votes again once a block readmits it. Its "
       "blocks stay where they are, in " +
-      directory->Sub("ledger") + "; who it was is kept as " + kept.value() + ".");
+      directory->Sub("ledger") + "; its old identity is kept as " + kept.value() + ".");
   return Status::Ok();
 }
 
@@ -254,16 +256,16 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
     return deleted;
   }
   say(Sentence(reason) +
-      " So nobody can tell what this node has promised and accepted: it does not vote as who it "
-      "was. It has the new incarnation " +
+      " So this node's promises and accepted blocks are unknown, and it does not vote under its "
+      "old identity. It has the new incarnation " +
       FormatIncarnation(directory->identity().incarnation) +
       ", learns the chain from the other nodes, and votes again once a block readmits it" +
-      (moved.empty() ? "."
-                     : "; what it had was moved to " + moved +
-                           ", where `cairn recover` still finds it. If you know that it was whole: "
-                           "as long as no block has readmitted "
-                           "this node, stop it and put that back with `" +
-                           put_back + "`."));
+      (moved.empty()
+           ? "."
+           : "; what it had was moved to " + moved +
+                 ", where `cairn recover` still finds it. If you know that it was intact, and no "
+                 "block has readmitted this node yet, stop the node and put it back with `" +
+                 put_back + "`."));
   return Status::Ok();
 }
 

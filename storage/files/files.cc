@@ -39,17 +39,16 @@ std::string_view AdviceFor(int error) {
     case EDQUOT:
       return "Free space there or raise this user's quota, and start again.";
     case EMFILE:
-      return "This process has as many files open as it may: raise the limit (ulimit -n), and "
-             "start "
-             "again.";
+      return "This process has reached its limit of open files: raise the limit (ulimit -n), and "
+             "start again.";
     case ENFILE:
-      return "The system has as many files open as it may: close some or raise fs.file-max, and "
+      return "The system has reached its limit of open files: close some or raise fs.file-max, and "
              "start again.";
     case EFBIG:
-      return "Files of this process may not become so large: raise the limit (ulimit -f), and "
+      return "The file exceeds this process's limit of file size: raise the limit (ulimit -f), and "
              "start again.";
     case ENOMEM:
-      return "The system gives no memory: free some or raise the limit (ulimit -v), and start "
+      return "The system is out of memory: free some or raise the limit (ulimit -v), and start "
              "again.";
     case ENODEV:
     case ENXIO:
@@ -57,11 +56,10 @@ std::string_view AdviceFor(int error) {
     case ENOTCONN:
       return "Check that its disk is there and mounted, and start again.";
     case EIO:
-      return "The disk or the way to it fails: the kernel log names the fault. Mend that, and "
-             "start "
-             "again. If a part of the disk can't be read any more, make a copy of that file with "
-             "zeros in its place (dd conv=noerror,sync bs=4096) and put it where the file is: the "
-             "next start finds out what is missing.";
+      return "The disk or its connection is failing: the kernel log names the fault. Fix that, and "
+             "start again. If a part of the disk can't be read any more, make a copy of that file "
+             "with zeros in its place (dd conv=noerror,sync bs=4096) and put it where the file is: "
+             "the next start finds out what is missing.";
     default:
       return {};
   }

@@ -62,7 +62,7 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
       if (tile.size() < kTile) {
         return Status::Other("could not read " + files.levels_.at(i - 1).path +
                              ". Check the disk, or remove the directory " + directory +
-                             ": it is made again from the chain.");
+                             ": it is rebuilt from the chain.");
       }
       if (std::ranges::any_of(tile, &Hash::IsZero)) {
         return Open(directory, 0);

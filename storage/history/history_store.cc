@@ -349,7 +349,7 @@ bool HistoryStore::Compare(const CheckpointFile* base) {
     return true;
   }
   say_("the history for proofs in " + path_ +
-       " is damaged, or not that of this chain: it is made again");
+       " is damaged, or belongs to another chain: it is rebuilt");
   Reopen(0);
   if (base != nullptr) {
     copy_at_ = Clock::now() + kEvery;  // a disk that spoils each copy gets no rest otherwise
@@ -414,8 +414,8 @@ void HistoryStore::CheckTiles() {
 }
 
 void HistoryStore::MakeAgain(Slot sound) {
-  say_("the history for proofs in " + path_ + " is damaged behind block " + std::to_string(sound) +
-       ": it is made again from there");
+  say_("the history for proofs in " + path_ + " is damaged after block " + std::to_string(sound) +
+       ": it is rebuilt from there");
   Reopen(sound);
 }
 
@@ -445,7 +445,7 @@ void HistoryStore::SayProgress(const Progress& progress) {
   } else if (now - said_at_ >= kSayEvery) {
     said_at_ = now;
     told_ = true;
-    say_("makes the history for proofs from its chain: " + std::to_string(progress.size) + " of " +
+    say_("builds the history for proofs from its chain: " + std::to_string(progress.size) + " of " +
          std::to_string(progress.all) + " blocks");
   }
 }

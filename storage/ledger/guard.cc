@@ -140,8 +140,8 @@ Result<Slots> ReadSlots(const std::string& path) {
   }
   return Status::Integrity(
       "the guard file " + path +
-      " is damaged: neither of its two records fits its checksum, so nobody can tell whether the "
-      "ledger beside it still knows all that this node has promised.");
+      " is damaged: neither of its two records matches its checksum, so it is unknown whether the "
+      "ledger beside it still holds all that this node has promised.");
 }
 
 }  // namespace

@@ -378,7 +378,7 @@ Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
       bad(slot, facts.status());
     } else if (expected && facts->hash != *expected) {
       bad(slot, Damaged(slot, "its hash is " + facts->hash.Hex() +
-                                  ", and what stands above it names " + expected->Hex()));
+                                  ", but the block above it names " + expected->Hex()));
     } else {
       checked.blocks += 1;
       checked.bytes += LargeBlocks::LengthOf(bytes);

@@ -67,7 +67,7 @@ Status Ledger::Impl::Reclaimed(const rocksdb::Status& status) {
   if (status.ok()) {
     return Status::Ok();
   }
-  const std::string what = "could not give back the space of the pruned blocks in " + path +
+  const std::string what = "could not free the space of the pruned blocks in " + path +
                            ": RocksDB says \"" + status.ToString() + "\". ";
   Status failure = status.IsCorruption() && IsDamage(status, *refusals)
                        ? Met(0, Status::Integrity(what + "The ledger is damaged."))

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kStop =
     "What was being committed may or may not be on the disk, so this process stops before it "
-    "answers anybody (the other nodes go on). ";
+    "answers anybody (the other nodes continue). ";
 constexpr const char* kCheckDisk =
     "Check the disk (space, permissions, errors in the kernel log) and start the node again.";
 constexpr const char* kSalvageNext =

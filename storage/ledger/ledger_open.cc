@@ -199,7 +199,7 @@ Status Ledger::Impl::CheckOwner(const Options& options) const {
   }
   if (record.incarnation != options.incarnation) {
     return Status::Integrity(
-        "the ledger " + path + " is that of another life of this directory: " + "it is of " +
+        "the ledger " + path + " belongs to another incarnation of this directory: " + "it is of " +
         OwnerText(record.node, record.incarnation) + ", and the identity beside it names " +
         FormatIncarnation(options.incarnation) + ".");
   }
@@ -214,8 +214,7 @@ Status Ledger::Impl::CheckGuard() const {
                ? Status::Ok()
                : Status::Integrity("the guard file " + guard_path + " is gone, though the ledger " +
                                    path + " stands at " + Describe(record.commits, head) +
-                                   ", so nobody can tell whether the ledger has forgotten "
-                                   "something.");
+                                   ", so it is unknown whether the ledger has lost data.");
   }
   if (!IsBehind({record.commits, head}, *guarded)) {
     // A new base alone does not count as a commit, and the blocks below it may be gone.
@@ -226,8 +225,7 @@ Status Ledger::Impl::CheckGuard() const {
                                    " has lost the record of its base: its guard " + guard_path +
                                    " remembers the base " + std::to_string(moved) + ".");
   }
-  return Status::Integrity("the ledger " + path +
-                           " has forgotten what it had synced: it stands at " +
+  return Status::Integrity("the ledger " + path + " has lost data that it had synced: it is at " +
                            Describe(record.commits, head) + ", but its guard " + guard_path +
                            " remembers " + Describe(guarded->commits, guarded->head) + ".");
 }
@@ -265,7 +263,7 @@ Status Ledger::Impl::CheckUndecided() const {
     }
     if (block.value()->hash != expected) {
       return Damaged(slot, "its hash is " + block.value()->hash.Hex() +
-                               ", and what stands above it names " + expected.Hex());
+                               ", but the block above it names " + expected.Hex());
     }
     expected = block.value()->header.parent;
     if (slot == 0) {
@@ -294,8 +292,8 @@ Status Ledger::Impl::CheckStrangers(const Options& options) const {
     }
     if (facts->head && facts->head->incarnation == record.incarnation &&
         facts->head->commits > record.commits) {
-      return Status::Integrity("the ledger " + path + " has lost sight of its newest table " +
-                               name + ", which remembers " +
+      return Status::Integrity("the ledger " + path + " no longer lists its newest table " + name +
+                               ", which remembers " +
                                Describe(facts->head->commits, facts->head->head) + ".");
     }
     const Slot last = std::min(facts->last, record.head.tip);
@@ -344,8 +342,8 @@ Status Ledger::Impl::JudgeWithoutTornTails(const BlockPtr& genesis, const Option
   for (const TornTail& tail : tails) {
     torn.push_back("the last " + std::to_string(tail.end.size()) + " bytes of " + path + "/" +
                    tail.name +
-                   " are what a power loss left of a write that nothing rests on; "
-                   "they are not looked at, and the next start moves them away");
+                   " are the remains of an unacknowledged write that a power loss interrupted; "
+                   "they are ignored, and the next start moves them away");
   }
   db.reset();
   return Judge(genesis, options);

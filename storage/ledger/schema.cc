@@ -37,7 +37,7 @@ Status CheckRecord(const std::string& what, std::string_view bytes, std::uint8_t
   }
   const std::size_t checked = bytes.size() - kChecksumBytes;
   if (bytes.substr(checked) != Checksum(bytes.substr(0, checked))) {
-    return Status::Integrity("the " + what + " does not fit its checksum");
+    return Status::Integrity("the " + what + " does not match its checksum");
   }
   const auto found = static_cast<std::uint8_t>(bytes.front());
   return found >= oldest && found <= newest
@@ -98,7 +98,7 @@ Result<HeadRecord> DecodeHead(std::string_view bytes) {
   }
   reader.Raw(kChecksumBytes);
   if (!reader.AtEnd()) {
-    return Status::Integrity("the head record has not the length of one");
+    return Status::Integrity("the head record has the wrong length");
   }
   return record;
 }
@@ -136,7 +136,7 @@ Result<std::vector<replica::Hole>> DecodeHoles(std::string_view bytes) {
   }
   reader.Raw(kChecksumBytes);
   if (!reader.AtEnd() || holes.size() != count) {
-    return Status::Integrity("the record of holes has not the length that it names");
+    return Status::Integrity("the record of holes has the wrong length");
   }
   return holes;
 }
@@ -145,7 +145,7 @@ Result<BlockPtr> DecodeBlockOf(Slot slot, std::string_view encoded, std::shared_
   Result<BlockPtr> block = chain::DecodeBlock(encoded, std::move(spare));
   if (block.ok() && block.value()->slot() != slot) {
     return Status::Integrity("the block of slot " + std::to_string(block.value()->slot()) +
-                             " stands in its place");
+                             " is in its place");
   }
   return block;
 }

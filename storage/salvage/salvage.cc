@@ -23,7 +23,7 @@ constexpr const char* kBuilt = "ledger.salvaged";
 Status WriteFailure(const std::string& path, const rocksdb::Status& status) {
   return Status::Other("could not write the salvaged ledger " + path + ": RocksDB says \"" +
                        status.ToString() +
-                       "\". The damaged one is as it was. A salvage needs about as much free space "
+                       "\". The damaged one is unchanged. A salvage needs about as much free space "
                        "as the ledger takes: free some on that disk, and start again.");
 }
 
@@ -112,7 +112,7 @@ Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
       if (head.incarnation == options.incarnation) {
         return std::optional(head);
       }
-      *forgotten = "the ledger " + ledger + " is that of another life of this directory";
+      *forgotten = "the ledger " + ledger + " belongs to another incarnation of this directory";
     } else {
       of_another = &head;
     }
@@ -127,7 +127,7 @@ Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
         std::to_string(options.node) + " of the one with the genesis block " + genesis->hash.Hex() +
         ". Put it back where it came from, and this node's own in its place.");
   }
-  *forgotten = "nothing in the ledger " + ledger + " says any more what this node has promised";
+  *forgotten = "nothing in the ledger " + ledger + " still records what this node has promised";
   return std::optional<HeadRecord>();
 }
 
@@ -149,12 +149,11 @@ std::string Doubt(const std::string& directory, const HeadRecord& head,
     return guard.status().message();
   }
   if (!guard.value()) {
-    return "the guard file " + directory +
-           "/guard is gone, so nobody can tell whether the ledger " + ledger +
-           " has forgotten something";
+    return "the guard file " + directory + "/guard is gone, so it is unknown whether the ledger " +
+           ledger + " has lost data";
   }
   if (IsBehind({head.commits, head.head}, *guard.value())) {
-    return "the ledger " + ledger + " has forgotten what it had synced: it stands at " +
+    return "the ledger " + ledger + " has lost data that it had synced: it is at " +
            Describe(head.commits, head.head) + ", but its guard " + directory +
            "/guard remembers " + Describe(guard->value().commits, guard->value().head);
   }

@@ -209,9 +209,9 @@ Result<std::unique_ptr<State>> State::Open(const std::string& directory, const O
   }
   if (const rocksdb::Status status = impl->OpenDatabase();
       !status.ok() || impl->refusals->first()) {
-    return OpenFailure(impl->path, status, *impl->refusals,
-                       "It is derived: with that directory out of the way it is rebuilt from the "
-                       "chain.");
+    return OpenFailure(
+        impl->path, status, *impl->refusals,
+        "It is derived: move that directory away, and the node rebuilds it from the chain.");
   }
   if (!options.read_only) {
     impl->writer = std::make_unique<StateWriter>(impl->db.get(), impl->path);

@@ -157,10 +157,9 @@ Status StateFailure(const char* what, const std::string& path, const rocksdb::St
   const std::string begin = std::string("could not ") + what + " the state " + path +
                             ": RocksDB says \"" + status.ToString() + "\". ";
   if (IsDamage(status, refusals)) {
-    return Status::Integrity(
-        begin +
-        "It is damaged, but nothing is lost: with that directory out of the way it is "
-        "rebuilt from the chain.");
+    return Status::Integrity(begin +
+                             "It is damaged, but nothing is lost: move that directory away, and "
+                             "the node rebuilds it from the chain.");
   }
   return Status::Other(begin + refusals.first().value_or("Start the node again.") +
                        " What was not written is replayed from the chain.");

@@ -213,7 +213,7 @@ class Processes(AtThePage):
         self.press("Let it go on")
         self.happened(f"Node {leader} goes on")
 
-        for fault, words in (("delay", "is delayed"), ("slowDisk", "5 ms longer")):
+        for fault, words in (("delay", "are delayed"), ("slowDisk", "5 ms longer")):
             _, (node, _) = self.is_well()
             self.cairn("fault", fault, str(node), "5")
             self.says("busy", f"node {node} has an injected fault", "Writes go on")

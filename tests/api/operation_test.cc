@@ -52,7 +52,7 @@ TEST(OperationTest, ACompactionNamesARevision) {
   request.op = Op::kCompact;
   EXPECT_TRUE(CheckRequest(request).ok());
   request.value.pop_back();
-  EXPECT_EQ(CheckRequest(request).message(), "a compaction names a revision");
+  EXPECT_EQ(CheckRequest(request).message(), "a compaction needs a revision");
 }
 
 TEST(OperationTest, ATransactionHasNoKeyAndTheRightBytes) {

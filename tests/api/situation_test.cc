@@ -32,9 +32,10 @@ TEST(SituationTest, WithoutAMajorityThePersonLearnsHowManyNodesAreNeeded) {
 TEST(SituationTest, FullDisksAreNamedWithWhatTheyMean) {
   Situation led = Of(Kind::kLed);
   led.full = {{1, 2, 4}, FullDisks::Effect::kReadsOnly};
-  EXPECT_EQ(Describe(led),
-            "node 3 leads; the disks of nodes 1, 2 and 4 are full: reads go on, writes are refused "
-            "until there is room again");
+  EXPECT_EQ(
+      Describe(led),
+      "node 3 leads; the disks of nodes 1, 2 and 4 are full: reads continue, writes are refused "
+      "until there is room again");
   EXPECT_TRUE(Contains(Describe(FullDisks{{2}, FullDisks::Effect::kStuck}),
                        "reads and writes are refused"));
 }

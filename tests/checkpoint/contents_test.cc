@@ -145,7 +145,7 @@ TEST(ContentsTest, RefusesASourceThatDoesNotFit) {
   Source source = stage.source();
   source.slot = 299;
   EXPECT_EQ(StatusOfWriting(source).message(),
-            "there can be no checkpoint at slot 299: the state is at slot 300");
+            "a checkpoint is not possible at slot 299: the state is at slot 300");
   source = stage.source();
   source.levels = [](std::size_t, std::uint64_t, std::size_t) { return std::vector<Hash>(); };
   EXPECT_EQ(StatusOfWriting(source).code(), Code::kOther);

@@ -111,7 +111,7 @@ TEST_F(PeerPlanTest, ANodeThatCatchesUpKeepsTheNodesOfItsFile) {
 TEST_F(PeerPlanTest, ANodeThatOnlyTheFileNamesIsAdmittedAndNotDialled) {
   table_.all.pop_back();
   EXPECT_EQ(Plan().peers, (std::vector<net::PeerAddress>{Way(2, "old", 2), {3, "", 0, Key(3)}}));
-  EXPECT_EQ(Differences(), "node 3 is in the cluster file, and is no member|");
+  EXPECT_EQ(Differences(), "node 3 is in the cluster file, but is not a member|");
 }
 
 TEST_F(PeerPlanTest, EachDifferenceIsASentence) {

@@ -158,7 +158,7 @@ TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {
   for (const Status& opened :
        {storage::DataDirectory::OpenExisting(path).status(),
         storage::DataDirectory::Open(path, chain_.front()->hash, "test", 2).status()}) {
-    EXPECT_NE(opened.message().find("is not whole"), std::string::npos) << opened.message();
+    EXPECT_NE(opened.message().find("is incomplete"), std::string::npos) << opened.message();
   }
   Write(1, {.round = 7, .tip = 6, .decided = 6});
   EXPECT_TRUE(RebuildFrom({Path(1)}).ok());

@@ -218,13 +218,13 @@ TEST_F(VerifyTest, EachFieldOfTheHeadIsComparedWithGuardIdentityAndChain) {
   const std::vector<std::pair<Edit, std::string>> edits = {
       {[](storage::HeadRecord* head) { head->genesis = head->tip_hash; }, "slot 0"},
       {[](storage::HeadRecord* head) { head->node = 2; }, "that of node 2"},
-      {[](storage::HeadRecord* head) { head->incarnation ^= 1; }, "another life"},
-      {[](storage::HeadRecord* head) { head->commits -= 1; }, "has forgotten"},
-      {[](storage::HeadRecord* head) { head->head.promised = {}; }, "has forgotten"},
-      {[](storage::HeadRecord* head) { head->head.accepted = {}; }, "has forgotten"},
-      {[](storage::HeadRecord* head) { head->head.decided -= 1; }, "has forgotten"},
-      {[](storage::HeadRecord* head) { head->head.tip -= 1; }, "has forgotten"},
-      {[](storage::HeadRecord* head) { head->head.tip += 1; }, "has forgotten"},
+      {[](storage::HeadRecord* head) { head->incarnation ^= 1; }, "another incarnation"},
+      {[](storage::HeadRecord* head) { head->commits -= 1; }, "has lost data"},
+      {[](storage::HeadRecord* head) { head->head.promised = {}; }, "has lost data"},
+      {[](storage::HeadRecord* head) { head->head.accepted = {}; }, "has lost data"},
+      {[](storage::HeadRecord* head) { head->head.decided -= 1; }, "has lost data"},
+      {[](storage::HeadRecord* head) { head->head.tip -= 1; }, "has lost data"},
+      {[](storage::HeadRecord* head) { head->head.tip += 1; }, "has lost data"},
       {[](storage::HeadRecord* head) { head->tip_hash = head->genesis; }, "slot 6"},
   };
   WriteChain(node_);

@@ -56,7 +56,7 @@ class Console(SharedClusterTest):
             self.assertIn(command, text)
         self.cluster[1].answers("printBlokchain", r'"printBlokchain".*help')
         self.cluster[1].answers("failLink", r"failLink needs")
-        self.cluster[1].answers("failLink(2,3)", r"say it at one of the ends")
+        self.cluster[1].answers("failLink(2,3)", r"give the command to one of the two")
         self.cluster[1].answers("FAILLINK(1,9)", r"two different nodes of the cluster")
 
     def test_a_link_cut_at_one_end_is_cut_in_both_directions_and_mended_from_the_other(self):

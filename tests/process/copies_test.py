@@ -51,14 +51,14 @@ class Copies(ProcessTest):
         stage.start(*copied)
         witnesses = [n for n in cluster.nodes if n not in copied]
         for node_id in witnesses:
-            cluster[node_id].says(r"error.*two processes call themselves node")
+            cluster[node_id].says(r"error.*two processes claim to be node")
         for node_id in copied:
             self.assertTrue(stage[node_id].running)
         self.assert_unhurt(cluster, before)
         stage.kill()
         self.assert_unhurt(cluster, before)
         # A line names both, and by the port of a connection a person finds the process.
-        line = re.search(r"two processes call themselves.*", cluster[witnesses[0]].log())[0]
+        line = re.search(r"two processes claim to be.*", cluster[witnesses[0]].log())[0]
         self.assertEqual(len(set(re.findall(r"127\.0\.0\.1:\d+", line))), 2, line)
         for node in cluster.nodes.values():
             node.stop()

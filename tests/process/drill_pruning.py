@@ -44,7 +44,7 @@ def prune(stage):
     )
     after = wait_until("the space is back",
                        lambda: _ledger_if(stage, watched, lambda size: size < before / 2))
-    stage.says(watched, "checkpoint of slot|its base|given back")
+    stage.says(watched, "checkpoint of slot|its base|freed the space")
     stage.stop_writing()
     assert not stage.refused, f"writes failed: {stage.refused[:3]}"
     stage.note(

@@ -71,7 +71,7 @@ class Drill(unittest.TestCase):
         if "Skipped:" in done.stdout:
             self.skipTest(done.stdout)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"the disks of nodes \d, \d and \d are full: reads go on")
+        self.assertRegex(done.stdout, r"the disks of nodes \d, \d and \d are full: reads continue")
         self.assertRegex(done.stdout, r"(?m)^full-disk .* ok$")
 
     def test_a_name_that_is_no_drill_is_answered_with_those_that_are(self):

@@ -149,7 +149,7 @@ class Environment(ProcessTest):
         (node.data / "ledger").mkdir()
         node.start()
         node.says("has lost the chain")
-        command = re.search(r"put that back with `([^`]*)`", node.log())[1]
+        command = re.search(r"put it back with `([^`]*)`", node.log())[1]
         node.stop()
         self.assertNotEqual((node.data / "identity").read_bytes(), before)
         subprocess.run(command, shell=True, check=True)

@@ -80,7 +80,7 @@ class Failover(ProcessTest):
         )
         cluster.kill(leader)
         for node_id in others:
-            cluster[node_id].answers("release", "holds nothing back")
+            cluster[node_id].answers("release", "no longer holds messages back")
         answer = shell.hear()
         self.assertTrue(answer["ok"], answer)
         shell.close()

@@ -13,7 +13,7 @@ from cluster import wait_until
 from pruning_stage import TIMEOUT, PruningStage
 from steps import Steps, put_back
 
-GAVE_BACK = "has given back the space of the blocks below slot"
+GAVE_BACK = "has freed the space of the blocks below slot"
 
 
 class PruningSteps(ProcessTest):

@@ -271,7 +271,7 @@ class RestoreInput(RestoreCase):
         self.assertFalse(self.out.exists())
         for words in (("verify",), ("server", "1", "--data")):
             done = cluster.cairn(*words, partial / "node1")
-            self.assertEqual((done.code, "is not whole" in done.err), (2, True), done)
+            self.assertEqual((done.code, "is incomplete" in done.err), (2, True), done)
         self.ok("restore", self.backup, "--out", self.out)
         self.assertFalse(partial.exists())
 

@@ -77,7 +77,7 @@ class SpaceComesBack(Writes, ProcessTest):
         self.ok(*words)
 
         for node in cluster.nodes.values():
-            node.says("has given back the space of the blocks below slot")
+            node.says("has freed the space of the blocks below slot")
             self.assertNotIn("node restarts", node.log())
         self.await_less_than(4 * MIB)  # The ledger's log reserves 2 MiB.
         self.assertLess(space_of(cluster[1].data / "state"), MIB)
@@ -118,7 +118,7 @@ class SpaceComesBack(Writes, ProcessTest):
         cluster.start()
         cluster.leader()
         past.prune()
-        cluster[1].says("has given back the space")
+        cluster[1].says("has freed the space")
         self.assertEqual(list(cluster[1].data.glob("versions*")), [])
         versions = cluster.cairn("history", "k", "--json", *TIMEOUT).lines
         self.assertEqual([each["value"] for each in versions], ["third", "second"])
@@ -130,7 +130,7 @@ class SpaceComesBack(Writes, ProcessTest):
         writers = [Writer(cluster, 2, itertools.repeat("put steady 1"), 60) for _ in range(3)]
         writers[0].wait_for(10)
         self.ok("prune", "--yes")
-        cluster[1].says("has given back the space")
+        cluster[1].says("has freed the space")
         for writer in writers:
             writer.wait_for(10)
             writer.finish()

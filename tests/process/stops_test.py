@@ -109,7 +109,7 @@ class Stops(SharedClusterTest):
         self.stop("slowDisk", leader, 200)
         self.cluster.put("slow", "value")
         self.assert_shown(leader, "200 ms longer")
-        self.cluster[leader].answers("slowDisk 0", "as fast as it is")
+        self.cluster[leader].answers("slowDisk 0", "at normal speed")
 
     def test_a_leader_that_takes_its_disk_for_full_makes_way(self):
         leader = self.cluster.leader()

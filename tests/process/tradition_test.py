@@ -89,7 +89,7 @@ class Tradition(ProcessTest):
         slot = self.watch.sees(self.since, accept)[0]["slot"]
         self.cluster.kill(self.leader)
         for node in others:
-            self.cluster[node].answers("release", "holds nothing back")
+            self.cluster[node].answers("release", "no longer holds messages back")
         self.assertTrue(client.hear()["ok"])
         client.close()
         self.assertEqual(self.cluster.get("a"), b"survives")
@@ -126,7 +126,7 @@ class Tradition(ProcessTest):
         self.assertIn(refused.code, (4, 5), refused)  # 5: the leader had taken it before it knew
         decided = [e for e in self.watch.events[self.since :] if e["event"] == "decided"]
         self.assertEqual(decided, [])
-        self.cluster[self.leader].says("leads no more in ballot .*: it has lost its majority")
+        self.cluster[self.leader].says("no longer leads in ballot .*: it has lost its majority")
 
     def test_two_clients_write_at_once(self):
         clients = [Shell(self.cluster, node) for node in (self.leader, self.follower)]

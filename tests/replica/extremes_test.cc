@@ -56,7 +56,7 @@ TEST(ExtremesTest, ANodeNeverMakesABallotThatOthersRefuse) {
   node.Pass(3'000'000);
   EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
   EXPECT_EQ(node->acceptor().promised(), BallotOf(kMaxRound, 3));
-  EXPECT_NE(node->Report().words.find("the last ballot that there can be"), std::string::npos);
+  EXPECT_NE(node->Report().words.find("the highest possible ballot"), std::string::npos);
 }
 
 // That node's disk can't be repaired (an older program let that happen), and it must not cost the

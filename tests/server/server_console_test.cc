@@ -308,8 +308,8 @@ TEST_F(ConsoleWithoutFaultsTest, FaultsAreRefusedInWords) {
 TEST_F(ConsoleOfTwoTest, ReconnectLeavesOutWhomItIsTold) {
   Start();
   EXPECT_EQ(Say("reconnect 2"),
-            "all connections are closed; node 2 is left out: nothing is sent there and nothing is "
-            "taken from there until the next reconnect\n");
+            "all connections are closed; node 2 is left out: no messages go there or come from "
+            "there until the next reconnect\n");
   EXPECT_TRUE(nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == "silent"; }));
   EXPECT_EQ(Say("reconnect"), "the connections to node 2 were closed and are being opened again\n");
   EXPECT_TRUE(nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == "up"; }));

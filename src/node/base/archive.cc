@@ -74,7 +74,7 @@ Status CheckArchiveFile(const std::string& path, const backup::Start& start, con
                : end.status().code() != Code::kIntegrity) {
     return end.status();
   }
-  return Status::Integrity(path + " is in the way: it is damaged, of another cluster, or from " +
+  return Status::Integrity(path + " is in the way: it is damaged, from another cluster, or from " +
                            "before a restore. Move it away.");
 }
 
@@ -100,7 +100,7 @@ Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,
     }
     if (block.value()->header.parent != std::exchange(parent, block.value()->hash)) {
       return Status::Integrity("the block of slot " + std::to_string(slot) +
-                               " does not stand on the one before it.");
+                               " does not link to the one before it.");
     }
     status = writer.AddBlock(block.value()->encoded);
   }

@@ -96,7 +96,7 @@ void BaseMover::Move(const replica::Base& base, Micros now) {
   }
   replica_->SetBase(base);
   files_->OnBaseMoved(std::move(before));
-  spdlog::info("has moved its base to slot {}: a checkpoint of {} stands for the blocks below it{}",
+  spdlog::info("has moved its base to slot {}: a checkpoint of {} replaces the blocks below it{}",
                slot_, text::SizeText(file->index()->file_bytes()),
                archive_.empty() ? "" : ", which are in " + archive_);
 }

@@ -37,7 +37,7 @@ void Checkpointer::Work(const replica::Effects& effects) {
 
 void Checkpointer::GiveUp() {
   if (busy()) {
-    spdlog::info("gives up the checkpoint of slot {}, which is not needed any more", slot_);
+    spdlog::info("abandons the checkpoint of slot {}, which is no longer needed", slot_);
     // Its destructor waits for the disk.
     ending_.push_back(InBackground([taker = std::move(taker_)]() mutable {
       taker.reset();
@@ -56,7 +56,7 @@ void Checkpointer::Look(Micros now) {
     End(*taken, now);
   } else if (now >= said_at_ + kTakingIsToldEvery) {
     said_at_ = now;
-    spdlog::info("still takes the checkpoint of slot {}: {} written and read back", slot_,
+    spdlog::info("is still taking the checkpoint of slot {}: {} written and read back", slot_,
                  text::SizeText(taker_->bytes()));
   }
 }

@@ -28,7 +28,7 @@ void SpaceKeeper::Look(bool others_delete) {
     said_ = base;
     // The ledger has logged its failure.
     if (durable_->ledger->AwaitReclaim().ok()) {
-      spdlog::info("has given back the space of the blocks below slot {}", base);
+      spdlog::info("has freed the space of the blocks below slot {}", base);
     }
   }
 }

@@ -64,13 +64,13 @@ Result<std::string> Stops::Do(const api::FaultCall& call) {
       return FullDisk(false);
     case Kind::kWipe:
       wipe_ = true;
-      return std::string("it moves all that it has aside and starts anew, with nothing");
+      return std::string("it moves all its data aside and restarts empty");
     case Kind::kFailLink:
     case Kind::kFixLink:
     case Kind::kFailProcess:
       break;
   }
-  return Status::Usage("this is no stop");
+  return Status::Usage("this is not a known fault");
 }
 
 Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
@@ -83,7 +83,7 @@ Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
   }
   if (peer != 0) {
     if (std::ranges::find(peers, peer) == peers.end()) {
-      return Status::Usage(fmt::format("node {} is no other node of this cluster", peer));
+      return Status::Usage(fmt::format("node {} is not a peer of this node", peer));
     }
     peers = {peer};
   }
@@ -93,27 +93,27 @@ Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
   for (const NodeId each : peers) {
     late_.Delay(each, ms * kMillisecond);
   }
-  return peers.empty() ? "it is alone: there is nobody to be late for"
+  return peers.empty() ? "it has no peers, so there is nothing to delay"
          : ms == 0
-             ? fmt::format("what it says to {} leaves at once", text::NodesText(peers))
-             : fmt::format("what it says to {} leaves {} ms later", text::NodesText(peers), ms);
+             ? fmt::format("its messages to {} are not delayed", text::NodesText(peers))
+             : fmt::format("its messages to {} are delayed by {} ms", text::NodesText(peers), ms);
 }
 
 std::string Stops::Hold(HeldKind kind) {
   late_.Hold(kind);
-  return fmt::format("it keeps {} to itself until release", NameOf(kind));
+  return fmt::format("it holds back {} until release", NameOf(kind));
 }
 
 std::string Stops::Release() {
   const std::size_t held = late_.held();
   late_.Release();
-  return fmt::format("it holds nothing back any more; {} {}", held,
+  return fmt::format("it no longer holds messages back; {} {}", held,
                      held == 1 ? "message leaves now" : "messages leave now");
 }
 
 std::string Stops::CrashAt(Crash when) {
   crash_ = when;
-  return when == Crash::kNever ? "its commits do not kill it"
+  return when == Crash::kNever ? "it will not crash at a commit"
                                : fmt::format("it dies right {} its next commit",
                                              when == Crash::kBeforeCommit ? "before" : "after");
 }
@@ -123,13 +123,13 @@ Result<std::string> Stops::SlowDisk(std::uint32_t ms) {
     return Status::Usage(fmt::format("a disk is slowed by {} ms at most", kSlowestDisk));
   }
   slow_disk_ms_ = ms;
-  return ms == 0 ? std::string("its disk is as fast as it is")
+  return ms == 0 ? std::string("its disk runs at normal speed")
                  : fmt::format("each commit takes {} ms longer", ms);
 }
 
 std::string Stops::FullDisk(bool full) {
   full_disk_ = full;
-  return full ? "it takes its disk for full" : "it asks its disk again how much room there is";
+  return full ? "it treats its disk as full" : "it checks the real free space of its disk again";
 }
 
 std::vector<std::string> Stops::Notes() const {
@@ -139,14 +139,14 @@ std::vector<std::string> Stops::Notes() const {
     delays += fmt::format("{}node {} {} ms", delays.empty() ? "" : ", ", peer, by / kMillisecond);
   }
   if (!delays.empty()) {
-    notes.push_back("what it says is delayed: to " + delays + " (delay 0 ends it)");
+    notes.push_back("its messages are delayed: to " + delays + " (delay 0 ends it)");
   }
   for (const HeldKind kind : late_.holds()) {
     notes.push_back(fmt::format("holds back {} (release ends it)", NameOf(kind)));
   }
   if (late_.dropped() > 0) {
     notes.push_back(
-        fmt::format("{} messages that waited were too many, and are lost", late_.dropped()));
+        fmt::format("dropped {} held messages because too many were waiting", late_.dropped()));
   }
   if (paused_) {
     notes.emplace_back("is paused (resume ends it)");
@@ -156,11 +156,11 @@ std::vector<std::string> Stops::Notes() const {
                                 crash_ == Crash::kBeforeCommit ? "before" : "after"));
   }
   if (slow_disk()) {
-    notes.push_back(fmt::format("each commit is made to take {} ms longer (slowDisk 0 ends it)",
-                                slow_disk_ms_));
+    notes.push_back(
+        fmt::format("each commit takes {} ms longer (slowDisk 0 ends it)", slow_disk_ms_));
   }
   if (full_disk_) {
-    notes.emplace_back("is made to take its disk for full (fullDisk off ends it)");
+    notes.emplace_back("treats its disk as full (fullDisk off ends it)");
   }
   return notes;
 }
@@ -200,7 +200,7 @@ void Stops::AfterCommit() const {
 
 void Stops::DieAt(Crash when) const {
   if (crash_ == when) {
-    spdlog::warn("dies now, right {} a commit, as it was told",
+    spdlog::warn("dies now, right {} a commit, as requested",
                  when == Crash::kBeforeCommit ? "before" : "after");
     std::this_thread::sleep_for(kTimeToLeave);
     ::kill(::getpid(), SIGKILL);

@@ -26,8 +26,8 @@ std::optional<std::string> ClockWatch::Complaint(Micros ahead, Micros now) {
   words_ = fmt::format(
       "the time of the newest block is {} ahead of this node's clock: a node with a wrong clock "
       "has led, or this node's clock is behind. Compare the clocks of all nodes and correct them "
-      "(timedatectl shows whether a clock is kept); until they have caught up, block times go on "
-      "at half speed. Nothing is lost, and agreement does not depend on clocks",
+      "(timedatectl shows whether a clock is synchronized); until they have caught up, block times "
+      "advance at half speed. Nothing is lost, and agreement does not depend on clocks",
       Duration(ahead));
   if (complained_at_ != 0 && now - complained_at_ < kClockComplaintEvery) {
     return std::nullopt;

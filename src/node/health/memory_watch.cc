@@ -71,7 +71,7 @@ void MemoryWatch::OnBadRead(const Status& problem, Micros now) {
   unreadable_at_ = now;
   if (unreadable_ != problem.message()) {
     unreadable_ = problem.message();
-    spdlog::warn("{} Nothing shows that anything is damaged: it is tried again.", *unreadable_);
+    spdlog::warn("{} There is no sign of damage, so the node tries again.", *unreadable_);
   }
 }
 

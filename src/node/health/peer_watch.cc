@@ -47,7 +47,7 @@ std::optional<std::string> PeerWatch::Look(NodeId node, bool hears, Micros now) 
   seen.reported_at = now;
   const int times = std::exchange(seen.unreported, 0);
   return fmt::format(
-      "node {} is silent: nothing has been heard from it for {:.1f} s{}. Look at its process, its "
+      "node {} is silent: nothing has been heard from it for {:.1f} s{}. Check its process, its "
       "machine and the network",
       node, Seconds(silent),
       times > 1 ? fmt::format(", and it fell silent {} times since the last such line", times)

@@ -148,7 +148,7 @@ void EtcdMetrics::AddPeers(Exposition* all) const {
   });
   count("etcd_network_peer_sent_bytes_total", "Bytes that were sent to the other node.", "To",
         &Peer::sent);
-  count("etcd_network_peer_received_bytes_total", "Bytes that have come from the other node.",
+  count("etcd_network_peer_received_bytes_total", "Bytes that were received from the other node.",
         "From", &Peer::received);
   count("etcd_network_peer_sent_failures_total",
         "Messages that were dropped because the other node is gone or too slow.", "To",

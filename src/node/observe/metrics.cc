@@ -78,7 +78,7 @@ constexpr auto kRows = std::to_array<Row>({
     {Figure::kReceivedFromPeers,
      kCounter,
      "cairn_received_bytes_total",
-     "Bytes that have come.",
+     "Bytes that were received.",
      {"port", "peer"}},
     {Figure::kReceivedFromClients, kCounter, "cairn_received_bytes_total", "", {"port", "client"}},
     {Figure::kSentToPeers,
@@ -152,7 +152,7 @@ constexpr auto kRows = std::to_array<Row>({
     {Figure::kScrubTime, kGauge, "cairn_scrub_last_pass_timestamp_seconds",
      "When the last pass ended; 0: none has."},
     {Figure::kLongestTurn, kGauge, "cairn_longest_turn_seconds",
-     "Processor time of the longest turn of its loop; 0.02 are meant to be enough."},
+     "Processor time of the longest turn of its loop; the target is 0.02."},
 });
 
 struct PeerMetric {
@@ -164,9 +164,9 @@ constexpr std::size_t kPeerUp = 0;
 constexpr std::array<PeerMetric, 4> kPeerMetrics = {{
     {"cairn_peer_up", kGauge, "Whether this node hears the other one."},
     {"cairn_peer_behind_slots", kGauge,
-     "Decided blocks that the other node did not know at its last word."},
+     "Decided blocks that the other node did not know in its last message."},
     {"cairn_peer_round_trip_seconds", kGauge,
-     "Time in which the other node mostly answers; 0: not measured."},
+     "Typical round-trip time to the other node; 0: not measured."},
     {"cairn_fetched_blocks_total", kCounter, "Blocks that the other node has sent on request."},
 }};
 

@@ -70,14 +70,14 @@ void News::LookAtLead(const Facts& facts) {
   if (leading_ && !leads && lead.ballot == led_) {
     const std::size_t nodes = facts.status.heard + facts.status.missing.size();
     Tell(fmt::format(
-        "leads no more in ballot {}: {}", led_.ToString(),
+        "no longer leads in ballot {}: {}", led_.ToString(),
         facts.status.promised > led_
             ? fmt::format("ballot {} is higher", facts.status.promised.ToString())
         : facts.status.heard < QuorumOf(nodes)
-            ? fmt::format("it has lost its majority, for it is connected with {} of {} nodes "
-                          "(itself included)",
-                          facts.status.heard, nodes)
-            : "a majority follows it no more, or can go on better without it"));
+            ? fmt::format(
+                  "it has lost its majority: it is connected with {} of {} nodes (itself included)",
+                  facts.status.heard, nodes)
+            : "a majority no longer follows it, or is better connected without it"));
   }
   if (lead.ballot != led_) {
     led_ = lead.ballot;
@@ -135,7 +135,7 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
   if (status.tip >= return_->goal) {
     Tell(return_->said_at == 0
-             ? fmt::format("was {} behind and has got them{}; its newest is {}", Blocks(got),
+             ? fmt::format("was {} behind and has fetched them{}; its newest is {}", Blocks(got),
                            sources, status.tip)
              : fmt::format("has caught up: {}{} in {}, {}; its newest is {}", Blocks(got), sources,
                            took < kSecond ? text::MillisText(took) : text::SecondsText(took),
@@ -187,7 +187,7 @@ void News::LookAtHoles(const Facts& facts) {
   if (lost == 0 && lost_ > 0) {
     Tell(
         fmt::format("the {} that its disk had lost {} back, verified by the hashes of the blocks "
-                    "above: its ledger is whole again",
+                    "above: its ledger is complete again",
                     Blocks(lost_), lost_ == 1 ? "is" : "are"));
   }
   lost_ = lost == 0 ? 0 : std::max(lost, lost_);

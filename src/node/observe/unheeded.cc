@@ -22,8 +22,8 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
       case Kind::kReplaced:
         peers->TellReplaced(stranger.node, stranger.incarnation);
         spdlog::warn(
-            "node {} at {} speaks as incarnation {}, which the chain has replaced: nothing that it "
-            "says is heeded. If it does not begin anew within seconds, stop it, move its data "
+            "node {} at {} speaks as incarnation {}, which the chain has replaced: its messages "
+            "are ignored. If it does not start over within seconds, stop it, move its data "
             "directory away, and start it with the one that the chain knows, or with an empty one",
             stranger.node, at, incarnation);
         break;
@@ -54,14 +54,14 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
       case Kind::kOlderMemory:
         spdlog::warn(
             "node {} at {} runs on an older copy of its data directory: it has made commits that "
-            "this copy does not hold, so it is not heeded until it has begun anew",
+            "this copy does not hold, so it is ignored until it has started over",
             stranger.node, at);
         break;
       case Kind::kSecondLife:
         spdlog::error(
-            "two processes call themselves node {} (incarnation {}): the one at {} is heeded, the "
-            "one at {} is not. One of them runs on a copy of the other's data directory: stop the "
-            "copy, and compare the addresses in the cluster files of both",
+            "two processes claim to be node {} (incarnation {}): the one at {} is accepted, the "
+            "one at {} is ignored. One of them runs on a copy of the other's data directory: stop "
+            "the copy, and compare the addresses in the cluster files of both",
             stranger.node, incarnation, peers->AddressOf(stranger.node, stranger.heard), at);
         break;
     }

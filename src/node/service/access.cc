@@ -27,9 +27,9 @@ Status Access::Admit(door::InboundCall* call) {
     ++denied_;
     refusals_.Warn("refused " + who() + ": " + allowed.message());
   } else if (std::holds_alternative<api::FaultCall>(call->body)) {
-    commands_.Warn(who() + " commands a fault");
+    commands_.Warn(who() + " injects a fault");
   } else if (std::holds_alternative<api::ReloadCall>(call->body)) {
-    commands_.Warn(who() + " has the keys and clients read again");
+    commands_.Warn(who() + " reloads the keys and clients");
   } else if (std::holds_alternative<api::ManageCall>(call->body)) {
     commands_.Warn(who() + " manages the cluster");
   } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {

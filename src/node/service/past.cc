@@ -110,7 +110,7 @@ std::size_t Past::ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes
 Status Past::Open() {
   if (deleting_.valid()) {
     return Status::Unavailable(
-        "this node deletes its old index of versions: ask again in a moment");
+        "this node is deleting its old index of versions: ask again in a moment");
   }
   const std::string& directory = durable_->directory.path();
   for (bool again = false;; again = true) {
@@ -400,10 +400,10 @@ void Past::EndOverdue(Micros now) {
       return true;
     }
     Refuse(one.call.address,
-           Status::Unavailable("node " + std::to_string(durable_->directory.identity().node) +
-                               " makes its index of versions: " + text::CountText(index_->slot()) +
-                               " of " + text::CountText(durable_->machine->applied()) +
-                               " blocks; ask again in a moment"));
+           Status::Unavailable(
+               "node " + std::to_string(durable_->directory.identity().node) +
+               " is building its index of versions: " + text::CountText(index_->slot()) + " of " +
+               text::CountText(durable_->machine->applied()) + " blocks; ask again in a moment"));
     return true;
   });
   std::vector<Id> over;

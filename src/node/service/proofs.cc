@@ -145,10 +145,9 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   Result<std::string> file = Status::Unavailable(
       applied < slot ? "this node has not reached slot " + std::to_string(slot) +
                            "; its newest is " + std::to_string(applied)
-      : heads.missing() != 0 ? "this node lacks a block that names the keys of the members"
-      : heads.origin().empty()
-          ? "the chain does not name the keys of the members yet: all nodes must be up once with a "
-            "program that can prove things"
+      : heads.missing() != 0   ? "this node lacks a block that names the keys of the members"
+      : heads.origin().empty() ? "the chain does not name the keys of the members yet: all nodes "
+                                 "must be up once with a program that supports proofs"
       : heads.newest().size > slot
           ? "too few of the members that this client knows have signed a head in time: start "
             "them, or use the program that the nodes run"
@@ -230,7 +229,7 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
   if (caller != nullptr && place.value() < requests.size() &&
       !api::MaySee(*caller, requests[place.value()])) {
     return Status::Denied("this request is not within the prefixes of \"" + caller->name +
-                          "\": its receipt is for who may read all of its keys");
+                          "\": a receipt needs permission to read all of its keys");
   }
   if (place.value() < requests.size()) {
     const Status readable = CheckReadable(requests[place.value()], call, waiting.from.speaks);

@@ -73,7 +73,7 @@ TEST_F(TraceVerbTest, WithoutAnyAnswerItEndsWithTheCodeForThat) {
 
 TEST_F(TraceVerbTest, WhatCantBeTracedIsNamed) {
   EXPECT_EQ(Run({"trace", "disc", "--config", File()}), 2);
-  EXPECT_TRUE(Contains(err_, "\"disc\" is nothing that can be traced")) << err_;
+  EXPECT_TRUE(Contains(err_, "\"disc\" can't be traced")) << err_;
   EXPECT_EQ(Run({"trace", "--nodes", "1,7", "--config", File()}), 2);
   EXPECT_TRUE(Contains(err_, "there is no node 7")) << err_;
 }

@@ -48,7 +48,7 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
                            {Kind::kCrashBeforeCommit, 0, Kind::kCrashNever, "dies before"},
                            {Kind::kCrashAfterCommit, 0, Kind::kCrashNever, "dies after"},
                            {Kind::kSlowDisk, 1, Kind::kSlowDisk, "1 ms longer"},
-                           {Kind::kFullDisk, 0, Kind::kFreeDisk, "disk for full"}}) {
+                           {Kind::kFullDisk, 0, Kind::kFreeDisk, "disk as full"}}) {
     EXPECT_FALSE(Contains(Notes(), pair.shown));
     EXPECT_TRUE(Do(pair.begin, pair.ms).ok());
     EXPECT_TRUE(Contains(Notes(), pair.shown)) << Notes();

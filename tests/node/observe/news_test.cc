@@ -78,7 +78,7 @@ TEST_F(NewsTest, AFewMissedBlocksAreOneLine) {
   EXPECT_EQ(At(kSecond), "");
   Stand(8, 8, 3);
   EXPECT_EQ(At(kSecond + 10'000),
-            "was 3 blocks behind and has got them from node 3; its newest is 8|");
+            "was 3 blocks behind and has fetched them from node 3; its newest is 8|");
   Stand(9, 10, 3);
   EXPECT_EQ(At(2 * kSecond), "") << "who follows is a block behind all the time";
 }
@@ -92,7 +92,7 @@ TEST_F(NewsTest, ANodeThatLosesItsLinksHasNotCaughtUp) {
   EXPECT_EQ(At(kSecond + 20'000), "") << "only linked nodes tell it the goal";
   Stand(5, 5, 3);
   EXPECT_EQ(At(kSecond + 30'000),
-            "was 3 blocks behind and has got them from node 3; its newest is 5|");
+            "was 3 blocks behind and has fetched them from node 3; its newest is 5|");
 }
 
 TEST_F(NewsTest, ANodeCatchesUpWithoutALeaderToo) {
@@ -101,7 +101,7 @@ TEST_F(NewsTest, ANodeCatchesUpWithoutALeaderToo) {
   fetched_ = {{1, 9000}};
   status_.tip = 9000;
   EXPECT_EQ(At(2 * kSecond),
-            "was 9,000 blocks behind and has got them from node 1; its newest is 9000|");
+            "was 9,000 blocks behind and has fetched them from node 1; its newest is 9000|");
 }
 
 TEST_F(NewsTest, AChangeOfLeadersIsNoReturn) {
@@ -131,10 +131,9 @@ TEST_F(NewsTest, ALeaderThatLosesItsMajoritySaysSoOnce) {
   status_.role = "follower";
   status_.heard = 1;
   status_.missing = {1, 3};
-  EXPECT_EQ(
-      At(2 * kSecond),
-      "leads no more in ballot 4.2: it has lost its majority, for it is connected with 1 of 3 "
-      "nodes (itself included)|");
+  EXPECT_EQ(At(2 * kSecond),
+            "no longer leads in ballot 4.2: it has lost its majority: it is connected with 1 of 3 "
+            "nodes (itself included)|");
   EXPECT_EQ(At(3 * kSecond), "");
 }
 
@@ -143,7 +142,7 @@ TEST_F(NewsTest, ADeposedLeaderNamesTheHigherBallot) {
   (void)At(kSecond);
   status_.role = "follower";
   status_.promised = {5, 3, 13};
-  EXPECT_EQ(At(2 * kSecond), "leads no more in ballot 4.2: ballot 5.3 is higher|");
+  EXPECT_EQ(At(2 * kSecond), "no longer leads in ballot 4.2: ballot 5.3 is higher|");
 }
 
 TEST_F(NewsTest, AReadmissionIsALineAndWhoIsWhoFromTheBeginningIsNone) {
@@ -162,7 +161,7 @@ TEST_F(NewsTest, LostBlocksThatAreBackAreALine) {
   status_.lost = 0;
   EXPECT_EQ(At(3 * kSecond),
             "the 12 blocks that its disk had lost are back, verified by the hashes of the blocks "
-            "above: its ledger is whole again|");
+            "above: its ledger is complete again|");
 }
 
 }  // namespace

@@ -109,7 +109,7 @@ TEST_F(OpenOrSalvageTest, ALostDecidedBlockIsAHoleThatAPeerFills) {
   LoseBlock(30);
   const auto opened = OpenOrFail(node_);
   ExpectItself(opened);
-  ExpectSaid("asked for a salvage: a test lost a block.");
+  ExpectSaid("requested a salvage: a test lost a block.");
   ExpectSaid("of the decided blocks of slots 14 to 30 in " + node_ + "/ledger some are lost");
   ExpectSaid("(1 decided block is lost)");
   Ledger& ledger = opened->ledger();
@@ -164,7 +164,7 @@ TEST_F(OpenOrSalvageTest, ATornWriteIsCutOffTheLogAndKept) {
   // of order.
   WriteFile(log, sound + std::string("\x01\x02\x03\x04\x05\x00\x01", 7) + "abcde");
   ExpectItself(OpenOrFail(node_));
-  ExpectSaid("the last 12 bytes of " + log + " are what a power loss left");
+  ExpectSaid("the last 12 bytes of " + log + " are the remains of an unacknowledged write");
   EXPECT_EQ(fs::file_size(node_ + "/quarantine/" + fs::path(log).filename().string() + "-end-1"),
             12U);
   ExpectNextStartIsSound();
@@ -175,7 +175,7 @@ TEST_F(OpenOrSalvageTest, AGuardThatIsGoneMeansForgotten) {
   const auto opened = OpenOrFail(node_);
   ExpectForgot(opened);
   ExpectSaid(node_ + "/guard is gone");
-  ExpectSaid("it does not vote as who it was");
+  ExpectSaid("it does not vote under its old identity");
   ExpectSaid(node_ + "/quarantine/ledger-1");
   EXPECT_TRUE(fs::exists(node_ + "/quarantine/ledger-1/CURRENT"));
   EXPECT_TRUE(fs::exists(node_ + "/quarantine/identity-1"));
@@ -184,7 +184,7 @@ TEST_F(OpenOrSalvageTest, AGuardThatIsGoneMeansForgotten) {
 TEST_F(OpenOrSalvageTest, ADamagedGuardMeansForgotten) {
   WriteFile(node_ + "/guard", std::string(4608, 'x'));
   ExpectForgot(OpenOrFail(node_));
-  ExpectSaid("neither of its two records fits its checksum");
+  ExpectSaid("neither of its two records matches its checksum");
   EXPECT_EQ(ReadFile(node_ + "/quarantine/guard-1"), std::string(4608, 'x'));
   ExpectNextStartIsSound();
 }
@@ -204,7 +204,7 @@ TEST_F(OpenOrSalvageTest, ABackupOfTheLedgerAloneIsNoticedByItsGuard) {
   fs::remove_all(node_ + "/ledger");
   fs::copy(dir_.Sub("backup"), node_ + "/ledger");
   ExpectForgot(OpenOrFail(node_));
-  ExpectSaid("has forgotten what it had synced");
+  ExpectSaid("has lost data that it had synced");
   ExpectSaid("promised 9.1");
   ExpectNextStartIsSound();
 }
@@ -222,7 +222,7 @@ TEST_F(OpenOrSalvageTest, ALedgerOfAnotherLifeIsNotTakenForThisOnes) {
   const auto opened = OpenOrFail(node_);
   ExpectForgot(opened);
   EXPECT_NE(opened->incarnation(), second);
-  ExpectSaid("another life of this directory");
+  ExpectSaid("another incarnation of this directory");
 }
 
 TEST_F(OpenOrSalvageTest, AnotherNodesLedgerIsRefusedAndLeftAlone) {
@@ -290,7 +290,7 @@ TEST_F(OpenOrSalvageTest, WithoutIdentityAndReadableLedgerItIsSomebodyNew) {
     WriteFile(entry.path().string(), "rotten");
   }
   ExpectForgot(OpenOrFail(node_));
-  ExpectSaid("does not say either whose it is");
+  ExpectSaid("does not name its owner either");
   ExpectNextStartIsSound();
 }
 

@@ -129,15 +129,15 @@ TEST_F(AlterationTest, EachFieldOfTheHeadIsFound) {
   const std::vector<std::pair<Edit, std::string>> edits = {
       {[](HeadRecord* head) { head->genesis = Genesis("another")->hash; }, "slot 0"},
       {[](HeadRecord* head) { head->node = 2; }, "node 2"},
-      {[](HeadRecord* head) { head->incarnation = 98; }, "another life"},
-      {[](HeadRecord* head) { head->commits -= 1; }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.promised = Ballot(0); }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.promised = Ballot(9); }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.accepted = Ballot(0); }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.decided -= 1; }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.decided += 1; }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.tip -= 1; }, "has forgotten"},
-      {[](HeadRecord* head) { head->head.tip += 1; }, "has forgotten"},
+      {[](HeadRecord* head) { head->incarnation = 98; }, "another incarnation"},
+      {[](HeadRecord* head) { head->commits -= 1; }, "has lost data"},
+      {[](HeadRecord* head) { head->head.promised = Ballot(0); }, "has lost data"},
+      {[](HeadRecord* head) { head->head.promised = Ballot(9); }, "has lost data"},
+      {[](HeadRecord* head) { head->head.accepted = Ballot(0); }, "has lost data"},
+      {[](HeadRecord* head) { head->head.decided -= 1; }, "has lost data"},
+      {[](HeadRecord* head) { head->head.decided += 1; }, "has lost data"},
+      {[](HeadRecord* head) { head->head.tip -= 1; }, "has lost data"},
+      {[](HeadRecord* head) { head->head.tip += 1; }, "has lost data"},
       {[](HeadRecord* head) { head->tip_hash = Genesis()->hash; }, "slot 6"},
   };
   for (const auto& [edit, found] : edits) {
@@ -154,14 +154,14 @@ TEST_F(AlterationTest, AHeadOrAHoleThatDoesNotFitItsChecksumIsFound) {
   std::string flipped = head;
   flipped[60] = static_cast<char>(flipped[60] ^ 1);
   LedgerEditor(dir_.path()).Put(HeadKey(), flipped);
-  ExpectSays("head record does not fit its checksum");
+  ExpectSays("head record does not match its checksum");
   LedgerEditor(dir_.path()).Put(HeadKey(), head);
   std::string holes = EncodeHoles({{2, 3, chain_[3]->hash}});
   LedgerEditor(dir_.path()).Put(HolesKey(), holes);
   EXPECT_EQ(Problem(), "");
   holes[9] = static_cast<char>(holes[9] ^ 1);
   LedgerEditor(dir_.path()).Put(HolesKey(), holes);
-  ExpectSays("record of holes does not fit its checksum");
+  ExpectSays("record of holes does not match its checksum");
 }
 
 }  // namespace

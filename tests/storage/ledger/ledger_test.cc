@@ -251,7 +251,7 @@ TEST(LedgerTest, ALostBlockIsNoticedByTheCommitCounterAlone) {
   DeleteFiles(dir.Sub("ledger"), ".log");
   const Status status = OpenError(dir.path());
   EXPECT_EQ(status.code(), Code::kIntegrity);
-  EXPECT_TRUE(Contains(status, "has forgotten what it had synced")) << status.message();
+  EXPECT_TRUE(Contains(status, "has lost data that it had synced")) << status.message();
 }
 
 TEST(LedgerTest, RefusesALedgerThatIsGoneWhileItsGuardRemembers) {

@@ -104,7 +104,7 @@ TEST_F(SalvageTest, TheLedgerOfAnotherNodeIsRefusedAndOfAnotherLifeForgotten) {
   options.incarnation = 100;
   const Result<Salvaged> salvaged = Run(options);
   ASSERT_TRUE(salvaged.ok()) << salvaged.status().message();
-  EXPECT_TRUE(Contains(salvaged->forgotten, "another life")) << salvaged->forgotten;
+  EXPECT_TRUE(Contains(salvaged->forgotten, "another incarnation")) << salvaged->forgotten;
   ExpectUntouched();
 }
 

@@ -265,7 +265,7 @@ TEST(StateDeathTest, AStateThatCannotBeReadIsNotServed) {
   EXPECT_EXIT(ScanAll(*damaged()), testing::ExitedWithCode(6),
               "could not read the state .*/state.*damaged");
   EXPECT_EXIT((void)OpenState(dir.path(), 0)->Get("key1"), testing::ExitedWithCode(6),
-              "could not read the state .*/state.*rebuilt from the chain");
+              "could not read the state .*/state.*rebuilds it from the chain");
 }
 
 }  // namespace
