@@ -173,6 +173,13 @@ const TESTS = {
     assert.match(said(assess(reports)), /^Node 1 leads, and all 5 .* Node 1 runs, but does not answer this page/);
     assert.match(told(healthy, assess(reports)), /^Node 1 runs, but does not answer this page\. Other nodes hear it\. Writes go on/);
     assert.doesNotMatch(told(healthy, after(new World(OK.map(() => 'down')))), /majority|Writes/, 'the page may be what is cut off');
+    assert.match(told(healthy, after(new World(OK, [], 2), { 2: { era: 'e' } })), /Each write acknowledged since the restore/);
+    const pair = new World(['ok', 'ok'], ['1–2'], 1).reports({ 2: { role: 'learner' } });
+    pair[1].role = 'learner';
+    assert.strictEqual(headline(assess(pair)).words, 'Node 1 leads; node 2 is cut off.');
+    const repairing = after(new World(OK, [], 1), { 2: { lost: 3 } });
+    assert.doesNotMatch(told(repairing, after(new World(OK, [], 1), { 2: { lost: 3, installs: {} } })), /all of its blocks/);
+    assert.match(told(repairing, healthy), /all of its blocks again/);
     const promoted = { role: 'learner', members: [{ id: 2, role: 'learner' }] };
     assert.strictEqual(told(healthy, after(new World(OK, [], 1), { 2: promoted })), '');
   },
@@ -192,6 +199,9 @@ const TESTS = {
     const learning = back({ incarnation: 'b', tip: 0 }, { role: 'learner' });
     assert.match(told(down, learning), /^Node 2 has lost its disk[^\n]*$/);
     assert.match(told(learning, back({ incarnation: 'b', tip: 0 })), /^Node 2 is readmitted[^\n]*$/);
+    const wipedLearner = new World(OK, [], 1).reports({ 2: { role: 'learner', start: { ...START, time: 2, incarnation: 'b', tip: 0 } } });
+    wipedLearner[1].role = 'learner';
+    assert.match(told(down, assess(wipedLearner, down)), /has lost its disk, and starts empty\. It is a learner, so no vote is lost\.$/);
     assert.strictEqual(told(down, back(undefined)), 'Node 2 answers again.', 'an older program tells nothing of its start');
     assert.strictEqual(told(down, healthy), 'Node 2 answers again.');
   },

@@ -1,6 +1,6 @@
 // The newest blocks as a row that grows, and one block in full.
 
-import { $, bytes, clock, count, h, plural, put, short, shown } from './dom.js';
+import { $, bytes, clock, count, h, plural, put, short, shown, toBytes } from './dom.js';
 import { request } from './request.js';
 import { verify } from './verify.js';
 
@@ -35,7 +35,8 @@ export class Chain {
   update() {
     const { base } = this.cluster;
     const slots = [...this.cluster.blocks.keys()].filter((slot) => slot >= base).sort((a, b) => a - b).slice(-SHOWN);
-    if (slots.length === 0 || (slots.at(-1) === this.newest && base === this.base)) {
+    const tip = this.cluster.blocks.get(slots.at(-1));
+    if (!tip || (tip.slot === this.newest && tip.hash === this.hash && base === this.base)) {
       return;
     }
     // A busy chain grows by many blocks at once, and people want to read.
@@ -46,15 +47,16 @@ export class Chain {
     this.drawn = Date.now();
     const row = $('blocks');
     const atEnd = row.scrollLeft + row.clientWidth > row.scrollWidth - 40;
-    const old = new Map([...row.children].map((item) => [item.dataset.slot, item]));
+    const old = new Map([...row.children].map((item) => [item.dataset.hash, item]));
     const items = slots.flatMap((slot, i) => {
       const gap = i > 0 && slots[i - 1] !== slot - 1;
       return [...(gap ? [h('li', { class: 'gap' }, `${count(slot - slots[i - 1] - 1)} more`)] : []),
-        old.get(String(slot)) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
+        old.get(this.cluster.blocks.get(slot).hash) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
     });
     row.replaceChildren(...(slots[0] === base && base > 0 ? [h('li', { class: 'gap' }, `${count(base)} pruned`)] : []), ...items);
     this.base = base;
-    this.newest = slots.at(-1);
+    this.newest = tip.slot;
+    this.hash = tip.hash;
     if (atEnd || old.size === 0) {
       row.scrollLeft = row.scrollWidth;
     }
@@ -64,7 +66,7 @@ export class Chain {
     const first = block.requests[0];
     const what = first && (first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
     const notes = [first?.may_put && 'conditional', block.count > 1 && `and ${count(block.count - 1)} more`].filter(Boolean);
-    return h('li', { 'data-slot': block.slot, class: isNew ? 'new' : null },
+    return h('li', { 'data-slot': block.slot, 'data-hash': block.hash, class: isNew ? 'new' : null },
       h('button', { onclick: () => this.open(block.slot), 'aria-label': `Block ${block.slot}: ${what}` },
         h('b', {}, count(block.slot)),
         h('time', {}, block.time ? clock(block.time / 1000) : 'the beginning'),
@@ -78,10 +80,13 @@ export class Chain {
   async find(wanted) {
     $('found').textContent = '';
     try {
-      if (/^[\d,]+$/.test(wanted)) {
-        await this.open(Number(wanted.replaceAll(',', '')));
-      } else if (/^[0-9a-f]{6,64}$/i.test(wanted) && await this.openHash(wanted.toLowerCase())) {
+      const slot = /^\d[\d,]*$/.test(wanted) ? Number(wanted.replaceAll(',', '')) : null;
+      // A hash may consist of digits only.
+      const mayBeHash = /^[0-9a-f]{6,64}$/i.test(wanted) && (slot === null || slot > this.newest);
+      if (mayBeHash && await this.openHash(wanted.toLowerCase())) {
         // found
+      } else if (slot !== null) {
+        await this.open(slot);
       } else if (wanted) {
         await this.keys.open(wanted);
       }
@@ -143,8 +148,8 @@ export class Chain {
     const text = value === null ? '' : isText ? shown(value) : JSON.stringify(value);
     const name = shown(key);
     return h('li', {}, h('b', {}, op), ' ',
-      name && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.open(key); } }, name),
-      text && h('span', { class: 'value' }, ` = ${text.slice(0, SHOWN_TEXT)}${text.length > SHOWN_TEXT ? ` … (${bytes(text.length)})` : ''}`),
+      name && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, name),
+      text && h('span', { class: 'value' }, ` = ${text.slice(0, SHOWN_TEXT)}${text.length > SHOWN_TEXT ? ` … (${bytes(toBytes(text).length)})` : ''}`),
       h('small', {}, client === '0'.repeat(16) ? 'the cluster itself' : `${author ?? `client ${client}`}, request ${count(sequence)}`));
   }
 
@@ -152,22 +157,32 @@ export class Chain {
   async check(block, list) {
     list.replaceChildren(h('li', {}, 'Reading …'));
     try {
-      const read = async (slot, node = this.cluster.voice) => {
+      if (!crypto.subtle) {
+        throw new Error('The browser computes hashes only for a page from localhost or over HTTPS.');
+      }
+      const { voice } = this.cluster;
+      if (!voice) {
+        throw new Error('No node answers.');
+      }
+      const read = async (slot, node = voice) => {
         const reply = await request(`${node.url}/block?slot=${slot}`);
         return reply.ok ? new Uint8Array(await reply.arrayBuffer()) : reply.status === PRUNED ? undefined : null;
       };
       const all = await read(block.slot);
       if (!all) {
-        throw new Error(`The node ${all === null ? 'does not give' : 'has pruned'} this block.`);
+        throw new Error(`The node ${all === null ? 'did not send' : 'has pruned'} this block.`);
       }
       const previous = block.slot ? await read(block.slot - 1) : null;
+      if (block.slot && previous === null) {
+        throw new Error('The node did not send the previous block.');
+      }
       const checks = await verify(all, block.hash, previous);
       const copies = await Promise.all(this.cluster.up.filter((node) => node.role === 'voter').map((node) => read(block.slot, node).catch(() => null)));
       const equal = copies.filter((copy) => copy?.length === all.length && copy.every((b, i) => b === all[i])).length;
       list.replaceChildren(...checks.map(({ question, computed, expected, ok }) => h('li', { class: ok ? 'ok' : 'wrong' },
         question, h('small', {}, h('code', {}, computed.slice(0, 24)), ok ? ' = ' : ' ≠ ', h('code', {}, expected.slice(0, 24))))),
       ...(previous === undefined ? [h('li', { class: 'quiet' }, 'The block before it is pruned, so its hash is not compared')] : []),
-      h('li', { class: equal >= this.cluster.quorum ? 'ok' : 'wrong' }, `${equal} of ${this.cluster.voters.length} voters have this block, byte by byte`));
+      h('li', { class: equal >= this.cluster.quorum ? 'ok' : 'wrong' }, `${equal} of ${plural(this.cluster.voters.length, 'voter')} sent exactly these bytes`));
     } catch (error) {
       list.replaceChildren(h('li', { class: 'wrong' }, error.message));
     }

@@ -8,6 +8,7 @@ const SILENT_MS = 1600;
 const AGAIN_MS = 700;
 const HIDDEN_MS = 3000;
 const KEPT_BLOCKS = 60;
+const KEPT_LINES = 100;
 
 export class Cluster extends EventTarget {
   nodes = new Map();
@@ -55,7 +56,7 @@ export class Cluster extends EventTarget {
   /** Its role is 'voter', 'learner', 'joining' or null. Without a table all nodes of the file vote. */
   node(id) {
     if (!this.nodes.has(id)) {
-      this.nodes.set(id, { id, url: null, urls: [], now: null, heard: 0, up: false, log: [], role: this.table ? null : 'voter' });
+      this.nodes.set(id, { id, url: null, urls: [], now: null, heard: 0, up: false, log: [], dropped: 0, role: this.table ? null : 'voter' });
     }
     return this.nodes.get(id);
   }
@@ -100,6 +101,7 @@ export class Cluster extends EventTarget {
       this.hear(node, { node: now, blocks: blocks ?? [], trace: [], log: [] });
       const log = await request(`${node.url}/log`);
       node.log = log.ok ? (await log.json()).lines : [];
+      node.dropped = 0;
       this.change();
       const events = await request(`${node.url}/events`);
       if (events.ok) {
@@ -128,6 +130,8 @@ export class Cluster extends EventTarget {
     this.known ||= this.up.length === this.all.length;
     const last = node.log.at(-1)?.number ?? 0;
     node.log.push(...event.log.filter((line) => line.number > last));
+    // The first line stays, because times are shown relative to it.
+    node.dropped += node.log.splice(1, Math.max(node.log.length - KEPT_LINES, 0)).length;
     event.blocks.forEach((block) => this.add(block));
     if (event.trace.length) {
       this.dispatchEvent(new CustomEvent('trace', { detail: { node, events: event.trace } }));
@@ -136,6 +140,10 @@ export class Cluster extends EventTarget {
   }
 
   add(block) {
+    // A restore has replaced the chain from this slot on.
+    if (this.blocks.has(block.slot) && this.blocks.get(block.slot).hash !== block.hash) {
+      [...this.blocks.keys()].filter((slot) => slot > block.slot).forEach((slot) => this.blocks.delete(slot));
+    }
     this.blocks.set(block.slot, block);
     if (this.blocks.size > 2 * KEPT_BLOCKS) {
       const old = [...this.blocks.keys()].sort((a, b) => a - b).slice(0, KEPT_BLOCKS);

@@ -1,6 +1,6 @@
 // Keys and values: a list by prefix; one key with its history, to be changed or deleted.
 
-import { $, bytes, clock, count, encoded, h, plural, put, shown } from './dom.js';
+import { $, bytes, clock, count, encoded, h, plural, put, shown, toBytes } from './dom.js';
 import { lineEndsOf, stored } from './lines.js';
 import { putWithCare } from './write.js';
 
@@ -61,7 +61,7 @@ export class Keys {
       const rows = entries.map((entry) => this.row(entry));
       this.list.replaceChildren(...(this.paged ? this.list.children : []), ...rows);
       this.more.hidden = next === null;
-      this.note.textContent = this.list.children.length ? '' : this.prefix ? 'No key begins with that.' : 'There are no keys yet. Make one.';
+      this.note.textContent = this.list.children.length ? '' : this.prefix ? 'No key begins with that.' : 'There are no keys.';
     } catch (error) {
       this.note.textContent = error.message;
     }
@@ -70,20 +70,25 @@ export class Keys {
   row({ key, value, version }) {
     const text = shown(value);
     return h('tr', {},
-      h('td', {}, h('button', { class: 'key', onclick: () => this.open(key) }, cut(shown(key)))),
+      h('td', {}, h('button', { class: 'key', onclick: () => this.show(key) }, cut(shown(key)))),
       h('td', { class: 'value' }, cut(text)), h('td', { class: 'number' }, count(version)));
   }
 
   async open(key) {
-    const { entries } = await this.cluster.ask(`/history?key=${encoded(key)}`);
+    const { entries, revision } = await this.cluster.ask(`/history?key=${encoded(key)}`);
     if (entries.length === 0) {
-      throw new Error(`There never was a key ${shown(key).slice(0, SHOWN_TEXT)}.`);
+      throw new Error(`The cluster has no version of the key ${shown(key).slice(0, SHOWN_TEXT)}.`);
     }
-    this.edit(key, entries);
+    this.edit(key, entries, revision > 0);
     this.detail.scrollIntoView({ block: 'nearest' });
   }
 
-  edit(key, entries = []) {
+  /** As open, with an error shown below the list. */
+  show(key) {
+    this.open(key).catch((error) => { this.note.textContent = error.message; });
+  }
+
+  edit(key, entries = [], hasOlder = false) {
     const now = entries[0];
     const said = h('p', { class: 'quiet', role: 'status' });
     const name = h('input', { id: 'key-name', required: true, autocomplete: 'off', spellcheck: 'false' });
@@ -103,7 +108,7 @@ export class Keys {
           said.textContent = 'The key keeps its value.';
           return;
         }
-        await this.open(target);
+        await this.open(target).catch(() => this.edit());  // The write is decided, even if this read fails.
         this.detail.querySelector('[role=status]').textContent = `Decided in block ${count(done.slot)}.`;
         this.load();
       } catch (error) {
@@ -123,7 +128,7 @@ export class Keys {
         h('div', { class: 'row' }, editable && h('button', {}, 'Put'),
           now && !now.deleted && h('button', { type: 'button', class: 'quiet', onclick: () => send('del') }, 'Delete'),
           key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => this.edit() }, 'Close')), said),
-      entries.length > 0 && [h('h3', {}, plural(entries.length, 'version')),
+      entries.length > 0 && [h('h3', {}, `${hasOlder ? 'The newest ' : ''}${plural(entries.length, 'version')}`),
         h('ol', { class: 'line' }, entries.map((entry) => h('li', {},
           h('time', {}, entry.time ? clock(entry.time / 1000) : 'unknown'),
           h('span', {}, entry.deleted ? h('i', {}, 'deleted') : h('span', { class: 'value' }, cut(shown(entry.value), SHOWN_VALUE)),
@@ -144,4 +149,4 @@ function paste(event, crlf, said) {
   }
 }
 
-const cut = (text, most = SHOWN_TEXT) => (text.length > most ? `${text.slice(0, most)} … (${bytes(text.length)})` : text);
+const cut = (text, most = SHOWN_TEXT) => (text.length > most ? `${text.slice(0, most)} … (${bytes(toBytes(text).length)})` : text);

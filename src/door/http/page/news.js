@@ -68,7 +68,8 @@ function nodeNews(was, node, old, now) {
     from.forgot && node.votes && say('is readmitted, and votes again.', 'It has the chain, and the others have decided a block that names its new incarnation.', 'good'),
     turn((each) => each.full, ['has a full disk.', outlook(now)], ['has room on its disk again.', outlook(now)]),
     turn((each) => each.work === 'installs', ['fetches a checkpoint.', 'It lacks blocks that the others have pruned.'], null),
-    turn((each) => each.work === 'repairs', ['lacks blocks that its disk has lost.', 'It asks the others for them, by their hashes.'], ['has all of its blocks again.', '']),
+    turn((each) => each.work === 'repairs', ['lacks blocks that its disk has lost.', 'It asks the others for them, by their hashes.'],
+      node.now.lost === 0 && ['has all of its blocks again.', '']),
     turn((each) => each.work === 'catches up', ['catches up.', `It has ${count(node.now.applied)} of ${count(node.now.goal)} blocks.`],
       !node.work && node.reach === 'direct' && ['has caught up.', '']),
     ...node.faults.filter((fault) => !from.faults.includes(fault)).map((fault) => say('has an injected fault.', text(`It reports: ${fault}.`, outlook(now)), 'bad')),
@@ -102,13 +103,14 @@ const REPAIRS = {
 
 function startNews(start, node, say, isBack) {
   const { tip, repaired } = node.now.start;
-  const withoutVote = 'so it has no vote until a decided block readmits it.';
+  const withoutVote = (why) => (node.role === 'learner' ? 'It is a learner, so no vote is lost.'
+    : `${why}, so it has no vote until a decided block readmits it.`);
   const missed = node.now.decided - tip;
   const since = missed > 0 && `Since then it has got ${plural(missed, 'newer block')}.`;
   return {
     new: () => say('is up.', 'It started with a new data directory.', 'good'),
-    wiped: () => say('has lost its disk, and starts empty.', `It has forgotten its promises, ${withoutVote}`, 'bad'),
-    replaced: () => say('starts as a new incarnation.', `Its disk may lack promises that it has made, ${withoutVote}`, 'bad'),
+    wiped: () => say('has lost its disk, and starts empty.', withoutVote('It has forgotten its promises'), 'bad'),
+    replaced: () => say('starts as a new incarnation.', withoutVote('Its disk may lack promises that it has made'), 'bad'),
     restored: () => say('starts from a restored directory.', `Its chain ended at block ${count(tip)}.`, 'good'),
     repaired: () => say(`${isBack}, and found damage on its disk.`,
       text(`It ${listed(Object.keys(REPAIRS).filter((part) => repaired.includes(part)).map((part) => REPAIRS[part]))}.`, since), 'busy'),
@@ -135,11 +137,13 @@ function linkNews(old, now) {
 
 function clusterNews(old, now, lastLeader) {
   const answers = now.nodes.some((node) => node.up);
+  // A restore may have dropped acknowledged writes.
+  const write = now.nodes.some((node) => node.up && node.now.era) ? 'write acknowledged since the restore' : 'acknowledged write';
   return [
     old.majority && !now.majority && answers && event('There is no majority.', text(outlook(now), safety(now)), 'bad'),
     !old.majority && now.majority && lastLeader > 0 && event('There is a majority again.', outlook(now), 'good'),
     now.leader > 0 && now.leader !== lastLeader && event(`Node ${now.leader} leads now.`,
-      `At least ${now.quorum} of ${plural(now.voters, 'voter')} elected it. Each acknowledged write was on the disk of one of them or more, so the leader has them all.`, 'good'),
+      `At least ${now.quorum} of ${plural(now.voters, 'voter')} elected it. Each ${write} was on the disk of one of them or more, so the leader has them all.`, 'good'),
     now.base > old.base && old.nodes.some((node) => node.now) && event(`The blocks below ${count(now.base)} are pruned.`,
       'A majority has the same checkpoint of the keys at that block. It takes their place, and their space comes back.', 'good'),
   ];

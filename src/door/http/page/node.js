@@ -129,12 +129,12 @@ export class NodePanel {
   }
 
   /** The lines of its log since its start: what it found, verified, fetched and repaired. */
-  past({ log }) {
+  past({ log, dropped }) {
     const last = log.slice(-LINES);
     const began = log[0]?.time ?? 0;
     return h('div', {}, h('h3', {}, 'Its life so far'),
-      log.length === 0 ? h('p', { class: 'quiet' }, 'It has said nothing yet.')
-        : h('ol', { class: 'line' }, log.length > LINES && h('li', { class: 'quiet' }, plural(log.length - LINES, 'earlier line')),
+      log.length === 0 ? h('p', { class: 'quiet' }, 'This page has received no line of its log.')
+        : h('ol', { class: 'line' }, log.length > LINES && h('li', { class: 'quiet' }, plural(dropped + log.length - LINES, 'earlier line')),
           last.map((line) => h('li', { class: line.level },
             h('time', { title: clock(line.time / 1000) }, since(line.time - began)), h('span', {}, line.text)))));
   }

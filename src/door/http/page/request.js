@@ -17,7 +17,8 @@ function askForToken(why) {
         h('button', {}, 'Go on')));
     $('token').oncancel = (event) => event.preventDefault();
     $('token').onclose = () => {
-      token = box.value.trim();
+      // fetch throws for a header with some other characters, and the page would never ask again.
+      token = box.value.trim().replace(/[^ -~]/g, '?');
       sessionStorage.setItem('token', token);
       resolve();
     };

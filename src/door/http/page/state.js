@@ -35,7 +35,7 @@ export function assess(reports, before = { nodes: [], cuts: [] }) {
   const groups = groupsOf(active, around);
   const main = groups.find((group) => group.includes(best)) || [];
   for (const node of active) {
-    node.reach = around(node).length === 1 && active.length > 1 ? 'alone'
+    node.reach = around(node).length === 1 && active.length > 1 && !able.includes(node) ? 'alone'
       : !main.includes(node) ? 'apart'
         : leader && !around(leader).includes(node) ? 'indirect' : 'direct';
   }
