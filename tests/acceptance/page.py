@@ -210,8 +210,8 @@ class Processes(AtThePage):
         self.press("Pause it", leader)
         self.says("busy", f"leads; node {leader} is paused", "Writes go on")
         self.happened(f"Node {leader} is paused")
-        self.press("Let it go on")
-        self.happened(f"Node {leader} goes on")
+        self.press("Resume it")
+        self.happened(f"Node {leader} is resumed")
 
         for fault, words in (("delay", "are delayed"), ("slowDisk", "5 ms longer")):
             _, (node, _) = self.is_well()
@@ -219,7 +219,7 @@ class Processes(AtThePage):
             self.says("busy", f"node {node} has an injected fault", "Writes go on")
             self.happened(words)
             self.cairn("fault", fault, str(node), "0")
-            self.happened(f"Node {node} has no injected fault any more")
+            self.happened(f"Node {node} no longer has an injected fault")
 
         _, others = self.is_well()
         for node in others:
@@ -249,7 +249,7 @@ class Disks(AtThePage):
         self.press("Damage a file", a)
         self.reads("#faults [role=status]", "bit")
         # The bit may be one without which the node can't tell what it has promised.
-        self.happened(f"Node {a} (is back, and found damage on its disk.\\sIt built its ledger anew|has lost its disk)")
+        self.happened(f"Node {a} (is back, and found damage on its disk.\\sIt rebuilt its ledger|has lost its disk)")
         self.picture("repaired")
 
         _, (a, b) = self.is_well()
@@ -264,7 +264,7 @@ class Disks(AtThePage):
         self.ring_shows(b, "paused")
         self.press("Wipe its disk", a)
         self.says("bad", "There is no majority", f"Node {a} waits to be readmitted")
-        self.press("Let it go on", b)
+        self.press("Resume it", b)
         self.happened(f"Node {a} is readmitted")
 
 

@@ -69,7 +69,7 @@ const CLAIMS = [
   [/[Ww]rites are refused/g, (world) => !world.majority || (world.leader && !world.writes)],
   [/no majority\.|no majority;|majority is gone/g, (world) => !world.majority],
   [/a majority again/g, (world) => world.majority],
-  [/elect a leader|elected a leader/g, (world) => world.majority && !world.leader],
+  [/is being elected|elected a leader/g, (world) => world.majority && !world.leader],
   [/are up\./g, (world) => world.running.length === world.ids.length],
   [/network is split/g, (world) => world.running.some((id) => !world.connects(id, world.running[0]))],
   [/stays on the disks/g, (world) => 2 * world.ids.filter((id) => !world.is(id, 'forgot')).length > world.ids.length],
@@ -82,7 +82,7 @@ const CLAIMS = [
   each('(?:has a|have) full disk', (world, id) => world.is(id, 'full')),
   each('(?:waits? to be readmitted|has no vote)', (world, id) => world.is(id, 'forgot')),
   each('is readmitted', (world, id) => !world.is(id, 'forgot')),
-  each('(?:(?:is|are) cut off[.;]|(?:has|have) no way)', (world, id) => world.majority && !world.ids.some((b) => world.gathers(b) && world.connects(id, b))),
+  each('(?:(?:is|are) cut off[.;]|(?:has|have) no path)', (world, id) => world.majority && !world.ids.some((b) => world.gathers(b) && world.connects(id, b))),
   each('(?:has|have) no link', (world, id) => !world.hears(id, world.leader) && world.connects(id, world.leader)),
 ];
 const used = new Set();
@@ -190,7 +190,7 @@ const TESTS = {
     // A quick restart is over before the page has missed the node.
     for (const old of [down, healthy]) {
       assert.match(told(old, back({})), /^Node 2 is back\. It started from its own disk, .* block 7\. .* 2 newer blocks\.$/);
-      assert.match(told(old, back({ repaired: ['blocks', 'ledger'] })), /^Node 2 is back, and found damage .* ledger anew .* and asked the others/);
+      assert.match(told(old, back({ repaired: ['blocks', 'ledger'] })), /^Node 2 is back, and found damage .* rebuilt its ledger .* and asked the others/);
       assert.match(told(old, back({ repaired: ['state'] })), /found damage .* rebuilt its keys/);
       assert.match(told(old, back({ incarnation: 'b', tip: 0 })), /^Node 2 has lost its disk.*\nNode 2 is readmitted[^\n]*$/);
       assert.match(told(old, back({ incarnation: 'b' })), /^Node 2 starts as a new incarnation.*\nNode 2 is readmitted/);

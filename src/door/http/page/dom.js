@@ -73,7 +73,7 @@ export function shown(value) {
   }
   const all = toBytes(value);
   const first = Array.from(all.slice(0, 8), (b) => b.toString(16).padStart(2, '0')).join(' ');
-  return `${first}${all.length > 8 ? ' …' : ''} (${bytes(all.length)}, no text)`;
+  return `${first}${all.length > 8 ? ' …' : ''} (${bytes(all.length)}, not text)`;
 }
 /** For a URL, byte by byte. */
 export const encoded = (value) =>

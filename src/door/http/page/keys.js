@@ -6,7 +6,7 @@ import { putWithCare } from './write.js';
 
 const SHOWN_TEXT = 120;
 const SHOWN_VALUE = 4000;
-const MIXED = 'has line ends that this page would change, for they are not all LF or all CR LF: write it with cairn put.';
+const MIXED = 'has line ends that this page would change, because they are not all LF or all CR LF: write it with cairn put.';
 
 export class Keys {
   prefix = '';
@@ -124,7 +124,7 @@ export class Keys {
       h('form', { onsubmit: save },
         key === undefined && [h('label', { for: 'key-name' }, 'Key'), name],
         editable ? [h('label', { for: 'key-value' }, 'Value'), value, h('label', {}, crlf, ' Lines end with CR LF')]
-          : h('p', { class: 'quiet' }, ends === 'mixed' ? `Its value ${MIXED}` : `Its value is no text: ${bytes(atob(old.base64).length)}.`),
+          : h('p', { class: 'quiet' }, ends === 'mixed' ? `Its value ${MIXED}` : `Its value is not text: ${bytes(atob(old.base64).length)}.`),
         h('div', { class: 'row' }, editable && h('button', {}, 'Put'),
           now && !now.deleted && h('button', { type: 'button', class: 'quiet', onclick: () => send('del') }, 'Delete'),
           key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => this.edit() }, 'Close')), said),

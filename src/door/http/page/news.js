@@ -33,7 +33,7 @@ export function roleNews(oldRoles, state) {
     learner: ['is a learner.', 'It gets all blocks and serves clients, and counts in no majority.'],
     voter: ['votes.', overlap],
     leaving: ['leaves.', `${overlap} The node must run until the change is done.`],
-    gone: ['is removed, and may be switched off.', `The others need it no more: a majority is ${majority}.`],
+    gone: ['is removed, and may be switched off.', `The others no longer need it: a majority is ${majority}.`],
   };
   return [...new Set([...old.keys(), ...now.keys()])].filter((id) => old.get(id) !== now.get(id)).map((id) => {
     const [what, why] = words[now.get(id) || 'gone'];
@@ -63,17 +63,17 @@ function nodeNews(was, node, old, now) {
     : test(node) ? say(...begins, 'bad') : ends && say(...ends, 'good'));
   return [
     start ? startNews(start, node, say, was.now ? 'is back' : 'is up') : !was.up && say('answers again.', '', 'good'),
-    turn((each) => each.paused, ['is paused.', text('It neither hears nor answers the others.', effect)], ['goes on.', outlook(now)]),
-    turn((each) => each.forgot, ['has no vote.', text('It can\'t tell what it has promised, so it only learns.', outlook(now))], null),
+    turn((each) => each.paused, ['is paused.', text('It neither hears nor answers the others.', effect)], ['is resumed.', outlook(now)]),
+    turn((each) => each.forgot, ['has no vote.', text('It does not know what it has promised, so it only learns blocks.', outlook(now))], null),
     from.forgot && node.votes && say('is readmitted, and votes again.', 'It has the chain, and the others have decided a block that names its new incarnation.', 'good'),
     turn((each) => each.full, ['has a full disk.', outlook(now)], ['has room on its disk again.', outlook(now)]),
     turn((each) => each.work === 'installs', ['fetches a checkpoint.', 'It lacks blocks that the others have pruned.'], null),
     turn((each) => each.work === 'repairs', ['lacks blocks that its disk has lost.', 'It asks the others for them, by their hashes.'],
       node.now.lost === 0 && ['has all of its blocks again.', '']),
-    turn((each) => each.work === 'catches up', ['catches up.', `It has ${count(node.now.applied)} of ${count(node.now.goal)} blocks.`],
+    turn((each) => each.work === 'catches up', ['is catching up.', `It has ${count(node.now.applied)} of ${count(node.now.goal)} blocks.`],
       !node.work && node.reach === 'direct' && ['has caught up.', '']),
     ...node.faults.filter((fault) => !from.faults.includes(fault)).map((fault) => say('has an injected fault.', text(`It reports: ${fault}.`, outlook(now)), 'bad')),
-    from.faults.length > 0 && node.faults.length === 0 && say('has no injected fault any more.', outlook(now), 'good'),
+    from.faults.length > 0 && node.faults.length === 0 && say('no longer has an injected fault.', outlook(now), 'good'),
   ];
 }
 
@@ -95,7 +95,7 @@ function startOf(was, node) {
 }
 
 const REPAIRS = {
-  ledger: 'built its ledger anew from what it could verify',
+  ledger: 'rebuilt its ledger from what it could verify',
   blocks: 'asked the others for the blocks that were lost',
   checkpoint: 'fetched its checkpoint from the others',
   state: 'rebuilt its keys from the chain',
@@ -106,7 +106,7 @@ function startNews(start, node, say, isBack) {
   const withoutVote = (why) => (node.role === 'learner' ? 'It is a learner, so no vote is lost.'
     : `${why}, so it has no vote until a decided block readmits it.`);
   const missed = node.now.decided - tip;
-  const since = missed > 0 && `Since then it has got ${plural(missed, 'newer block')}.`;
+  const since = missed > 0 && `Since then it has received ${plural(missed, 'newer block')}.`;
   return {
     new: () => say('is up.', 'It started with a new data directory.', 'good'),
     wiped: () => say('has lost its disk, and starts empty.', withoutVote('It has forgotten its promises'), 'bad'),
@@ -145,6 +145,6 @@ function clusterNews(old, now, lastLeader) {
     now.leader > 0 && now.leader !== lastLeader && event(`Node ${now.leader} leads now.`,
       `At least ${now.quorum} of ${plural(now.voters, 'voter')} elected it. Each ${write} was on the disk of one of them or more, so the leader has them all.`, 'good'),
     now.base > old.base && old.nodes.some((node) => node.now) && event(`The blocks below ${count(now.base)} are pruned.`,
-      'A majority has the same checkpoint of the keys at that block. It takes their place, and their space comes back.', 'good'),
+      'A majority has the same checkpoint of the keys at that block. It replaces them, and their disk space is freed.', 'good'),
   ];
 }

@@ -58,8 +58,8 @@ export class NodePanel {
     const waits = (this.cluster.leader?.now ?? this.cluster.table)?.waits;
     const why = waits ? ` The cluster waits for ${waits}.` : '';
     return leaves ? `It is removed, and must keep running until that change is done.${why}`
-      : removed ? `It was removed at block ${count(removed)}, counts nowhere, and may be switched off.`
-        : !role ? 'It is no member.'
+      : removed ? `It was removed at block ${count(removed)}, counts in no majority, and may be switched off.`
+        : !role ? 'It is not a member.'
           : { joining: `It gets its vote when it has caught up.${why}`, learner: 'It gets all blocks and serves clients, and counts in no majority.' }[role];
   }
 
@@ -77,15 +77,15 @@ export class NodePanel {
         node.role && row('role', node.role, 'Only voters count in a majority: cairn member list'),
         row('newest block', count(now.tip), 'The newest block of its log, decided or not'),
         row('decided', count(now.decided), 'The newest block that it knows as decided by a majority'),
-        row('applied', count(now.applied), 'The block up to which its keys and values are'),
+        row('applied', count(now.applied), 'The newest block that it has applied to its keys and values'),
         row('ballot', now.ballot ?? 'none', 'Round and node of the election that its leader has won'),
         row('version', versionOf(now), 'The cluster version: which rules apply, and which programs can run the cluster'),
         row('hash', h('code', {}, now.tip_hash.slice(0, 12)), 'Equal hashes mean equal chains'),
         now.retain && row('keeps', policyOf(now), 'Which blocks the cluster keeps: cairn retain'),
-        now.base > 0 && row('base', `${count(now.base)} (${bytes(now.base_bytes ?? 0)})`, 'The checkpoint that stands for all blocks below it, which are pruned'),
+        now.base > 0 && row('base', `${count(now.base)} (${bytes(now.base_bytes ?? 0)})`, 'The checkpoint that replaces all blocks below it, which are pruned'),
         now.pending_checkpoint && row('next base', count(now.pending_checkpoint.slot), 'The checkpoint that becomes the base when a majority has it and the policy allows it'),
         now.disk && row('on disk', bytes(now.disk.total), partsOf(now.disk)),
-        now.disk && row('live data', bytes(now.live_bytes), 'What its present keys and values take')),
+        now.disk && row('live data', bytes(now.live_bytes), 'The size of its current keys and values')),
       now.prune_waits && h('p', { class: 'quiet' }, `Pruning waits for ${now.prune_waits}.`),
       [...now.notes, ...now.differences ?? []].map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
@@ -103,7 +103,7 @@ export class NodePanel {
     const full = this.isFull(now);
     const rows = [
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
-      up && (paused ? ['Let it go on', `cairn fault resume ${id}`, fault('resume')]
+      up && (paused ? ['Resume it', `cairn fault resume ${id}`, fault('resume')]
         : ['Pause it', `cairn fault pause ${id}`, fault('pause')]),
       up && !paused && (full ? ['Free its disk', `cairn fault fullDisk ${id} off`, fault('freeDisk')]
         : ['Fill its disk', `cairn fault fullDisk ${id} on`, fault('fullDisk')]),
@@ -132,7 +132,7 @@ export class NodePanel {
   past({ log, dropped }) {
     const last = log.slice(-LINES);
     const began = log[0]?.time ?? 0;
-    return h('div', {}, h('h3', {}, 'Its life so far'),
+    return h('div', {}, h('h3', {}, 'Its log'),
       log.length === 0 ? h('p', { class: 'quiet' }, 'This page has received no line of its log.')
         : h('ol', { class: 'line' }, log.length > LINES && h('li', { class: 'quiet' }, plural(dropped + log.length - LINES, 'earlier line')),
           last.map((line) => h('li', { class: line.level },

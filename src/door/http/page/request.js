@@ -14,7 +14,7 @@ function askForToken(why) {
       h('form', { method: 'dialog' },
         h('label', { for: 'secret' }, why), box,
         h('p', { class: 'quiet' }, h('code', {}, 'cairn keys token'), ' makes one for a client of the cluster file.'),
-        h('button', {}, 'Go on')));
+        h('button', {}, 'Continue')));
     $('token').oncancel = (event) => event.preventDefault();
     $('token').onclose = () => {
       // fetch throws for a header with some other characters, and the page would never ask again.
@@ -37,7 +37,7 @@ export async function request(url, options = {}) {
     return reply;
   }
   if (sent === token) {
-    asking ??= askForToken(sent ? 'No client has this token. Another one:' : 'The token of a client:').finally(() => { asking = null; });
+    asking ??= askForToken(sent ? 'No client has this token. Enter another one:' : 'The token of a client:').finally(() => { asking = null; });
     await asking;
   }
   return request(url, options);

@@ -36,7 +36,7 @@ export function network(state) {
   const apart = idsOf(state, isCutOff).filter((id) => !main.includes(id));
   return text(
     groups.length > 1 && (majority
-      ? sentence(`${clause(apart, 'has', 'have')} no way to the majority, and can neither write nor learn new blocks`)
+      ? sentence(`${clause(apart, 'has', 'have')} no path to the majority, and can neither write nor learn new blocks`)
       : `The network is split: ${groups.map(nodes).join('; ')}.`),
     indirect.length > 0 && sentence(`${clause(indirect, 'has', 'have')} no link to node ${leader}, and can learn blocks through other nodes, but not write`));
 }
@@ -59,8 +59,8 @@ function troubles(state) {
     [(node) => node.forms, 'waits for the chain', 'wait for the chain'],
     [(node) => node.reach === 'indirect', 'does not hear the leader', 'do not hear the leader'],
     [(node) => node.full, 'has a full disk', 'have full disks'],
-    [(node) => node.work === 'repairs', 'repairs its disk', 'repair their disks'],
-    [(node) => node.work, 'catches up', 'catch up'],
+    [(node) => node.work === 'repairs', 'is repairing its disk', 'are repairing their disks'],
+    [(node) => node.work, 'is catching up', 'are catching up'],
     [(node) => node.faults.length > 0, 'has an injected fault', 'have injected faults'],
   ];
   const worst = (node) => node.settled && kinds.find(([test]) => test(node));
@@ -80,7 +80,7 @@ function others(state) {
   const words = { joining: 'joins, and has no vote yet', learner: 'is a learner, without a vote' };
   return text(
     state.nodes.filter((node) => node.role !== 'voter').map(({ id, role, leaves, removed }) =>
-      `Node ${id} ${words[role] || (leaves ? 'leaves' : removed ? 'is removed' : 'is no member')}.`),
+      `Node ${id} ${words[role] || (leaves ? 'leaves' : removed ? 'is removed' : 'is not a member')}.`),
     sentence(clause(idsOf(state, (node) => node.hidden), 'runs, but does not answer this page', 'run, but do not answer this page')));
 }
 
@@ -88,7 +88,7 @@ function others(state) {
 export function headline(state) {
   const { leader, quorum, voters, writes } = state;
   if (!state.nodes.some((node) => node.up)) {
-    return { kind: 'bad', words: 'No node answers.', reason: 'Either all nodes are down, or this page has lost its way to them.' };
+    return { kind: 'bad', words: 'No node answers.', reason: 'Either all nodes are down, or this page can\'t reach them.' };
   }
   if (writes === 'forming') {
     return { kind: 'busy', words: 'A new cluster is forming.', reason: outlook(state) };
@@ -106,7 +106,7 @@ export function headline(state) {
     go: ['busy', `Node ${leader} leads`],
     full: ['bad', `Node ${leader} leads, but writes are refused`],
     held: ['busy', `Node ${leader} leads, but writes wait`],
-    election: ['busy', 'The nodes elect a leader'],
+    election: ['busy', 'A leader is being elected'],
     'no majority': ['bad', 'There is no majority'],
   }[writes];
   const first = state.groups.length > 1 && !state.majority ? ['the network is split', worst] : [worst];

@@ -129,7 +129,7 @@ export async function verify(bytes, named, previous) {
   const block = parse(bytes);
   const hash = hex(await sha256(block.header));
   return [
-    ['The hash of its header is the one by which others name it', hash, named],
+    ['The hash of its header is the block\'s hash', hash, named],
     [`The Merkle root of its ${block.count === 1 ? 'request' : `${block.count} requests`} is the one in the header`, await merkleRoot(block.records), block.root],
     previous !== undefined && ['The previous hash is the hash of the block before', previous ? hex(await sha256(previous.subarray(0, HEADER))) : '0'.repeat(64), block.parent],
     ['The nonce makes the last digit of the hash 0, 1 or 2', hash.at(-1), '012'.includes(hash.at(-1)) ? hash.at(-1) : '0, 1 or 2'],
