@@ -121,6 +121,11 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
       return file;
     }
   }
+  if (is_foreign) {
+    return Status::Usage(beside +
+                         " belongs to another user, and everybody may write its folder; if you "
+                         "trust it, name it with --config FILE or CAIRN_CONFIG");
+  }
   if (!shared_here.empty() || !shared_elsewhere.empty()) {
     return OnlyDevFile(shared_here.empty() ? shared_elsewhere : shared_here);
   }
@@ -129,9 +134,8 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return places.system_file;
   }
   return Status::Usage(
-      "there is no cluster file: looked for " + beside +
-      (is_foreign ? " (ignored: another user has put it into a public folder), " : ", ") +
-      files.front() + ", a running `cairn dev` and " + places.system_file +
+      "there is no cluster file: looked for " + beside + ", " + files.front() +
+      ", a running `cairn dev` and " + places.system_file +
       "; create one with `cairn init`, or name one with --config FILE or CAIRN_CONFIG" +
       (local_elsewhere.empty() ? ""
                                : " (a `cairn dev` of another directory uses " +

@@ -96,7 +96,7 @@ TEST_F(FindClusterFileTest, TheDevOfAnotherScriptIsNamedAndNotUsed) {
   EXPECT_NE(Found().find(Path("other/cluster.toml")), std::string::npos);
 }
 
-TEST_F(FindClusterFileTest, WhatAnotherUserHasPutIntoAPublicFolderIsIgnored) {
+TEST_F(FindClusterFileTest, WhatAnotherUserHasPutIntoAPublicFolderIsNotUsed) {
   constexpr uid_t kNobody = 65534;
   setenv("XDG_STATE_HOME", "/dev/null", 1);
   const std::string file = Put("work", 5001, kInitMark);
@@ -108,7 +108,8 @@ TEST_F(FindClusterFileTest, WhatAnotherUserHasPutIntoAPublicFolderIsIgnored) {
   std::filesystem::permissions(Path("work"), std::filesystem::perms::owner_all);
   EXPECT_EQ(Found(), Path("work/cairn-dev/cluster.toml"));
   std::filesystem::permissions(Path("work"), std::filesystem::perms::all);
-  EXPECT_NE(Found().find(file + " (ignored: another user"), std::string::npos) << Found();
+  Put("etc");
+  EXPECT_TRUE(Found().starts_with(file + " belongs to another user")) << Found();
   ASSERT_EQ(::chown(file.c_str(), ::geteuid(), kNobody), 0);
   EXPECT_EQ(Found(), file);
 }
