@@ -251,7 +251,8 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
   for (const ProofLeg& leg : proof.legs) {
     const bool last = &leg == &proof.legs.back();
     if (leg.head.empty() != last) {
-      return Status::Integrity("the proof must end with its last head, and only with that one");
+      return Status::Integrity(
+          "the heads of the proof are misplaced: each part but the last needs its own");
     }
     if (Status status = walk.Take(leg, last ? proof.head : leg.head); !status.ok()) {
       return status;

@@ -86,7 +86,7 @@ class LegMaker {
       }
       if (next == nullptr) {
         return Status::Unavailable(
-            "a majority of the members has not signed a head yet; try again");
+            "this node has no head yet that a majority of the members has signed; try again");
       }
       Result<ProofLeg> leg = LegTo(*next, std::move(given));
       if (!leg.ok()) {

@@ -377,8 +377,8 @@ Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
     } else if (const auto facts = Verify(slot, bytes, bodies); !facts.ok()) {
       bad(slot, facts.status());
     } else if (expected && facts->hash != *expected) {
-      bad(slot, Damaged(slot, "its hash is " + facts->hash.Hex() +
-                                  ", but the block above it names " + expected->Hex()));
+      bad(slot, Damaged(slot, "its hash is " + facts->hash.Hex() + ", but the chain expects " +
+                                  expected->Hex()));
     } else {
       checked.blocks += 1;
       checked.bytes += LargeBlocks::LengthOf(bytes);

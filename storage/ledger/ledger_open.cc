@@ -199,7 +199,7 @@ Status Ledger::Impl::CheckOwner(const Options& options) const {
   }
   if (record.incarnation != options.incarnation) {
     return Status::Integrity(
-        "the ledger " + path + " belongs to another incarnation of this directory: " + "it is of " +
+        "the ledger " + path + " belongs to another incarnation of this directory: it names " +
         OwnerText(record.node, record.incarnation) + ", and the identity beside it names " +
         FormatIncarnation(options.incarnation) + ".");
   }
@@ -213,7 +213,7 @@ Status Ledger::Impl::CheckGuard() const {
     return record.commits <= 1
                ? Status::Ok()
                : Status::Integrity("the guard file " + guard_path + " is gone, though the ledger " +
-                                   path + " stands at " + Describe(record.commits, head) +
+                                   path + " is at " + Describe(record.commits, head) +
                                    ", so it is unknown whether the ledger has lost data.");
   }
   if (!IsBehind({record.commits, head}, *guarded)) {
@@ -262,8 +262,8 @@ Status Ledger::Impl::CheckUndecided() const {
       return block.status();
     }
     if (block.value()->hash != expected) {
-      return Damaged(slot, "its hash is " + block.value()->hash.Hex() +
-                               ", but the block above it names " + expected.Hex());
+      return Damaged(slot, "its hash is " + block.value()->hash.Hex() + ", but the chain expects " +
+                               expected.Hex());
     }
     expected = block.value()->header.parent;
     if (slot == 0) {

@@ -146,7 +146,7 @@ std::vector<std::string> Stops::Notes() const {
   }
   if (late_.dropped() > 0) {
     notes.push_back(
-        fmt::format("dropped {} held messages because too many were waiting", late_.dropped()));
+        fmt::format("dropped {} messages because too many were waiting", late_.dropped()));
   }
   if (paused_) {
     notes.emplace_back("is paused (resume ends it)");
