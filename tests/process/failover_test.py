@@ -70,7 +70,7 @@ class Failover(ProcessTest):
         others = [node_id for node_id in cluster.nodes if node_id != leader]
         shell = Shell(cluster, leader, timeout=30)
         for node_id in others:
-            cluster[node_id].answers("hold accepted", "keeps each Accepted")
+            cluster[node_id].answers("hold accepted", "holds back each Accepted")
         shell.say("put k new")
         wait_until(
             "the leader has sealed the block",

@@ -83,7 +83,7 @@ class Tradition(ProcessTest):
         others = [node for node in self.cluster.nodes if node != self.leader]
         client = Shell(self.cluster, self.leader)
         for node in others:
-            self.cluster[node].answers("hold accepted", "keeps each Accepted")
+            self.cluster[node].answers("hold accepted", "holds back each Accepted")
         client.say("put a survives")
         accept = {"node": self.leader, "event": "Accept"}
         slot = self.watch.sees(self.since, accept)[0]["slot"]
