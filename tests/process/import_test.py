@@ -38,7 +38,7 @@ GIVEN = export_of(
 )
 
 
-class ImportCase(ProcessTest):
+class _ImportCase(ProcessTest):
     size = 3
 
     def setUp(self):
@@ -78,7 +78,7 @@ class ImportCase(ProcessTest):
         return json.loads(watcher.stdout.readline())
 
 
-class Import(ImportCase):
+class Import(_ImportCase):
     def test_export_import_and_export_are_equal(self):
         source = self.make_cluster(1, name="source").form()
         lease = source.cairn("lease", "grant", "3600", "--json").json["id"]
@@ -134,7 +134,7 @@ class Import(ImportCase):
         self.ok("backup", self.cluster.directory / "backup", "--cluster-key", made["cluster_key"])
 
 
-class ImportedCluster(ImportCase):
+class ImportedCluster(_ImportCase):
     def setUp(self):
         super().setUp()
         self.made = self.start_from(text_of(GIVEN))
@@ -184,7 +184,7 @@ class ImportedCluster(ImportCase):
         cluster.verify_all()
 
 
-class ImportInput(ImportCase):
+class ImportInput(_ImportCase):
     size = 1
 
     def assert_nothing_is_made(self, done, *words):

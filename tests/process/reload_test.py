@@ -52,7 +52,7 @@ class Reload(ProcessTest):
         self.make("old", "ec", "-pkeyopt", "ec_paramgen_curve:secp256k1")  # not in TLS 1.3
         self.assertIn("a handshake with it fails", self.reload(2))
         self.make("old", *EC)
-        self.openssl("x509", "-in", "old.pem", "-signkey", "old.key", "-days", "-1",
+        self.openssl("x509", "-in", "old.pem", "-signkey", "old.key", "-days", "0",
                      "-out", "past.pem")
         (self.folder / "past.pem").replace(self.folder / "old.pem")
         self.assertIn("it has expired", self.reload(2))

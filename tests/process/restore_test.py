@@ -11,7 +11,7 @@ from case import ProcessTest
 from cluster import clean_environment, run_cairn, wait_until
 
 
-class RestoreCase(ProcessTest):
+class _RestoreCase(ProcessTest):
     """Three nodes, and a backup that has the key `kept`."""
 
     def setUp(self):
@@ -47,7 +47,7 @@ class RestoreCase(ProcessTest):
         return process, lambda: [json.loads(line) for line in path.read_text().split("\n")[:-1]]
 
 
-class Restore(RestoreCase):
+class Restore(_RestoreCase):
     def test_a_fencing_token_never_falls_and_a_running_watch_is_told(self):
         cluster = self.cluster
         watcher, changes = self.watch("w")
@@ -176,7 +176,7 @@ class Restore(RestoreCase):
         self.assertEqual(done.code, 0, done)
 
 
-class RestoreEras(RestoreCase):
+class RestoreEras(_RestoreCase):
     def test_an_old_node_stays_out_and_an_empty_one_joins(self):
         cluster = self.cluster
         for number in range(10):
@@ -206,7 +206,7 @@ class RestoreEras(RestoreCase):
         cluster.verify_all()
 
 
-class RestoreInput(RestoreCase):
+class RestoreInput(_RestoreCase):
     def assert_nothing_is_made(self, done, code, words):
         self.assertEqual(done.code, code, done)
         self.assertIn(words, done.err)
