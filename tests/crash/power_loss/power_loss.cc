@@ -133,6 +133,9 @@ void AwaitStep(const char* call, const char* path) {
   }
   std::array<char, PATH_MAX> resolved{};
   if (::realpath(path, resolved.data()) != nullptr) {  // A call on a missing file changes nothing.
+    // The test reads one line at each stop, so two threads must not share a stop.
+    static std::mutex one_step;
+    const std::lock_guard<std::mutex> lock(one_step);
     const std::string line = std::string(call) + " " + resolved.data() + "\n";
     if (::write(steps, line.data(), line.size()) != static_cast<ssize_t>(line.size())) {
       Stop("power_loss: could not note a step");
