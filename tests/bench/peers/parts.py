@@ -159,6 +159,7 @@ def stop_seconds(bench):
 
 def stop(bench):
     with Turns(bench, bench.classes, max(bench.nodes)) as turns:
+        turns.each("filling", lambda system: system.fill(FAILOVER_KEYS))
         for trial in range(1, bench.trials + 1):
             turns.each(
                 f"stopping the leader, trial {trial}",
@@ -175,6 +176,8 @@ def _lose_leader(system, end, seconds):
     leader = system.leader()
     end(leader)
     figures = load.figures()
+    if not figures["operations"]:
+        raise BenchError(f"no put succeeded, also before the leader ended: {figures['errors']}")
     system.restart(leader)
     system.settle()
     return {
