@@ -1,5 +1,5 @@
 """Narrow links: large values do not keep heartbeats and votes waiting, and the leader stays. Long and
-lossy ones: the leader stays, and writes go on."""
+lossy ones: elections are rare, and writes go on."""
 
 from case import ProcessTest, steady_leader
 from slow_net import SlowNet, round_of
@@ -15,18 +15,20 @@ class Networks:
         return cluster
 
     def goes_on(self, rtt, loss, least):
-        """Half a minute of one client that writes: at least so often; whether the leader stayed."""
+        """Half a minute of one client that writes: at least so often; whether there was at most
+        one election. Random losses can cut a leader off from its majority, and then it must step
+        down. HardshipTest bounds how often that happens, over fixed seeds."""
         cluster = self.form(delay=rtt / 4, jitter=rtt / 2, loss=loss)
         before = round_of(cluster)
         done = cluster.cairn(
             "bench", *"--clients 1 --warmup 0 --seconds 30 --timeout 30 --json".split()
         )
-        stayed = round_of(cluster) == before
+        calm = round_of(cluster) <= before + 1
         cluster.close()
-        if stayed:
+        if calm:
             self.assertEqual(done.code, 0, done)
             self.assertGreaterEqual(done.json["operations"], least)
-        return stayed
+        return calm
 
 
 class SlowNetwork(Networks, ProcessTest):
@@ -41,13 +43,13 @@ class SlowNetwork(Networks, ProcessTest):
         self.assertGreater(done.json["operations"], 10)
         self.assertLessEqual(round_of(cluster), before + 1)
 
-    def test_a_far_and_lossy_network_costs_no_leader(self):
+    def test_a_far_and_lossy_network_costs_one_election_at_most(self):
         self.undisturbed(lambda: self.goes_on(rtt=0.1, loss=0.2, least=10))
 
 
 class SlowNetworkSoak(Networks, ProcessTest):
-    def test_a_near_and_lossy_network_costs_no_leader(self):
+    def test_a_near_and_lossy_network_costs_one_election_at_most(self):
         self.undisturbed(lambda: self.goes_on(rtt=0.001, loss=0.2, least=10))
 
-    def test_a_network_around_the_world_costs_no_leader(self):
+    def test_a_network_around_the_world_costs_one_election_at_most(self):
         self.undisturbed(lambda: self.goes_on(rtt=0.3, loss=0.2, least=2))

@@ -51,6 +51,26 @@ TEST(HardshipTest, LostPacketsCostNoLeader) {
   }
 }
 
+// The network of process.SlowNetwork, with little time to adapt. Its stalls last for seconds, and in
+// about one run of fifty they cut the leader off from its majority.
+TEST(HardshipTest, ANewClusterOnALossyNetworkRarelyElectsAgain) {
+  std::uint64_t elections = 0;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Scenario s(5, seed);
+    s.world.Endure({.delay_min = 25'000, .delay_max = 75'000, .stalls = 0.2, .most_retries = 5});
+    const auto led = [&] { return s.world.Leader() != 0; };
+    ASSERT_TRUE(s.world.RunUntil(led, kMinute)) << "seed " << seed;
+    s.world.RunFor(5 * kSecond);
+    Load load(&s.world, 1, 100);
+    const std::uint64_t round = s.Round();
+    s.world.RunFor(30 * kSecond);
+    elections += s.Round() - round;
+    EXPECT_GE(load.done(), 10U) << "seed " << seed;
+    EXPECT_EQ(s.Trouble(), "none") << "seed " << seed;
+  }
+  EXPECT_LE(elections, 6U);
+}
+
 TEST(HardshipTest, NodesThatGetLittleProcessorTimeKeepTheirLeader) {
   for (const Micros hold : {50'000U, 300'000U}) {
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
