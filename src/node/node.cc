@@ -418,7 +418,8 @@ void Node::SayWhoIsSilent() {
 }
 
 std::string Node::WordsOfOneWay(NodeId node) const {
-  return one_way_.Describe(node, peers_->AddressesOf(node), replica_.members().changed != 0);
+  return one_way_.Describe(node, peers_->AddressesOf(node), replica_.members().changed != 0,
+                           replica_.Report().quorum);
 }
 
 void Node::SayWhatChanged() {

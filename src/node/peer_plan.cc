@@ -129,6 +129,15 @@ PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& fil
     }
   }
   plan.peers.insert(plan.peers.end(), of_the_file.begin(), of_the_file.end());
+  for (const Member& peer : contacts.updated) {
+    const config::NodeAddress* const listed = file.Find(peer.id);
+    const MaybeKey key = LinkKeyOf(peer);
+    const net::PeerAddress way{peer.id, peer.address.host, peer.address.peer_port,
+                               usable(key || listed == nullptr ? key : listed->key)};
+    if (std::ranges::count(plan.peers, way) == 0) {
+      plan.peers.push_back(way);
+    }
+  }
   if (retires) {
     plan.former = FormerPeersOf(members, file);
   }

@@ -2,7 +2,7 @@
 // Joins the chain's table of members with a node's cluster file (M5): whom the node dials, whose keys it
 // admits, and where the two differ. The table comes first. The file adds its addresses, so that a cluster
 // can move while it is down, and its keys, unless the table has retired them. For a member that no command
-// has added or updated, only the file counts (config::OverridingEntry).
+// has added or updated, only the file counts (config::OverridingEntry). An undecided update comes last.
 
 #include <map>
 #include <string>

@@ -76,7 +76,7 @@ void Log::Append(BlockPtr block) {
 void Log::CutTo(Slot slot) {
   CAIRN_CHECK(slot >= decided_, "R5: a decided block never changes");
   while (tip() > slot) {
-    undecided_.erase(tip());
+    changes_ += undecided_.erase(tip());
     blocks_.pop_back();
   }
 }
@@ -136,6 +136,7 @@ bool Log::AllowsTablesIn(std::span<const BlockPtr> blocks) const {
 void Log::NoteMembers(const Block& undecided) {
   if (NamesMembers(undecided)) {
     undecided_.emplace(undecided.slot(), MembersAfter(MembersAt(undecided.slot()), undecided));
+    ++changes_;
   }
 }
 

@@ -67,7 +67,7 @@ class Log {
   /// Whether the tables in these blocks keep the rules of common/members.h. True if the blocks do not
   /// continue this log, which the acceptor finds out.
   [[nodiscard]] bool AllowsTablesIn(std::span<const BlockPtr> blocks) const;
-  /// Grows whenever members() changes.
+  /// Grows whenever members() or MembersAt(tip()) changes.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:

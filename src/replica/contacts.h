@@ -19,6 +19,9 @@ struct Contacts {
   /// the table's, or else the file's; a guest may have none. Admit their keys, and those of the file
   /// unless members.IsRetired. Pass on the messages of other admitted nodes, too: they may be guests.
   std::vector<Member> peers = {};
+  /// The peers to which an undecided block gives another address or key, with those. Dial and admit them
+  /// there, too: the block may be decided, and the only node that knew it may be gone.
+  std::vector<Member> updated = {};
 };
 
 }  // namespace cairn::replica

@@ -12,6 +12,21 @@ namespace {
 /// The notice of a removal counts for this time, unless it is repeated.
 constexpr Micros kToldRemoved = 5 * kSecond;
 
+/// See Contacts::updated.
+std::vector<Member> UpdatedPeers(const paxos::Log& log, NodeId self) {
+  std::vector<Member> updated;
+  if (log.members().changed == 0) {
+    return updated;  // The first table is only a copy of the leader's file.
+  }
+  for (const Member& member : log.MembersAt(log.tip()).all) {
+    const Member* const decided = log.members().Find(member.id);
+    if (member.id != self && decided != nullptr && decided->address != member.address) {
+      updated.push_back({.id = member.id, .address = member.address});
+    }
+  }
+  return updated;
+}
+
 }  // namespace
 
 Options DefaultOptions(NodeId self, Incarnation incarnation, std::vector<NodeId> nodes,
@@ -110,8 +125,10 @@ void Core::ListContacts() {
     ids.push_back(id);
   }
   election.SetPeers(std::move(ids), table);
-  if (contacts_.number == 0 || table != contacts_.members || peers != contacts_.peers) {
-    contacts_ = {contacts_.number + 1, std::move(table), std::move(peers)};
+  std::vector<Member> updated = UpdatedPeers(log(), options.self);
+  if (contacts_.number == 0 || table != contacts_.members || peers != contacts_.peers ||
+      updated != contacts_.updated) {
+    contacts_ = {contacts_.number + 1, std::move(table), std::move(peers), std::move(updated)};
   }
 }
 

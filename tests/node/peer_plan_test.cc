@@ -31,6 +31,7 @@ class PeerPlanTest : public ::testing::Test {
   PeerPlan Plan(Incarnation incarnation = 101, const std::vector<Member>& more = {}) {
     replica::Contacts contacts{1, table_, {table_.all.begin() + 1, table_.all.end()}};
     contacts.peers.insert(contacts.peers.end(), more.begin(), more.end());
+    contacts.updated = updated_;
     return PlanPeers(contacts, file_, 1, incarnation);
   }
   Member RemoveNode3() {
@@ -49,6 +50,7 @@ class PeerPlanTest : public ::testing::Test {
 
   config::Cluster file_;
   Members table_;
+  std::vector<Member> updated_;
 };
 
 TEST_F(PeerPlanTest, OnlyTheFileCountsForANodeThatNoCommandHasTouched) {
@@ -66,6 +68,18 @@ TEST_F(PeerPlanTest, TheAddressThatACommandHasRecordedComesBeforeTheFiles) {
   EXPECT_EQ(Differences(), "");
   file_.nodes[1].host = "new";
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3), Way(2, "new", 2)}));
+}
+
+TEST_F(PeerPlanTest, AnUndecidedUpdateComesLastAndOnce) {
+  updated_ = {table_.all[1]};
+  updated_[0].address.host = "new";
+  updated_[0].address.key = Key(7).bytes;
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3), Way(2, "new", 7)}));
+  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(7))) << "it is no admin yet";
+  updated_[0].address.key = {};
+  EXPECT_EQ(Plan().peers.back(), Way(2, "new", 2));
+  file_.nodes[1].host = "new";
+  EXPECT_EQ(Plan().peers, (std::vector{Way(2, "new", 2), Way(3, "old", 3)}));
 }
 
 TEST_F(PeerPlanTest, AKeyOfTheFileIsAdmittedUntilTheTableRetiresIt) {

@@ -117,6 +117,34 @@ class MemberProcedures(ProcessTest):
         self.assertNotEqual(listing(cluster)["members"][2]["incarnation"], before["incarnation"])
         self.assertEqual(cluster.get("color", "--stale", "--node", "3"), b"green")
 
+    def lose_the_leader_that_alone_knows_of_the_update(self, cluster):
+        """Node 2 is down, and the file has its new entry. Node 1 has accepted that, and no more."""
+        cluster.start(2)
+        cluster.lead(3)
+        cairn(cluster, "fault", "hold", 3, "decided")
+        cluster.member("update", 2)
+        cluster.kill(3)
+        cluster.put("color", "green")
+        self.assertEqual(cluster.get("color", "--node", "2"), b"green")
+
+    def test_a_moved_node_is_found_when_the_leader_dies_right_after_the_update(self):
+        cluster = self.make_cluster(3).form()
+        cluster[2].stop()
+        cluster.move(2)
+        self.lose_the_leader_that_alone_knows_of_the_update(cluster)
+
+    def test_a_new_key_is_admitted_when_the_leader_dies_right_after_the_update(self):
+        cluster = self.make_cluster(3)
+        cluster.cairn("keys", "init")
+        cluster.form()
+        old = listing(cluster)["members"][1]["key"]
+        cluster[2].stop()
+        path = cluster.directory / "keys/node2.key"
+        path.unlink()
+        new = cluster.cairn("keys", "new", "node2", "--out", path, "--json").json["key"]
+        cluster.config.write_text(cluster.config.read_text("utf-8").replace(old, new), "utf-8")
+        self.lose_the_leader_that_alone_knows_of_the_update(cluster)
+
     def test_a_whole_cluster_moves_while_it_is_down(self):
         cluster = self.make_cluster(2).form()
         cluster.put("color", "green")

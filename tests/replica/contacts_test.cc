@@ -35,6 +35,40 @@ TEST(ContactsTest, AVoterTalksToItsTableAndToWhoeverIsAheadOfIt) {
   EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{2, 3}));
 }
 
+/// A chain whose block 2 moves node 3 to the host "new".
+std::vector<BlockPtr> ChainThatMovesNode3() {
+  std::vector<Member> all = paxos::VotersAs({1, 2, 3});
+  all.back().address.host = "new";
+  return paxos::Regroup(paxos::ChainWithTable(), all);
+}
+
+TEST(ContactsTest, AnAcceptedUpdateAddsAnAddressUntilItIsCut) {
+  OneNode node({.chain = paxos::ChainWithTable()});
+  const Ballot ballot = node.Follow(2);
+  const std::uint64_t number = node->contacts().number;
+  node.Hear(2, paxos::Accept{ballot, 1, ChainThatMovesNode3().back()});
+  node.Turns();
+  EXPECT_GT(node->contacts().number, number);
+  EXPECT_EQ(node->contacts().peers.back().address.host, "db3");
+  ASSERT_EQ(node->contacts().updated.size(), 1U);
+  EXPECT_EQ(node->contacts().updated[0].id, 3U);
+  EXPECT_EQ(node->contacts().updated[0].address.host, "new");
+
+  node.Hear(3, paxos::AcceptSync{BallotOf(9, 3), 1, 1, paxos::ChainWithTable().back()->hash, {}});
+  node.Turns();
+  ASSERT_EQ(node.Tip(), 1U);
+  EXPECT_TRUE(node->contacts().updated.empty());
+}
+
+TEST(ContactsTest, AnAcceptedUpdateOutlastsARestartAndEndsWhenItIsDecided) {
+  OneNode node({.chain = ChainThatMovesNode3(), .decided = 1});
+  ASSERT_EQ(node->contacts().updated.size(), 1U);
+  node.Hear(2, paxos::Accept{node.Follow(2), 2, paxos::Grow(ChainThatMovesNode3(), 1).back()});
+  node.Turns();
+  EXPECT_TRUE(node->contacts().updated.empty());
+  EXPECT_EQ(node->contacts().peers.back().address.host, "new");
+}
+
 TEST(ContactsTest, ANodeThatItsTableLacksTalksToItsFileAndIsNotRemoved) {
   OneNode node({.chain = paxos::ChainWithTable(), .self = 5});
   node->SetListed(paxos::VotersAs({4, 5}));

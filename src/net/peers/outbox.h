@@ -3,7 +3,7 @@
 // (replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
 // blocks; messages that could not be sent are counted.
 //
-// A peer may have several ways, each an address with a key: the chain's, and the cluster file's.
+// A peer may have several ways, each an address with a key (node/peer_plan.h).
 // Messages take the first way that is connected and does not lead to somebody else. The ways before it
 // are still dialled. Those behind it are closed once the peer has answered on it.
 
