@@ -163,7 +163,10 @@ class FollowedChange {
       return Done(" is at " + HostAndPort(member.address.host, member.address.client_port) +
                   (member.address.key != before_.member.address.key ? ", with a new key" : ""));
     }
-    const std::string step = StepOf(*state);
+    std::string step = StepOf(*state);
+    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes()) {
+      step = StepAfterReadmission(*state);
+    }
     if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() &&
         member.incarnation == replaced_life_) {
       return Done(" votes, with the same data directory as before this command");
@@ -243,6 +246,12 @@ class FollowedChange {
                           : "waiting for " + roll_.waits;
   }
 
+  /// While only the leader knows that the readmission is decided, its loss may cost the majority.
+  std::string StepAfterReadmission(const MemberState& state) {
+    readmitted_by_ = readmitted_by_.value_or(roll_.decided);
+    return state.decided >= readmitted_by_ ? "" : "waiting for " + name_ + " to learn of its vote";
+  }
+
   void Tell(const std::string& words) {
     if (watcher_.progress && words != told_ && (told_.empty() || Now() >= next_news_)) {
       told_ = words;
@@ -278,8 +287,9 @@ class FollowedChange {
   MemberState before_;  // of the node, when the command began
   Incarnation replaced_life_ = 0;
   Micros recorded_at_ = 0;
-  std::optional<Slot> answered_at_;  // the slot in the leader's answer
-  bool recorded_ = false;            // roll_ shows the order
+  std::optional<Slot> answered_at_;    // the slot in the leader's answer
+  std::optional<Slot> readmitted_by_;  // decided when the successor first counted
+  bool recorded_ = false;              // roll_ shows the order
   std::vector<NodeReport> reports_;
   Roll roll_;
   std::string told_;

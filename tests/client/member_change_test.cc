@@ -126,6 +126,21 @@ TEST_F(MemberChangeTest, AReplacementWaitsForTheReadmission) {
       "waiting for node 3 to run at 127.0.0.1:5003\nwaiting for the leader to readmit node 3\n");
 }
 
+TEST_F(MemberChangeTest, AReplacementWaitsUntilTheSuccessorKnowsOfItsVote) {
+  cluster_.wiped = {3};
+  const OperationResult result = Change(
+      {.kind = Kind::kReplace, .node = 3, .address = FakeMembers::AddressOf(3)}, [&](int round) {
+        if (round == 20) {
+          cluster_.GiveVote(3);
+          cluster_.behind = {3};
+        } else if (round == 50) {
+          cluster_.behind.clear();
+        }
+      });
+  EXPECT_EQ(result.value, "node 3 votes") << result.message;
+  EXPECT_TRUE(Contains(said_, "waiting for node 3 to learn of its vote")) << said_;
+}
+
 TEST_F(MemberChangeTest, APredecessorThatStillRunsIsNotTakenForItsSuccessor) {
   const OperationResult result =
       Change({.kind = Kind::kReplace, .node = 3, .address = FakeMembers::AddressOf(8)});

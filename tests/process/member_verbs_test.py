@@ -124,7 +124,7 @@ class MemberProcedures(ProcessTest):
         cairn(cluster, "fault", "hold", 3, "decided")
         cluster.member("update", 2)
         cluster.kill(3)
-        cluster.put("color", "green")
+        cluster.put("color", "green", "--timeout", "20")
         self.assertEqual(cluster.get("color", "--node", "2"), b"green")
 
     def test_a_moved_node_is_found_when_the_leader_dies_right_after_the_update(self):
@@ -144,6 +144,29 @@ class MemberProcedures(ProcessTest):
         new = cluster.cairn("keys", "new", "node2", "--out", path, "--json").json["key"]
         cluster.config.write_text(cluster.config.read_text("utf-8").replace(old, new), "utf-8")
         self.lose_the_leader_that_alone_knows_of_the_update(cluster)
+
+    def test_a_replacement_is_not_done_while_the_leader_alone_knows_of_it(self):
+        cluster = self.make_cluster(3).form()
+        cluster.lead(2)
+        cluster.kill(3)
+        cluster.enlist(3)
+        old = listing(cluster)["members"][2]["incarnation"]
+        slot = cluster.member("replace", 3, "--no-wait", "--json").json["slot"]
+        wait_until("node 1 knows the new address",
+                   lambda: listing(cluster)["members"][0]["decided"] >= slot)
+        cairn(cluster, "fault", "hold", 2, "decided")
+        replace = cluster.start_client("member", "replace", "3", "--timeout", "20",
+                                       stdout=subprocess.PIPE)
+        cluster.start(3)
+        wait_until("the leader readmits node 3",
+                   lambda: listing(cluster)["members"][2]["incarnation"] != old)
+        self.assertNotEqual(cluster.cairn("wait", "--readmitted", "3", "--timeout", "1").code, 0)
+        self.assertIsNone(replace.poll())
+
+        cairn(cluster, "fault", "release", 2)
+        self.assertRegex(replace.communicate(timeout=PATIENCE)[0], b"^node 3 votes")
+        cluster.kill(2)
+        cluster.put("color", "green", "--timeout", "20")
 
     def test_a_whole_cluster_moves_while_it_is_down(self):
         cluster = self.make_cluster(2).form()
