@@ -418,8 +418,11 @@ void Node::SayWhoIsSilent() {
 }
 
 std::string Node::WordsOfOneWay(NodeId node) const {
-  return one_way_.Describe(node, peers_->AddressesOf(node), replica_.members().changed != 0,
-                           replica_.Report().quorum);
+  // An update needs a majority. The node that has moved can only tell whether it is recorded already.
+  const bool update_helps =
+      replica_.members().changed != 0 &&
+      (replica_.Hears(node) ? replica_.Report().quorum : settings_.runs_elsewhere());
+  return one_way_.Describe(node, peers_->AddressesOf(node), update_helps);
 }
 
 void Node::SayWhatChanged() {

@@ -30,6 +30,8 @@ class Settings {
            door::Door* door, replica::Replica* replica);
 
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
+  /// Whether the chain knows this node at another address.
+  [[nodiscard]] bool runs_elsewhere() const { return runs_elsewhere_; }
   /// Lets the ports follow the replica's contacts, if those have changed. Call it before the first turn,
   /// and after each.
   void FollowMembers() {

@@ -35,7 +35,8 @@ TEST(FollowingTest, ANodeThatHasMovedIsNamedAndThenFoundByAReload) {
   };
   const auto is_noted = [&] {
     return std::ranges::any_of(nodes[1].Report().notes, [&](const std::string& note) {
-      return note.starts_with("hears node 2, but can't reach it at 127.0.0.1:" + old_port);
+      return note.starts_with("hears node 2, but can't reach it at 127.0.0.1:" + old_port) &&
+             note.ends_with("`cairn keys reload`");  // Without a majority no update is possible.
     });
   };
   ASSERT_TRUE(testing::Until(is_noted, turn));

@@ -114,7 +114,8 @@ std::string Outbox::AddressesOf(NodeId id) const {
   std::string text;
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
     for (const Way& way : peer->second.ways) {
-      if (const std::string at = HostAndPort(way.address); at != text) {
+      if (const std::string at = HostAndPort(way.address);
+          (" " + text + " ").find(" " + at + " ") == std::string::npos) {
         text += (text.empty() ? "" : " or ") + at;
       }
     }

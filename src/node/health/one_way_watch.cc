@@ -42,20 +42,17 @@ std::vector<NodeId> OneWayWatch::nodes() const {
   return found;
 }
 
-std::string OneWayWatch::Describe(NodeId node, const std::string& addresses, bool has_table,
-                                  bool has_quorum) const {
-  const bool hears = links_.at(node).link.hears;
-  // An update needs a majority. The node that has moved hears nobody, and can't tell if there is one.
-  const bool can_update = has_table && (has_quorum || !hears);
-  const auto remedy = [can_update](NodeId moved) {
-    return can_update
+std::string OneWayWatch::Describe(NodeId node, const std::string& addresses,
+                                  bool update_helps) const {
+  const auto remedy = [update_helps](NodeId moved) {
+    return update_helps
                ? fmt::format(
                      "run `cairn member update {}` with a cluster file that has the new address",
                      moved)
                : std::string(
                      "put the new address into every cluster file, and run `cairn keys reload`");
   };
-  if (hears) {
+  if (links_.at(node).link.hears) {
     return fmt::format("hears node {}, but can't reach it{}. If node {} has moved, {}", node,
                        addresses.empty() ? "" : " at " + addresses, node, remedy(node));
   }

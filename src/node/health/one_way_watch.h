@@ -27,10 +27,10 @@ class OneWayWatch {
 
   /// The nodes whose links have worked one way for a while, ascending.
   [[nodiscard]] std::vector<NodeId> nodes() const;
-  /// A sentence with what to do. `addresses`: where the node is dialled. `has_table`: the chain has the
-  /// members' addresses. `has_quorum`: this node hears a majority. Requires: the node is among nodes().
-  [[nodiscard]] std::string Describe(NodeId node, const std::string& addresses, bool has_table,
-                                     bool has_quorum) const;
+  /// A sentence with what to do. `addresses`: where the node is dialled. `update_helps`: the advice is
+  /// `cairn member update`, and not a new cluster file. Requires: the node is among nodes().
+  [[nodiscard]] std::string Describe(NodeId node, const std::string& addresses,
+                                     bool update_helps) const;
 
  private:
   struct Seen {

@@ -21,7 +21,7 @@ TEST(OneWayWatchTest, ANodeThatIsHeardAndNotReachedIsNamedUntilItIs) {
   EXPECT_EQ(OneWayLines(&watch, true, false, 4, 20), 1);
   ASSERT_EQ(watch.nodes(), std::vector<NodeId>{2});
   EXPECT_EQ(
-      watch.Describe(2, "db2:5102", false, true),
+      watch.Describe(2, "db2:5102", false),
       "hears node 2, but can't reach it at db2:5102. If node 2 has moved, put the new address "
       "into every cluster file, and run `cairn keys reload`");
   EXPECT_EQ(OneWayLines(&watch, true, true, 20, 21), 0);
@@ -30,18 +30,10 @@ TEST(OneWayWatchTest, ANodeThatIsHeardAndNotReachedIsNamedUntilItIs) {
   EXPECT_EQ(watch.nodes(), std::vector<NodeId>{2});
 }
 
-TEST(OneWayWatchTest, ANodeWithoutAMajorityAdvisesNoUpdate) {
-  OneWayWatch watch(1);
-  EXPECT_EQ(OneWayLines(&watch, true, false, 1, 20), 1);
-  EXPECT_NE(watch.Describe(2, "", true, true).find("`cairn member update 2`"), std::string::npos);
-  EXPECT_NE(watch.Describe(2, "", true, false).find("`cairn keys reload`"), std::string::npos);
-}
-
 TEST(OneWayWatchTest, TheNodeThatHasMovedNamesItself) {
   OneWayWatch watch(1);
   EXPECT_EQ(OneWayLines(&watch, false, true, 1, 20), 1);
-  EXPECT_NE(watch.Describe(2, "db2:5102", true, false).find("`cairn member update 1`"),
-            std::string::npos);
+  EXPECT_NE(watch.Describe(2, "db2:5102", true).find("`cairn member update 1`"), std::string::npos);
 }
 
 TEST(OneWayWatchTest, ANodeThatIsDownOrHangsIsNoCaseForIt) {
