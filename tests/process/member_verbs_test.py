@@ -100,8 +100,9 @@ class MemberProcedures(ProcessTest):
         cluster.start(2)
         wait_until("status names the address",
                    lambda: "node 2: node 2 runs at" in cluster.cairn("status").text)
-        for node in cluster.nodes.values():
-            node.says("If node 2 has moved, run `cairn member update 2`")
+        advice = "If node 2 has moved, run `cairn member update 2`"
+        wait_until("both ends of both links advise the update",
+                   lambda: cluster.cairn("status").text.count(advice) == 4)
         self.assertIn(f"node 2 is at 127.0.0.1:{cluster.client_port(2)}; ",
                       cluster.member("update", 2).text)
         await_margin(cluster, 1)
