@@ -157,7 +157,8 @@ class MemberProcedures(ProcessTest):
         slot = cluster.member("replace", 3, "--no-wait", "--json").json["slot"]
         wait_until("node 1 knows the new address",
                    lambda: listing(cluster)["members"][0]["decided"] >= slot)
-        cairn(cluster, "fault", "hold", 2, "decided")
+        for node_id in (1, 2):  # On a busy machine the leader may change.
+            cairn(cluster, "fault", "hold", node_id, "decided")
         replace = cluster.start_client("member", "replace", "3", "--timeout", "20",
                                        stdout=subprocess.PIPE)
         cluster.start(3)
@@ -166,7 +167,8 @@ class MemberProcedures(ProcessTest):
         self.assertNotEqual(cluster.cairn("wait", "--readmitted", "3", "--timeout", "1").code, 0)
         self.assertIsNone(replace.poll())
 
-        cairn(cluster, "fault", "release", 2)
+        for node_id in (1, 2):
+            cairn(cluster, "fault", "release", node_id)
         self.assertRegex(replace.communicate(timeout=PATIENCE)[0], b"^node 3 votes")
         cluster.kill(2)
         cluster.put("color", "green", "--timeout", "20")
