@@ -85,8 +85,8 @@ class SpaceComesBack(Writes, ProcessTest):
         wait_until("status says so", lambda: report_of(cluster, 1)["disk"]["total"] < 4 * MIB)
         wait_until("and the live data", lambda: metric(cluster, 1, "cairn_live_bytes") < 100_000)
         wait_until("and the base", lambda: metric(cluster, 1, "cairn_base_slot") > 0)
-        self.assertGreater(metric(cluster, 1, "cairn_checkpoints_total"), 0)
-        self.assertGreater(metric(cluster, 1, 'cairn_disk_used_bytes{part="checkpoints"}'), 0)
+        for name in ("cairn_checkpoints_total", 'cairn_disk_used_bytes{part="checkpoints"}'):
+            wait_until(f"and {name}", lambda n=name: metric(cluster, 1, n) > 0)
         cluster.stop()
         cluster.verify_all()
 
