@@ -23,8 +23,8 @@ constexpr std::string_view kBlockRows = "B";
 constexpr std::string_view kBehindBlockRows = "C";
 constexpr std::string_view kTileRows = "T";
 constexpr std::string_view kBehindTileRows = "U";
-// The position begins with the format of the table. Older states have 4 there, with the same rows.
-constexpr char kFormatOfTable = kv::kTableVersion;
+// The position begins with the format of the table. A file has 5 there, whichever format the state has.
+constexpr char kFormatOfTable = kv::kTableVersionWithPlaces;
 static_assert(kFormatOfTable == 5,
               "the digest covers this byte, so all releases must write the same");
 
@@ -201,9 +201,7 @@ Status AddTableRow(const Source& source, std::string_view key, std::string_view 
     return writer->Add({key, row});
   }
   std::string_view value;
-  if (kv::DecodeRecord(row, &value).placed) {
-    return NoCheckpoint(Code::kOther, source, "the state gave the place of a value, not its bytes");
-  }
+  CAIRN_CHECK(!kv::DecodeRecord(row, &value).placed, "a state that lacks values is not used");
   return writer->Add({key, row.substr(1, row.size() - value.size() - 1), value});
 }
 
@@ -301,7 +299,11 @@ Status ScanTable(const FileReader& file, std::string_view from, std::string_view
   return ScanKind(file, std::max(from, kv::kPositionRow), to, "the state",
                   [&](const Row& row) -> std::optional<bool> {
                     if (row.key.front() != kv::kEntryPrefix) {
-                      return row.value.empty() ? std::optional(visit(row.key, row.head))
+                      record = row.head;
+                      if (row.key == kv::kPositionRow && record.starts_with(kFormatOfTable)) {
+                        record.front() = kv::kTableVersion;  // A file has no placed record.
+                      }
+                      return row.value.empty() ? std::optional(visit(row.key, record))
                                                : std::nullopt;
                     }
                     if (!IsRecordHead(row.head)) {

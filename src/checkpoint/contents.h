@@ -30,7 +30,7 @@ namespace cairn::checkpoint {
 /// From what a checkpoint is made.
 struct Source {
   Slot slot = 0;  ///< 1 at least.
-  /// The state right after the block at `slot`. Its Scan must give whole values.
+  /// The state right after the block at `slot`.
   const kv::TableView* table = nullptr;
   /// Gives a decided block. Those below an older base come from that base (ReadBlock).
   std::function<Result<BlockPtr>(Slot slot)> block = {};
@@ -43,7 +43,7 @@ struct Source {
 [[nodiscard]] Result<IndexPtr> Write(const Source& source, const Sink& sink);
 
 /// Calls `visit` with each key and value as the table has them, from <= key < to, in order, until it
-/// returns false. An empty `to` means: to the end. No record continues or is placed.
+/// returns false. An empty `to` means: to the end. No record continues.
 [[nodiscard]] Status ScanTable(const FileReader& file, std::string_view from, std::string_view to,
                                const kv::TableView::Visit& visit);
 /// Puts all rows of the table into an empty one, and ends one block. For tables in memory.

@@ -29,8 +29,6 @@ bool CanBeIndex(std::string_view start, std::uint64_t offset, std::uint64_t leng
          length <= kMaxIndexBytes;
 }
 
-FoundRow CopyOf(const Row& row) { return {std::string(row.head), std::string(row.value)}; }
-
 }  // namespace
 
 Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read) {
@@ -129,7 +127,7 @@ Status FileReader::Scan(std::string_view from, std::string_view to, const Visit&
 Result<FoundRow> FileReader::Find(std::string_view key) const {
   std::optional<FoundRow> found;
   const Status status = Scan(key, std::string(key) + '\0', [&found](const Row& row) {
-    found = CopyOf(row);
+    found = FoundRow{std::string(row.head), std::string(row.value)};
     return false;
   });
   if (found) {
@@ -138,21 +136,6 @@ Result<FoundRow> FileReader::Find(std::string_view key) const {
   return status.ok() ? Status::NotFound("the checkpoint at slot " + std::to_string(index_->slot()) +
                                         " has no such row")
                      : status;
-}
-
-Result<FoundRow> FileReader::Find(std::string_view key, const Visit& fits) const {
-  const std::size_t part = index_->PartOf(key);
-  const Result<std::string> bytes = read_(index_->OffsetOf(part), index_->LengthOf(part));
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
-  Reader r(bytes.value());
-  while (const std::optional<Row> row = TakeRow(&r)) {
-    if (row->key == key && !row->erased && fits(*row)) {
-      return CopyOf(*row);
-    }
-  }
-  return Find(key);
 }
 
 }  // namespace cairn::checkpoint

@@ -48,9 +48,6 @@ class FileReader {
   [[nodiscard]] Status Scan(std::string_view from, std::string_view to, const Visit& visit) const;
   /// NotFound if the checked part has no such row.
   [[nodiscard]] Result<FoundRow> Find(std::string_view key) const;
-  /// Like Find, for a caller that has a checksum of the row: if `fits` accepts the row, no hash is
-  /// computed, and damage of other rows does no harm. Otherwise the result is that of Find.
-  [[nodiscard]] Result<FoundRow> Find(std::string_view key, const Visit& fits) const;
 
  private:
   /// Reads the part into `bytes`, and checks it.

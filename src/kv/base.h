@@ -12,7 +12,7 @@
 namespace cairn::kv {
 
 struct Base {
-  /// Like TableView::Scan, but it can fail. No record continues or is placed.
+  /// Like TableView::Scan, but it can fail. No record continues.
   using Scan = std::function<Status(std::string_view from, std::string_view to,
                                     const TableView::Visit& visit)>;
 

@@ -211,11 +211,11 @@ std::size_t History::TakePresentValues(const std::vector<std::size_t>& places,
   const Store& store = machine_->store();
   auto place = places.begin();
   std::size_t bytes = 0;
-  store.ScanHeads({all[*place].key, api::KeyAfter(all[places.back()].key)},
+  store.ScanViews({all[*place].key, api::KeyAfter(all[places.back()].key)},
                   [&](const EntryView& present) {
                     bytes += present.bytes();  // It may have been read, wanted or not.
                     if (present.key == all[*place].key) {
-                      all[*place++].value = store.Load(present).value;
+                      all[*place++].value = present.Copy().value;
                     }
                     return place != places.end() && bytes < limits_.bytes;
                   });

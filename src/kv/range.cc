@@ -15,7 +15,7 @@ bool IsPlain(const api::RangeCall& range) {
   return range.filter == api::RevisionFilter{} && !range.counts_rest && range.lease == 0;
 }
 
-/// Makes one part. It chooses the entries by their heads, and only then loads the values that are placed.
+/// Makes one part.
 class PartReader {
  public:
   PartReader(const TableView& table, const api::RangeCall& range, const PartLimits& limits)
@@ -29,7 +29,6 @@ class PartReader {
       if (!rest.empty() && (!IsFull() || range_.counts_rest)) {
         EndAt(std::move(rest), present);
       }
-      LoadValues();
     }
     return std::move(part_);
   }
@@ -41,7 +40,7 @@ class PartReader {
   std::string ScanKeys(const Store* present) {
     // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
     if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
-      if (const auto record = present->table().GetHead(kEntryPrefix + range_.from)) {
+      if (const auto record = present->table().Get(kEntryPrefix + range_.from)) {
         Add({range_.from, *record});
       }
       return {};
@@ -49,8 +48,7 @@ class PartReader {
     const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
     return ScanSomeEntries(table_, range_.from, range_.to,
                            [this](const EntryView& entry) { return Add(entry); },
-                           {.heads_only = true,
-                            .take = range_.count_only || range_.counts_rest ? take : nullptr,
+                           {.take = range_.count_only || range_.counts_rest ? take : nullptr,
                             .most_erased = limits_.erased});
   }
 
@@ -68,13 +66,12 @@ class PartReader {
         note, {.most_erased = limits_.erased});
     bool goes_on = true;
     const auto add = [&](const EntryView& entry) {
-      adjoins_ = false;
       // A member may belong to another lease by now.
       goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
       return false;
     };
     for (const std::string& key : members) {
-      ScanEntries(table_, key, api::KeyAfter(key), add, /*heads_only=*/true);
+      ScanEntries(table_, key, api::KeyAfter(key), add);
       if (!goes_on) {
         return {};
       }
@@ -109,27 +106,12 @@ class PartReader {
     }
     ++part_.count;
     admitted_ += is_admitted ? 1 : 0;
-    // Values count even if they are not read: callers cut their reads and deletes where parts end.
-    (is_sent ? sent_bytes_ : passed_bytes_) +=
-        is_sent || is_plain_ ? entry.bytes() : entry.key.size() + entry.record.size();
+    // Values count even if they are not sent: callers cut their reads and deletes where parts end.
+    (is_sent ? sent_bytes_ : passed_bytes_) += entry.bytes();
     if (is_sent) {
-      Send(entry);
-    } else {
-      adjoins_ = false;
+      part_.entries.push_back(range_.keys_only ? entry.WithoutValue() : entry.Copy());
     }
     return true;
-  }
-
-  void Send(const EntryView& entry) {
-    const bool is_placed = !range_.keys_only && IsPlaced(entry.record);
-    if (is_placed) {
-      if (!adjoins_) {
-        runs_.push_back({.first = part_.entries.size()});
-      }
-      runs_.back().end = part_.entries.size() + 1;
-      adjoins_ = true;
-    }
-    part_.entries.push_back(range_.keys_only || is_placed ? entry.WithoutValue() : entry.Copy());
   }
 
   /// A plain part ends at the same key, with or without tallies.
@@ -156,7 +138,6 @@ class PartReader {
     const bool tells_of_more = is_plain_ && range_.view == api::View::kPresent &&
                                !part_.entries.empty() && part_.count + 1 == range_.limit;
     const auto add = [this](const EntryView& entry) { return Add(entry) && !IsFull(); };
-    adjoins_ = false;
     if (!tells_of_more) {
       part_.next = std::move(rest);
     } else if (part_.entries.back().key > range_.from) {
@@ -164,32 +145,11 @@ class PartReader {
       part_.entries.pop_back();
       --part_.count;
     } else if (present != nullptr) {
-      present->ScanHeads({rest, range_.to}, add);
+      present->ScanViews({rest, range_.to}, add);
     } else {
-      ScanEntries(table_, rest, range_.to, add, /*heads_only=*/true);
+      ScanEntries(table_, rest, range_.to, add);
     }
   }
-
-  void LoadValues() {
-    std::vector<Entry>& entries = part_.entries;
-    for (const Run& run : runs_) {
-      std::size_t at = run.first;
-      const std::size_t end = std::min(run.end, entries.size());
-      if (at < end) {
-        ScanEntries(table_, entries[at].key, api::KeyAfter(entries[end - 1].key),
-                    [&](const EntryView& entry) {
-                      entries[at].value = entry.Copy().value;
-                      return ++at < end;
-                    });
-      }
-    }
-  }
-
-  /// Entries of the part between which the table has no others.
-  struct Run {
-    std::size_t first = 0;
-    std::size_t end = 0;
-  };
 
   const TableView& table_;
   const api::RangeCall& range_;
@@ -199,8 +159,6 @@ class PartReader {
   std::uint64_t admitted_ = 0;  // what counts towards the limit
   std::size_t sent_bytes_ = 0;
   std::size_t passed_bytes_ = 0;
-  std::vector<Run> runs_;  // whose values are still to be loaded
-  bool adjoins_ = false;   // the next entry may join the last run
 };
 
 }  // namespace

@@ -22,8 +22,9 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   Reader r(record);
   RecordHead head;
-  head.continues = (r.U8() & kContinuesFlag) != 0;
-  head.placed = IsPlaced(record);
+  const std::uint8_t flags = r.U8();
+  head.continues = (flags & kContinuesFlag) != 0;
+  head.placed = (flags & kPlacedFlag) != 0;
   head.slot = r.Varint();
   head.revision = r.Varint();
   head.created = head.revision - r.Varint();
@@ -36,16 +37,8 @@ RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
 
 std::size_t ValueSize(std::string_view record) {
   std::string_view value;
-  return DecodeRecord(record, &value).placed ? Reader(value).U32() : value.size();
-}
-
-std::size_t WholeSize(std::string_view record) {
-  if (!IsPlaced(record)) {
-    return record.size();
-  }
-  std::string_view place;
-  DecodeRecord(record, &place);
-  return record.size() - place.size() + Reader(place).U32();
+  DecodeRecord(record, &value);
+  return value.size();
 }
 
 MergedRecord::MergedRecord(std::optional<std::string_view> older, std::string_view newer)

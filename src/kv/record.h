@@ -36,17 +36,13 @@ struct RecordHead {
   Revision created = 0;       ///< At which it was created (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since then.
   std::uint64_t lease = 0;    ///< 0: none.
-  bool placed = false;        ///< A place stands for the value: within a table, and in ScanHeads.
+  bool placed = false;        ///< Only in states of older releases: storage/state/placed_values.h.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
 
 inline constexpr int kContinuesFlag = 1;
 inline constexpr int kPlacedFlag = 2;
-
-[[nodiscard]] inline bool IsPlaced(std::string_view record) {
-  return !record.empty() && (record.front() & kPlacedFlag) != 0;
-}
 
 /// The encoded form of a head.
 class HeadBytes {
@@ -64,10 +60,7 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 /// `value` receives a view into the record. Requires: the bytes are a record.
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
 
-/// The size of the record's value, also if it is placed: a place begins with that length, a u32.
 [[nodiscard]] std::size_t ValueSize(std::string_view record);
-/// The size of the record with its value.
-[[nodiscard]] std::size_t WholeSize(std::string_view record);
 
 /// A record on top of an older one of the same key.
 class MergedRecord {

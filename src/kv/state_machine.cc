@@ -14,7 +14,6 @@
 namespace cairn::kv {
 namespace {
 
-constexpr std::uint8_t kVersionWithoutPlaces = 4;  // It differs in nothing else (record.h).
 constexpr std::string_view kIncarnationsKey = "c";
 constexpr std::string_view kReplacedKey = "d";
 constexpr std::string_view kCompactedKey = "f";
@@ -51,9 +50,10 @@ Result<Position> PositionOf(const Table& table) {
   }
   Reader r(*record);
   if (const std::uint8_t version = r.U8();
-      version != kTableVersion && version != kVersionWithoutPlaces) {
+      version != kTableVersion && version != kTableVersionWithPlaces) {
     return Status::Integrity("the key-value state has format version " + std::to_string(version) +
-                             ", and this program reads version " + std::to_string(kTableVersion));
+                             ", and this program reads version " +
+                             std::to_string(kTableVersionWithPlaces));
   }
   Position position;
   position.applied = r.U64();
@@ -166,7 +166,7 @@ void StateMachine::BeginBlock(const Block& block) {
   CAIRN_CHECK(applied_ == 0 || block.header.parent == applied_hash_,
               "a block is applied on its parent");
   outcomes_.reserve(block.requests.size());
-  table_->BeginBlock(block);
+  table_->BeginBlock();
   effects_.Begin(block.slot(), revision_);
   results_.Trim();
 }

@@ -15,8 +15,8 @@
 // block. Where it pauses changes no result. The table's blocks stay whole, so a crash replays the block.
 //
 // In the table:
-//   "a"                  u8 format version of the whole table=5, u64 applied slot, hash of its
-//                        block, u64 revision
+//   "a"                  u8 format version of the whole table (table_rows.h), u64 applied slot,
+//                        hash of its block, u64 revision
 //   "c"                  which incarnation each voter has, from the cluster's own requests (R7)
 //   "d"                  incarnations that were replaced, oldest first: u32 node and u64
 //                        incarnation each, the last kMaxReplaced

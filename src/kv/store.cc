@@ -38,14 +38,11 @@ Entry EntryView::Copy() const { return EntryOf(*this, true); }
 Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView&)>& visit, bool heads_only,
-                 const TableView::Take& take) {
-  const std::string end = EndOf(to);
+                 const std::function<bool(const EntryView&)>& visit) {
   const auto see = [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record});
   };
-  heads_only ? table.ScanHeads(Prefixed(from), end, see, take)
-             : table.Scan(Prefixed(from), end, see);
+  table.Scan(Prefixed(from), EndOf(to), see);
 }
 
 std::string ScanSomeEntries(const TableView& table, std::string_view from, std::string_view to,
@@ -89,7 +86,7 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
                        const std::function<bool(const EntryView&)>& admit) {
   if (!keys->to) {
     bool is_admitted = false;
-    ScanHeads(*keys, [&](const EntryView& entry) { return is_admitted = admit(entry); });
+    ScanViews(*keys, [&](const EntryView& entry) { return is_admitted = admit(entry); });
     if (is_admitted) {
       Erase(keys->from);
     }
@@ -163,15 +160,15 @@ std::optional<Entry> Store::Get(std::string_view key) const {
 }
 
 std::optional<RecordHead> Store::GetHead(std::string_view key) const {
-  const std::optional<std::string> record = table_->GetHead(Prefixed(key));
+  const std::optional<std::string> record = table_->Get(Prefixed(key));
   std::string_view value;
   return record ? std::optional(DecodeRecord(*record, &value)) : std::nullopt;
 }
 
-void Store::ScanHeads(const api::KeySpan& keys,
+void Store::ScanViews(const api::KeySpan& keys,
                       const std::function<bool(const EntryView&)>& visit) const {
   if (!keys.to) {
-    if (const std::optional<std::string> record = table_->GetHead(Prefixed(keys.from))) {
+    if (const std::optional<std::string> record = table_->Get(Prefixed(keys.from))) {
       visit({keys.from, *record});
     }
   } else if (keys.to->empty() || keys.from < *keys.to) {
@@ -203,7 +200,7 @@ std::optional<std::string> Store::ScanBetweenGaps(
     const bool last = stretch.to.empty() || (!to.empty() && to <= stretch.to);
     empty_from = stretch.from;
     const std::string rest = ScanSomeEntries(*table_, stretch.from, last ? to : stretch.to, see,
-                                             {.heads_only = true, .most_erased = kErasedOfAGap});
+                                             {.most_erased = kErasedOfAGap});
     if (!goes_on || (last && rest.empty())) {
       return std::nullopt;
     }
@@ -213,10 +210,6 @@ std::optional<std::string> Store::ScanBetweenGaps(
     }
   }
   return at;
-}
-
-Entry Store::Load(const EntryView& entry) const {
-  return IsPlaced(entry.record) ? Get(entry.key).value() : entry.Copy();
 }
 
 std::size_t Store::SizeOf(std::string_view key) const { return table_->SizeOf(Prefixed(key)); }

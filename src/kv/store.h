@@ -26,22 +26,18 @@ struct EntryView {
   std::string_view key;
   std::string_view record;  ///< kv/record.h
 
-  /// Requires: the value is not placed (Store::Load).
   [[nodiscard]] Entry Copy() const;
   [[nodiscard]] Entry WithoutValue() const;
   [[nodiscard]] RecordHead Head() const {
     std::string_view value;
     return DecodeRecord(record, &value);
   }
-  /// Of the key and the record, with its value even if that is placed.
-  [[nodiscard]] std::size_t bytes() const { return key.size() + WholeSize(record); }
+  [[nodiscard]] std::size_t bytes() const { return key.size() + record.size(); }
 };
 /// Every key of the store in that table with from <= key < to (an empty `to`: to the end) in order,
-/// until visit returns false. `visit` must not change the table. `heads_only`: it reads no values, and
-/// `take` is as in TableView::ScanHeads.
+/// until visit returns false. `visit` must not change the table.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
-                 const std::function<bool(const EntryView& entry)>& visit, bool heads_only = false,
-                 const TableView::Take& take = nullptr);
+                 const std::function<bool(const EntryView& entry)>& visit);
 /// As ScanEntries, but it may give up, and returns the key at which it did (TableView::ScanSome).
 [[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
                                           std::string_view to,
@@ -65,12 +61,12 @@ class Store {
   /// Deletes a key without a look at its entry.
   void Erase(std::string_view key) { table_->Erase(TableKey(key)); }
   /// Deletes the entries of the span in order, until `admit` refuses one. False if it has paused, because
-  /// the budget is spent: then the span is what is left. `admit` may call Load.
+  /// the budget is spent: then the span is what is left.
   bool DeleteSome(api::KeySpan* keys, KeyBudget* budget,
                   const std::function<bool(const EntryView& entry)>& admit);
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
-  /// Like Get, without the value, which it avoids loading.
+  /// Like Get, without the value.
   [[nodiscard]] std::optional<RecordHead> GetHead(std::string_view key) const;
   /// GetHead of each key. Requires: they ascend. Keys that lie close together are read by one scan.
   [[nodiscard]] std::vector<std::optional<RecordHead>> GetHeads(
@@ -86,14 +82,12 @@ class Store {
     ScanEntries(*table_, from, to,
                 [&visit](const EntryView& entry) { return visit(entry.Copy()); });
   }
-  /// Like Scan, but it loads no placed values. `visit` may call Load.
-  void ScanHeads(const api::KeySpan& keys,
+  /// Like Scan, but it copies no entry, and skips the known gaps.
+  void ScanViews(const api::KeySpan& keys,
                  const std::function<bool(const EntryView& entry)>& visit) const;
   /// Steps over about `most` erased entries before the first entry of the span, and remembers them, so that
-  /// ScanHeads need not. False if there are more.
+  /// ScanViews need not. False if there are more.
   [[nodiscard]] bool PassErased(std::string_view from, std::string_view to, std::size_t most) const;
-  /// The entry that ScanHeads is visiting, with its value.
-  [[nodiscard]] Entry Load(const EntryView& entry) const;
 
  private:
   std::string_view TableKey(std::string_view key);

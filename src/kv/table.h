@@ -34,24 +34,18 @@ class TableView {
   /// Calls `visit` for every entry with from <= key < to, in order, until it returns false.
   /// An empty `to` means: to the end. `visit` must not change the table.
   virtual void Scan(std::string_view from, std::string_view to, const Visit& visit) const = 0;
-  /// Like Scan, but a record may have a place instead of its value (record.h): cheaper.
-  /// `take`, if not null, may be offered a tally of the next entries. If it returns true, they are not visited.
-  virtual void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                         const Take& /*take*/) const {
-    Scan(from, to, visit);
-  }
 
   struct Some {
-    bool heads_only = false;  ///< As ScanHeads, with `take`.
+    /// If not null, it may be offered a tally of the next entries. If it returns true, they are not visited.
     Take take = nullptr;
     std::size_t most_erased = 0;  ///< 0: no limit.
   };
-  /// Like Scan or ScanHeads, but it may give up when it has stepped over so many erased entries. Then it
+  /// Like Scan, but it may give up when it has stepped over so many erased entries. Then it
   /// returns where the rest begins, which is after `from` and may be no entry's key; otherwise nothing.
   /// Nodes differ in what they step over: it may limit a read, never a change (R11).
   [[nodiscard]] virtual std::string ScanSome(std::string_view from, std::string_view to,
-                                             const Visit& visit, const Some& how) const {
-    how.heads_only ? ScanHeads(from, to, visit, how.take) : Scan(from, to, visit);
+                                             const Visit& visit, const Some& /*how*/) const {
+    Scan(from, to, visit);
     return {};
   }
 };
@@ -61,10 +55,6 @@ class Table : public TableView {
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
   /// Like Get, but a merged record may still continue an older one (record.h): cheaper.
   [[nodiscard]] virtual std::optional<std::string> GetLatest(std::string_view key) const = 0;
-  /// Like Get, but a record may have a place instead of its value (record.h): cheaper.
-  [[nodiscard]] virtual std::optional<std::string> GetHead(std::string_view key) const {
-    return Get(key);
-  }
   /// The size of what GetLatest returns.
   [[nodiscard]] virtual std::size_t SizeOf(std::string_view key) const {
     return GetLatest(key).value_or("").size();
@@ -73,8 +63,8 @@ class Table : public TableView {
   virtual void Merge(std::string_view key, const RecordHead& head, std::string_view value) = 0;
   virtual void Put(std::string_view key, std::string_view value) = 0;
   virtual void Erase(std::string_view key) = 0;
-  /// The changes of this block follow. It lives until EndBlock.
-  virtual void BeginBlock(const Block& /*block*/) {}
+  /// The changes of a block follow.
+  virtual void BeginBlock() {}
   /// A block's changes are complete. After a crash the table is as it was at one such point.
   virtual void EndBlock() = 0;
   /// Whether EndBlock may have to wait for the disk.

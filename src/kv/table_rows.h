@@ -7,7 +7,9 @@
 namespace cairn::kv {
 
 /// The format of the table, and the first byte of kPositionRow.
-inline constexpr std::uint8_t kTableVersion = 5;
+inline constexpr std::uint8_t kTableVersion = 4;
+/// Older releases write this format. It differs only in that records may be placed (record.h).
+inline constexpr std::uint8_t kTableVersionWithPlaces = 5;
 
 /// No key is below this one.
 inline constexpr std::string_view kPositionRow = "a";

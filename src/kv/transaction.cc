@@ -206,8 +206,8 @@ class TransactionRun::Run {
     TxnPart part;
     std::optional<Entry> entry;  // The same transaction may have deleted the key meanwhile.
     if (put.previous || put.keep_value || put.keep_lease) {
-      store_->ScanHeads({put.key, {}}, [&](const EntryView& found) {
-        entry = put.keep_value ? store_->Load(found) : found.WithoutValue();
+      store_->ScanViews({put.key, {}}, [&](const EntryView& found) {
+        entry = put.keep_value ? found.Copy() : found.WithoutValue();
         if (put.previous) {
           Add(found, true, &part);
         }
@@ -272,8 +272,8 @@ class TransactionRun::Run {
       bool holds = true;
       too_many_ = !Visit(compare.keys, &checks_, [&](const EntryView& entry) {
         any = true;
-        holds = Holds(compare, compare.field == Compare::Field::kValue ? store_->Load(entry)
-                                                                       : entry.WithoutValue());
+        holds = Holds(
+            compare, compare.field == Compare::Field::kValue ? entry.Copy() : entry.WithoutValue());
         return holds;
       });
       if (!any) {
@@ -304,7 +304,7 @@ class TransactionRun::Run {
   bool Visit(const api::KeySpan& keys, TxnBudget* budget,
              const std::function<bool(const EntryView&)>& visit) {
     bool within = true;
-    store_->ScanHeads(keys, [&](const EntryView& entry) {
+    store_->ScanViews(keys, [&](const EntryView& entry) {
       within = budget->Take(entry);
       return within && visit(entry);
     });
@@ -319,7 +319,7 @@ class TransactionRun::Run {
     part->more = part->more || (result_bytes_ > 0 && result_bytes_ + bytes > kMaxTxnResultBytes);
     if (!part->more) {
       result_bytes_ += bytes;
-      part->entries.push_back(with_value ? store_->Load(entry) : entry.WithoutValue());
+      part->entries.push_back(with_value ? entry.Copy() : entry.WithoutValue());
     }
   }
 

@@ -51,7 +51,7 @@ class ImportRun {
  private:
   /// Reads the source into the scratch state. A merge of its tables needs their room once more.
   Status Sort() {
-    auto scratch = ScratchState::Make(nullptr, 2 * source_->bytes());
+    auto scratch = ScratchState::Make(2 * source_->bytes());
     if (!scratch.ok()) {
       return NoRoomToSort(scratch.status());
     }

@@ -82,7 +82,7 @@ Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportPro
 }
 
 Result<ImportInput> InputOfSnapshot(bolt::Input file, const ImportProgress& progress) {
-  auto made = ScratchState::Make(nullptr, 0);
+  auto made = ScratchState::Make(0);
   if (!made.ok()) {
     return NoRoomToSort(made.status());
   }

@@ -136,7 +136,7 @@ std::string ImportRows::AddEntry(const api::Entry& entry) {
   const std::string row = kv::kEntryPrefix + entry.key;
   if (row > greatest_row_) {
     greatest_row_ = row;
-  } else if (table_->GetHead(row)) {
+  } else if (table_->Get(row)) {
     return "it is given twice";
   }
   kv::EncodeRecord({.slot = kImportSlot,

@@ -75,10 +75,7 @@ Status NewDirectories::Make() {
   if (!status.ok()) {
     return status;
   }
-  // As in a node: without peers, the state keeps a second copy of each value.
-  auto state = storage::State::Open(
-      first(),
-      {.ledger = ledgers_.front().get(), .places_values = nodes_.size() > 1, .base = base_});
+  auto state = storage::State::Open(first(), {.writes_tallies = true});
   if (!state.ok()) {
     return state.status();
   }
@@ -109,7 +106,7 @@ Status NewDirectories::SetBase(
   for (const storage::DataDirectory& directory : std::span(directories_).subspan(1)) {
     status = status.ok() ? StoreCheckpoint(directory.path(), index, part).status() : status;
   }
-  status = status.ok() ? state_->LoadBase(count) : status;
+  status = status.ok() ? state_->LoadBase(file->reader(), count) : status;
   status = status.ok() ? CheckStateOfBase(*state_, *base_->blocks().back()) : status;
   if (!status.ok()) {
     return status;

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "kv/state_machine.h"
-#include "storage/checkpoints/base_file.h"
 #include "system/scratch_file.h"
 
 namespace cairn::offline {
@@ -75,9 +74,7 @@ Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
                                          path_.substr(0, path_.rfind('/')), free >> 20));
 }
 
-Result<std::unique_ptr<ScratchState>> ScratchState::Make(
-    const storage::Ledger* ledger, std::uintmax_t bytes,
-    std::shared_ptr<const storage::BaseFile> base) {
+Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes) {
   const std::string parent = system::ScratchFolder();
   RemoveLeftovers(parent);
   std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
@@ -89,19 +86,11 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(
   if (Status room = scratch->CheckRoom(bytes); !room.ok()) {
     return room;
   }
-  const bool has_base = base != nullptr && base->slot() > 0;
-  auto state = storage::State::Open(path, {.name = "replay",
-                                           .ledger = ledger,
-                                           .places_values = ledger != nullptr,
-                                           .base = std::move(base)});
+  auto state = storage::State::Open(path, {.name = "replay"});
   if (!state.ok()) {
     return state.status();
   }
   scratch->state_ = std::move(state).value();
-  if (Status loaded = has_base ? scratch->state_->LoadBase([](std::size_t) {}) : Status::Ok();
-      !loaded.ok()) {
-    return loaded;
-  }
   return scratch;
 }
 

@@ -18,12 +18,9 @@ namespace cairn::offline {
 
 class ScratchState {
  public:
-  /// Large values stay in `ledger`, if there is one; it must outlive this object. Removes the folders that killed runs of
-  /// this user have left. Other if no folder can be made, or if fewer than `bytes` are free there.
-  /// The state begins as that of `base`, if there is one. Errors of that file are passed on.
-  static Result<std::unique_ptr<ScratchState>> Make(
-      const storage::Ledger* ledger, std::uintmax_t bytes,
-      std::shared_ptr<const storage::BaseFile> base = nullptr);
+  /// Makes an empty state. Removes the folders that killed runs of this user have left. Other if no folder
+  /// can be made, or if fewer than `bytes` are free there.
+  static Result<std::unique_ptr<ScratchState>> Make(std::uintmax_t bytes);
   /// Removes the folder.
   ~ScratchState();
   ScratchState(const ScratchState&) = delete;

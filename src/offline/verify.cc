@@ -18,6 +18,7 @@
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/block_stream.h"
 #include "storage/ledger/ledger.h"
+#include "storage/state/placed_values.h"
 #include "storage/state/state.h"
 #include "text/json.h"
 
@@ -197,18 +198,22 @@ struct StateInDoubt {
 using BasePtr = std::shared_ptr<storage::BaseFile>;
 
 /// A table for the replay of the state in `path`: that of the base, or an empty one.
-kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger,
-                          const BasePtr& base, StateInDoubt* doubt) {
+kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateInDoubt* doubt) {
   // A merge of its tables needs their room once more.
-  auto scratch = ScratchState::Make(&ledger, 2 * storage::BytesOfFiles(path), base);
-  if (scratch.ok()) {
+  auto scratch =
+      ScratchState::Make(2 * (storage::BytesOfFiles(path) + storage::PlacedBytes(*doubt->state)));
+  Status status = scratch.status();
+  if (status.ok() && base->slot() > 0) {
+    status = scratch.value()->state()->LoadBase(base->get()->reader(), [](std::size_t) {});
+  }
+  if (status.ok()) {
     doubt->scratch = std::move(scratch).value();
     doubt->scratch->state()->SetRebuilding(true);
     return doubt->scratch->state();
   }
   // Said at once: the memory may not suffice.
-  std::cerr << "note: the chain is replayed in memory, not on a disk: "
-            << scratch.status().message() << ". Name another directory with TMPDIR.\n";
+  std::cerr << "note: the chain is replayed in memory, not on a disk: " << status.message()
+            << ". Name another directory with TMPDIR.\n";
   doubt->memory = std::make_unique<kv::MemoryTable>();
   if (base->slot() > 0) {
     doubt->problem = checkpoint::LoadTable(base->get()->reader(), doubt->memory.get());
@@ -219,7 +224,7 @@ kv::Table* TableForReplay(const std::string& path, const storage::Ledger& ledger
 StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger,
                        const BasePtr& base) {
   StateInDoubt doubt;
-  auto state = OpenDerived(directory, "state", &ledger, base);
+  auto state = OpenDerived(directory, "state");
   if (state.ok() && IsOfOlderFormat(*state.value())) {
     doubt.notes.push_back(directory.Sub("state") +
                           " has the format of an older program, and is not compared; the next "
@@ -248,7 +253,7 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
         own.node, removal->until));
   }
   if (const auto parameters = chain::ReadGenesis(*genesis.value()); parameters.ok()) {
-    if (kv::Table* const table = TableForReplay(directory.Sub("state"), ledger, base, &doubt)) {
+    if (kv::Table* const table = TableForReplay(directory.Sub("state"), base, &doubt)) {
       doubt.replay.emplace(doubt.state.get(), table, parameters->max_sessions);
     }
   }

@@ -23,12 +23,11 @@ namespace {
 constexpr std::uint64_t kSmallBackupBytes = std::uint64_t{4} << 20;
 
 /// Null: the replay takes place in memory. `bytes`: of the files; 0: not known.
-std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes,
-                                               std::shared_ptr<const storage::BaseFile> base) {
+std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
   if (bytes != 0 && bytes <= kSmallBackupBytes) {
     return nullptr;
   }
-  auto scratch = ScratchState::Make(nullptr, bytes, std::move(base));
+  auto scratch = ScratchState::Make(bytes);
   if (!scratch.ok()) {
     std::cerr << "note: the backup is replayed in memory, not on a disk: "
               << scratch.status().message() << ". Name another directory with TMPDIR.\n";
@@ -42,7 +41,7 @@ std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes,
 class BackupReplay {
  public:
   BackupReplay(std::uint64_t bytes, system::Progress* progress)
-      : scratch_(ScratchForBackup(bytes, base_)), progress_(progress) {}
+      : scratch_(ScratchForBackup(bytes)), progress_(progress) {}
 
   [[nodiscard]] Revision revision() const { return machine_->revision(); }
 
@@ -55,7 +54,7 @@ class BackupReplay {
       progress_->Show(number, index->parts(), [] { return "verifying the checkpoint"; });
       return part(number);
     });
-    const Status status = file.ok() ? base_->Set(file.value()) : file.status();
+    const Status status = file.ok() ? base_.Set(file.value()) : file.status();
     return status.ok() ? Result<checkpoint::FileReader>(file.value()->reader()) : status;
   }
 
@@ -65,8 +64,8 @@ class BackupReplay {
       progress_->Show(done = std::min(all, done + bytes), all,
                       [] { return "loading the checkpoint"; });
     };
-    Status status =
-        scratch_ ? scratch_->state()->LoadBase(show) : checkpoint::LoadTable(base.file, &memory_);
+    Status status = scratch_ ? scratch_->state()->LoadBase(base.file, show)
+                             : checkpoint::LoadTable(base.file, &memory_);
     status = status.ok() ? CheckStateOfBase(*table(), *base.blocks.back()) : status;
     if (status.ok()) {
       Apply(*base.blocks.front());
@@ -86,7 +85,7 @@ class BackupReplay {
  private:
   kv::Table* table() { return scratch_ ? static_cast<kv::Table*>(scratch_->state()) : &memory_; }
 
-  std::shared_ptr<storage::BaseFile> base_ = std::make_shared<storage::BaseFile>();
+  storage::BaseFile base_;
   std::unique_ptr<ScratchState> scratch_;
   system::Progress* progress_;
   kv::MemoryTable memory_;

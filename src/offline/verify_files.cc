@@ -9,11 +9,9 @@
 
 namespace cairn::offline {
 
-Result<std::unique_ptr<storage::State>> OpenDerived(
-    const storage::DataDirectory& directory, const std::string& name, const storage::Ledger* ledger,
-    const std::shared_ptr<const storage::BaseFile>& base) {
-  auto table = storage::State::Open(
-      directory.path(), {.read_only = true, .name = name, .ledger = ledger, .base = base});
+Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory& directory,
+                                                    const std::string& name) {
+  auto table = storage::State::Open(directory.path(), {.read_only = true, .name = name});
   if (table.status().code() == Code::kNotFound) {
     const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
     if (tables.ok() && !tables->empty()) {
@@ -34,7 +32,7 @@ Status VerifyOtherFiles(const storage::DataDirectory& directory) {
   if (Status tables = storage::VerifyTables(directory.Sub("ledger")); !tables.ok()) {
     return tables;
   }
-  if (Status index = OpenDerived(directory, "versions", nullptr).status();
+  if (Status index = OpenDerived(directory, "versions").status();
       !index.ok() && index.code() != Code::kNotFound) {
     return index;
   }

@@ -13,8 +13,7 @@ namespace cairn::offline {
 /// Opens state/ or versions/ for reading, and compares all of its checksums. NotFound if there is
 /// none; Integrity if it is damaged.
 [[nodiscard]] Result<std::unique_ptr<storage::State>> OpenDerived(
-    const storage::DataDirectory& directory, const std::string& name, const storage::Ledger* ledger,
-    const std::shared_ptr<const storage::BaseFile>& base = nullptr);
+    const storage::DataDirectory& directory, const std::string& name);
 
 /// Integrity if the signing key, versions/ or a table of the ledger is damaged, or if a salvage is due.
 [[nodiscard]] Status VerifyOtherFiles(const storage::DataDirectory& directory);

@@ -8,6 +8,8 @@
 #include "common/coding.h"
 #include "common/members.h"
 #include "kv/record.h"
+#include "kv/store.h"
+#include "storage/state/placed_values.h"
 #include "text/text.h"
 
 namespace cairn::offline {
@@ -16,32 +18,33 @@ namespace {
 constexpr char kNext[] =
     "Move the directory away and start the node, which rebuilds it from the chain.";
 
-/// Visits the keys at which two tables differ.
+/// Visits the keys at which two tables differ. The second table may have placed records.
 void VisitDifferences(const kv::Table& one, const kv::Table& two,
                       const std::function<void(const std::string& key)>& visit) {
   std::uint64_t common = 0;
   one.Scan("", "", [&](std::string_view key, std::string_view value) {
     const std::optional<std::string> other = two.Get(key);
     common += other ? 1 : 0;
-    if (other != value) {
+    if (other != value &&
+        !(other && key.starts_with(kv::kEntryPrefix) && storage::IsPlacedFormOf(*other, value))) {
       visit(std::string(key));
     }
     return true;
   });
   std::uint64_t all = 0;
-  const auto count = [&all](std::string_view /*key*/, std::string_view /*head*/) {
+  const auto count = [&all](std::string_view /*key*/, std::string_view /*value*/) {
     ++all;
     return true;
   };
-  const auto look = [&](std::string_view key, std::string_view /*head*/) {
-    if (!one.GetHead(key)) {
+  const auto look = [&](std::string_view key, std::string_view /*value*/) {
+    if (!one.Get(key)) {
       visit(std::string(key));
     }
     return true;
   };
-  two.ScanHeads("", "", count, nullptr);
+  two.Scan("", "", count);
   if (all != common) {
-    two.ScanHeads("", "", look, nullptr);
+    two.Scan("", "", look);
   }
 }
 

@@ -98,12 +98,20 @@ class Signals {
   LogFiles files_;
 };
 
-/// Shows a progress bar on a terminal if the work takes longer than a second.
+/// Shows a progress bar on a terminal if the work takes longer than a second. Without a terminal, it logs
+/// a line every five seconds.
 class ProgressBar {
  public:
   void Show(Slot done, Slot all) {
     const Micros now = system::MonotonicNow();
-    if (::isatty(STDERR_FILENO) == 0 || now - began_ < 1'000'000 || now - shown_ < 100'000) {
+    if (::isatty(STDERR_FILENO) == 0) {
+      if (now - logged_ >= 5 * kSecond) {
+        logged_ = now;
+        spdlog::info("verifying the chain: {} of {} blocks", done, all);
+      }
+      return;
+    }
+    if (now - began_ < 1'000'000 || now - shown_ < 100'000) {
       return;
     }
     shown_ = now;
@@ -121,6 +129,7 @@ class ProgressBar {
  private:
   Micros began_ = system::MonotonicNow();
   Micros shown_ = 0;
+  Micros logged_ = began_;
 };
 
 /// Starts the console's thread. It may block on its terminal for ever, so nothing waits for its

@@ -1,7 +1,7 @@
 #pragma once
 // Repairs a chain before its replay. Usually a node runs while it fetches its lost blocks. But it
-// can't start without the blocks that the replay needs, those that have the large values of its keys,
-// and the last decided ones, which it needs in memory. If such blocks are lost, the node first asks
+// can't start without the blocks that the replay needs, and the last decided ones, which it needs
+// in memory. If such blocks are lost, the node first asks
 // the others for them. Until it has them, it does nothing else and does not vote. It does serve its
 // own blocks, because the others may be in the same state.
 //

@@ -6,13 +6,16 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <condition_variable>
 #include <filesystem>
 #include <mutex>
 #include <vector>
 
+#include "common/limits.h"
 #include "storage/files/files.h"
+#include "storage/ledger/block_files.h"
 #include "storage/salvage/salvage.h"
 
 namespace cairn::start {
@@ -142,27 +145,40 @@ Status CheckLimits(const Needs& needs) {
   return status.ok() ? CheckThreads(needs) : status;
 }
 
-Status CheckRoom(const std::string& directory) {
+Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes, std::string_view purpose) {
   const std::string path = storage::AbsolutePath(directory);
   struct statvfs disk{};
   if (::statvfs(Nearest(path).c_str(), &disk) != 0) {
     return storage::SystemError("get the free disk space of", path, errno);
   }
-  const Result<std::uint64_t> logs = BytesIn(path + "/ledger", ".log");
   const Result<std::uint64_t> left = BytesIn(path + "/" + storage::kBuilding, "");
-  for (const auto& bytes : {logs, left}) {
-    if (!bytes.ok()) {
-      return bytes.status();
-    }
+  if (!left.ok()) {
+    return left.status();
   }
-  const std::uint64_t need = kRoomOfStart + logs.value();
+  const std::uint64_t need = kRoomOfStart + bytes;
   const std::uint64_t blocks = ::geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
   const std::uint64_t free = blocks * disk.f_frsize + left.value();
   return free >= need ? Status::Ok()
                       : Status::Other(fmt::format(
-                            "the disk of {} has {} bytes free, and a start needs {}: nothing was "
+                            "the disk of {} has {} bytes free, and {} needs {}: nothing was "
                             "changed there; free space on that disk, and start again",
-                            path, free, need));
+                            path, free, purpose, need));
+}
+
+Status CheckRoom(const std::string& directory) {
+  const std::string ledger = storage::AbsolutePath(directory) + "/ledger";
+  const Result<std::uint64_t> logs = BytesIn(ledger, ".log");
+  const Result<std::uint64_t> block_files = BytesIn(ledger, storage::kBlockFileEnding);
+  if (!logs.ok() || !block_files.ok()) {
+    return logs.ok() ? block_files.status() : logs.status();
+  }
+  if (block_files.value() == 0) {
+    return CheckFreeSpace(directory, logs.value(), "a start");
+  }
+  // One file of 64 MiB is copied at a time, and then compacted with the tables next to it.
+  const std::uint64_t copies =
+      std::min<std::uint64_t>(storage::BytesOfFiles(ledger), kDiskReserveBytes);
+  return CheckFreeSpace(directory, logs.value() + copies, "migrating the block files");
 }
 
 }  // namespace cairn::start

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "common/status.h"
 
@@ -26,9 +27,14 @@ struct Needs {
 /// and what to do. Threads are tried out: no number says how many the user already has.
 [[nodiscard]] Status CheckLimits(const Needs& needs);
 
+/// Returns kOther if the disk of the data directory has too little free space for a start and `bytes` more.
+/// The message names the `purpose`, the free space and the need.
+[[nodiscard]] Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes,
+                                    std::string_view purpose);
+
 /// Other if the disk has no room for a start in the data directory (which need not exist yet); the
 /// message names what is free and what is needed. A start turns the ledger's logs into tables, and
-/// every database begins new files. A node that has room for this, but less than its reserve,
+/// every database begins new files; it may also have to migrate block files (migration.h). A node that has room for this, but less than its reserve,
 /// starts and serves reads (limits.h).
 [[nodiscard]] Status CheckRoom(const std::string& directory);
 

@@ -11,6 +11,7 @@
 #include "node/joined_key.h"
 #include "start/fetch_before_replay.h"
 #include "start/join.h"
+#include "start/migration.h"
 #include "start/needs.h"
 #include "start/replay.h"
 #include "storage/checkpoints/checkpoint_folder.h"
@@ -44,23 +45,10 @@ Status SalvageNext(const std::string& directory, const Status& damage, const Sta
 }
 
 /// If the running state meets damage, it is moved away, and the next start rebuilds it.
-storage::State::Options StateOptions(const node::DurableState& memory,
-                                     const config::Cluster& cluster, const StartUpTalk& talk) {
+storage::State::Options StateOptions(const node::DurableState& memory, const StartUpTalk& talk) {
   const std::string& directory = memory.directory.path();
   storage::State::Options options;
-  options.ledger = memory.ledger.get();
-  // A single node can't fetch a damaged block again, so it keeps a second copy of each value.
-  options.places_values = cluster.nodes.size() > 1;
-  options.on_ledger_damage = [directory, talk](const Status& damage) {
-    StopNow(SalvageNext(directory, damage, talk));
-  };
-  options.base = memory.base;
-  options.on_base_damage = [directory, restart = talk.restart](const Status& damage) {
-    if (const Status marked = storage::MarkBaseForCheck(directory); !marked.ok()) {
-      StopNow(marked);
-    }
-    restart(damage.message());
-  };
+  options.writes_tallies = true;
   options.on_damage = [directory, restart = talk.restart](const Status& damage) {
     const auto moved = storage::MoveToQuarantine(directory, "state");
     restart(damage.message() +
@@ -72,7 +60,6 @@ storage::State::Options StateOptions(const node::DurableState& memory,
 
 /// Moves the state away and opens a new one.
 Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& memory,
-                                                   const config::Cluster& cluster,
                                                    const std::string& why,
                                                    const StartUpTalk& talk) {
   const auto moved = storage::MoveToQuarantine(memory.directory.path(), "state");
@@ -80,11 +67,10 @@ Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& mem
     return moved.status();
   }
   talk.say(why + " It was moved to " + moved.value() + " and is rebuilt from the chain");
-  return storage::State::Open(memory.directory.path(), StateOptions(memory, cluster, talk));
+  return storage::State::Open(memory.directory.path(), StateOptions(memory, talk));
 }
 
-Status OpenState(node::DurableState* memory, const config::Cluster& cluster,
-                 const StartUpTalk& talk) {
+Status OpenState(node::DurableState* memory, const StartUpTalk& talk) {
   const std::string& path = memory->directory.path();
   const Result<Slot> reloads_at = storage::FinishWrongState(path, memory->base->slot());
   if (!reloads_at.ok()) {
@@ -96,10 +82,10 @@ Status OpenState(node::DurableState* memory, const config::Cluster& cluster,
       there.ok() && !there.value() && memory->ledger->head().tip > 0) {
     memory->repaired.insert("state");
   }
-  auto state = storage::State::Open(path, StateOptions(*memory, cluster, talk));
+  auto state = storage::State::Open(path, StateOptions(*memory, talk));
   if (state.status().code() == Code::kIntegrity) {
     memory->repaired.insert("state");
-    state = FreshState(*memory, cluster, state.status().message(), talk);
+    state = FreshState(*memory, state.status().message(), talk);
   }
   if (!state.ok()) {
     return state.status();
@@ -147,17 +133,16 @@ Status ForgetAndRestart(node::DurableState* memory, const Status& why, const Sta
 }
 
 /// The table of the state, which need not be open yet; an empty one if it can't be read.
-Members MembersOnDisk(const node::DurableState& memory, const config::Cluster& cluster,
-                      const StartUpTalk& talk) {
+Members MembersOnDisk(const node::DurableState& memory, const StartUpTalk& talk) {
   const auto read = [](const storage::State& state) {
     return kv::CheckFormat(state).ok() ? kv::MembersIn(state).value_or(Members{}) : Members{};
   };
   if (memory.state != nullptr) {
     return read(*memory.state);
   }
-  const auto state = storage::State::Open(
-      memory.directory.path(),
-      {.read_only = true, .on_damage = StateOptions(memory, cluster, talk).on_damage});
+  const auto state =
+      storage::State::Open(memory.directory.path(),
+                           {.read_only = true, .on_damage = StateOptions(memory, talk).on_damage});
   return state.ok() ? read(*state.value()) : Members{};
 }
 
@@ -171,7 +156,7 @@ Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluste
   }
   talk.say(status.message());
   memory->repaired.insert("checkpoint");
-  status = FetchBaseBeforeReplay(cluster, MembersOnDisk(*memory, cluster, talk), memory->directory,
+  status = FetchBaseBeforeReplay(cluster, MembersOnDisk(*memory, talk), memory->directory,
                                  memory->ledger.get(), talk.say);
   if (status.code() == Code::kNotFound) {
     return ForgetAndRestart(memory, status, talk);
@@ -181,13 +166,9 @@ Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluste
 
 Status StartFromBase(node::DurableState* memory, const config::Cluster& cluster,
                      const StartUpTalk& talk) {
-  const std::string& path = memory->directory.path();
-  const Result<bool> is_marked = memory->ledger->base() > 0 ? storage::IsBaseMarked(path) : false;
-  if (!is_marked.ok()) {
-    return is_marked.status();
-  }
-  const Status opened = OpenOrFetchBase(memory, cluster, is_marked.value(), talk);
-  return opened.ok() ? storage::TidyAroundBase(path, memory->ledger->base()) : opened;
+  const Status opened = OpenOrFetchBase(memory, cluster, /*verifies=*/false, talk);
+  return opened.ok() ? storage::TidyAroundBase(memory->directory.path(), memory->ledger->base())
+                     : opened;
 }
 
 /// Replaces a state that has not reached the base by the state that the base has.
@@ -201,7 +182,8 @@ Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
   const auto load = [&] {
     inform("loading the state from " + memory->base->get()->path());
     return storage::LoadState(
-        path, StateOptions(*memory, cluster, talk), [&](std::uint64_t done, std::uint64_t all) {
+        path, *memory->base->get(), StateOptions(*memory, talk),
+        [&](std::uint64_t done, std::uint64_t all) {
           if (Clock::now() - said_at >= kLoadIsToldEvery) {
             said_at = Clock::now();
             inform(fmt::format("loading the state: {} of {} MiB", done >> 20, all >> 20));
@@ -216,7 +198,7 @@ Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
   if (!status.ok()) {
     return status;
   }
-  auto state = storage::State::Open(path, StateOptions(*memory, cluster, talk));
+  auto state = storage::State::Open(path, StateOptions(*memory, talk));
   if (!state.ok()) {
     return state.status();
   }
@@ -224,13 +206,11 @@ Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
   return Status::Ok();
 }
 
-/// Fetches lost blocks that the replay will need, that have the values of keys, or that the replica
-/// wants in memory.
-Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
+/// Fetches the lost blocks that a replay from slot `from` needs, and those that the replica wants in memory.
+Status FetchFor(node::DurableState* memory, const config::Cluster& cluster, Slot from,
                 const StartUpTalk& talk) {
-  const Slot needed = std::min(memory->state->FirstLostValue().value_or(memory->machine->applied()),
-                               memory->ledger->head().decided);
-  const Status fetched = FetchBeforeReplay(cluster, memory->machine->members(), memory->directory,
+  const Slot needed = std::min(from, memory->ledger->head().decided);
+  const Status fetched = FetchBeforeReplay(cluster, MembersOnDisk(*memory, talk), memory->directory,
                                            needed, memory->ledger.get(), talk.say);
   if (fetched.code() == Code::kNotFound) {
     return ForgetAndRestart(memory, fetched, talk);
@@ -239,6 +219,31 @@ Status FetchFor(node::DurableState* memory, const config::Cluster& cluster,
   return fetched.ok() && memory->ledger->base() != memory->base->slot()
              ? StartFromBase(memory, cluster, talk)
              : fetched;
+}
+
+/// Replaces a state that lacks large values by an empty one, which the start then rebuilds.
+Status MigrateState(node::DurableState* memory, const config::Cluster& cluster,
+                    const StartUpTalk& talk) {
+  if (!kv::CheckFormat(*memory->state).ok()) {
+    return Status::Ok();  // OpenMachine replaces it.
+  }
+  const auto& inform = talk.inform ? talk.inform : talk.say;
+  const Result<std::uint64_t> placed = FindPlacedValues(memory, inform);
+  if (!placed.ok() || placed.value() == 0) {
+    return placed.status();
+  }
+  // The old state stays until the chain is complete: it knows the members, and may be the only copy of keys.
+  Status status = FetchFor(memory, cluster, 0, talk);
+  status = status.ok() ? DeleteStateWithPlacedValues(memory, placed.value(), inform) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  auto state = storage::State::Open(memory->directory.path(), StateOptions(*memory, talk));
+  if (!state.ok()) {
+    return state.status();
+  }
+  memory->state = std::move(state).value();
+  return Status::Ok();
 }
 
 /// Opens the state machine on the state if that belongs to the chain, otherwise on that of the base, or on an
@@ -259,7 +264,8 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
     } else {
       memory->machine =
           std::make_unique<kv::StateMachine>(memory->state.get(), memory->genesis.max_sessions);
-      if (Status mended = FetchFor(memory, cluster, talk); !mended.ok()) {
+      if (Status mended = FetchFor(memory, cluster, memory->machine->applied(), talk);
+          !mended.ok()) {
         return mended;
       }
       if (memory->machine->applied() < memory->base->slot()) {
@@ -281,7 +287,7 @@ Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
     memory->machine.reset();
     memory->state.reset();
     memory->repaired.insert("state");
-    auto fresh = FreshState(*memory, cluster, why, talk);
+    auto fresh = FreshState(*memory, why, talk);
     if (!fresh.ok()) {
       return fresh.status();
     }
@@ -514,6 +520,9 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return recovery.status();
   }
   TakeLedger(std::move(recovery).value(), &memory);
+  if (Status migrated = MigrateLedger(&memory, inform); !migrated.ok()) {
+    return SalvageNext(memory.directory.path(), migrated, talk);
+  }
   const Result<chain::SignerSeed> seed = storage::SigningSeedOf(memory.directory, talk.say);
   if (!seed.ok()) {
     return seed.status();
@@ -528,8 +537,11 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   if (Status joined = JoinUnlessFormed(&memory, cluster, talk); !joined.ok()) {
     return joined;
   }
-  if (Status opened = OpenState(&memory, cluster, talk); !opened.ok()) {
+  if (Status opened = OpenState(&memory, talk); !opened.ok()) {
     return opened;
+  }
+  if (Status migrated = MigrateState(&memory, cluster, talk); !migrated.ok()) {
+    return migrated;
   }
   if (Status opened = OpenMachine(&memory, cluster, talk); !opened.ok()) {
     return opened;
@@ -545,10 +557,6 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
     return SalvageNext(memory.directory.path(), replayed, talk);
   }
   RecallEra(&memory);
-  if (const Members& members = memory.machine->members(); members.changed != 0) {
-    // A node that catches up has a table of the past, which may not name it.
-    memory.state->SetPlacesValues(members.all.size() > 1 || members.Find(self) == nullptr);
-  }
   if (Status opened = OpenHistory(&memory, talk); !opened.ok()) {
     return opened;
   }

@@ -12,10 +12,6 @@ namespace {
 /// Of a derived folder that is being loaded or deleted.
 constexpr char kLoadingEnding[] = ".new";
 
-std::string BaseMarkOf(const std::string& directory) {
-  return AbsolutePath(directory) + "/check-base";
-}
-
 Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFile* base,
                       bool verifies) {
   const auto file = CheckpointFile::Open(directory, ledger.base(), ledger.base_digest());
@@ -70,43 +66,34 @@ Status DeleteDerived(const std::string& directory, const std::string& name) {
   return status;
 }
 
-Status LoadState(const std::string& directory, State::Options options,
+Status LoadState(const std::string& directory, const CheckpointFile& base, State::Options options,
                  const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   const std::string path = AbsolutePath(directory) + "/" + options.name;
   Status status = DeleteDerived(directory, options.name);
   if (!status.ok()) {
     return status;
   }
-  const std::uint64_t all = options.base->get()->index()->file_bytes();
+  const std::uint64_t all = base.index()->file_bytes();
   std::uint64_t done = 0;
   options.name += kLoadingEnding;
   options.on_damage = nullptr;
   {
     const Result<std::unique_ptr<State>> state = State::Open(directory, options);
-    status = !state.ok() ? state.status() : state.value()->LoadBase([&](std::size_t bytes) {
-      done = std::min(all, done + bytes);
-      progress(done, all);
-    });
+    status = !state.ok() ? state.status()
+                         : state.value()->LoadBase(base.reader(), [&](std::size_t bytes) {
+                             done = std::min(all, done + bytes);
+                             progress(done, all);
+                           });
   }
   return status.ok() ? MoveDurably(path + kLoadingEnding, path) : status;
 }
 
-Status MarkBaseForCheck(const std::string& directory) {
-  return ReplaceFile(BaseMarkOf(directory), "");
-}
-
-Result<bool> IsBaseMarked(const std::string& directory) { return Exists(BaseMarkOf(directory)); }
-
 Status TidyAroundBase(const std::string& directory, Slot base) {
   Status status = DeleteUnfinishedCheckpoints(directory);
-  if (base == 0) {
-    return status;
-  }
-  status = status.ok() ? DeleteCheckpointsBelow(directory, base) : status;
   for (const char* const name : {"/state", "/versions"}) {
     status = status.ok() ? DeleteTree(AbsolutePath(directory) + name + kLoadingEnding) : status;
   }
-  return status.ok() ? DeleteDurably(BaseMarkOf(directory)) : status;
+  return status.ok() && base > 0 ? DeleteCheckpointsBelow(directory, base) : status;
 }
 
 }  // namespace cairn::storage

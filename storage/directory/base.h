@@ -29,16 +29,14 @@ namespace cairn::storage {
 /// so that no start meets half of it.
 [[nodiscard]] Status DeleteDerived(const std::string& directory, const std::string& name);
 
-/// Replaces the state in `directory`, which must be closed, by that of options.base. It loads the state
+/// Replaces the state in `directory`, which must be closed, by that of `base`. It loads the state
 /// in the folder state.new and renames that, so a crash leaves the old state, none, or the whole new one.
 /// `progress` gets the bytes of the file that were read, and all.
-[[nodiscard]] Status LoadState(const std::string& directory, State::Options options,
+[[nodiscard]] Status LoadState(const std::string& directory, const CheckpointFile& base,
+                               State::Options options,
                                const std::function<void(std::uint64_t, std::uint64_t)>& progress);
 
-/// Asks the next start, durably, to verify the whole file of the base.
-[[nodiscard]] Status MarkBaseForCheck(const std::string& directory);
-[[nodiscard]] Result<bool> IsBaseMarked(const std::string& directory);
-/// Deletes that mark, and what a crash has left: unfinished checkpoints and states, and files below the base.
+/// Deletes what a crash has left: unfinished checkpoints and states, and files below the base.
 [[nodiscard]] Status TidyAroundBase(const std::string& directory, Slot base);
 
 }  // namespace cairn::storage

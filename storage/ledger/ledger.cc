@@ -93,19 +93,21 @@ Status Ledger::Impl::BlockFailure(Slot slot, const rocksdb::Status& status) cons
 
 Result<BlockPtr> Ledger::Impl::Decode(Slot slot, std::string_view bytes,
                                       std::shared_ptr<Block> spare) const {
+  const std::optional<BlockLocation> location = LocationIn(bytes);
+  if (!location) {
+    Result<BlockPtr> block = DecodeBlockRecord(bytes, slot, std::move(spare));
+    return block.ok() ? block : Damaged(slot, block.status().message());
+  }
   std::string encoded;
-  if (LargeBlocks::IsPlace(bytes)) {
-    if (const rocksdb::Status status = large->Read(bytes, &encoded); !status.ok()) {
-      return BlockFailure(slot, status);
-    }
+  if (const auto status = ReadFromBlockFile(env.get(), path, *location, &encoded); !status.ok()) {
+    return BlockFailure(slot, status);
   }
-  Result<BlockPtr> block = encoded.empty() ? DecodeBlockRecord(bytes, slot, std::move(spare))
-                                           : DecodeBlockOf(slot, encoded, std::move(spare));
-  if (!block.ok()) {
-    return Damaged(slot, block.status().message() +
-                             (encoded.empty() ? "" : " (" + large->FileOf(bytes) + ")"));
+  Result<BlockPtr> block = DecodeBlockOf(slot, encoded, std::move(spare));
+  if (block.ok() && block.value()->hash == HeaderOfRecord(bytes)->hash) {
+    return block;
   }
-  return block;
+  return Damaged(slot, (block.ok() ? "its record names another block" : block.status().message()) +
+                           " (" + BlockFilePath(path, location->file) + ")");
 }
 
 Result<BlockPtr> Ledger::Impl::ReadBlock(Slot slot) const {
@@ -196,7 +198,7 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
     if (!at->Valid() || at->key() != BlockKey(slot) || HoleAt(impl_->holes, slot) != nullptr) {
       break;
     }
-    bytes += LargeBlocks::LengthOf(at->value().ToStringView());
+    bytes += BlockBytesOf(at->value().ToStringView());
     if (!blocks.empty() && bytes > max_bytes) {
       break;
     }
@@ -233,16 +235,11 @@ Result<std::string> Ledger::ReadEncoded(Slot from, Slot to, std::size_t max_bloc
       break;
     }
     const std::string_view record = at->value().ToStringView();
-    if (slot > from && blocks.bytes().size() + LargeBlocks::LengthOf(record) > max_bytes) {
+    if (!record.starts_with(static_cast<char>(kBlockRecordVersion)) ||
+        (slot > from && blocks.bytes().size() + record.size() > max_bytes)) {
       break;
     }
-    if (record.starts_with(static_cast<char>(kBlockRecordVersion))) {
-      blocks.String(record.substr(1));
-    } else if (const Result<BlockPtr> block = impl_->Decode(slot, record); block.ok()) {
-      blocks.String(block.value()->encoded);  // Its file has no checksum.
-    } else {
-      break;
-    }
+    blocks.String(record.substr(1));
   }
   if (blocks.bytes().empty()) {
     const Result<BlockPtr> first = Read(from);  // Read returns the error.
@@ -278,26 +275,15 @@ Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size
   return blocks;
 }
 
-bool Ledger::HasInAFile(const Block& block) const {
-  std::string record;
-  if (!LargeBlocks::Takes(block) || impl_->Pruned(block.slot()) ||
-      HoleAt(impl_->holes, block.slot()) != nullptr ||
-      !impl_->db->Get({}, BlockKey(block.slot()), &record).ok() || !LargeBlocks::IsPlace(record)) {
-    return false;
-  }
-  const Result<HeaderFacts> header = HeaderOfRecord(record);
-  return header.ok() && header->hash == block.hash;
-}
-
 Status Ledger::ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const {
   rocksdb::PinnableSlice found;
   rocksdb::Status status =
       impl_->db->Get({}, impl_->db->DefaultColumnFamily(), BlockKey(slot), &found);
   const std::string_view record = found.ToStringView();
-  if (status.ok() && !LargeBlocks::IsPlace(record) && offset + bytes.size() < record.size()) {
+  if (status.ok() && !LocationIn(record) && offset + bytes.size() < record.size()) {
     record.copy(bytes.data(), bytes.size(), 1 + offset);  // The record begins with its version.
   } else if (status.ok()) {
-    status = impl_->large->ReadPart(record, offset, bytes);
+    status = rocksdb::Status::Corruption("its record does not contain these bytes");
   }
   if (impl_->Pruned(slot)) {  // After the read: the base may move meanwhile.
     return impl_->Compacted(slot);
@@ -339,22 +325,11 @@ Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {
 
 Ledger::Checked Ledger::Check(Slot first, Slot last,
                               const std::optional<Hash>& hash_of_last) const {
-  return impl_->CheckRange(first, last, hash_of_last, true);
-}
-
-Result<HeaderFacts> Ledger::Impl::Verify(Slot slot, std::string_view bytes, bool body) const {
-  if (!body && LargeBlocks::IsPlace(bytes)) {
-    const Result<HeaderFacts> facts = HeaderOfRecord(bytes);
-    return facts.ok() ? facts : Damaged(slot, facts.status().message());
-  }
-  const Result<BlockPtr> block = Decode(slot, bytes);
-  return block.ok() ? Result<HeaderFacts>({block.value()->hash, block.value()->header.parent})
-                    : block.status();
+  return impl_->CheckRange(first, last, hash_of_last);
 }
 
 Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
-                                         const std::optional<Hash>& hash_of_last,
-                                         bool bodies) const {
+                                         const std::optional<Hash>& hash_of_last) const {
   Checked checked;
   const std::vector<replica::Hole> skipped = Holes();
   Descent descent(db.get());
@@ -374,15 +349,15 @@ Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
       expected.reset();
     } else if (const rocksdb::Status status = descent.At(slot, &bytes); !status.ok()) {
       bad(slot, BlockFailure(slot, status));
-    } else if (const auto facts = Verify(slot, bytes, bodies); !facts.ok()) {
-      bad(slot, facts.status());
-    } else if (expected && facts->hash != *expected) {
-      bad(slot, Damaged(slot, "its hash is " + facts->hash.Hex() + ", but the chain expects " +
-                                  expected->Hex()));
+    } else if (const Result<BlockPtr> block = Decode(slot, bytes); !block.ok()) {
+      bad(slot, block.status());
+    } else if (expected && block.value()->hash != *expected) {
+      bad(slot, Damaged(slot, "its hash is " + block.value()->hash.Hex() +
+                                  ", but the chain expects " + expected->Hex()));
     } else {
       checked.blocks += 1;
-      checked.bytes += LargeBlocks::LengthOf(bytes);
-      expected = facts->parent;
+      checked.bytes += BlockBytesOf(bytes);
+      expected = block.value()->header.parent;
     }
     if (slot == first) {
       break;

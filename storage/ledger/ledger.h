@@ -4,7 +4,6 @@
 //
 // The steps of a commit, and the state that a crash after each step leaves:
 //
-//   0 append and sync large blocks (large_blocks.h)      bytes that nobody looks at
 //   1 write and sync the batch (blocks, head)            ledger ahead of the guard: normal
 //   2 write the guard, synced if a promise rests on it   both equal, or as after step 1
 //   3 Commit returns: only now may messages leave that rest on it
@@ -139,6 +138,12 @@ class Ledger {
   /// incarnation.
   void BeginAnew(Incarnation incarnation);
 
+  /// Moves all blocks from the block files of an older release into RocksDB, and deletes these files.
+  /// `progress` gets the number of finished files, and is not called if there are no files. After an error
+  /// or a crash nothing is lost, and the next call continues. Returns kIntegrity if a block or a table is
+  /// damaged: then a salvage completes the migration.
+  Status MigrateBlockFiles(const std::function<void(std::size_t done, std::size_t all)>& progress);
+
   /// Records the era. It is durable on return; on any error the process ends. Like a repair, this does
   /// not count as a commit.
   void SetEra(const Hash& era);
@@ -161,7 +166,7 @@ class Ledger {
       std::vector<std::shared_ptr<Block>>* spares = nullptr) const;
 
   /// Like ReadRange, for a reader that verifies the blocks itself: each one as u32 length and its encoded
-  /// form. A block in the database is checked by RocksDB's checksum only, and is not decoded.
+  /// form. A block is checked by RocksDB's checksum only, and is not decoded.
   [[nodiscard]] Result<std::string> ReadEncoded(Slot from, Slot to, std::size_t max_blocks,
                                                 std::size_t max_bytes) const;
 
@@ -171,8 +176,6 @@ class Ledger {
                                                            std::size_t max_blocks,
                                                            std::size_t max_bytes) const;
 
-  /// Whether this very block is durable in a file beside the database (large_blocks.h).
-  [[nodiscard]] bool HasInAFile(const Block& block) const;
   /// Reads a part of a block in its encoded form. The caller must verify the bytes. Integrity if they
   /// are not there; Other if the disk can't be read.
   [[nodiscard]] Status ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const;

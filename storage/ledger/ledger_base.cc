@@ -55,12 +55,9 @@ void Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& 
 void Ledger::Impl::Reclaim() {
   if (reclaimer == nullptr) {
     reclaimer = std::make_unique<Reclaimer>(
-        db.get(), large.get(), [this](const rocksdb::Status& status) { return Reclaimed(status); });
+        db.get(), [this](const rocksdb::Status& status) { return Reclaimed(status); });
   }
-  reclaimer->Begin({.base = record.lifecycle.base,
-                    .decided = record.head.decided,
-                    .holes = holes,
-                    .last_file = large->EndFile()});
+  reclaimer->Begin(record.lifecycle.base);
 }
 
 Status Ledger::Impl::Reclaimed(const rocksdb::Status& status) {

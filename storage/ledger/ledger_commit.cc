@@ -85,14 +85,6 @@ void StrikeOut(std::vector<replica::Hole>* holes, Slot base, Slot tip) {
 
 void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
   const std::string key = BlockKey(block.slot());
-  if (LargeBlocks::Takes(block)) {
-    std::string place;
-    if (const rocksdb::Status status = large->Append(block, &place); !status.ok()) {
-      StopCommit(status);
-    }
-    CheckBatch(batch->Put(key, place));
-    return;
-  }
   // The payload is copied only once, into the batch's buffer.
   const char version = static_cast<char>(kBlockRecordVersion);
   const rocksdb::Slice key_part(key);
@@ -137,9 +129,7 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
   CheckBatch(batch->Put(ToSlice(HeadKey()), EncodeHead(next)));
   rocksdb::WriteOptions synced;
   synced.sync = true;
-  rocksdb::Status written = large->Sync();
-  written = written.ok() ? db->Write(synced, batch) : written;
-  if (!written.ok()) {
+  if (const rocksdb::Status written = db->Write(synced, batch); !written.ok()) {
     StopCommit(written);
   }
   const bool new_lifecycle = next.lifecycle != record.lifecycle;
@@ -233,7 +223,7 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
     impl_->CheckNewBase(write, *write.base->block);
     next.lifecycle.base = write.base->block->slot();
     next.lifecycle.digest = write.base->digest;
-    impl_->PutBlock(&batch, *write.base->block);
+    Impl::PutBlock(&batch, *write.base->block);
     StrikeOut(&left, next.lifecycle.base, write.head.tip);
   }
   next.head = write.head;
@@ -241,7 +231,7 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
   next.lifecycle.version = replica::HeadVersionAfter(write, next.lifecycle.version);
   for (const BlockPtr& block : write.blocks) {
     if (block->slot() > next.lifecycle.base) {
-      impl_->PutBlock(&batch, *block);
+      Impl::PutBlock(&batch, *block);
     }
   }
   if (const BlockPtr base_block = impl_->PutRepaired(&batch, write, &left)) {

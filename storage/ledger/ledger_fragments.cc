@@ -8,6 +8,7 @@
 #include "rocksdb/write_batch.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
+#include "storage/ledger/block_files.h"
 #include "storage/ledger/log_scan.h"
 
 namespace cairn::storage {
@@ -262,7 +263,6 @@ Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger, rocksdb
   LedgerFragments fragments;
   fragments.path_ = ledger;
   fragments.env_ = WatchedEnv(env, fragments.refusals_);
-  fragments.large_ = std::make_unique<LargeBlocks>(ledger, fragments.env_.get());
   const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
   const Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
   for (const auto& listed : {tables, logs}) {
@@ -288,17 +288,16 @@ Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger, rocksdb
 
 BlockPtr LedgerFragments::Find(Slot slot, const std::optional<Hash>& hash) {
   const auto fits = [&](std::string_view bytes) -> BlockPtr {
+    const std::optional<BlockLocation> location = LocationIn(bytes);
     std::string encoded;
-    if (LargeBlocks::IsPlace(bytes)) {
-      if (const rocksdb::Status status = large_->Read(bytes, &encoded); !status.ok()) {
-        damaged_.emplace(large_->FileOf(bytes), status.ToString());
-        return nullptr;
-      }
-    }
-    Result<BlockPtr> block =
-        encoded.empty() ? DecodeBlockRecord(bytes, slot) : DecodeBlockOf(slot, encoded);
-    if (!block.ok() && !encoded.empty()) {
-      damaged_.emplace(large_->FileOf(bytes), block.status().message());
+    const rocksdb::Status read = location
+                                     ? ReadFromBlockFile(env_.get(), path_, *location, &encoded)
+                                     : rocksdb::Status::OK();
+    const Result<BlockPtr> block = !read.ok() ? Status::Integrity(read.ToString())
+                                   : location ? DecodeBlockOf(slot, encoded)
+                                              : DecodeBlockRecord(bytes, slot);
+    if (!block.ok() && location) {
+      damaged_.emplace(BlockFilePath(path_, location->file), block.status().message());
     }
     return block.ok() && (!hash || block.value()->hash == *hash) ? block.value() : nullptr;
   };

@@ -13,7 +13,6 @@
 
 #include "common/status.h"
 #include "storage/files/refusals.h"
-#include "storage/ledger/large_blocks.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {
@@ -71,8 +70,7 @@ class LedgerFragments {
 
   std::string path_;
   std::shared_ptr<Refusals> refusals_ = std::make_shared<Refusals>();
-  std::unique_ptr<rocksdb::Env> env_;  // Declared before the tables and files, which use it.
-  std::unique_ptr<LargeBlocks> large_;
+  std::unique_ptr<rocksdb::Env> env_;  // Declared before the tables, which use it.
   std::vector<HeadRecord> heads_;
   Status foreign_version_;
   bool lost_the_last_ = false;

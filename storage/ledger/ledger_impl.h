@@ -1,8 +1,9 @@
 #pragma once
 // The implementation of the ledger: ledger_open.cc opens and judges it, ledger_commit.cc commits,
-// ledger_base.cc moves the base, ledger.cc reads and checks.
+// ledger_base.cc moves the base, ledger_migration.cc migrates block files, ledger.cc reads and checks.
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -13,8 +14,8 @@
 #include "rocksdb/db.h"
 #include "rocksdb/write_batch.h"
 #include "storage/files/refusals.h"
+#include "storage/ledger/block_files.h"
 #include "storage/ledger/guard.h"
-#include "storage/ledger/large_blocks.h"
 #include "storage/ledger/ledger.h"
 #include "storage/ledger/reclaimer.h"
 #include "storage/ledger/schema.h"
@@ -28,7 +29,6 @@ struct Ledger::Impl {
   std::string guard_path;
   std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();  // Since Open.
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
-  std::unique_ptr<LargeBlocks> large;
   std::unique_ptr<rocksdb::DB> db;
   std::vector<TornTail> tails;  // The torn ends that this read-only ledger ignores.
   std::vector<std::string> torn;
@@ -73,7 +73,7 @@ struct Ledger::Impl {
   [[noreturn]] void Stop(const std::string& what, bool damage) const;
   [[noreturn]] void StopCommit(const rocksdb::Status& status) const;
   /// Puts the block at its slot.
-  void PutBlock(rocksdb::WriteBatch* batch, const Block& block);
+  static void PutBlock(rocksdb::WriteBatch* batch, const Block& block);
   /// Returns the base's block if the repair shows that the undecided blocks above it do not descend
   /// from it; else null.
   [[nodiscard]] BlockPtr PutRepaired(rocksdb::WriteBatch* batch, const replica::LedgerWrite& write,
@@ -89,15 +89,20 @@ struct Ledger::Impl {
   void Reclaim();
   Status Reclaimed(const rocksdb::Status& status);
 
+  // ledger_migration.cc
+  using SlotsOfFiles = std::map<std::uint32_t, std::vector<Slot>>;
+  /// Adds each slot whose record names a block file, in ascending order. Calls `tick` for every slot.
+  Status FindLocations(SlotsOfFiles* files, const std::function<void()>& tick) const;
+  Status MigrateFile(std::uint32_t file, const std::vector<Slot>& slots);
+
   // ledger.cc
   [[nodiscard]] std::vector<replica::Hole> Holes() const;
   /// Returns the error of a read outside the holes, and keeps it if it is the first damage.
   /// Compacted if the slot was pruned during the read.
   Status Met(Slot slot, Status problem);
-  /// As Ledger::Check. Without `bodies`, of the blocks beside the database only the places are read.
-  [[nodiscard]] Checked CheckRange(Slot first, Slot last, const std::optional<Hash>& hash_of_last,
-                                   bool bodies) const;
-  [[nodiscard]] Result<HeaderFacts> Verify(Slot slot, std::string_view bytes, bool body) const;
+  /// As Ledger::Check.
+  [[nodiscard]] Checked CheckRange(Slot first, Slot last,
+                                   const std::optional<Hash>& hash_of_last) const;
   [[nodiscard]] Result<BlockPtr> ReadBlock(Slot slot) const;
   [[nodiscard]] Result<BlockPtr> Decode(Slot slot, std::string_view bytes,
                                         std::shared_ptr<Block> spare = nullptr) const;

@@ -108,9 +108,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   } else if (!tails.empty()) {
     files = std::make_shared<WithoutTornTails>(files, tails);
   }
-  large.reset();
   env = rocksdb::NewCompositeEnv(files);
-  large = std::make_unique<LargeBlocks>(path, env.get());
   chosen.env = env.get();
   if (!options.read_only) {
     refusals->StopAtWrites("could not open " + path + ": ");
@@ -279,8 +277,7 @@ Status Ledger::Impl::CheckStrangers(const Options& options) const {
     return strangers.status();
   }
   // A crash in a compaction leaves such tables, and so does a truncated manifest. In the latter case
-  // they hold data that exists nowhere else, and RocksDB deletes them as soon as it may write (but
-  // not the files of large blocks, which may take long to read).
+  // they hold data that exists nowhere else, and RocksDB deletes them as soon as it may write.
   for (const std::string& name : strangers.value()) {
     const Result<std::optional<TableFacts>> read = ReadTableFacts(path + "/" + name, options.env);
     if (!read.ok()) {
@@ -298,7 +295,7 @@ Status Ledger::Impl::CheckStrangers(const Options& options) const {
     }
     const Slot last = std::min(facts->last, record.head.tip);
     if (facts->first <= last) {
-      if (Checked checked = CheckRange(facts->first, last, {}, false); checked.highest_bad) {
+      if (Checked checked = CheckRange(facts->first, last, {}); checked.highest_bad) {
         return checked.problem;
       }
     }

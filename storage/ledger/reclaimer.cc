@@ -1,6 +1,5 @@
 #include "storage/ledger/reclaimer.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -60,8 +59,8 @@ std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::Filter(
   return std::make_shared<PrunedBlockFilters>(std::move(base));
 }
 
-Reclaimer::Reclaimer(rocksdb::DB* db, const LargeBlocks* large, Report report)
-    : db_(db), large_(large), report_(std::move(report)), thread_([this] { Work(); }) {}
+Reclaimer::Reclaimer(rocksdb::DB* db, Report report)
+    : db_(db), report_(std::move(report)), thread_([this] { Work(); }) {}
 
 Reclaimer::~Reclaimer() {
   {
@@ -72,9 +71,9 @@ Reclaimer::~Reclaimer() {
   thread_.join();
 }
 
-void Reclaimer::Begin(Round round) {
+void Reclaimer::Begin(Slot base) {
   const std::lock_guard<std::mutex> lock(mutex_);
-  waiting_ = std::move(round);
+  waiting_ = base;
   changed_.notify_all();
 }
 
@@ -96,12 +95,11 @@ void Reclaimer::Work() {
     if (stop_) {
       return;
     }
-    const Round round = std::exchange(waiting_, std::nullopt).value_or(Round{});
+    const Slot base = std::exchange(waiting_, std::nullopt).value_or(0);
     working_ = true;
     lock.unlock();
-    rocksdb::Status status = DropTables(round.base);
-    status = status.ok() ? DeleteLargeBlocks(round) : status;
-    status = status.ok() ? Compact(round.base) : status;
+    rocksdb::Status status = DropTables(base);
+    status = status.ok() ? Compact(base) : status;
     Status result = stop_ ? Status::Ok() : report_(status);
     lock.lock();
     result_ = std::move(result);
@@ -117,49 +115,6 @@ rocksdb::Status Reclaimer::DropTables(Slot base) {
   const rocksdb::Slice to(end);
   return rocksdb::DeleteFilesInRange(db_, db_->DefaultColumnFamily(), &from, &to,
                                      /*include_end=*/false);
-}
-
-rocksdb::Status Reclaimer::DeleteLargeBlocks(const Round& round) {
-  std::set<std::uint32_t> files;
-  rocksdb::Status status = large_->List(&files);
-  files.erase(files.upper_bound(round.last_file), files.end());
-  status = status.ok() ? SpareNamed(round, &files) : status;
-  for (auto file = files.begin(); status.ok() && file != files.end() && !stop_; ++file) {
-    status = large_->Delete(*file);
-  }
-  return status;
-}
-
-rocksdb::Status Reclaimer::SpareNamed(const Round& round, std::set<std::uint32_t>* files) {
-  // A record that can't be read may be a place, and a salvage may find it: then every file stays.
-  const auto unreadable = [](Slot slot) {
-    return rocksdb::Status::Corruption("the record of slot " + std::to_string(slot) +
-                                       " is missing or damaged");
-  };
-  const std::unique_ptr<rocksdb::Iterator> at = UncachedFrom(db_, round.base);
-  for (Slot slot = round.base; !files->empty(); ++slot) {
-    if (stop_ || !at->status().ok()) {
-      return stop_ ? rocksdb::Status::Incomplete() : at->status();
-    }
-    const std::optional<Slot> found = SlotAt(*at);
-    const bool in_hole = std::ranges::any_of(round.holes, [slot](const replica::Hole& hole) {
-      return hole.first <= slot && slot <= hole.last;
-    });
-    if (found == slot) {
-      const std::string_view record = at->value().ToStringView();
-      if (const std::optional<std::uint32_t> file = LargeBlocks::NumberOf(record)) {
-        files->erase(*file);
-      } else if (!in_hole && !record.starts_with(static_cast<char>(kBlockRecordVersion))) {
-        return unreadable(slot);
-      }
-      at->Next();
-    } else if (!found && slot > round.decided) {
-      break;
-    } else if (!in_hole) {
-      return unreadable(slot);
-    }
-  }
-  return rocksdb::Status::OK();
 }
 
 rocksdb::Status Reclaimer::Compact(Slot base) {

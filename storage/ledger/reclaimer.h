@@ -4,10 +4,9 @@
 // another round.
 //
 //   1 drop the tables that hold only pruned blocks          needs no free space
-//   2 delete the files of large blocks that no place names  needs no free space
-//   3 compact the tables that still hold pruned blocks      rewrites those at the two ends of the range
+//   2 compact the tables that still hold pruned blocks      rewrites those at the two ends of the range
 //
-// Step 3 uses a compaction filter. A range tombstone would be an unsynced record in the log
+// Step 2 uses a compaction filter. A range tombstone would be an unsynced record in the log
 // (log_scan.h), and its table would overlap all others (schema.h).
 
 #include <atomic>
@@ -16,14 +15,11 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <thread>
-#include <vector>
 
 #include "common/status.h"
-#include "replica/effects.h"
+#include "common/types.h"
 #include "rocksdb/db.h"
-#include "storage/ledger/large_blocks.h"
 
 namespace cairn::storage {
 
@@ -32,29 +28,22 @@ namespace cairn::storage {
 
 class Reclaimer {
  public:
-  /// The ledger between two commits.
-  struct Round {
-    Slot base = 0;
-    Slot decided = 0;
-    std::vector<replica::Hole> holes = {};
-    std::uint32_t last_file = 0;  ///< Of large blocks. No file up to this one is written any more.
-  };
   /// Turns the result of a round into the ledger's. Called on the reclaimer's thread.
   using Report = std::function<Status(const rocksdb::Status&)>;
 
-  /// The filter that the database needs for step 3. `base` must never be ahead of the durable base.
+  /// The filter that the database needs for step 2. `base` must never be ahead of the durable base.
   [[nodiscard]] static std::shared_ptr<rocksdb::CompactionFilterFactory> Filter(
       std::shared_ptr<const std::atomic<Slot>> base);
 
-  /// `db` and `large` are not owned, and must outlive this object.
-  Reclaimer(rocksdb::DB* db, const LargeBlocks* large, Report report);
+  /// `db` is not owned, and must outlive this object.
+  Reclaimer(rocksdb::DB* db, Report report);
   /// Cancels the round in progress and waits for the thread.
   ~Reclaimer();
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
   /// Returns at once. The round replaces one that has not begun.
-  void Begin(Round round);
+  void Begin(Slot base);
   /// Waits until no round is left, and returns the result of the last one.
   Status Await();
   [[nodiscard]] bool IsBusy();
@@ -62,18 +51,14 @@ class Reclaimer {
  private:
   void Work();
   rocksdb::Status DropTables(Slot base);
-  rocksdb::Status DeleteLargeBlocks(const Round& round);
-  /// Removes from `files` those that a place at or above the base names.
-  rocksdb::Status SpareNamed(const Round& round, std::set<std::uint32_t>* files);
   rocksdb::Status Compact(Slot base);
 
   rocksdb::DB* db_;
-  const LargeBlocks* large_;
   Report report_;
   std::atomic<bool> stop_ = false;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::optional<Round> waiting_;
+  std::optional<Slot> waiting_;  // The base of the next round.
   bool working_ = false;
   Status result_;
   std::thread thread_;  // Declared last: it uses the other members.

@@ -170,7 +170,7 @@ Result<HeaderFacts> HeaderOfRecord(std::string_view bytes) {
   Reader record(bytes);
   const std::uint8_t version = record.U8();
   const std::string_view header = record.Raw(chain::kHeaderBytes);
-  if (!record.ok() || (version != kBlockRecordVersion && version != kPlaceVersion)) {
+  if (!record.ok() || (version != kBlockRecordVersion && version != kLocationVersion)) {
     return Status::Integrity("the block record has no header");
   }
   Reader fields(header);

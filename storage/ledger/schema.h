@@ -5,7 +5,7 @@
 //
 //   key      "b" u64 slot                         value   u8 version=1 | encoded block
 //                                                         (chain/block_format.h), or version 2:
-//                                                         its place (large_blocks.h)
+//                                                         its location (block_files.h)
 //   key      "f"                     value   the holes, if there are any
 //   key      "h"                     value   the head
 //
@@ -45,7 +45,7 @@
 namespace cairn::storage {
 
 inline constexpr std::uint8_t kBlockRecordVersion = 1;
-inline constexpr std::uint8_t kPlaceVersion = 2;
+inline constexpr std::uint8_t kLocationVersion = 2;
 /// Version 2 was the same, but no block stood in a file of its own: a program that knows only that
 /// version must not take such a ledger for a damaged one.
 inline constexpr std::uint8_t kHeadVersion = 3;

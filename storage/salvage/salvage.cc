@@ -9,7 +9,6 @@
 #include "storage/files/quarantine.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/guard.h"
-#include "storage/ledger/large_blocks.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/ledger/ledger_impl.h"
 #include "storage/ledger/salvage_mark.h"
@@ -33,7 +32,6 @@ class Builder {
   Builder(std::string path, const Ledger::Options& options)
       : path_(std::move(path)),
         options_(LedgerOptions(options, true)),
-        large_(path_, options_.env),
         table_bytes_(options.write_buffer_bytes) {}
 
   /// Requires: blocks come in descending order.
@@ -76,15 +74,9 @@ class Builder {
     rocksdb::SstFileWriter writer(rocksdb::EnvOptions(), options_);
     rocksdb::Status status = writer.Open(file);
     for (auto block = waiting_.rbegin(); status.ok() && block != waiting_.rend(); ++block) {
-      std::string record;
-      if (LargeBlocks::Takes(**block)) {
-        status = large_.Append(**block, &record);
-      } else {
-        record = static_cast<char>(kBlockRecordVersion) + (*block)->encoded;
-      }
-      status = status.ok() ? writer.Put(BlockKey((*block)->slot()), record) : status;
+      status = writer.Put(BlockKey((*block)->slot()),
+                          static_cast<char>(kBlockRecordVersion) + (*block)->encoded);
     }
-    status = status.ok() ? large_.Sync() : status;
     status = status.ok() ? writer.Finish() : status;
     tables_.push_back(file);
     waiting_.clear();
@@ -94,7 +86,6 @@ class Builder {
 
   std::string path_;
   rocksdb::Options options_;
-  LargeBlocks large_;
   std::size_t table_bytes_;
   std::vector<BlockPtr> waiting_;
   std::size_t bytes_ = 0;

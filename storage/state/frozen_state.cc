@@ -4,11 +4,8 @@
 
 namespace cairn::storage {
 
-FrozenState::FrozenState(rocksdb::DB* db, Overlays overlays, PlacedValues placed)
-    : db_(db),
-      written_(db->GetSnapshot()),
-      overlays_(std::move(overlays)),
-      placed_(std::move(placed)) {}
+FrozenState::FrozenState(rocksdb::DB* db, Overlays overlays)
+    : db_(db), written_(db->GetSnapshot()), overlays_(std::move(overlays)) {}
 
 FrozenState::~FrozenState() { db_->ReleaseSnapshot(written_); }
 
@@ -22,21 +19,14 @@ void FrozenState::Scan(std::string_view from, std::string_view to, const Visit& 
       overlays_.frozen = overlays_.frozen->CopyAt(Overlay::Cursor::kPresent);
     }
   }
-  const Visit load = [&](std::string_view key, std::string_view record) {
-    if (!placed_.IsPlaced(key, record)) {
-      return visit(key, record);
-    }
-    const Result<std::string> whole = placed_.Load(key, record);
-    status_ = whole.status();
-    return whole.ok() && visit(key, whole.value());
-  };
   if (!status_.ok()) {
     return;
   }
   const StateLayers layers{
       .active = overlays_.active.get(), .frozen = overlays_.frozen.get(), .written = written_};
   std::string rest;
-  if (const rocksdb::Status read = ScanLayers(db_, layers, from, to, load, {}, &rest); !read.ok()) {
+  if (const rocksdb::Status read = ScanLayers(db_, layers, from, to, visit, {}, &rest);
+      !read.ok()) {
     status_ = {read.IsCorruption() ? Code::kIntegrity : Code::kOther,
                "could not read the state " + db_->GetName() + ": RocksDB says \"" +
                    read.ToString() + "\"."};

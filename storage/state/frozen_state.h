@@ -9,7 +9,6 @@
 
 #include "common/status.h"
 #include "kv/table.h"
-#include "storage/state/placed_values.h"
 #include "storage/state/state_layers.h"
 
 namespace cairn::storage {
@@ -23,7 +22,7 @@ class FrozenState final : public kv::TableView {
     std::uint64_t generation = 0;  ///< Of the state, once both are frozen.
   };
   /// `db` is not owned. This takes its snapshot.
-  FrozenState(rocksdb::DB* db, Overlays overlays, PlacedValues placed);
+  FrozenState(rocksdb::DB* db, Overlays overlays);
   ~FrozenState() override;
   FrozenState(const FrozenState&) = delete;
   FrozenState& operator=(const FrozenState&) = delete;
@@ -31,10 +30,10 @@ class FrozenState final : public kv::TableView {
   /// It can be read once State::generation() has reached this.
   [[nodiscard]] std::uint64_t generation() const { return overlays_.generation; }
 
-  /// Gives whole values. One thread at a time may call it. A failure does not end the process: the scan
+  /// One thread at a time may call it. A failure does not end the process: the scan
   /// ends early, and status() says why.
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
-  /// The first failure of a scan. Integrity: the state, a block or the base is damaged.
+  /// The first failure of a scan. Integrity: the state is damaged.
   [[nodiscard]] const Status& status() const { return status_; }
 
  private:
@@ -42,7 +41,6 @@ class FrozenState final : public kv::TableView {
   const rocksdb::Snapshot* written_;
   mutable Overlays overlays_;
   mutable bool are_copies_ = false;
-  PlacedValues placed_;
   mutable Status status_;
 };
 

@@ -1,62 +1,25 @@
 #pragma once
-// Key-value separation (Lu et al., "WiscKey", FAST 2016): a large value is written once, in its block, and
-// its record in the state (kv/record.h) has its place instead.
+// Recognizes the states of older releases that lack large values. In format 5, a record (kv/record.h)
+// may be placed: instead of the value, it has the value's location in its block or in the base.
 //
-//   place   u32 length | u32 offset in the encoded block of the record's slot | u64 XXH3 of the value
+//   location  u32 length | u32 offset in the encoded block | u64 XXH3 of the value
 //
-// A place names no file, so it stays true when the ledger is salvaged or a block is fetched again. Only
-// blocks that are durable in the files of ledger/large_blocks.h are used. Any other value stays in
-// its record; readers of the state see no difference.
-//
-// A place whose slot is at or below the base names a block that is pruned. The key has not changed since,
-// so its value is looked up in the base's file, and checked in the same way. Its offset means nothing.
+// Such a state must not be served. A start rebuilds it (start/migration.h), and verify compares it.
 
-#include <memory>
-#include <optional>
-#include <string>
+#include <cstdint>
+#include <functional>
 #include <string_view>
-#include <utility>
 
-#include "kv/value_finder.h"
-#include "storage/checkpoints/base_file.h"
-#include "storage/ledger/ledger.h"
-#include "storage/state/state_overlay.h"
+#include "kv/table.h"
 
 namespace cairn::storage {
 
-class PlacedValues {
- public:
-  /// `ledger` is not owned; null: no value is placed. `cache_bytes`: memory for values that were read.
-  /// `base`: null if the ledger has none.
-  PlacedValues(const Ledger* ledger, std::size_t cache_bytes,
-               std::shared_ptr<const BaseFile> base = nullptr)
-      : ledger_(ledger), base_(std::move(base)), cache_bytes_(cache_bytes) {}
+/// Returns the total length of the values that the state lacks. It reads all records if the state has
+/// format 5, and calls `tick` for each. Requires: kv::CheckFormat(state) is ok.
+[[nodiscard]] std::uint64_t PlacedBytes(
+    const kv::Table& state, const std::function<void()>& tick = [] {});
 
-  /// The following records come from this block, which must live until EndBlock.
-  void BeginBlock(const Block& block);
-  void EndBlock() { finder_ = kv::ValueFinder(); }
-  /// The place of the value; nothing if the value must stay in its record.
-  [[nodiscard]] std::optional<std::string> Place(std::string_view value);
-  /// The same for a value that the base has.
-  [[nodiscard]] static std::optional<std::string> PlaceInBase(std::string_view value);
-
-  /// Whether this entry of the table is a record with a place. The functions below require that.
-  [[nodiscard]] bool IsPlaced(std::string_view key, std::string_view record) const;
-  [[nodiscard]] static Slot SlotOf(std::string_view record);
-  /// The record with its value. Integrity if the value is not at its place: the block, the base or the
-  /// record is damaged. Other if the disk can't be read. Any thread may call it.
-  [[nodiscard]] Result<std::string> Load(std::string_view key, std::string_view record) const;
-  /// Like Load, for a value that may soon be read again.
-  [[nodiscard]] Result<std::string> LoadCached(std::string_view key, std::string_view record);
-  /// The file that has the record's value; null if a block has it.
-  [[nodiscard]] std::shared_ptr<CheckpointFile> FileOf(std::string_view record) const;
-
- private:
-  const Ledger* ledger_;
-  std::shared_ptr<const BaseFile> base_;
-  std::size_t cache_bytes_;
-  Overlay cache_;           // from records with places to records with values
-  kv::ValueFinder finder_;  // finds nothing in a block whose values are not placed
-};
+/// Returns true if `stored` is the placed form of `whole`. Both are records of keys of the store.
+[[nodiscard]] bool IsPlacedFormOf(std::string_view stored, std::string_view whole);
 
 }  // namespace cairn::storage

@@ -8,7 +8,6 @@
 #include "checkpoint/contents.h"
 #include "common/fatal.h"
 #include "kv/record.h"
-#include "kv/store.h"
 #include "rocksdb/env.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
@@ -47,7 +46,7 @@ rocksdb::Status State::Impl::OpenDatabase() {
   env = WatchedEnv(options.env, refusals);
   rocksdb::Options chosen = StateOptions(env.get(), trouble);
   chosen.create_if_missing = !options.read_only;
-  if (options.ledger != nullptr) {
+  if (options.writes_tallies) {
     chosen.table_properties_collector_factories.push_back(TallyCollectors());
   }
   rocksdb::DB* opened = nullptr;
@@ -78,14 +77,12 @@ void State::Impl::Fail(const char* what, const rocksdb::Status& status) const {
 
 bool State::Impl::Full() const {
   return active->held_bytes() > options.overlay_bytes * (rebuilding ? kRebuildOverlays : 1) ||
-         active->changed_bytes() + placed_bytes >
-             options.replay_bytes * (rebuilding ? kRebuildReplay : 1);
+         active->changed_bytes() > options.replay_bytes * (rebuilding ? kRebuildReplay : 1);
 }
 
 void State::Impl::Freeze() {
   CAIRN_CHECK(writer != nullptr, "a state that was opened read-only is not written");
   frozen = std::move(active);
-  placed_bytes = 0;
   ++generation;
   active = std::make_shared<Overlay>(options.is_scanned || frozen->was_walked());
   writer->Start(frozen);
@@ -114,38 +111,6 @@ std::optional<std::string_view> State::Impl::Latest(std::string_view key) {
   const Overlay::Entry* found = active->Find(key);
   found = found == nullptr && frozen != nullptr ? frozen->Find(key) : found;
   return (found != nullptr ? found : InDatabase(key))->value();
-}
-
-std::optional<std::string> State::Impl::WithValue(std::string_view key,
-                                                  std::optional<std::string> record) {
-  if (!record || !placed.IsPlaced(key, *record)) {
-    return record;
-  }
-  loaded_bytes += kv::WholeSize(*record);
-  return Loaded(key, *record, placed.LoadCached(key, *record));
-}
-
-std::string State::Impl::Loaded(std::string_view key, std::string_view record,
-                                Result<std::string> whole) const {
-  if (whole.ok()) {
-    return std::move(whole).value();
-  }
-  if (whole.status().code() != Code::kIntegrity) {
-    StopNow(whole.status());
-  }
-  // The hashes of the block, or of the base's part, tell whether that or the state is wrong.
-  const std::shared_ptr<CheckpointFile> file = placed.FileOf(record);
-  const Status source = file != nullptr
-                            ? file->reader().Find(key).status()
-                            : options.ledger->Read(PlacedValues::SlotOf(record)).status();
-  if (source.ok() || source.code() == Code::kNotFound) {
-    Fail("read", rocksdb::Status::Corruption(whole.status().message()));
-  }
-  const auto& on_damage = file != nullptr ? options.on_base_damage : options.on_ledger_damage;
-  if (source.code() == Code::kIntegrity && on_damage) {
-    on_damage(source);
-  }
-  StopNow(source);
 }
 
 std::optional<std::string> State::Impl::Get(std::string_view key) {
@@ -192,7 +157,6 @@ Result<std::unique_ptr<State>> State::Open(const std::string& directory, const O
   impl->path = AbsolutePath(directory) + "/" + options.name;
   impl->options = options;
   impl->active = std::make_shared<Overlay>(options.is_scanned);
-  impl->placed = PlacedValues(options.ledger, options.read_bytes, options.base);
   impl->options.overlay_bytes = LimitOf(options.overlay_bytes, impl->path);
   impl->options.replay_bytes = LimitOf(options.replay_bytes, impl->path);
   if (options.read_only) {
@@ -223,37 +187,14 @@ State::State(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 State::~State() = default;
 
-std::optional<std::string> State::Get(std::string_view key) const {
-  return impl_->WithValue(key, impl_->Get(key));
-}
+std::optional<std::string> State::Get(std::string_view key) const { return impl_->Get(key); }
 
 std::optional<std::string> State::GetLatest(std::string_view key) const {
-  return impl_->WithValue(key, TextOf(impl_->Latest(key)));
+  return TextOf(impl_->Latest(key));
 }
-
-std::optional<std::string> State::GetHead(std::string_view key) const { return impl_->Get(key); }
 
 std::size_t State::SizeOf(std::string_view key) const {
-  const std::string_view record = impl_->Latest(key).value_or("");
-  return impl_->placed.IsPlaced(key, record) ? kv::WholeSize(record) : record.size();
-}
-
-std::optional<Slot> State::FirstLostValue() const {
-  const std::vector<replica::Hole> holes = impl_->options.ledger->holes();
-  std::optional<Slot> first;
-  const auto look = [&](std::string_view key, std::string_view record) {
-    if (impl_->placed.IsPlaced(key, record)) {
-      const Slot slot = PlacedValues::SlotOf(record);
-      if (HoleAt(holes, slot) != nullptr && !impl_->placed.Load(key, record).ok()) {
-        first = std::min(slot, first.value_or(slot));
-      }
-    }
-    return true;
-  };
-  if (!holes.empty()) {
-    ScanHeads("", "", look, nullptr);
-  }
-  return first;
+  return impl_->Latest(key).value_or("").size();
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
@@ -276,35 +217,23 @@ bool State::WriteUpTo(std::uint64_t generation) {
   return impl_->generation - (impl_->frozen == nullptr ? 0 : 1) >= generation;
 }
 
-Status State::LoadBase(const std::function<void(std::size_t bytes)>& progress) {
+Status State::LoadBase(const checkpoint::FileReader& base,
+                       const std::function<void(std::size_t bytes)>& progress) {
   std::size_t bytes = 0;
   const auto put = [&](std::string_view key, std::string_view row) {
-    std::optional<std::string> place;
-    if (impl_->options.places_values && key.starts_with(kv::kEntryPrefix)) {
-      std::string_view value;
-      kv::RecordHead head = kv::DecodeRecord(row, &value);
-      head.placed = true;
-      if (place = PlacedValues::PlaceInBase(value); place) {
-        kv::EncodeRecord(head, *place, &impl_->encoded);
-      }
-    }
-    Put(key, place ? impl_->encoded : row);
+    Put(key, row);
     if (bytes += key.size() + row.size(); bytes >= kLoadedAtATime) {
       EndBlock();
       progress(std::exchange(bytes, 0));
     }
     return true;
   };
-  const Status status = checkpoint::ScanTable(impl_->options.base->get()->reader(), "", "", put);
+  const Status status = checkpoint::ScanTable(base, "", "", put);
   return status.ok() ? Flush() : status;
 }
 
 void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
-  const std::optional<std::string> place = impl_->placed.Place(value);
-  kv::RecordHead kept = head;
-  kept.placed = place.has_value();
-  impl_->placed_bytes += place ? value.size() : 0;
-  kv::EncodeRecord(kept, place ? *place : value, &impl_->encoded);
+  kv::EncodeRecord(head, value, &impl_->encoded);
   impl_->active->Merge(key, impl_->encoded);
 }
 
@@ -312,18 +241,10 @@ void State::Put(std::string_view key, std::string_view value) { impl_->active->P
 
 void State::Erase(std::string_view key) { impl_->active->Erase(key); }
 
-void State::SetPlacesValues(bool places) { impl_->options.places_values = places; }
-
-void State::BeginBlock(const Block& block) {
-  impl_->in_block = true;
-  if (impl_->options.places_values) {
-    impl_->placed.BeginBlock(block);
-  }
-}
+void State::BeginBlock() { impl_->in_block = true; }
 
 void State::EndBlock() {
   impl_->in_block = false;
-  impl_->placed.EndBlock();
   if (impl_->trouble->any()) {
     impl_->Fail("write", impl_->trouble->first());
   }

@@ -21,9 +21,9 @@
 #include <memory>
 #include <string>
 
+#include "checkpoint/file_reader.h"
 #include "common/status.h"
 #include "kv/table.h"
-#include "storage/ledger/ledger.h"
 
 namespace rocksdb {
 class Env;
@@ -31,7 +31,6 @@ class Env;
 
 namespace cairn::storage {
 
-class BaseFile;
 class FrozenState;
 
 class State final : public kv::Table {
@@ -43,8 +42,7 @@ class State final : public kv::Table {
     /// An overlay is also full at this many bytes of changes, counting repeated changes of one key.
     /// This bounds the replay after a crash (to about a tenth of a second).
     std::size_t replay_bytes = std::size_t{64} << 20;
-    /// Bytes of memory for the cache of reads from RocksDB, and for that of placed values. A full one
-    /// is emptied.
+    /// Bytes of memory for the cache of reads from RocksDB. A full one is emptied.
     std::size_t read_bytes = std::size_t{24} << 20;
     /// Most reads are scans: the overlays sort their entries as they come.
     bool is_scanned = false;
@@ -54,17 +52,8 @@ class State final : public kv::Table {
     /// Called on the thread that uses the state when its files are damaged. Must not return: the
     /// process is stopped if it does. Null: StopNow.
     std::function<void(const Status&)> on_damage = {};
-    /// Has the values of which the state has only places (placed_values.h), and must outlive it. Null: keys
-    /// of the store must not be read from a state that has places, and new files get no tallies (tallies.h).
-    const Ledger* ledger = nullptr;
-    /// New large values stay in the ledger alone.
-    bool places_values = false;
-    /// Like on_damage, when the block of a value is damaged. The state itself is sound.
-    std::function<void(const Status&)> on_ledger_damage = {};
-    /// Has the placed values of the blocks up to the base. Null: the ledger has no base.
-    std::shared_ptr<const BaseFile> base = nullptr;
-    /// Like on_damage, when the part of the base that has a value is damaged.
-    std::function<void(const Status&)> on_base_damage = {};
+    /// New files get tallies (tallies.h). Requires: the table is that of a kv::StateMachine.
+    bool writes_tallies = false;
   };
   /// Opens or creates its folder in `directory`. Integrity if it is damaged: the state is derived, so the
   /// caller may move it to quarantine (quarantine.h) and open again. Other if the disk is full or
@@ -78,26 +67,16 @@ class State final : public kv::Table {
   // next block.
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override;
-  [[nodiscard]] std::optional<std::string> GetHead(std::string_view key) const override;
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const override;
   void Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) override;
   void Put(std::string_view key, std::string_view value) override;
   void Erase(std::string_view key) override;
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
-  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                 const Take& take) const override;
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                                      const Some& how) const override;
-  void BeginBlock(const Block& block) override;
+  void BeginBlock() override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;
-
-  /// Changes Options::places_values for later blocks.
-  void SetPlacesValues(bool places);
-
-  /// The lowest slot in a hole of the ledger from which a key's value is gone. Keys must not be read
-  /// until there is none. If there are holes, it reads all records. Requires: a ledger.
-  [[nodiscard]] std::optional<Slot> FirstLostValue() const;
 
   /// The state as it is now, which can be read while blocks go on. It must be gone before this object
   /// is. It keeps both overlays in memory, and what RocksDB would otherwise delete on the disk.
@@ -114,10 +93,10 @@ class State final : public kv::Table {
   /// Whether the overlays up to that generation are durable. If they are not, it starts to write them as
   /// soon as that needs no wait.
   [[nodiscard]] bool WriteUpTo(std::uint64_t generation);
-  /// Puts all rows of the base's table into this state, which is empty, and flushes it. Large values stay
-  /// in the file if the state places values. `progress` gets the bytes since its last call. After an
-  /// error or a crash the state must be deleted.
-  Status LoadBase(const std::function<void(std::size_t bytes)>& progress);
+  /// Puts all rows of the base's table into this state, which is empty, and flushes it. `progress` gets
+  /// the bytes since its last call. After an error or a crash the state must be deleted.
+  Status LoadBase(const checkpoint::FileReader& base,
+                  const std::function<void(std::size_t bytes)>& progress);
 
   /// While the state is rebuilt and serves no reads, it uses larger overlays: fewer files, less
   /// merging. The end of the rebuild starts to write the active overlay. Requires: no block is half

@@ -6,7 +6,6 @@
 #include <string>
 
 #include "rocksdb/env.h"
-#include "storage/state/placed_values.h"
 #include "storage/state/state.h"
 #include "storage/state/state_files.h"
 #include "storage/state/state_layers.h"
@@ -28,9 +27,7 @@ struct State::Impl {
   /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
   /// it.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
-  PlacedValues placed{nullptr, 0};
-  std::size_t placed_bytes = 0;  // Of the values whose places are in the active overlay.
-  std::string encoded;           // The last record that was merged; the next one reuses its memory.
+  std::string encoded;  // The last record that was merged; the next one reuses its memory.
   Tallies tallies;
   std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
   std::uint64_t generation = 0;
@@ -49,12 +46,6 @@ struct State::Impl {
   const Overlay::Entry* InDatabase(std::string_view key);
   /// The newest record, unmerged; valid until the next call.
   [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key);
-  /// Puts the value into a record that has its place.
-  [[nodiscard]] std::optional<std::string> WithValue(std::string_view key,
-                                                     std::optional<std::string> record);
-  /// Stops if the value of that record could not be loaded.
-  [[nodiscard]] std::string Loaded(std::string_view key, std::string_view record,
-                                   Result<std::string> whole) const;
   void Forget();
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;

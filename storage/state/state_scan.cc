@@ -30,10 +30,6 @@ class State::Kept final : public kv::TableView {
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
     (void)ScanSome(from, to, visit, {});
   }
-  void ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                 const Take& take) const override {
-    (void)ScanSome(from, to, visit, {.heads_only = true, .take = take});
-  }
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                                      const Some& how) const override {
     return impl_->Scan(Layers(), from, to, visit, how);
@@ -72,13 +68,8 @@ const Tallies& State::Impl::PresentTallies() {
 
 std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
                               const Visit& visit, const Some& how) const {
-  const Visit load = [&](std::string_view key, std::string_view record) {
-    return placed.IsPlaced(key, record) ? visit(key, Loaded(key, record, placed.Load(key, record)))
-                                        : visit(key, record);
-  };
   std::string rest;
-  const rocksdb::Status status =
-      ScanLayers(db.get(), layers, from, to, how.heads_only ? visit : load, how, &rest);
+  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, how, &rest);
   if (!status.ok()) {
     Fail("read", status);
   }
@@ -87,11 +78,6 @@ std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, 
 
 void State::Scan(std::string_view from, std::string_view to, const Visit& visit) const {
   (void)ScanSome(from, to, visit, {});
-}
-
-void State::ScanHeads(std::string_view from, std::string_view to, const Visit& visit,
-                      const Take& take) const {
-  (void)ScanSome(from, to, visit, {.heads_only = true, .take = take});
 }
 
 std::string State::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
@@ -114,8 +100,7 @@ std::unique_ptr<FrozenState> State::Capture() {
     overlays.active = impl_->active;
     overlays.mark = impl_->active->SetMark();
   }
-  return std::make_unique<FrozenState>(impl_->db.get(), std::move(overlays),
-                                       PlacedValues(impl_->options.ledger, 0, impl_->options.base));
+  return std::make_unique<FrozenState>(impl_->db.get(), std::move(overlays));
 }
 
 }  // namespace cairn::storage

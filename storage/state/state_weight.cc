@@ -26,8 +26,7 @@ std::uint64_t WeightOfRow(std::string_view key, std::optional<std::string_view> 
   if (!row || key.starts_with(kv::kEffectRows)) {
     return 0;
   }
-  return kRowFrameBytes + key.size() +
-         (key.starts_with(kv::kEntryPrefix) ? kv::WholeSize(*row) : row->size());
+  return kRowFrameBytes + key.size() + row->size();
 }
 
 }  // namespace

@@ -92,23 +92,10 @@ TEST_F(FileReaderTest, ShowsNoRowOfADamagedPartAndNamesIt) {
   EXPECT_EQ(damaged_, std::vector<std::size_t>(4, 2));
 }
 
-TEST_F(FileReaderTest, AChecksumOfTheCallerSparesTheHash) {
-  file_[index_->OffsetOf(2) + 100] ^= 1;  // in the value of k116
-  const FileReader reader = Opened();
-  const auto is = [](int i) { return [i](const Row& row) { return row.value == ValueAt(i); }; };
-  EXPECT_EQ(reader.Find("k118", is(118))->value, ValueAt(118));
-  EXPECT_EQ(reader.Find("k100", is(102))->value, ValueAt(100));
-  EXPECT_EQ(reader.Find("k101", is(101)).status().code(), Code::kNotFound);
-  EXPECT_TRUE(damaged_.empty());
-  EXPECT_EQ(reader.Find("k116", is(116)).status().code(), Code::kIntegrity);
-  EXPECT_EQ(damaged_, std::vector<std::size_t>{2});
-}
-
 TEST_F(FileReaderTest, AnErrorOfTheDiskIsNoDamage) {
   const ReadAt fails = [](std::uint64_t, std::size_t) { return Status::Other("no disk"); };
   const FileReader reader(index_, fails, [](std::size_t) { FAIL(); });
   EXPECT_EQ(reader.Find("k100").status().code(), Code::kOther);
-  EXPECT_EQ(reader.Find("k100", [](const Row&) { return true; }).status().code(), Code::kOther);
   EXPECT_EQ(ReadIndex(file_.size(), fails).status().code(), Code::kOther);
 }
 

@@ -43,7 +43,7 @@ class TableWithErased : public MemoryTable {
 
 std::vector<std::string> KeysIn(const Store& store, const api::KeySpan& span, std::size_t most) {
   std::vector<std::string> keys;
-  store.ScanHeads(span, [&](const EntryView& entry) {
+  store.ScanViews(span, [&](const EntryView& entry) {
     keys.emplace_back(entry.key);
     return keys.size() < most;
   });

@@ -9,6 +9,7 @@
 
 #include "tests/node/fixture.h"
 #include "tests/storage/ledger_editor.h"
+#include "tests/storage/older_release.h"
 
 namespace cairn::offline {
 namespace {
@@ -354,10 +355,29 @@ TEST_F(VerifyTest, ASoundDirectoryIsToldInASentence) {
   EXPECT_NE(text.find("7 blocks and 7 requests verify"), std::string::npos) << text;
 }
 
-TEST_F(VerifyTest, AStateFromBeforePlacedValuesIsSound) {
+TEST_F(VerifyTest, ADirectoryWithBlockFilesAndPlacedValuesIsComparedAsItIs) {
+  WriteChain(node_);
+  storage::MoveToBlockFile(node_, 1, {2, 3});
+  storage::PlaceValues(node_, 0);
+  const VerifyReport report = Verify(node_);
+  EXPECT_TRUE(report.ok) << report.problem.message();
+  EXPECT_TRUE(report.state);
+  std::string key;
+  std::string record;
+  storage::State::Open(node_, {}).value()->Scan("k", "l", [&](auto row_key, auto row) {
+    key = row_key;
+    record = row;
+    return false;
+  });
+  ++record.back();
+  PutIntoState(key, record);
+  EXPECT_FALSE(Verify(node_).ok) << "the checksum is that of another value";
+}
+
+TEST_F(VerifyTest, AStateOfFormatFiveIsSound) {
   WriteChain(node_);
   std::string position = storage::State::Open(node_, {}).value()->Get("a").value();
-  position.front() = 4;
+  position.front() = 5;
   PutIntoState("a", position);
   EXPECT_TRUE(Verify(node_).ok);
   ++position.back();

@@ -1,6 +1,6 @@
 #pragma once
 // The directory of a stopped node with a chain of cluster version 2: random requests of several clients,
-// and large values, of which a node of this cluster keeps only the places.
+// and large values.
 
 #include <gtest/gtest.h>
 

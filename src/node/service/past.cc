@@ -95,7 +95,7 @@ Result<BlockPtr> Past::Read(Slot slot) const {
   return recent != nullptr ? Result<BlockPtr>(recent) : durable_->ledger->Read(slot);
 }
 
-// The cost depends on where the ledger keeps the block, so it is measured. If the read fails, the history
+// The cost depends on the size of the block and on whether it is cached, so it is measured. If the read fails, the history
 // finds a wrong checksum and reads the whole block, which names the damage.
 std::size_t Past::ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes) const {
   const Micros began = system::MonotonicNow();

@@ -79,7 +79,7 @@ void StartWithALongChain(Nodes* nodes) {
   nodes->AwaitLeader();
 }
 
-TEST(PastTest, AVersionIsReadFromItsPlaceWhereverTheLedgerKeepsItsBlock) {
+TEST(PastTest, AVersionIsReadFromItsOffsetInASmallOrALargeBlock) {
   const auto value_of = [](Slot slot, Sequence put) {
     return std::string(slot == 2 ? 500 : 3'000, static_cast<char>('a' + put));
   };
@@ -99,7 +99,6 @@ TEST(PastTest, AVersionIsReadFromItsPlaceWhereverTheLedgerKeepsItsBlock) {
   const storage::Ledger& ledger = nodes[1].ledger();
   for (const Slot slot : {2U, 3U}) {
     const Block& block = *maker.chain().at(slot);
-    EXPECT_EQ(ledger.HasInAFile(block), slot == 3);
     std::string end(600, '\0');
     ASSERT_TRUE(ledger.ReadPart(slot, block.encoded.size() - end.size(), end).ok());
     EXPECT_TRUE(block.encoded.ends_with(end));

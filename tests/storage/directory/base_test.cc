@@ -3,11 +3,12 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <stdexcept>
 #include <thread>
 
 #include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/state/placed_values.h"
 #include "tests/storage/base_stage.h"
+#include "tests/storage/older_release.h"
 
 namespace cairn::storage {
 namespace {
@@ -30,9 +31,6 @@ class StartAtBaseTest : public BaseStage {
       EXPECT_EQ(node.history->RootAt(size), chain::FromLevels(Levels())(0, size));
     }
   }
-  static bool IsPlaced(const node::DurableState& node, const std::string& key) {
-    return node.machine->store().GetHead(key)->placed;
-  }
   /// Starts the node, which must fail.
   Status Refusal() { return start::StartUp(path_, cluster_, 1, said_.Talk()).status(); }
 };
@@ -42,10 +40,9 @@ class LoneStartAtBaseTest : public StartAtBaseTest {
   LoneStartAtBaseTest() : StartAtBaseTest(1) {}
 };
 
-TEST_F(StartAtBaseTest, PlacedValuesOutliveTheirBlocks) {
+TEST_F(StartAtBaseTest, LargeValuesOutliveTheirBlocks) {
   {
     node::DurableState node = StartAt(kBase);
-    ASSERT_TRUE(IsPlaced(node, "large10"));
     Prune(&node);
     ASSERT_EQ(node.ledger->Read(10).status().code(), Code::kCompacted);
     EXPECT_EQ(node.machine->Get("large10")->value, Large(10));
@@ -61,7 +58,6 @@ TEST_F(StartAtBaseTest, StateAndHistoryAreLoadedFromTheBase) {
   std::filesystem::remove_all(path_ + "/history");
   const node::DurableState node = StartAt(kTip);
   EXPECT_TRUE(said_.Has("loading the state from " + path_ + "/checkpoints/300"));
-  EXPECT_TRUE(IsPlaced(node, "large10"));
   ExpectWhole(node, kBase);
 }
 
@@ -97,7 +93,7 @@ TEST_F(StartAtBaseTest, ACrashBeforeTheCommitKeepsTheOldBase) {
   ExpectWhole(StartAt(kTip), 200);
 }
 
-TEST_F(StartAtBaseTest, ACheckpointFindsItsValuesInABaseThatMovesMeanwhile) {
+TEST_F(StartAtBaseTest, ACheckpointIsWholeIfTheBaseMovesMeanwhile) {
   std::shared_ptr<CheckpointFile> older;
   {
     const node::DurableState node = StartAt(200);
@@ -122,24 +118,45 @@ TEST_F(StartAtBaseTest, AStateWithoutTheEffectsAboveTheBaseIsRebuilt) {
   EXPECT_TRUE(said_.Has("does not belong to this chain"));
 }
 
-TEST_F(StartAtBaseTest, ARottenValueAsksForACheckOfTheBase) {
+TEST_F(StartAtBaseTest, ARottenBaseTakesNoValueAway) {
   PruneAt(kBase);
   RotBase();
-  start::StartUpTalk talk = said_.Talk();
-  talk.restart = [](const std::string& why) { throw std::runtime_error(why); };
-  const node::DurableState node = start::StartUp(path_, cluster_, 1, talk).value();
-  EXPECT_EQ(node.machine->Get("large10")->value, Large(10));
-  EXPECT_THROW((void)node.machine->Get("large290"), std::runtime_error);
-  EXPECT_TRUE(IsBaseMarked(path_).value());
-  EXPECT_TRUE(std::filesystem::exists(path_ + "/state"));
+  EXPECT_EQ(StartAt(kTip).machine->Get("large290")->value, Large(290));
 }
 
-TEST_F(LoneStartAtBaseTest, ASingleNodeKeepsItsOwnCopyOfLargeValues) {
+TEST_F(StartAtBaseTest, AStateWithPlacedValuesIsRebuiltFromBaseAndBlockFiles) {
   PruneAt(kBase);
-  std::filesystem::remove_all(path_ + "/state");
-  const node::DurableState node = StartAt(kTip);
-  EXPECT_FALSE(IsPlaced(node, "large10"));
-  ExpectWhole(node, kBase);
+  ASSERT_TRUE(StartAt(kTip).state->Flush().ok());
+  MoveToBlockFile(path_, 1, {kBase, 310, 320});
+  PlaceValues(path_, 4096);
+  {
+    const node::DurableState node = StartAt(kTip);
+    ExpectWhole(node, kBase);
+    EXPECT_TRUE(said_.Has("migrating the block files"));
+    EXPECT_TRUE(said_.Has("migrating " + path_ + "/state"));
+    EXPECT_TRUE(node.repaired.empty());
+  }
+  EXPECT_TRUE(ListFiles(path_ + "/ledger", ".blocks")->empty());
+  EXPECT_FALSE(std::filesystem::exists(path_ + "/quarantine"));
+  ExpectWhole(StartAt(kTip), kBase);
+  EXPECT_FALSE(said_.Has("migrating"));
+}
+
+TEST_F(StartAtBaseTest, AStateOfFormatFiveWithAllItsValuesIsKept) {
+  ASSERT_TRUE(StartAt(kTip).state->Flush().ok());
+  PlaceValues(path_, kMaxValueBytes + 1);
+  (void)StartAt(kTip);
+  EXPECT_TRUE(said_.Has(" 0 replayed"));
+  EXPECT_EQ(State::Open(path_, {}).value()->Get("a")->front(), kv::kTableVersion);
+}
+
+TEST_F(LoneStartAtBaseTest, AStateWithPlacedValuesStaysWhileBlocksAreMissing) {
+  ASSERT_TRUE(StartAt(kTip).state->Flush().ok());
+  PlaceValues(path_, 4096);
+  LedgerEditor(path_).Put(HolesKey(),
+                          EncodeHoles({{.first = 20, .last = 20, .hash = chain_[20]->hash}}));
+  EXPECT_EQ(Refusal().code(), Code::kIntegrity);
+  EXPECT_GT(PlacedBytes(*State::Open(path_, {}).value()), 2 * Large(10).size());
 }
 
 TEST_F(LoneStartAtBaseTest, NoStateIsLoadedFromARottenOrMissingFile) {

@@ -75,7 +75,7 @@ class Victim {
 
   void Promise(std::uint64_t round) { Commit(storage::Promise(known_.head, round)); }
   /// Accepts a block of random size above slot `parent`, which replaces the blocks there. One of eight
-  /// goes to a file of its own (large_blocks.h).
+  /// is larger than a block of RocksDB's log.
   void Accept(std::uint64_t round, Slot parent, Slot decided) {
     const std::size_t least = parent % 8 == 1 ? 33'000 : 2000;
     std::string value(least + random_() % 3000, '\0');
@@ -149,7 +149,6 @@ class Victim {
     const std::string file = operation.substr(operation.find(' ') + 1);
     const std::string kind = file.find(".log") != std::string::npos   ? "log"
                              : file.find(".sst") != std::string::npos ? "table"
-                             : file.ends_with(".blocks")              ? "large blocks"
                              : file.starts_with("MANIFEST")           ? "manifest"
                                                                       : "other";
     ++operations_[operation.substr(0, operation.find(' ')) + " " + kind];
@@ -307,7 +306,7 @@ TEST_F(PowerLossTest, AtAnyChangeOfTheDiskNothingAcknowledgedIsLost) {
 TEST_F(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhole) {
   std::filesystem::create_directories(dir_.Sub("victim"));
   Victim victim(dir_.Sub("victim"), 0, 0);
-  for (int start = 0; start < 3; ++start) {  // Each leaves a table and a file of large blocks.
+  for (int start = 0; start < 3; ++start) {  // Each leaves a table.
     victim.Start();
     for (int block = 0; block < 8; ++block) {
       victim.Accept(1, victim.tip(), victim.tip());
@@ -319,7 +318,7 @@ TEST_F(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhol
   victim.TakeBase(40);
   victim.Stop();
   ASSERT_FALSE(HasFatalFailure());
-  EXPECT_EQ(victim.operations().at("delete large blocks"), 3);
+  EXPECT_GE(victim.operations().at("delete table"), 3);
   if (std::getenv("CAIRN_EXHAUSTIVE") != nullptr) {
     RecoverEach(victim, victim.wrecks());
     return;

@@ -173,7 +173,6 @@ TEST_F(LedgerBaseTest, EveryReadOfAPrunedSlotIsCompactedWhileItsBlockIsStillOnTh
           ledger_->HashesOf(0, slot).status()}) {
       EXPECT_EQ(status.code(), Code::kCompacted) << status.message();
     }
-    EXPECT_FALSE(ledger_->HasInAFile(*chain_[slot]));
     EXPECT_EQ(ledger_->Check(1, slot, {}).blocks, 0U);
   }
   EXPECT_EQ(ledger_->ReadRange(0, 20, 99, kNoByteLimit).value().size(), 1U);
@@ -366,40 +365,18 @@ TEST_F(LedgerBaseTest, AStartGivesBackWhatIsLeftAndRewritesNothingOtherwise) {
   EXPECT_EQ(Files(".sst"), tables);
 }
 
-TEST_F(LedgerBaseTest, AFileOfLargeBlocksGoesWhenNoPlaceNamesIt) {
-  Fill(16, 4, 4, 40'000);
-  Reopen();  // Every start begins a file.
-  Append(8, 8);
+TEST_F(LedgerBaseTest, DamageThatTheReclaimerMeetsIsReported) {
+  Fill(20, 20, 20, 40'000);
   Reopen();
-  Append(12, 9);
-  Prune(7);  // The block of a base is written anew, into the newest file.
-  EXPECT_EQ(Files(".blocks"), (std::vector<std::string>{"000002.blocks", "000003.blocks"}));
-  Append(16, 9);
-  Prune(9);  // Only undecided blocks name file 3.
-  EXPECT_EQ(Files(".blocks"), (std::vector<std::string>{"000003.blocks", "000004.blocks"}));
-  ExpectWhole(9, 16);
-  chain_.push_back(Extend(chain_.back()));
-  Append(17, 17);
-  Prune(17);
-  EXPECT_EQ(Files(".blocks"), std::vector<std::string>{});
-}
-
-TEST_F(LedgerBaseTest, NoFileOfLargeBlocksGoesWhileARecordAboveTheBaseIsMissing) {
-  Fill(6, 4, 4, 40'000);
-  Reopen();
-  Append(5, 5);
-  Reopen();
-  Append(6, 6);
-  Lose({Gap(5, 5)}, false);
+  FlipBit(dir_.Sub("ledger/" + Files(".sst").at(0)), 100'000);
   std::vector<Code> reported;
   Ledger::Options options = Ours();
   options.on_reclaim_failure = [&reported](const Status& why) { reported.push_back(why.code()); };
   Reopen(options);
-  ledger_->MoveBase(4, digest_);
+  ledger_->MoveBase(10, digest_);
   EXPECT_EQ(ledger_->AwaitReclaim().code(), Code::kIntegrity);
   EXPECT_EQ(reported, std::vector{Code::kIntegrity});
   EXPECT_TRUE(ledger_->damage());
-  EXPECT_EQ(Files(".blocks").size(), 4U);  // The last one has the block of the base.
   ledger_.reset();
 }
 
@@ -424,7 +401,7 @@ TEST_F(LedgerBaseTest, CommitsAndChecksGoOnWhileTheBaseMoves) {
   Reopen();  // May cancel a round.
   Reclaimed();
   ExpectWhole(55, 60);
-  EXPECT_EQ(Files(".blocks").size(), 2U);
+  EXPECT_LT(BytesOf(".sst"), 12 * 34'000U);
 }
 
 TEST_F(LedgerBaseDeathTest, ABaseThatWouldLoseOrChangeDecidedBlocksIsRefused) {

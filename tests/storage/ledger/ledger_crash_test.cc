@@ -84,23 +84,6 @@ TEST(LedgerCrashDeathTest, AFailedSyncEndsTheProcess) {
   EXPECT_GE(life.ledger().head().tip, 1U);  // The failed commit may have left its block.
 }
 
-// A crash between a flush and its note in the manifest leaves such a table. It may name thousands of
-// large blocks, and a node must not read all of them before it serves.
-TEST(LedgerCrashTest, ATableThatTheDatabaseHasForgottenDoesNotMakeAStartReadLargeBlocks) {
-  const TempDirectory dir{MemoryDirectory()};
-  const auto chain = Chain(3, std::string(40'000, 'v'));
-  const auto open = [&dir] { return Ledger::Open(dir.path(), Genesis(), Ours()); };
-  open().value()->Commit(Decide(1, {chain.begin() + 1, chain.end()}));
-  ASSERT_TRUE(open().ok());  // Moves the log into a table.
-  const std::vector<std::string> tables = ListFiles(dir.Sub("ledger"), ".sst").value();
-  ASSERT_FALSE(tables.empty());
-  std::filesystem::copy_file(dir.Sub("ledger/" + tables.front()), dir.Sub("ledger/999999.sst"));
-  FlipBit(dir.Sub("ledger/000001.blocks"), 20'000);  // in block 1
-  const auto ledger = open();
-  ASSERT_TRUE(ledger.ok()) << ledger.status().message();
-  EXPECT_EQ(ledger.value()->Read(1).status().code(), Code::kIntegrity);
-}
-
 /// Commits until a compaction reads damage in the oldest table.
 void CommitOverRot(const std::string& directory) {
   auto ledger = std::move(Ledger::Open(directory, Genesis(), Ours())).value();

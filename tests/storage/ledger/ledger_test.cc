@@ -9,6 +9,7 @@
 #include "storage/ledger/schema.h"
 #include "tests/common/contains.h"
 #include "tests/storage/chains.h"
+#include "tests/storage/older_release.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -121,7 +122,6 @@ TEST(LedgerTest, SmallAndLargeBlocksAreReadAlike) {
   const std::vector<BlockPtr> chain = {Genesis(), Extend(Genesis(), "small"),
                                        Extend(Extend(Genesis(), "small"), value)};
   OpenOrFail(dir.path())->Commit(Decide(1, {chain[1], chain[2]}));
-  EXPECT_TRUE(std::filesystem::exists(dir.Sub("ledger/000001.blocks")));
   for (const bool read_only : {false, true}) {
     const auto ledger = OpenOrFail(dir.path(), read_only);
     EXPECT_EQ(ledger->Read(2).value()->encoded, chain[2]->encoded);
@@ -137,10 +137,11 @@ TEST(LedgerTest, SmallAndLargeBlocksAreReadAlike) {
   }
 }
 
-TEST(LedgerTest, ALargeBlockThatIsDamagedIsNeverReturned) {
+TEST(LedgerTest, ADamagedBlockOfABlockFileIsNeverReturned) {
   const TempDirectory dir;
   const BlockPtr block = Extend(Genesis(), std::string(100'000, 'v'));
   OpenOrFail(dir.path())->Commit(Decide(1, {block, Extend(block)}));
+  MoveToBlockFile(dir.path(), 1, {1});
   FlipBit(dir.Sub("ledger/000001.blocks"), 50'000);
   const Status read = OpenOrFail(dir.path())->Read(1).status();
   EXPECT_EQ(read.code(), Code::kIntegrity);

@@ -123,7 +123,7 @@ TEST_F(NewestBlockTest, InATableItIsAHole) {
   ExpectHole();
 }
 
-TEST_F(NewestBlockTest, InAFileOfLargeBlocksItIsAHole) {
+TEST_F(NewestBlockTest, ALargeOneInTheLogIsAHole) {
   AddSome(40'000);
   Rot();
   ExpectHole();

@@ -76,7 +76,7 @@ class StoppedNode {
     live(recovery->ledger.get());
   }
   void Extend(Ledger* ledger, std::uint64_t round, Slot slot) {
-    const std::size_t bytes = slot % 20 == 0 ? 33'000 : 3000;  // with large blocks (large_blocks.h)
+    const std::size_t bytes = slot % 20 == 0 ? 33'000 : 3000;  // some exceed a block of the log
     chain.push_back(storage::Extend(chain.back(), Noise(bytes, static_cast<std::uint32_t>(slot))));
     replica::LedgerWrite write = Accept(round, {chain.back()});
     write.head.decided = slot < 3 ? 0 : slot - 3;

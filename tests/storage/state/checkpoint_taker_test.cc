@@ -14,14 +14,10 @@ namespace {
 
 class CheckpointTakerTest : public BaseStage {
  protected:
-  void Open(const std::string& name, std::size_t overlay_bytes, bool places_values) {
+  void Open(const std::string& name, std::size_t overlay_bytes) {
     machine_.reset();
     state_.reset();
-    state_ = State::Open(path_, {.overlay_bytes = overlay_bytes,
-                                 .name = name,
-                                 .ledger = node_.ledger.get(),
-                                 .places_values = places_values})
-                 .value();
+    state_ = State::Open(path_, {.overlay_bytes = overlay_bytes, .name = name}).value();
     machine_ = std::make_unique<kv::StateMachine>(state_.get(), MaxSessions());
   }
   /// Pauses as often as it can.
@@ -47,7 +43,7 @@ TEST_F(CheckpointTakerTest, TheDigestDependsOnTheChainAlone) {
     std::mt19937 random(seed);
     const std::size_t overlay_bytes = seed < 2 ? std::size_t{12} << 20 : 1000 * seed;
     for (Slot slot = 0; slot < kBase;) {
-      Open("state" + std::to_string(seed), overlay_bytes, random() % 2 == 0);  // as after a crash
+      Open("state" + std::to_string(seed), overlay_bytes);  // as after a crash
       slot = std::min<Slot>(kBase, slot + 1 + random() % 200);
       ApplyUpTo(slot);
       ASSERT_TRUE(random() % 2 == 0 || state_->Flush().ok());
@@ -66,24 +62,24 @@ TEST_F(CheckpointTakerTest, TheDigestDependsOnTheChainAlone) {
   }
 }
 
-TEST_F(CheckpointTakerTest, AStateOfTheOlderFormatGivesTheSameDigest) {
-  Open("older", 1 << 20, false);
+TEST_F(CheckpointTakerTest, AStateOfFormatFiveGivesTheSameDigest) {
+  Open("older", 1 << 20);
   ApplyUpTo(kBase);
-  state_->Put("a", '\4' + state_->Get("a")->substr(1));
+  state_->Put("a", '\5' + state_->Get("a")->substr(1));
   state_->EndBlock();
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).value()->index()->digest(), DigestAt(kBase));
 }
 
 TEST_F(CheckpointTakerTest, TheStateIsDurableUpToATakenCheckpoint) {
-  Open("durable", 12 << 20, true);
+  Open("durable", 12 << 20);
   ApplyUpTo(kBase);
   ASSERT_TRUE(AwaitCheckpoint(Take(Levels()).get()).ok());
-  Open("durable", 12 << 20, true);
+  Open("durable", 12 << 20);
   EXPECT_EQ(machine_->applied(), kBase);
 }
 
 TEST_F(CheckpointTakerTest, ACapturedStateIgnoresLaterBlocks) {
-  Open("captured", 12 << 20, true);
+  Open("captured", 12 << 20);
   ApplyUpTo(100);
   const std::unique_ptr<FrozenState> frozen = state_->Capture();
   ApplyUpTo(kTip);
@@ -92,7 +88,7 @@ TEST_F(CheckpointTakerTest, ACapturedStateIgnoresLaterBlocks) {
 }
 
 TEST_F(CheckpointTakerTest, ItWaitsForTheHistoryAndCanBeGivenUp) {
-  Open("waits", 12 << 20, true);
+  Open("waits", 12 << 20);
   ApplyUpTo(kBase);
   auto taker = Take([](std::size_t, std::uint64_t, std::size_t) { return std::vector<Hash>(); });
   ASSERT_TRUE(state_->Flush().ok());
@@ -104,9 +100,12 @@ TEST_F(CheckpointTakerTest, ItWaitsForTheHistoryAndCanBeGivenUp) {
 }
 
 TEST_F(CheckpointTakerTest, AValueThatCantBeReadLeavesNoFile) {
-  Open("rotten", 12 << 20, true);
+  Open("rotten", 12 << 20);
+  ApplyUpTo(289);
+  ASSERT_TRUE(state_->Flush().ok());
   ApplyUpTo(kBase);
-  const std::string file = path_ + "/ledger/" + ListFiles(path_ + "/ledger", ".blocks")->at(0);
+  ASSERT_TRUE(state_->Flush().ok());
+  const std::string file = path_ + "/rotten/" + ListFiles(path_ + "/rotten", ".blob")->back();
   FlipBit(file, ReadFile(file).find("290xxxxx") + 1000);
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).status().code(), Code::kIntegrity);
   EXPECT_TRUE(ListFiles(CheckpointFolder(path_), "")->empty());

@@ -9,7 +9,6 @@
 #include "kv/range.h"
 #include "rocksdb/perf_context.h"
 #include "storage/state/state.h"
-#include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -18,11 +17,12 @@ namespace {
 /// A state, and a table in memory that gets the same changes and has no tallies.
 class TalliesTest : public ::testing::Test {
  protected:
-  TalliesTest() { Open(ledger_.get()); }
+  TalliesTest() { Open(true); }
 
-  void Open(const Ledger* ledger) {
+  void Open(bool writes_tallies) {
     state_.reset();
-    state_ = State::Open(dir_.path(), {.overlay_bytes = 300'000, .ledger = ledger}).value();
+    state_ = State::Open(dir_.path(), {.overlay_bytes = 300'000, .writes_tallies = writes_tallies})
+                 .value();
   }
   static std::string Key(std::size_t number) { return std::to_string(100'000 + number); }
   /// One block that puts values of that size, or else erases the keys.
@@ -58,12 +58,12 @@ class TalliesTest : public ::testing::Test {
       skipped += tally.entries;
       return true;
     };
-    kv::ScanEntries(table, "", "", [](const kv::EntryView&) { return true; }, true, take);
+    (void)kv::ScanSomeEntries(table, "", "", [](const kv::EntryView&) { return true; },
+                              {.take = take});
     return skipped;
   }
 
   const TempDirectory dir_;
-  const std::unique_ptr<Ledger> ledger_ = Ledger::Open(dir_.path(), Genesis(), Ours()).value();
   std::unique_ptr<State> state_;
   kv::MemoryTable model_;
   Revision revision_ = 0;
@@ -72,7 +72,7 @@ class TalliesTest : public ::testing::Test {
 TEST_F(TalliesTest, ACountSkipsMostKeysThatWereWrittenInOrder) {
   Write(0, 10'000, 1);
   Write(10'000, 10'000, 300);
-  Open(ledger_.get());
+  Open(true);
   Change(5'000, 1, std::nullopt);
   EXPECT_GT(Skipped(*state_), 19'000U);
   EXPECT_GT(Skipped(*state_->Snapshot()), 19'000U);
@@ -95,9 +95,9 @@ TEST_F(TalliesTest, ChangesAndEndsAtTheEdgesOfAStretchCount) {
 
 TEST_F(TalliesTest, AFileOfAnOlderProgramMayChangeAnyKey) {
   Write(0, 2'000, 1);
-  Open(nullptr);
+  Open(false);
   Write(1'000, 10, std::nullopt);
-  Open(ledger_.get());
+  Open(true);
   EXPECT_EQ(Parts(*state_), Parts(model_));
 }
 
@@ -194,7 +194,7 @@ TEST_F(TalliesTest, ARottenTallyIsDamage) {
       file.seekp(static_cast<std::streamoff>(at + stretch_end.size() - 1)).put(1);
     }
   }
-  EXPECT_EQ(State::Open(dir_.path(), {.ledger = ledger_.get()}).status().code(), Code::kIntegrity);
+  EXPECT_EQ(State::Open(dir_.path(), {.writes_tallies = true}).status().code(), Code::kIntegrity);
 }
 
 TEST_F(TalliesTest, TheKeyBehindManyDeletedOnesIsFoundInBoundedSteps) {

@@ -1,0 +1,30 @@
+#pragma once
+// Migrates a data directory in which an older release kept large blocks outside RocksDB, and large
+// values outside the state. The older release can still run on the result, and its directory is then
+// migrated again. If there is nothing to migrate, these functions list one folder and read one row.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "common/status.h"
+#include "node/durable_state.h"
+
+namespace cairn::start {
+
+using LogLine = std::function<void(const std::string& line)>;
+
+/// Runs Ledger::MigrateBlockFiles, and logs its progress.
+[[nodiscard]] Status MigrateLedger(node::DurableState* durable, const LogLine& log);
+
+/// Returns the total length of the values that the open state lacks (storage/state/placed_values.h).
+/// If there are none, it records that in the state, so that no later start looks for them.
+[[nodiscard]] Result<std::uint64_t> FindPlacedValues(node::DurableState* durable,
+                                                     const LogLine& log);
+
+/// Closes and deletes the state, so that the start rebuilds it. Returns kOther and changes nothing if
+/// the disk has too little free space for `placed_bytes` of additional values.
+[[nodiscard]] Status DeleteStateWithPlacedValues(node::DurableState* durable,
+                                                 std::uint64_t placed_bytes, const LogLine& log);
+
+}  // namespace cairn::start

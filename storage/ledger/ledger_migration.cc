@@ -1,0 +1,112 @@
+// Moves the blocks of an older release's block files (block_files.h) into RocksDB, one file at a time:
+//
+//   step                                      after a crash
+//   1 verify and write the file's blocks      the records still name the file; the next start repeats it
+//   2 flush them to a synced table            no record names the file; the next start deletes it
+//   3 delete the file                         the next start continues with the next file
+//   4 compact the slots that were rewritten   RocksDB compacts them later
+//
+// The writes bypass the log, because the file stays until the table is durable. They also leave out the
+// head: with it, each table would overlap all later blocks, and step 4 would rewrite them (schema.h).
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "storage/files/files.h"
+#include "storage/files/rocks.h"
+#include "storage/ledger/ledger_impl.h"
+
+namespace cairn::storage {
+
+Status Ledger::Impl::FindLocations(SlotsOfFiles* files, const std::function<void()>& tick) const {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
+  at->Seek(BlockKey(*base));
+  for (Slot slot = *base; slot <= record.head.tip; ++slot) {
+    if (at->Valid() && at->key() == BlockKey(slot)) {
+      if (const std::optional<BlockLocation> location = LocationIn(at->value().ToStringView())) {
+        (*files)[location->file].push_back(slot);
+      }
+      at->Next();
+    } else if (!at->status().ok() || HoleAt(holes, slot) == nullptr) {
+      // A salvage may still find this record, and then needs the file that it names.
+      return BlockFailure(slot, at->status().ok() ? rocksdb::Status::NotFound() : at->status());
+    }
+    tick();
+  }
+  return Status::Ok();
+}
+
+Status Ledger::Impl::MigrateFile(std::uint32_t file, const std::vector<Slot>& slots) {
+  rocksdb::WriteOptions unlogged;
+  unlogged.disableWAL = true;
+  rocksdb::Status status;
+  for (auto slot = slots.begin(); status.ok() && slot != slots.end(); ++slot) {
+    const Result<BlockPtr> block = ReadBlock(*slot);
+    if (block.ok()) {
+      rocksdb::WriteBatch batch;
+      PutBlock(&batch, *block.value());
+      status = db->Write(unlogged, &batch);
+    } else if (block.status().code() != Code::kIntegrity || HoleAt(holes, *slot) == nullptr) {
+      return block.status();
+    }
+  }
+  status = status.ok() ? db->Flush({}) : status;
+  if (status.ok()) {
+    status = env->DeleteFile(BlockFilePath(path, file));
+    // Records in a hole may name a file that is missing.
+    status = status.IsPathNotFound() ? rocksdb::Status::OK() : status;
+  }
+  if (status.ok() && !slots.empty()) {
+    // Waiting for the compaction bounds the free space that a migration needs.
+    const std::string first = BlockKey(slots.front());
+    const std::string last = BlockKey(slots.back());
+    const rocksdb::Slice from(first);
+    const rocksdb::Slice to(last);
+    rocksdb::CompactRangeOptions options;
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
+    status = db->CompactRange(options, &from, &to);
+  }
+  if (status.ok()) {
+    return Status::Ok();
+  }
+  const std::string what = "could not migrate " + BlockFilePath(path, file) + ": RocksDB says \"" +
+                           status.ToString() + "\". ";
+  return status.IsCorruption() && IsDamage(status, *refusals)
+             ? Status::Integrity(what + "The ledger is damaged.")
+             : Status::Other(what + "No block is lost, and the next start continues. " +
+                             refusals->any().value_or("Check the disk."));
+}
+
+Status Ledger::MigrateBlockFiles(
+    const std::function<void(std::size_t done, std::size_t all)>& progress) {
+  CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
+  const Result<std::vector<std::string>> names = ListFiles(impl_->path, kBlockFileEnding);
+  if (!names.ok()) {
+    return names.status();
+  }
+  Impl::SlotsOfFiles files;
+  for (const std::string& name : names.value()) {
+    std::uint32_t file = 0;
+    std::from_chars(name.data(), name.data() + name.size(), file);
+    if (BlockFilePath(impl_->path, file) == impl_->path + "/" + name) {
+      files[file] = {};
+    }
+  }
+  if (files.empty()) {
+    return Status::Ok();
+  }
+  Status status = impl_->FindLocations(&files, [&] { progress(0, files.size()); });
+  std::size_t done = 0;
+  for (auto file = files.begin(); status.ok() && file != files.end(); ++file) {
+    status = impl_->MigrateFile(file->first, file->second);
+    if (status.ok()) {
+      progress(++done, files.size());
+    }
+  }
+  return status;
+}
+
+}  // namespace cairn::storage
