@@ -27,10 +27,17 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-restrict)  # false alarms of g++ 12 in std::string (GCC bug 105651)
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
-# Headers take most of the compile time, so up to sixteen sources of a library or test program are
-# compiled as one.
+# Headers take most of the compile time, so the sources of a library are compiled as one unit. Such a
+# unit takes up to 1.5 GB. With less than 2 GB for each core, a unit has at most 16 sources.
 option(CMAKE_UNITY_BUILD "Compile several sources as one" ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR megabytes_per_core "${megabytes} / ${cores}")
+set(unit_size 0)
+if(megabytes_per_core LESS 2000)
+  set(unit_size 16)
+endif()
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${unit_size} CACHE STRING "Sources in one unit; 0 for a whole library")
 
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -76,32 +83,21 @@ else()
   target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_SHARED})
 endif()
 
-# One library for each folder of src, with its subfolders, and one for storage.
-function(cairn_library name folder)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
+# cairn_library(NAME FOLDERS folder... USES library... [COLD]): one library of these folders and their
+# subfolders. COLD is for code that serves no request: at -Og, it compiles in less than half the time.
+function(cairn_library name)
+  cmake_parse_arguments(PARSE_ARGV 1 library COLD "" "FOLDERS;USES")
+  list(TRANSFORM library_FOLDERS APPEND /*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${library_FOLDERS})
   list(FILTER sources EXCLUDE REGEX "main\\.cc$")
   add_library(cairn_${name} STATIC ${sources})
   target_include_directories(cairn_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
-  target_link_libraries(cairn_${name} PUBLIC ${ARGN})
+  target_link_libraries(cairn_${name} PUBLIC ${library_USES})
+  if(library_COLD)
+    target_compile_options(cairn_${name} PRIVATE $<$<CONFIG:Release>:-Og>)
+  endif()
 endfunction()
 
-# Each library names the libraries directly below it; scripts/tidy.py has the same order.
-cairn_library(common src/common)
-cairn_library(api src/api cairn_common)
-cairn_library(ops src/ops cairn_api)
-cairn_library(text src/text cairn_common nlohmann_json::nlohmann_json)
-cairn_library(system src/system cairn_common)
-cairn_library(keys src/keys cairn_text cairn_system PkgConfig::SODIUM OpenSSL::Crypto)
-cairn_library(json src/json cairn_api cairn_text)
-cairn_library(paxos src/paxos cairn_common)
-cairn_library(chain src/chain cairn_api cairn_text PkgConfig::SODIUM OpenSSL::Crypto)
-cairn_library(kv src/kv cairn_api)
-cairn_library(bolt src/bolt cairn_api)
-cairn_library(checkpoint src/checkpoint cairn_chain cairn_kv)
-cairn_library(backup src/backup cairn_checkpoint PkgConfig::XXHASH)
-cairn_library(replica src/replica cairn_paxos cairn_checkpoint)
-cairn_library(storage storage cairn_replica cairn_rocksdb PkgConfig::XXHASH Threads::Threads)
-cairn_library(config src/config cairn_chain cairn_keys)  # with the headers of toml++ alone
 # One library for the messages of each folder of proto. The program has the whole Protobuf library,
 # because the etcd door translates messages to JSON; two variants of it in one program would disturb
 # each other.
@@ -125,15 +121,21 @@ endfunction()
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/proto)
 cairn_messages(proto proto)
 cairn_messages(etcd_proto proto/etcd)
-cairn_library(codec src/codec cairn_chain cairn_proto)
-cairn_library(wire src/net/wire cairn_codec cairn_keys PkgConfig::ZMQ)
-cairn_library(http src/net/http cairn_wire Boost::headers PkgConfig::NGHTTP2 OpenSSL::SSL)
+
+# The libraries, from the bottom up. scripts/tidy.py checks the order of the folders within them.
+cairn_library(base FOLDERS src/common src/api src/ops src/text src/system src/keys src/json src/chain
+              USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto)
+cairn_library(core FOLDERS src/paxos src/kv src/bolt src/checkpoint src/backup src/replica
+              USES cairn_base PkgConfig::XXHASH)
+cairn_library(storage FOLDERS storage USES cairn_core cairn_rocksdb Threads::Threads)
+cairn_library(config FOLDERS src/config USES cairn_base COLD)  # with the headers of toml++ alone
+cairn_library(wire FOLDERS src/codec src/net/wire USES cairn_base cairn_proto PkgConfig::ZMQ)
+cairn_library(net FOLDERS src/net/http src/net/grpc src/net/peers
+              USES cairn_wire cairn_core Boost::headers PkgConfig::NGHTTP2 OpenSSL::SSL)
 # Boost compiles slowly, so a change of another source must not compile it again.
 set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-cairn_library(peers src/net/peers cairn_wire cairn_replica)
-cairn_library(grpc src/net/grpc cairn_http)
-cairn_library(door src/door cairn_bolt cairn_ops cairn_grpc cairn_json cairn_etcd_proto)
+cairn_library(door FOLDERS src/door USES cairn_net cairn_etcd_proto)
 # The page is part of the program.
 file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/*)
 string(REPLACE ";" "," page_list "${page_files}")
@@ -144,22 +146,21 @@ add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
 target_sources(cairn_door PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
 set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-cairn_library(client src/client cairn_ops cairn_wire cairn_config)
-cairn_library(load src/load cairn_client)
-cairn_library(terminal src/terminal cairn_text PkgConfig::EDIT)
-cairn_library(node src/node cairn_backup cairn_door cairn_peers cairn_storage cairn_config spdlog::spdlog fmt::fmt)
-cairn_library(start src/start cairn_node cairn_client)
-cairn_library(offline src/offline cairn_backup cairn_bolt cairn_config cairn_storage cairn_system cairn_json spdlog::spdlog fmt::fmt)
-cairn_library(render src/render cairn_client cairn_terminal cairn_json fmt::fmt)
-cairn_library(server src/server cairn_start cairn_render)
-cairn_library(cli src/cli cairn_server cairn_offline cairn_load CLI11::CLI11)
+cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
+cairn_library(load FOLDERS src/load USES cairn_client)
+cairn_library(node FOLDERS src/node USES cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
+cairn_library(server FOLDERS src/start src/terminal src/render src/server
+              USES cairn_node cairn_client PkgConfig::EDIT COLD)
+cairn_library(offline FOLDERS src/offline
+              USES cairn_storage cairn_config spdlog::spdlog fmt::fmt COLD)
+cairn_library(cli FOLDERS src/cli USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_custom_target(cairn_release
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${PROJECT_BINARY_DIR}
-                          -DVERSION=${PROJECT_VERSION} -P ${PROJECT_SOURCE_DIR}/cmake/release.cmake
+                          -DVERSION=${PROJECT_VERSION} -P ${PROJECT_SOURCE_DIR}/scripts/cmake/release.cmake
                   BYPRODUCTS release.cc package_version.cmake COMMENT "Reading the commit" VERBATIM)
 add_dependencies(cairn cairn_release)
 target_sources(cairn PRIVATE ${PROJECT_BINARY_DIR}/release.cc)
@@ -177,7 +178,7 @@ endif()
 
 # The client library for other programs, in one archive.
 set(library_objects)
-foreach(part common api ops text system keys chain config proto codec wire client)
+foreach(part base config proto wire client)
   list(APPEND library_objects $<TARGET_OBJECTS:cairn_${part}>)
   # The archive may become part of a shared object. The option keeps calls direct and inlined.
   set_target_properties(cairn_${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
@@ -191,8 +192,8 @@ target_link_libraries(cairn_library INTERFACE protobuf::libprotobuf-lite OpenSSL
                       Threads::Threads)
 target_compile_features(cairn_library INTERFACE cxx_std_20)
 
-include(cmake/install.cmake)
-include(cmake/package.cmake)
+include(scripts/cmake/install.cmake)
+include(scripts/cmake/package.cmake)
 
 enable_testing()
 add_subdirectory(tests)

@@ -14,6 +14,9 @@ fi
 ensure_packages "${build_packages[@]}"
 cd "$cairn_root"
 configure release build
+if [[ ! -x build/cairn ]]; then
+  echo "Compiling cairn. The first build usually takes about 4 minutes on two cores, and 2 on four or more."
+fi
 cmake --build --preset release --target cairn cairn_library --parallel "$(nproc)" ||
   fail "cairn does not compile; the compiler's words are above."
 echo "The program is $cairn_root/build/cairn"

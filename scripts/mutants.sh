@@ -20,7 +20,7 @@ rm -rf "$tree"
 mkdir -p "$tree"
 # Don't preserve modification times: objects that an earlier run compiled from its last mutant would
 # be newer than the sources.
-cp -R CMakeLists.txt cmake src storage proto tests "$tree/"
+cp -R CMakeLists.txt scripts src storage proto tests "$tree/"
 # A mutant changes one source, so only that one is compiled anew.
 cmake -S "$tree" -B build/mutants/out -G Ninja -DCMAKE_BUILD_TYPE=Release \
   -DCMAKE_UNITY_BUILD=OFF >build/mutants/configure.log ||

@@ -5,6 +5,7 @@
     scripts/tidy.py --self-test  build tiny bad trees and see each rule fire
 
 What is checked:
+  top level  it has the folders and files of the specification, docs/, and dot-files
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
@@ -17,8 +18,12 @@ What is checked:
 
 import pathlib
 import re
+import subprocess
 import sys
 
+# CMake finds its presets only beside CMakeLists.txt.
+TOP_LEVEL = ("CMakeLists.txt", "CMakePresets.json", "README.md", "src", "storage", "proto", "tests",
+             "scripts", "data", "docs")
 MAX_LINES = 600
 # These classes span several sources. No other class may: give a part of its state to a second class.
 SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State")
@@ -398,9 +403,22 @@ def check_named_tests(root):
                 yield path, number, f"there is no test {name}"
 
 
+def check_top_level(root):
+    """In a checkout, only tracked files count. Elsewhere, all but the build directory."""
+    if (root / ".git").exists():
+        listed = subprocess.run(["git", "ls-files", "-z"], cwd=root, capture_output=True, text=True,
+                                check=True).stdout
+        names = {path.split("/")[0] for path in listed.split("\0") if path}
+    else:
+        names = {path.name for path in root.iterdir()} - {"build", "cairn-dev"}
+    for name in names - set(TOP_LEVEL):
+        if not name.startswith("."):
+            yield name, 1, f"the top level has only {', '.join(TOP_LEVEL)} and dot-files: move this"
+
+
 CHECKS = (check_includes, check_rings, check_lengths, check_classes, check_headers, check_twins,
           check_manners, check_names, check_operations, check_mutants, check_test_names,
-          check_named_tests)
+          check_named_tests, check_top_level)
 
 
 def breaches_of(root):

@@ -1,13 +1,14 @@
 # One test program for each folder: tests/net with its subfolders tests src/net and becomes
 # cairn_net_test.
 include(GoogleTest)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
 # The simulator, for its program and its tests.
 file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|main)\\.cc$")
 add_library(cairn_simulator OBJECT EXCLUDE_FROM_ALL ${sim_sources})
 target_include_directories(cairn_simulator PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(cairn_simulator PUBLIC cairn_backup cairn_client cairn_replica)
+target_link_libraries(cairn_simulator PUBLIC cairn_core cairn_client)
 foreach(function seed_keypair detached verify_detached)  # sim/signatures.cc
   target_link_options(cairn_simulator PUBLIC -Wl,--wrap=crypto_sign_${function})
 endforeach()
@@ -33,42 +34,43 @@ function(cairn_test name)
                        PROPERTIES TIMEOUT 300 COST 2)
 endfunction()
 
-cairn_test(common cairn_common)
-cairn_test(api cairn_api)
-cairn_test(ops cairn_ops cairn_kv cairn_chain)
-cairn_test(text cairn_text)
-cairn_test(json cairn_json cairn_kv)
-cairn_test(system cairn_system)
-cairn_test(keys cairn_keys)
-cairn_test(paxos cairn_paxos cairn_chain)
-cairn_test(chain cairn_chain)
-cairn_test(backup cairn_backup)
-cairn_test(kv cairn_kv cairn_chain cairn_paxos)
-cairn_test(bolt cairn_bolt)
-cairn_test(checkpoint cairn_checkpoint)
-cairn_test(replica cairn_replica)
+cairn_test(common cairn_base)
+cairn_test(api cairn_base)
+cairn_test(ops cairn_core)
+cairn_test(text cairn_base)
+cairn_test(json cairn_core)
+cairn_test(system cairn_base)
+cairn_test(keys cairn_base)
+cairn_test(paxos cairn_core)
+cairn_test(chain cairn_base)
+cairn_test(backup cairn_core)
+cairn_test(kv cairn_core)
+cairn_test(bolt cairn_core)
+cairn_test(checkpoint cairn_core)
+cairn_test(replica cairn_core)
 cairn_test(sim cairn_simulator)
-cairn_test(storage cairn_start cairn_client)
+cairn_test(storage cairn_server)
 cairn_test(config cairn_config)
-cairn_test(codec cairn_peers)
-cairn_test(net cairn_peers cairn_door)
-cairn_test(door cairn_door cairn_peers cairn_client)
+cairn_test(codec cairn_net)
+cairn_test(net cairn_door)
+cairn_test(door cairn_door cairn_client)
 target_sources(cairn_door_test PRIVATE net/http/test_client.cc net/grpc/grpc_client.cc)
-cairn_test(client cairn_client cairn_door cairn_peers)
-cairn_test(load cairn_load cairn_replica)
-cairn_test(terminal cairn_terminal)
-cairn_test(node cairn_start cairn_client)
-cairn_test(attacks cairn_start cairn_client)
-cairn_test(start cairn_start cairn_client)
-cairn_test(offline cairn_offline cairn_start cairn_client)
-cairn_test(render cairn_render cairn_replica)
+cairn_test(client cairn_client cairn_door)
+cairn_test(load cairn_load cairn_core)
+cairn_test(terminal cairn_server)
+cairn_test(node cairn_server)
+cairn_test(attacks cairn_server)
+cairn_test(start cairn_server)
+cairn_test(offline cairn_offline cairn_server)
+cairn_test(render cairn_server)
 cairn_test(server cairn_server)
 cairn_test(cli cairn_cli)
 
-# The tests of the checksum alone, for the release build: they depend on how the program is linked.
-add_executable(cairn-checksum-test EXCLUDE_FROM_ALL storage/files/checksum_test.cc)
-target_include_directories(cairn-checksum-test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(cairn-checksum-test PRIVATE cairn_storage GTest::gtest GTest::gtest_main)
+# The tests of the state alone, for the thread sanitizer: the rest of the storage has no threads.
+file(GLOB state_sources CONFIGURE_DEPENDS storage/state/*_test.cc)
+add_executable(cairn-state-test EXCLUDE_FROM_ALL ${state_sources} storage/forgetful_file_system.cc)
+target_include_directories(cairn-state-test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(cairn-state-test PRIVATE cairn_server GTest::gtest GTest::gtest_main)
 
 # A library that makes system calls fail. It is linked into the tests of a node's start, and
 # preloaded into a node by process/refusals.py.
@@ -79,20 +81,20 @@ set_target_properties(cairn-refuse PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT
 target_link_libraries(cairn_start_test PRIVATE cairn-refuse)
 
 # Scenarios as text: each file of scenarios/cases is a test. CAIRN_REWRITE=1 rewrites them.
-cairn_test(scenarios cairn_replica)
+cairn_test(scenarios cairn_core)
 target_sources(cairn_scenarios_test PRIVATE sim/checkpoint_maker.cc sim/describe.cc
                sim/invariants.cc sim/replay.cc sim/retention_model.cc sim/roll.cc)
 target_compile_definitions(cairn_scenarios_test PRIVATE
                            CAIRN_SCENARIO_CASES="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/cases")
 
 # The fuzzers: scripts/fuzz.sh.
-cairn_test(fuzz cairn_offline cairn_config cairn_door cairn_peers)
+cairn_test(fuzz cairn_offline cairn_door)
 target_compile_definitions(cairn_fuzz_test PRIVATE
                            CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
 if(CAIRN_SANITIZE MATCHES "fuzzer")
   add_executable(cairn-fuzz EXCLUDE_FROM_ALL fuzz/fuzz_main.cc fuzz/targets.cc)
   target_include_directories(cairn-fuzz PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(cairn-fuzz PRIVATE cairn_offline cairn_config cairn_door cairn_peers)
+  target_link_libraries(cairn-fuzz PRIVATE cairn_offline cairn_door)
   target_link_options(cairn-fuzz PRIVATE -fsanitize=fuzzer)
   set_target_properties(cairn-fuzz PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()
@@ -128,7 +130,11 @@ target_link_libraries(cairn-lag PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # Tests of real processes: each class of process/*_test.py is the test process.<Class>.
-# A class whose name ends in Soak is soak.<Class>, which scripts/soak.sh runs.
+# A class whose name ends in Soak is soak.<Class>, which scripts/soak.sh runs. One whose name ends in
+# Alone runs while nothing else does. The slowest classes run in scripts/sanitize.sh, not scripts/test.sh.
+set(slow_classes SlowNetwork SlowNetworkAlone)
+# Nodes under strace: two cores leave no room for other tests beside them.
+set(traced_classes Durability SlowDisk)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB process_tests CONFIGURE_DEPENDS process/*_test.py)
 foreach(file ${process_tests})
@@ -148,12 +154,14 @@ foreach(file ${process_tests})
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
     set_tests_properties(${test} PROPERTIES TIMEOUT ${seconds}
                          ENVIRONMENT "CAIRN_PROGRAM=$<TARGET_FILE:cairn>")
+    if(class MATCHES "Alone$" OR class IN_LIST traced_classes)
+      set_tests_properties(${test} PROPERTIES RUN_SERIAL ON LABELS alone)
+    endif()
+    if(class IN_LIST slow_classes)
+      set_property(TEST ${test} APPEND PROPERTY LABELS slow)
+    endif()
   endforeach()
 endforeach()
-# The longest test mostly waits: it begins first, after the tests that need the processors.
-set_tests_properties(process.SlowNetwork PROPERTIES COST 1)
-# Nodes under strace: two cores leave no room for other tests beside them.
-set_tests_properties(process.Durability process.SlowDisk PROPERTIES RUN_SERIAL ON)
 
 # Sends requests to a cluster one by one, for the parts of scripts/acceptance.sh: build/cairn-ask.
 add_executable(cairn-ask EXCLUDE_FROM_ALL acceptance/ask_main.cc)
@@ -162,7 +170,7 @@ set_target_properties(cairn-ask PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BI
 
 # Measures starts on long chains: scripts/restart_bench.sh.
 add_executable(cairn-restart-bench EXCLUDE_FROM_ALL bench/restart_main.cc)
-target_link_libraries(cairn-restart-bench PRIVATE cairn_start)
+target_link_libraries(cairn-restart-bench PRIVATE cairn_server)
 set_target_properties(cairn-restart-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # Measures proofs: scripts/proof_bench.sh.
@@ -181,6 +189,6 @@ if(benchmark_FOUND)
   file(GLOB micro_sources CONFIGURE_DEPENDS bench/micro/*.cc)
   add_executable(cairn-micro-bench EXCLUDE_FROM_ALL ${micro_sources})
   target_include_directories(cairn-micro-bench PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(cairn-micro-bench PRIVATE cairn_start benchmark::benchmark)
+  target_link_libraries(cairn-micro-bench PRIVATE cairn_server benchmark::benchmark)
   set_target_properties(cairn-micro-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()

@@ -1,5 +1,5 @@
 #pragma once
-// Which release and commit this program is. The build writes the definition (cmake/release.cmake)
+// Which release and commit this program is. The build writes the definition (scripts/cmake/release.cmake)
 // and links it into the program alone, so a new commit compiles nothing else.
 
 namespace cairn::cli {
