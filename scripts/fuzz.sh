@@ -13,7 +13,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 minutes=${1:-1}
 [[ $minutes =~ ^[0-9]+$ ]] || { echo "usage: scripts/fuzz.sh [MINUTES [TARGET ...]]" >&2; exit 2; }
 shift $(($# > 0 ? 1 : 0))
-ensure_packages "${build_packages[@]}" "${test_packages[@]}"
+ensure_packages "${build_packages[@]}" "${sanitizer_packages[@]}"
 cd "$cairn_root"
 configure fuzz build/fuzz
 cmake --build build/fuzz --target cairn-fuzz --parallel "$(nproc)" >build/fuzz/build.log ||

@@ -11,12 +11,12 @@ build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev l
   libnghttp2-dev libxxhash-dev libboost-dev)
 # Also needed to make its Debian packages.
 packaging_packages=(dpkg-dev file git)
-# Also needed to check it. The sanitizers' builds use clang++, which compiles them in half of the time
-# that g++ takes.
-# clang-format and clang-tidy are named with their version, the same on Debian 12 and 13, because
-# each version has its own verdicts.
-test_packages=(clang libclang-rt-dev llvm clang-format-19 clang-tidy-19 flake8 shellcheck eslint mypy
-  git make patch procps xz-utils openssl strace tmux etcd-client curl python3-pytest)
+# Also needed to test it. clang-format and clang-tidy are named with their version, the same on
+# Debian 12 and 13, because each version has its own verdicts.
+test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch procps xz-utils openssl
+  strace tmux etcd-client curl python3-pytest)
+# Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
+sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-19)
 
 # How to see on a system without apt that a package is there: a header, or a program.
 declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
