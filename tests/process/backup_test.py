@@ -82,13 +82,6 @@ class Backup(SharedClusterTest):
             running = self.cluster.start_client("backup", "-", stdout=full)
         self.assertEqual(running.wait(PATIENCE), 1)
 
-    def test_a_follower_serves_it(self):
-        def scenario():
-            self.cluster.settle()
-            return steady_leader(self.cluster) != backup(self.cluster, self.file)["node"]
-
-        self.undisturbed(scenario)
-
     def test_it_replaces_only_a_backup_that_is_not_needed(self):
         backup(self.cluster, self.file)
         later, notes = self.folder / "later", self.folder / "notes"
@@ -157,6 +150,17 @@ class Backup(SharedClusterTest):
             draft.write_bytes(left)
             backup(self.cluster, later)
         self.assertEqual(sorted(os.listdir(self.folder)), ["full", "later"])
+
+
+class BackupAlone(ProcessTest):
+    def test_a_follower_serves_it(self):
+        cluster = self.make_cluster(3).form()
+
+        def scenario():
+            cluster.settle()
+            return steady_leader(cluster) != backup(cluster, cluster.directory / "full")["node"]
+
+        self.undisturbed(scenario)
 
 
 class BackupAndNodes(ProcessTest):

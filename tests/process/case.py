@@ -1,13 +1,12 @@
 """Test cases over clusters: what was started is ended, and a failure shows what the nodes said."""
 
+import functools
 import sys
+import traceback
 import unittest
 
 from cluster import Cluster, wait_until
-from stalls import Stalls
-
-# Seconds. A processor that stands still for so long can cost a leader.
-STALL = 0.1
+from stalls import repeat_after_stalls
 
 
 def report_of(cluster, node_id):
@@ -32,6 +31,28 @@ def steady_leader(cluster):
     return wait_until("all nodes follow one leader", steady)[0]
 
 
+def with_one_leader(test):
+    """Decorates a test whose checks hold only if one node leads throughout. Each try gets a new
+    cluster from the method `form` of the class, and calls `test(self, cluster, leader)`. A failed
+    check counts at once, unless there was an election: then `undisturbed` decides."""
+
+    def passes(self):
+        cluster = self.form()
+        leader = steady_leader(cluster)
+        ballot = report_of(cluster, leader)["ballot"]
+        try:
+            test(self, cluster, leader)
+        except AssertionError:
+            if report_of(cluster, leader)["ballot"] == ballot:
+                raise
+            print(f"node {leader} lost the leadership.\n{traceback.format_exc()}", file=sys.stderr)
+            cluster.kill()
+            return False
+        return True
+
+    return functools.wraps(test)(lambda self: self.undisturbed(lambda: passes(self)))
+
+
 class ProcessTest(unittest.TestCase):
     """A test with clusters of its own."""
 
@@ -49,15 +70,11 @@ class ProcessTest(unittest.TestCase):
     def undisturbed(self, scenario, tries=3):
         """`scenario` must return true: for rules about leaders that stay. A machine that stalls
         costs a leader by itself, so a failed try is repeated if a stall was measured during it."""
-        for _ in range(tries):
-            with Stalls() as stalls:
-                if scenario():
-                    return
-            longest = f"the longest pause of a processor was {stalls.longest * 1000:.0f} ms"
-            if stalls.longest < STALL:
-                self.fail(f"the rule was broken, and the machine did not stall: {longest}")
-            print(f"{self.id()}: a try failed while the machine stalled: {longest}", file=sys.stderr)
-        self.fail(f"the rule was broken in {tries} tries, and the machine stalled in each")
+        name = type(self).__name__
+        if not name.endswith(("Alone", "AloneSoak")):
+            self.fail(f"move this test from {name} to a class whose name ends in Alone, so that "
+                      "ctest runs nothing beside it")
+        repeat_after_stalls(f"{self.id()}: the rule was broken", scenario, tries)
 
     def run(self, result=None):
         failures, errors = len(result.failures), len(result.errors)

@@ -20,6 +20,7 @@ import tempfile
 import time
 
 from ports import Ports
+from stalls import repeat_after_stalls
 
 PROGRAM = os.path.abspath(
     os.environ.get("CAIRN_PROGRAM")
@@ -27,6 +28,9 @@ PROGRAM = os.path.abspath(
 )
 # Seconds: nothing that works takes so long, on the slowest machine.
 PATIENCE = 60
+# Seconds, for commands without --timeout. It is below PATIENCE, so that a command reports its own
+# failure before the harness kills it.
+COMMAND_TIMEOUT = 50
 TAIL_LINES = 25
 TOO_LATE_TO_LEAD = "did not take over in time"
 
@@ -38,26 +42,50 @@ def die_with_the_tests(by=signal.SIGKILL):
     _LIBC.prctl(_PR_SET_PDEATHSIG, by)
 
 
+class NotServed(AssertionError):
+    """A test read the output of a command that the cluster did not serve."""
+
+
 def wait_until(what, condition, patience=PATIENCE):
-    """Returns the first true value of `condition`; fails with the words of `what`."""
+    """Returns the first true value of `condition`, or fails with `what` as its message. A condition
+    that raises NotServed is polled again."""
     deadline = time.monotonic() + patience
     while True:
-        value = condition()
-        if value:
-            return value
+        reason = ""
+        try:
+            if value := condition():
+                return value
+        except NotServed as error:
+            reason = f"\n{error}"
         if time.monotonic() > deadline:
-            raise AssertionError(f"waited {patience} s in vain: {what}")
+            raise AssertionError(f"waited {patience} s in vain: {what}{reason}")
         time.sleep(0.01)
 
 
 class Done:
-    """What a finished `cairn` left: its exit code, and what it printed."""
+    """The exit code and the output of a finished `cairn`.
+
+    After exit code 4 or 5 the output is missing or incomplete, so reading it raises NotServed
+    unless the test has read `code` first. `cairn status` is exempt, because it prints its whole
+    report with exit code 4 too."""
 
     def __init__(self, words, completed):
         self.words = words
-        self.code = completed.returncode
-        self.out = completed.stdout
         self.err = completed.stderr.decode("utf-8", "replace")
+        self._code = completed.returncode
+        self._out = completed.stdout
+        self._readable = self._code not in (4, 5) or words[0] == "status"
+
+    @property
+    def code(self):
+        self._readable = True
+        return self._code
+
+    @property
+    def out(self):
+        if not self._readable:
+            raise NotServed(f"the test reads the output of a command that failed: {self}")
+        return self._out
 
     @property
     def text(self):
@@ -72,7 +100,7 @@ class Done:
         return [json.loads(line) for line in self.out.splitlines()]
 
     def __str__(self):
-        return f"cairn {self.words} -> {self.code}\n{self.out[:2000]!r}\n{self.err[:2000]}"
+        return f"cairn {self.words} -> {self._code}\n{self._out[:2000]!r}\n{self.err[:2000]}"
 
 
 def clean_environment(**variables):
@@ -96,6 +124,17 @@ def run_cairn(*words, stdin=b"", patience=PATIENCE, program=PROGRAM, environment
         **options,
     )
     return Done(words, completed)
+
+
+def hand_over(command):
+    """Calls `command`, which asks for a handover and returns a Done, and returns that result. A
+    handover that misses its time is repeated if the machine stalled, and fails otherwise."""
+
+    def in_time():
+        done = command()
+        return None if TOO_LATE_TO_LEAD in done.err else done
+
+    return repeat_after_stalls(f"the successor {TOO_LATE_TO_LEAD}", in_time)
 
 
 class Node:
@@ -438,8 +477,9 @@ class Cluster:
     # --- clients
 
     def cairn(self, *words, **options):
-        """Runs a verb against this cluster."""
-        environment = clean_environment(CAIRN_CONFIG=self.config)
+        """Runs a command against this cluster. A test that expects the command to time out must
+        pass a short --timeout."""
+        environment = clean_environment(CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=COMMAND_TIMEOUT)
         return run_cairn(*words, environment=environment, **options)
 
     def start_client(self, *words, stdout=subprocess.DEVNULL, stdin=subprocess.DEVNULL):
@@ -489,14 +529,9 @@ class Cluster:
         return wait_until(f"a node leads (other than {other_than})", find)
 
     def lead(self, node_id):
-        """Has the leader hand over. On a busy machine the node may be too late, and is asked again."""
-
-        def leads():
-            done = self.cairn("member", "lead", str(node_id))
-            assert done.code in (0, 4) or TOO_LATE_TO_LEAD in done.err, done
-            return done.code == 0
-
-        wait_until(f"node {node_id} takes over", leads)
+        """Has the leader hand over. The command itself waits until the node is fit to lead."""
+        done = hand_over(lambda: self.cairn("member", "lead", str(node_id)))
+        assert done.code == 0, done
 
     def follower(self):
         leader = self.leader()

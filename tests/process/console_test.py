@@ -199,7 +199,7 @@ class Ends(ProcessTest):
         cluster[3].says(r'(?s)(?=.*"lighthouse")(?=.*"harbour").*node [12]')
         # Nothing forms of two halves, and a client of either is told by the other.
         self.assertEqual(cluster.status()["leader"], None)
-        done = cluster.cairn("put", "--node", "3", "k", "v")
+        done = cluster.cairn("put", "--timeout", "5", "--node", "3", "k", "v")
         self.assertEqual(done.code, 4, done)
         self.assertRegex(done.err, r"lighthouse")
         cluster[3].stop()

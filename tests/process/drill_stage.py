@@ -63,9 +63,9 @@ class Stage:
         here = self.cluster.directory
         typed = (here / stdin).read_bytes() if stdin else b""
         done = self.cluster.cairn(*map(str, words), stdin=typed, cwd=here)
+        is_expected = done.code in (code if isinstance(code, tuple) else (code,))
         self.show(done.text + done.err, most)
-        codes = code if isinstance(code, tuple) else (code,)
-        assert done.code in codes, f"cairn {words} ended with exit code {done.code}, not {code}"
+        assert is_expected, f"cairn {words} ended with exit code {done.code}, not {code}"
         if done.code != 0:
             self.note(f"(exit code {done.code})")
         return done

@@ -5,7 +5,7 @@ import shutil
 import time
 
 from case import report_of
-from cluster import TOO_LATE_TO_LEAD, wait_until
+from cluster import hand_over, wait_until
 
 LARGE = 1_500_000
 
@@ -38,7 +38,8 @@ def upgrade(stage):
     seconds = _restart(stage, leader)
     stage.note(f"{seconds * 1000:.0f} ms after the signal node {leader} had ended.")
     stage.note("The leadership can also be moved by a command:")
-    wait_until(f"node {leader} takes over", lambda: _takes_over(stage, leader))
+    done = hand_over(lambda: stage.cairn("member", "lead", leader, "--timeout", 30, code=(0, 1)))
+    assert done.code == 0, done
     stage.cairn("status")
     stage.note(
         "So far the nodes write only what the older program reads, so each of them could still go"
@@ -68,12 +69,6 @@ def upgrade(stage):
     stage.note(f"None of the clients' {len(stage.acknowledged):,} writes has failed.")
     stage.end()
     return f"cluster version 4 from slot {int(slot):,}; no write failed"
-
-
-def _takes_over(stage, node_id):
-    done = stage.cairn("member", "lead", node_id, "--timeout", 30, code=(0, 1))
-    assert done.code == 0 or TOO_LATE_TO_LEAD in done.err, done
-    return done.code == 0
 
 
 def _restart(stage, node_id):

@@ -6,14 +6,18 @@ import re
 import subprocess
 import urllib.request
 
-from case import ProcessTest
+from case import ProcessTest, steady_leader, with_one_leader
 from cluster import PATIENCE, wait_until
 from manual_test import page, section
 
 PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
 
 
-class EtcdMetrics(ProcessTest):
+class _EtcdMetricsCase(ProcessTest):
+    def form(self):
+        self.cluster = self.make_cluster(3, etcd=True).form()
+        return self.cluster
+
     def text(self, node):
         url = f"http://127.0.0.1:{self.cluster.etcd_port(node)}/metrics"
         with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
@@ -33,12 +37,16 @@ class EtcdMetrics(ProcessTest):
             env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=120,
             check=False)
 
-    def test_the_series_follow_a_write_a_failed_call_and_the_death_of_nodes(self):
-        self.cluster = self.make_cluster(3, etcd=True).form()
-        leader = self.cluster.leader()
-        node, third = (other for other in (1, 2, 3) if other != leader)
-        members = json.loads(self.ctl(node, "member", "list", "-w", "json").stdout)["members"]
-        ids = {int(member["name"].removeprefix("node")): f"{member['ID']:x}" for member in members}
+    def member_ids(self):
+        members = json.loads(self.ctl(1, "member", "list", "-w", "json").stdout)["members"]
+        return {int(member["name"].removeprefix("node")): f"{member['ID']:x}" for member in members}
+
+
+class EtcdMetricsAlone(_EtcdMetricsCase):
+    @with_one_leader
+    def test_the_series_follow_a_write_and_a_failed_call(self, cluster, leader):
+        node = next(other for other in cluster.nodes if other != leader)
+        ids = self.member_ids()
         self.reaches(node, "etcd_server_has_leader", bool)
         trips = f'etcd_network_peer_round_trip_time_seconds_count{{To="{ids[leader]}"}}'
         self.reaches(node, trips, bool)
@@ -72,11 +80,22 @@ class EtcdMetrics(ProcessTest):
             re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)",
                        self.text(node)))
 
+
+class EtcdMetrics(_EtcdMetricsCase):
+    def test_the_series_follow_the_death_of_nodes(self):
+        self.form()
+        ids = self.member_ids()
+        leader = steady_leader(self.cluster)
+        node, third = (other for other in (1, 2, 3) if other != leader)
+        self.reaches(node, "etcd_server_has_leader", bool)
+        active = f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}'
+        self.reaches(node, active, bool)
+        now = self.series(node)
+
         self.cluster.kill(leader)
         for name in ("etcd_server_leader_changes_seen_total",
                      f'etcd_network_peer_sent_failures_total{{To="{ids[leader]}"}}'):
             self.reaches(node, name, lambda value, least=now[name]: value > least)
-        active = f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}'
         self.reaches(node, active, lambda value: value == 0)
 
         self.cluster.kill(third)

@@ -8,12 +8,9 @@ from cluster import Node, wait_until
 from load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
 
 
-class Failover(ProcessTest):
+class _FailoverCase(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(5).form()
-
-    def ballots(self):
-        return {node["ballot"] for node in self.cluster.status()["nodes"]}
 
     def assert_all_is_there(self, acknowledged):
         """Every acknowledged write is in all chains, for the first time where its client was told;
@@ -30,6 +27,8 @@ class Failover(ProcessTest):
         self.assertEqual(cluster.stop(), [0] * cluster.size)
         cluster.verify_all()
 
+
+class Failover(_FailoverCase):
     def test_a_killed_leader_loses_nothing_acknowledged(self):
         cluster = self.cluster
         leader = cluster.leader()
@@ -89,6 +88,11 @@ class Failover(ProcessTest):
         for node_id in cluster.nodes:
             self.assertEqual(cluster.get("k", "--stale", "--node", str(node_id)), b"new")
         self.assert_all_is_there([("put k new", answer)])
+
+
+class FailoverAlone(_FailoverCase):
+    def ballots(self):
+        return {node["ballot"] for node in self.cluster.status()["nodes"]}
 
     def test_a_leader_that_slept_wakes_up_as_a_follower_and_nothing_is_lost(self):
         cluster = self.cluster

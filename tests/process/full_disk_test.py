@@ -16,7 +16,7 @@ def setUpModule():
         raise unittest.SkipTest(f"no small disks here: {reason}") from None
 
 
-class FullDisk(ProcessTest):
+class _FullDiskCase(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3)
         self.disks = {}
@@ -36,6 +36,12 @@ class FullDisk(ProcessTest):
     def full(self):
         return {node["id"] for node in self.cluster.status()["nodes"] if node["full"]}
 
+    def tip(self, node_id):
+        nodes = self.cluster.status()["nodes"]
+        return next(node["tip"] for node in nodes if node["id"] == node_id)
+
+
+class FullDisk(_FullDiskCase):
     def assert_all_is_well(self):
         for node_id in self.full():
             self.disks[node_id].empty()
@@ -51,42 +57,6 @@ class FullDisk(ProcessTest):
         done = self.cluster.cairn("put", "--json", "room", "again")
         self.assertTrue(done.code == 0 or done.json["error"] == "full", done)
         return done.code == 0
-
-    def test_a_leader_without_room_makes_way_and_the_others_go_on(self):
-        writer = Writer(self.cluster, self.cluster.follower(), unique_puts("w"))
-        writer.wait_for(20)
-        full = self.cluster.leader()
-        self.fill(full)
-
-        def the_new_leader_stays():
-            new = self.cluster.leader(other_than=full)
-            writer.wait_for(50)
-            later = self.cluster.leader()
-            self.assertNotEqual(later, full)
-            return later == new
-
-        self.undisturbed(the_new_leader_stays)
-        self.assertIn(f"node {full}: its disk is full", self.cluster.cairn("status").text)
-        # Also through the full one, which keeps to its tip meanwhile.
-        tip = self.tip(full)
-        self.cluster.put("through", "the full one", "--node", str(full))
-        self.assertEqual(self.tip(full), tip)
-
-        self.disks[full].empty()
-        wait_until("there is room again", lambda: not self.full())
-        writer.wait_for(20)
-        acknowledged = writer.finish()
-        self.assertEqual(writer.refused, [], "a majority had room all the time")
-        for line, _ in acknowledged:
-            _, key, value = line.split()
-            self.assertEqual(self.cluster.get(key).decode(), value)
-        self.cluster.settle()
-        self.cluster.stop()
-        self.cluster.verify_all()
-
-    def tip(self, node_id):
-        nodes = self.cluster.status()["nodes"]
-        return next(node["tip"] for node in nodes if node["id"] == node_id)
 
     def test_with_a_majority_without_room_writes_are_refused_with_the_reason_and_reads_go_on(self):
         self.cluster.put("k", "before")
@@ -147,5 +117,39 @@ class FullDisk(ProcessTest):
             _, key, value = line.split()
             self.assertEqual(self.cluster.get(key).decode(), value)
         self.cluster.settle(*self.cluster.nodes)
+        self.cluster.stop()
+        self.cluster.verify_all()
+
+
+class FullDiskAlone(_FullDiskCase):
+    def test_a_leader_without_room_makes_way_and_the_others_go_on(self):
+        writer = Writer(self.cluster, self.cluster.follower(), unique_puts("w"))
+        writer.wait_for(20)
+        full = self.cluster.leader()
+        self.fill(full)
+
+        def the_new_leader_stays():
+            new = self.cluster.leader(other_than=full)
+            writer.wait_for(50)
+            later = self.cluster.leader()
+            self.assertNotEqual(later, full)
+            return later == new
+
+        self.undisturbed(the_new_leader_stays)
+        self.assertIn(f"node {full}: its disk is full", self.cluster.cairn("status").text)
+        # Also through the full one, which keeps to its tip meanwhile.
+        tip = self.tip(full)
+        self.cluster.put("through", "the full one", "--node", str(full))
+        self.assertEqual(self.tip(full), tip)
+
+        self.disks[full].empty()
+        wait_until("there is room again", lambda: not self.full())
+        writer.wait_for(20)
+        acknowledged = writer.finish()
+        self.assertEqual(writer.refused, [], "a majority had room all the time")
+        for line, _ in acknowledged:
+            _, key, value = line.split()
+            self.assertEqual(self.cluster.get(key).decode(), value)
+        self.cluster.settle()
         self.cluster.stop()
         self.cluster.verify_all()

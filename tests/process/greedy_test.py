@@ -12,7 +12,7 @@ from raw_client import RawClient, chain, get, header_of, stale, status
 VALUE = os.urandom(1 << 20)
 
 
-class Greedy(ProcessTest):
+class _GreedyCase(ProcessTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -29,6 +29,8 @@ class Greedy(ProcessTest):
         self.addCleanup(client.close)
         return client
 
+
+class Greedy(_GreedyCase):
     def everybody_lives_and_serves(self):
         for node_id, node in self.cluster.nodes.items():
             self.assertTrue(node.running, node.log())
@@ -96,25 +98,6 @@ class Greedy(ProcessTest):
             heard += len(reader.hear())
         reader.close()
 
-    def test_thousands_of_questions_hold_nobody_up(self):
-        self.undisturbed(self.leads_on_under_thousands_of_questions)
-
-    def leads_on_under_thousands_of_questions(self):
-        leader = steady_leader(self.cluster)
-        ballot = self.ballot(leader)
-        questions = b"".join(chain(0, 1 << 40, number) for number in range(4096))
-        asker = self.client(leader)
-        for _ in range(2):
-            asker.say(questions)
-        for number in range(10):
-            self.cluster.put("beside", str(number))
-        asker.hear()
-        asker.close()
-        return self.ballot(leader) == ballot
-
-    def ballot(self, node_id):
-        return next(n["ballot"] for n in self.cluster.status()["nodes"] if n["id"] == node_id)
-
     def test_two_connections_of_one_name_end_no_node(self):
         for node_id in self.cluster.nodes:
             for turn in range(3):
@@ -135,6 +118,27 @@ class Greedy(ProcessTest):
         while time.monotonic() < until:
             self.cluster.put("meanwhile", "served")
         self.everybody_lives_and_serves()
+
+
+class GreedyAlone(_GreedyCase):
+    def test_thousands_of_questions_hold_nobody_up(self):
+        self.undisturbed(self.leads_on_under_thousands_of_questions)
+
+    def leads_on_under_thousands_of_questions(self):
+        leader = steady_leader(self.cluster)
+        ballot = self.ballot(leader)
+        questions = b"".join(chain(0, 1 << 40, number) for number in range(4096))
+        asker = self.client(leader)
+        for _ in range(2):
+            asker.say(questions)
+        for number in range(10):
+            self.cluster.put("beside", str(number))
+        asker.hear()
+        asker.close()
+        return self.ballot(leader) == ballot
+
+    def ballot(self, node_id):
+        return next(n["ballot"] for n in self.cluster.status()["nodes"] if n["id"] == node_id)
 
 
 class KeptMemory(ProcessTest):

@@ -16,10 +16,35 @@ def post(connection, path, request):
     return reply.status, json.loads(reply.read())
 
 
-class Handover(ProcessTest):
+class _HandoverCase(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3, http=True, etcd=True).form()
 
+
+class Handover(_HandoverCase):
+    def test_a_node_that_is_unknown_or_down_is_refused(self):
+        cluster = self.cluster
+        self.assertEqual(cluster.cairn("member", "lead", "7").code, 2)
+        down = cluster.follower()
+        cluster[down].stop()
+        # A leader that has not noticed begins the handover, which then fails in another way.
+        wait_until("the leader misses it",
+                   lambda: report_of(cluster, cluster.leader())["links"][str(down)] != "up")
+        done = cluster.cairn("member", "lead", str(down), "--timeout", "1", "--json")
+        self.assertEqual(done.code, 4, done)
+        cluster.put("k", "writes go on")
+
+    def test_a_leader_stops_even_if_nobody_answers(self):
+        cluster = self.cluster
+        leader = steady_leader(cluster)
+        for node_id in set(cluster.nodes) - {leader}:
+            cluster[node_id].signal(signal.SIGSTOP)
+            self.addCleanup(cluster[node_id].signal, signal.SIGCONT)
+        self.assertEqual(cluster[leader].stop(), 0)
+        self.assertIn("stops cleanly", cluster[leader].log())
+
+
+class HandoverAlone(_HandoverCase):
     def etcd(self, node_id):
         connection = http.client.HTTPConnection(
             "127.0.0.1", self.cluster.etcd_port(node_id), timeout=60
@@ -35,8 +60,9 @@ class Handover(ProcessTest):
             for node_id in (1, 2, 3, 3):
                 writer.wait_for(5)
                 done = cluster.cairn("member", "lead", str(node_id))
-                if (done.text, cluster.leader()) != (f"node {node_id} leads\n", node_id):
+                if (done.code, cluster.leader()) != (0, node_id):
                     return False
+                self.assertEqual(done.text, f"node {node_id} leads\n")
             return True
 
         self.undisturbed(all_lead_in_turn)
@@ -46,18 +72,6 @@ class Handover(ProcessTest):
             cluster.cairn("member", "lead", "3", "--json").json,
             {"ok": True, "op": "member lead", "leader": 3},
         )
-
-    def test_a_node_that_is_unknown_or_down_is_refused(self):
-        cluster = self.cluster
-        self.assertEqual(cluster.cairn("member", "lead", "7").code, 2)
-        down = cluster.follower()
-        cluster[down].stop()
-        # A leader that has not noticed begins the handover, which then fails in another way.
-        wait_until("the leader misses it",
-                   lambda: report_of(cluster, cluster.leader())["links"][str(down)] != "up")
-        done = cluster.cairn("member", "lead", str(down), "--timeout", "1", "--json")
-        self.assertEqual(done.code, 4, done)
-        cluster.put("k", "writes go on")
 
     def test_etcd_moves_the_leader(self):
         door = self.etcd(1)
@@ -126,12 +140,3 @@ class Handover(ProcessTest):
             return set(statuses) == {200}
 
         self.undisturbed(ends_in_order)
-
-    def test_a_leader_stops_even_if_nobody_answers(self):
-        cluster = self.cluster
-        leader = steady_leader(cluster)
-        for node_id in set(cluster.nodes) - {leader}:
-            cluster[node_id].signal(signal.SIGSTOP)
-            self.addCleanup(cluster[node_id].signal, signal.SIGCONT)
-        self.assertEqual(cluster[leader].stop(), 0)
-        self.assertIn("stops cleanly", cluster[leader].log())

@@ -1,6 +1,5 @@
 """Five nodes: what a majority can do, and what the others are told."""
 
-import json
 
 from case import SharedClusterTest
 from cluster import wait_until
@@ -101,10 +100,8 @@ class Majority(SharedClusterTest):
         status = cluster.cairn("status")
         self.assertEqual(status.code, 4)
         self.assertIn("no majority", status.text)
-        answer = json.loads(
-            cluster.cairn("client", str(alive[0]), "--json", "--timeout", "2", stdin=b"put a b").out
-        )
-        self.assertIn(answer["error"], ("unavailable", "unknown_outcome"))
+        done = cluster.cairn("client", str(alive[0]), "--json", "--timeout", "2", stdin=b"put a b")
+        self.assertIn((done.code, done.json["error"]), ((4, "unavailable"), (5, "unknown_outcome")))
         # A read of what is here needs nobody else.
         self.assertEqual(cluster.get("three", "--stale", "--node", str(alive[0])), b"before")
 

@@ -3,7 +3,7 @@
 import signal
 import subprocess
 
-from case import ProcessTest, steady_leader
+from case import ProcessTest, steady_leader, with_one_leader
 from cluster import PATIENCE, run_cairn, wait_until
 from load import Shell, Writer, unique_puts
 
@@ -216,10 +216,26 @@ class MemberRefusals(ProcessTest):
         self.assertEqual([each["id"] for each in shell.ask("member list")["members"]], [1, 2])
         shell.close()
 
-    def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self):
+    def test_below_the_gate_the_members_are_fixed(self):
+        cluster = self.make_cluster(2)
+        cluster.server_words = ("--cluster-version", "3")
+        steady_leader(cluster.form())
+        self.assertIn("the members are fixed", cluster.member("list").text)
+        self.assertIn("needs cluster version 4", refusal(cluster, 2, "remove", 2))
+        cairn(cluster, "upgrade")
+        cluster.remove(2)
+        self.assertEqual(cluster.members(), {1: "voter"})
+
+
+class MemberRefusalsAlone(ProcessTest):
+    def form(self):
         cluster = self.make_cluster(2).form()
-        cluster.enlist(3)
         cluster.lead(1)
+        return cluster
+
+    @with_one_leader
+    def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self, cluster, _):
+        cluster.enlist(3)
         # Node 2 does not learn of its removal, and so it signs no head that covers it.
         cairn(cluster, "fault", "hold", 1, "decided")
         remove = cluster.start_client("member", "remove", "2", "--json", "--timeout", "20",
@@ -234,13 +250,3 @@ class MemberRefusals(ProcessTest):
         cairn(cluster, "fault", "release", 1)
         self.assertEqual(cluster.member("remove", 2).text,
                          "node 2 may be switched off; 1 voter bears no failure\n")
-
-    def test_below_the_gate_the_members_are_fixed(self):
-        cluster = self.make_cluster(2)
-        cluster.server_words = ("--cluster-version", "3")
-        steady_leader(cluster.form())
-        self.assertIn("the members are fixed", cluster.member("list").text)
-        self.assertIn("needs cluster version 4", refusal(cluster, 2, "remove", 2))
-        cairn(cluster, "upgrade")
-        cluster.remove(2)
-        self.assertEqual(cluster.members(), {1: "voter"})

@@ -58,6 +58,8 @@ class OldClient(ProcessTest):
             refusal = self.ask(client, bytes([8, version]) + new[2:], raw.hello())
             self.assertEqual((refusal[0], dict(refusal[2])[1]), (3, USAGE))
 
+
+class OldClientAlone(ProcessTest):
     def test_a_get_names_the_leader(self):
         cluster = self.make_cluster(3).form()
         cluster.put("k", "v")

@@ -13,7 +13,7 @@ setUpModule = durability_test.setUpModule
 SECONDS = 1_000_000
 
 
-class SlowDisk(ProcessTest):
+class _SlowDiskCase(ProcessTest):
     def slow_down(self, node, seconds):
         """From now on each sync of the node takes so long; returns what ends that."""
         process = self.cluster.adopt(
@@ -43,41 +43,8 @@ class SlowDisk(ProcessTest):
 
         return end
 
-    def ballots(self):
-        nodes = self.cluster.status()["nodes"]
-        return {node["promised"] for node in nodes if node["reachable"]}
 
-    def test_where_all_syncs_take_seconds_the_leader_stays_and_names_its_disk(self):
-        self.undisturbed(self.leads_on_with_a_slow_disk)
-
-    def leads_on_with_a_slow_disk(self):
-        """True if no other ballot was begun."""
-        self.cluster = self.make_cluster(3).form()
-        self.cluster.settle()
-        leader = steady_leader(self.cluster)
-        before = self.ballots()
-        self.assertEqual(len(before), 1)
-        node = self.cluster[leader]
-        restores = [self.slow_down(each, 2) for each in self.cluster.nodes.values()]
-        writer = Writer(self.cluster, self.cluster.follower(), unique_puts("w"), 60)
-        words = node.says(
-            r"the disk of (\S+) \(device (\S+)\) is slow: of the last \d+ syncs the median took"
-            r" ([\d.]+) ms and the worst ([\d.]+) ms"
-        )
-        self.assertEqual(words[1], str(node.data))
-        self.assertGreaterEqual(float(words[4]), 2000)
-        self.assertGreaterEqual(float(words[4]), float(words[3]))
-        writer.wait_for(2)
-        # The leader's first: a slow leader beside quick followers would give way.
-        restores.pop(leader - 1)()
-        for restore in restores:
-            restore()
-        writer.wait_for(50)
-        writer.finish()
-        self.assertEqual(writer.refused, [])
-        self.assertIn("is slow", self.cluster.cairn("status").text)
-        return self.ballots() == before and self.cluster.leader() == leader
-
+class SlowDisk(_SlowDiskCase):
     def test_one_stalled_disk_costs_no_put_and_no_lock(self):
         self.cluster = self.make_cluster(3).form()
         self.cluster.settle()
@@ -115,3 +82,40 @@ class SlowDisk(ProcessTest):
         self.cluster.settle(*self.cluster.nodes)
         self.cluster.stop()
         self.cluster.verify_all()
+
+
+class SlowDiskAlone(_SlowDiskCase):
+    def ballots(self):
+        nodes = self.cluster.status()["nodes"]
+        return {node["promised"] for node in nodes if node["reachable"]}
+
+    def test_where_all_syncs_take_seconds_the_leader_stays_and_names_its_disk(self):
+        self.undisturbed(self.leads_on_with_a_slow_disk)
+
+    def leads_on_with_a_slow_disk(self):
+        """True if no other ballot was begun."""
+        self.cluster = self.make_cluster(3).form()
+        self.cluster.settle()
+        leader = steady_leader(self.cluster)
+        before = self.ballots()
+        self.assertEqual(len(before), 1)
+        node = self.cluster[leader]
+        restores = [self.slow_down(each, 2) for each in self.cluster.nodes.values()]
+        writer = Writer(self.cluster, self.cluster.follower(), unique_puts("w"), 60)
+        words = node.says(
+            r"the disk of (\S+) \(device (\S+)\) is slow: of the last \d+ syncs the median took"
+            r" ([\d.]+) ms and the worst ([\d.]+) ms"
+        )
+        self.assertEqual(words[1], str(node.data))
+        self.assertGreaterEqual(float(words[4]), 2000)
+        self.assertGreaterEqual(float(words[4]), float(words[3]))
+        writer.wait_for(2)
+        # The leader's first: a slow leader beside quick followers would give way.
+        restores.pop(leader - 1)()
+        for restore in restores:
+            restore()
+        writer.wait_for(50)
+        writer.finish()
+        self.assertEqual(writer.refused, [])
+        self.assertIn("is slow", self.cluster.cairn("status").text)
+        return self.ballots() == before and self.cluster.leader() == leader

@@ -31,23 +31,30 @@ class Networks:
         return calm
 
 
-class SlowNetwork(Networks, ProcessTest):
+class SlowNetworkAlone(Networks, ProcessTest):
     def test_large_values_on_narrow_links_cost_no_leader(self):
+        self.undisturbed(self.carries_large_values)
+
+    def carries_large_values(self):
+        """Returns whether there was at most one election."""
         cluster = self.form(bandwidth=12e6)
         before = round_of(cluster)
         done = cluster.cairn(
             "bench", *"--op put --value-size 1048576 --clients 8 --warmup 0 --seconds 10".split()
             + ["--timeout", "20", "--json"]
         )
-        self.assertEqual(done.code, 0, done)
-        self.assertGreater(done.json["operations"], 10)
-        self.assertLessEqual(round_of(cluster), before + 1)
+        calm = round_of(cluster) <= before + 1
+        cluster.close()
+        if calm:
+            self.assertEqual(done.code, 0, done)
+            self.assertGreater(done.json["operations"], 10)
+        return calm
 
     def test_a_far_and_lossy_network_costs_one_election_at_most(self):
         self.undisturbed(lambda: self.goes_on(rtt=0.1, loss=0.2, least=10))
 
 
-class SlowNetworkSoak(Networks, ProcessTest):
+class SlowNetworkAloneSoak(Networks, ProcessTest):
     def test_a_near_and_lossy_network_costs_one_election_at_most(self):
         self.undisturbed(lambda: self.goes_on(rtt=0.001, loss=0.2, least=10))
 

@@ -8,6 +8,8 @@ import sys
 import time
 
 NAP = 0.005
+# Seconds. A processor that stands still for so long can cost a leader.
+STALL = 0.1
 
 
 class Stalls:
@@ -28,6 +30,20 @@ class Stalls:
 
     def __exit__(self, *_):
         self.longest = max(float(watcher.communicate(b"\n")[0]) for watcher in self.watchers)
+
+
+def repeat_after_stalls(failure, attempt, tries=3):
+    """Returns the first true value of `attempt`. A failed try is repeated only if the machine
+    stalled during that try. `failure` describes a failed try, for the messages."""
+    for _ in range(tries):
+        with Stalls() as stalls:
+            if value := attempt():
+                return value
+        longest = f"the longest pause of a processor was {stalls.longest * 1000:.0f} ms"
+        if stalls.longest < STALL:
+            raise AssertionError(f"{failure}, and the machine did not stall: {longest}")
+        print(f"{failure} while the machine stalled: {longest}", file=sys.stderr)
+    raise AssertionError(f"{failure} in {tries} tries, and the machine stalled in each")
 
 
 def watch(processor):

@@ -1,11 +1,11 @@
 """Stops: what a person can have a node suffer, where faults are allowed. Each is shown by the status,
 ends with its opposite, and breaks no rule."""
 
-from case import ProcessTest, SharedClusterTest, report_of
+from case import ProcessTest, SharedClusterTest, report_of, with_one_leader
 from cluster import wait_until
 
 
-class Stops(SharedClusterTest):
+class _StopsCase(ProcessTest):
     """Each test leaves the cluster as it found it."""
 
     def stop(self, *words):
@@ -24,6 +24,8 @@ class Stops(SharedClusterTest):
         for node in self.cluster.settle():
             self.assertFalse([n for n in node["notes"] if any(f"{w} " in n for w in ours)], node)
 
+
+class Stops(_StopsCase, SharedClusterTest):
     def test_what_a_delayed_node_says_is_late_and_counts_all_the_same(self):
         for node_id in self.cluster.nodes:
             self.stop("delay", node_id, 100)
@@ -32,18 +34,6 @@ class Stops(SharedClusterTest):
         self.assertEqual(self.cluster.get("delayed"), b"value")
         for node_id in self.cluster.nodes:
             self.stop("delay", node_id, 0)
-
-    def test_what_nobody_says_is_accepted_is_decided_after_the_release(self):
-        leader = self.cluster.leader()
-        others = [n for n in self.cluster.nodes if n != leader]
-        for node_id in others:
-            self.stop("hold", node_id, "accepted")
-        self.assert_shown(others[0], "holds back each Accepted")
-        done = self.cluster.cairn("put", "--timeout", "1", "held", "value")
-        self.assertEqual(done.code, 5, done)
-        for node_id in others:
-            self.assertRegex(self.stop("release", node_id), r"[1-9]\d* messages? leaves? now")
-        self.assertEqual(self.cluster.get("held"), b"value")
 
     def test_nobody_leads_on_promises_that_are_held(self):
         leader = self.cluster.leader()
@@ -62,21 +52,6 @@ class Stops(SharedClusterTest):
         self.assertIn(self.cluster.leader(), others)
         self.stop("resume", leader)
 
-    def test_who_is_not_told_what_is_decided_does_not_apply_it(self):
-        leader = self.cluster.leader()
-        self.cluster.settle()
-        self.stop("hold", leader, "decided")
-        first = self.cluster.put("told", "1")["slot"]
-        second = self.cluster.put("told", "2")["slot"]
-        follower = next(n for n in self.cluster.nodes if n != leader)
-        # The second block says that the first one is decided, if anybody says so.
-        wait_until("it has the blocks", lambda: self.report(follower)["tip"] >= second)
-        self.assertLess(self.report(follower)["decided"], first)
-        self.assertNotEqual(self.cluster.get("told", "--stale", "--node", str(follower)), b"1")
-        self.stop("release", leader)
-        self.cluster.settle()
-        self.assertEqual(self.cluster.get("told", "--stale", "--node", str(follower)), b"2")
-
     def test_a_paused_leader_is_deposed_and_answers_nothing_old_when_it_goes_on(self):
         self.cluster.put("paused", "old")
         leader = self.cluster.leader()
@@ -88,21 +63,6 @@ class Stops(SharedClusterTest):
         self.cluster[leader].answers("resume", "goes on")
         self.assertEqual(reader.wait(), 0)
         self.assertEqual(self.cluster.get("paused", "--node", str(leader)), b"new")
-
-    def test_a_node_dies_right_before_or_right_after_a_commit(self):
-        victim = self.cluster.follower()
-        node = self.cluster[victim]
-        for when, has_it in (("before", False), ("after", True)):
-            self.stop("crash", victim, "off")
-            before = self.cluster.settle()[0]["tip"]
-            self.stop("crash", victim, when)
-            self.assert_shown(victim, f"dies {when} its next commit")
-            slot = self.cluster.put("crash", when)["slot"]
-            self.assertEqual(node.wait_exit(), -9)
-            tip = self.cluster.cairn("verify", node.data, "--json").json["tip"]
-            self.assertEqual(tip, slot if has_it else before)
-            node.start()
-            self.cluster.settle()
 
     def test_a_slow_disk_is_fast_again_when_it_is_told_to(self):
         leader = self.cluster.leader()
@@ -138,6 +98,55 @@ class Stops(SharedClusterTest):
         self.assertEqual(self.cluster.get("wiped", "--stale", "--node", str(victim)), b"value")
         kept = {path.name for path in (self.cluster[victim].data / "quarantine").iterdir()}
         self.assertLessEqual({"ledger-1", "guard-1", "state-1"}, kept)
+
+
+class StopsAlone(_StopsCase):
+    def form(self):
+        self.cluster = self.make_cluster(3).form()
+        return self.cluster
+
+    @with_one_leader
+    def test_what_nobody_says_is_accepted_is_decided_after_the_release(self, cluster, leader):
+        others = [n for n in cluster.nodes if n != leader]
+        for node_id in others:
+            self.stop("hold", node_id, "accepted")
+        self.assert_shown(others[0], "holds back each Accepted")
+        done = cluster.cairn("put", "--timeout", "1", "held", "value")
+        self.assertEqual(done.code, 5, done)
+        for node_id in others:
+            self.assertRegex(self.stop("release", node_id), r"[1-9]\d* messages? leaves? now")
+        self.assertEqual(cluster.get("held"), b"value")
+
+    @with_one_leader
+    def test_who_is_not_told_what_is_decided_does_not_apply_it(self, cluster, leader):
+        cluster.settle()
+        self.stop("hold", leader, "decided")
+        first = cluster.put("told", "1")["slot"]
+        second = cluster.put("told", "2")["slot"]
+        follower = next(n for n in cluster.nodes if n != leader)
+        # The second block says that the first one is decided, if anybody says so.
+        wait_until("it has the blocks", lambda: self.report(follower)["tip"] >= second)
+        self.assertLess(self.report(follower)["decided"], first)
+        self.assertNotEqual(cluster.get("told", "--stale", "--node", str(follower)), b"1")
+        self.stop("release", leader)
+        cluster.settle()
+        self.assertEqual(cluster.get("told", "--stale", "--node", str(follower)), b"2")
+
+    @with_one_leader
+    def test_a_node_dies_right_before_or_right_after_a_commit(self, cluster, leader):
+        victim = next(n for n in cluster.nodes if n != leader)
+        node = cluster[victim]
+        for when, has_it in (("before", False), ("after", True)):
+            self.stop("crash", victim, "off")
+            before = cluster.settle()[0]["tip"]
+            self.stop("crash", victim, when)
+            self.assert_shown(victim, f"dies {when} its next commit")
+            slot = cluster.put("crash", when)["slot"]
+            self.assertEqual(node.wait_exit(), -9)
+            tip = cluster.cairn("verify", node.data, "--json").json["tip"]
+            self.assertEqual(tip, slot if has_it else before)
+            node.start()
+            cluster.settle()
 
 
 class StopsDenied(ProcessTest):

@@ -4,7 +4,7 @@ and what happened judged by the trace: in which order promises, syncs, votes and
 import copy
 import unittest
 
-from case import ProcessTest, report_of, steady_leader
+from case import ProcessTest, report_of, steady_leader, with_one_leader
 from cluster import Cluster, wait_until
 from load import Shell
 from watch import Watch, in_order, judge
@@ -16,23 +16,9 @@ def at_least(least):
     return lambda value: value >= least
 
 
-class Tradition(ProcessTest):
-    """One cluster plays all of them. Each scenario begins and ends with all nodes up, and the whole
-    trace since the first start must be right."""
-
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.cluster = Cluster(SIZE)
-        cls.addClassCleanup(cls.cluster.close)
-        cls._clusters.append(cls.cluster)
-        cls.watch = Watch(cls.cluster)
-        cls.cluster.form()
-
-    def setUp(self):
-        self.leader = self.rest()
-        self.follower = next(node for node in self.cluster.nodes if node != self.leader)
-        self.since = len(self.watch.events)
+class _TraditionCase(ProcessTest):
+    """Each scenario begins and ends with all nodes up, and the whole trace since the first start
+    must be right."""
 
     def tearDown(self):
         self.rest()
@@ -50,34 +36,23 @@ class Tradition(ProcessTest):
             self.watch.sees(0, {"node": node, "event": "decided", "slot": at_least(tip)})
         return leader
 
-    def test_an_operation_of_a_client_is_served_by_the_leader(self):
-        slot = self.cluster.put("a", "1", "--node", str(self.follower))["slot"]
-        leader = {"node": self.leader}
-        self.watch.sees(
-            self.since,
-            {"node": self.follower, "event": "ForwardWrite", "to": self.leader},
-            leader | {"event": "Accept", "slot": slot},
-            leader | {"event": "decided", "slot": slot, "by": lambda by: len(by) >= 3},
-            leader | {"event": "ForwardAnswer", "to": self.follower, "slot": slot},
-        )
 
-    def test_a_follower_fails_comes_back_and_catches_up(self):
-        tip = self.cluster.settle()[0]["tip"]
-        self.cluster.kill(self.follower)
-        slot = [self.cluster.put("a", str(value)) for value in range(3)][-1]["slot"]
-        wait_until(
-            "the leader misses it",
-            lambda: report_of(self.cluster, self.leader)["links"][str(self.follower)] != "up",
-        )
-        self.cluster.start(self.follower)
-        decided = {"node": self.leader, "event": "decided", "slot": slot}
-        follower = {"node": self.follower}
-        # That a block is decided it may hear before it has the block on its disk.
-        self.watch.sees(self.since, decided, follower | {"event": "synced", "tip": at_least(slot)})
-        self.watch.sees(
-            self.since, decided, follower | {"event": "decided", "slot": at_least(slot)}
-        )
-        self.cluster[self.follower].says(f"{slot - tip} blocks behind")
+class Tradition(_TraditionCase):
+    """One cluster plays all of these scenarios."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster = Cluster(SIZE)
+        cls.addClassCleanup(cls.cluster.close)
+        cls._clusters.append(cls.cluster)
+        cls.watch = Watch(cls.cluster)
+        cls.cluster.form()
+
+    def setUp(self):
+        self.leader = self.rest()
+        self.follower = next(node for node in self.cluster.nodes if node != self.leader)
+        self.since = len(self.watch.events)
 
     def test_the_leader_fails_and_another_one_goes_on_with_what_was_accepted(self):
         others = [node for node in self.cluster.nodes if node != self.leader]
@@ -101,23 +76,6 @@ class Tradition(ProcessTest):
             {"node": new, "event": "decided", "slot": at_least(slot), "by": lambda by: len(by) > 2},
         )
         self.cluster[new].says(r"leads in ballot \d+\.\d with the promises of nodes")
-
-    def test_a_link_fails_and_is_fixed(self):
-        ends = (str(self.leader), str(self.follower))
-        self.assertEqual(self.cluster.cairn("fault", "failLink", *ends).code, 0)
-        slot = self.cluster.put("a", "cut")["slot"]
-        # It hears nothing of its leader, and gets the block from somebody else.
-        decided = {"node": self.follower, "event": "decided", "slot": at_least(slot)}
-        self.watch.sees(
-            self.since,
-            {"node": self.leader, "event": "decided", "slot": slot},
-            {"node": self.follower, "event": "Blocks", "from": lambda node: node != self.leader},
-            decided | {"from": lambda node: node != self.leader},
-        )
-        self.assertEqual(self.cluster.cairn("fault", "fixLink", *ends).code, 0)
-        self.rest()
-        slot = self.cluster.put("a", "fixed")["slot"]
-        self.watch.sees(self.since, decided | {"slot": at_least(slot), "from": self.leader})
 
     def test_a_minority_decides_nothing(self):
         minority = [self.leader, self.follower]
@@ -152,6 +110,70 @@ class Tradition(ProcessTest):
         for node in self.cluster.nodes.values():
             node.says(r"blocks verified, \d+ replayed")
         self.assertEqual(self.cluster.get("a"), b"kept")
+
+
+class TraditionAlone(_TraditionCase):
+    def form(self):
+        self.cluster = self.make_cluster(SIZE)
+        self.watch = Watch(self.cluster)
+        self.cluster.form()
+        self.rest()
+        self.since = len(self.watch.events)
+        return self.cluster
+
+    @with_one_leader
+    def test_an_operation_of_a_client_is_served_by_the_leader(self, cluster, leader):
+        follower = next(node for node in cluster.nodes if node != leader)
+        slot = cluster.put("a", "1", "--node", str(follower))["slot"]
+        at_leader = {"node": leader}
+        self.watch.sees(
+            self.since,
+            {"node": follower, "event": "ForwardWrite", "to": leader},
+            at_leader | {"event": "Accept", "slot": slot},
+            at_leader | {"event": "decided", "slot": slot, "by": lambda by: len(by) >= 3},
+            at_leader | {"event": "ForwardAnswer", "to": follower, "slot": slot},
+        )
+
+    @with_one_leader
+    def test_a_follower_fails_comes_back_and_catches_up(self, cluster, leader):
+        follower = next(node for node in cluster.nodes if node != leader)
+        tip = cluster.settle()[0]["tip"]
+        cluster.kill(follower)
+        slot = [cluster.put("a", str(value)) for value in range(3)][-1]["slot"]
+        wait_until(
+            "the leader misses it",
+            lambda: report_of(cluster, leader)["links"][str(follower)] != "up",
+        )
+        cluster.start(follower)
+        decided = {"node": leader, "event": "decided", "slot": slot}
+        at_follower = {"node": follower}
+        # That a block is decided it may hear before it has the block on its disk.
+        self.watch.sees(
+            self.since, decided, at_follower | {"event": "synced", "tip": at_least(slot)}
+        )
+        self.watch.sees(
+            self.since, decided, at_follower | {"event": "decided", "slot": at_least(slot)}
+        )
+        cluster[follower].says(f"{slot - tip} blocks behind")
+
+    @with_one_leader
+    def test_a_link_fails_and_is_fixed(self, cluster, leader):
+        follower = next(node for node in cluster.nodes if node != leader)
+        ends = (str(leader), str(follower))
+        self.assertEqual(cluster.cairn("fault", "failLink", *ends).code, 0)
+        slot = cluster.put("a", "cut")["slot"]
+        # It hears nothing of its leader, and gets the block from somebody else.
+        decided = {"node": follower, "event": "decided", "slot": at_least(slot)}
+        self.watch.sees(
+            self.since,
+            {"node": leader, "event": "decided", "slot": slot},
+            {"node": follower, "event": "Blocks", "from": lambda node: node != leader},
+            decided | {"from": lambda node: node != leader},
+        )
+        self.assertEqual(cluster.cairn("fault", "fixLink", *ends).code, 0)
+        self.rest()
+        slot = cluster.put("a", "fixed")["slot"]
+        self.watch.sees(self.since, decided | {"slot": at_least(slot), "from": leader})
 
 
 def event(node, name, text="", **fields):

@@ -7,11 +7,13 @@ from case import ProcessTest, steady_leader
 from cluster import clean_environment, run_cairn, wait_until
 
 
-class TwoClusters(ProcessTest):
+class _TwoClustersCase(ProcessTest):
     def setUp(self):
         self.a = self.make_cluster(3, name="twin").form()
         self.b = self.make_cluster(3, name="twin").form()
 
+
+class TwoClusters(_TwoClustersCase):
     def identities(self, cluster):
         return {node["formed"] for node in cluster.status()["nodes"]}
 
@@ -30,6 +32,8 @@ class TwoClusters(ProcessTest):
         self.a.settle(1, 2, 3)
         self.assertEqual(self.identities(self.a), before)
 
+
+class TwoClustersAlone(_TwoClustersCase):
     def test_a_wrong_address_in_one_file_disturbs_neither_cluster_and_is_named(self):
         self.a.put("whose", "a")
         self.b.put("whose", "b")

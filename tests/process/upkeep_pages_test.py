@@ -4,10 +4,9 @@ import json
 import pathlib
 import re
 import shutil
-import subprocess
 
 from case import ProcessTest, steady_leader
-from cluster import PATIENCE, PROGRAM, TOO_LATE_TO_LEAD, clean_environment, wait_until
+from cluster import PATIENCE, PROGRAM, clean_environment, hand_over, run_cairn
 from manual_test import page, section
 
 
@@ -23,18 +22,18 @@ class UpkeepPages(ProcessTest):
         self.cluster = self.make_cluster(3)
         self.assertEqual(self.cluster.cairn("keys", "init").code, 0)
 
-    def shell(self, script, typed="", **variables):
-        """Returns what the script printed; None if a handover took too long."""
+    def run_script(self, script, typed="", **variables):
         path = f"{pathlib.Path(PROGRAM).parent}:{clean_environment()['PATH']}"
         environment = clean_environment(
             PATH=path, CAIRN_CONFIG=self.cluster.config, CAIRN_TIMEOUT=30, **variables)
-        done = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=self.cluster.directory,
-                              env=environment, input=typed, capture_output=True, text=True,
-                              timeout=3 * PATIENCE, check=False)
-        if TOO_LATE_TO_LEAD in done.stderr:
-            return None
-        self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}{done.stderr}")
-        return done.stdout
+        return run_cairn("-eo", "pipefail", "-c", script, program="bash", stdin=typed.encode(),
+                         cwd=self.cluster.directory, environment=environment, patience=3 * PATIENCE)
+
+    def shell(self, script, typed="", **variables):
+        """Returns the output of the script, which must succeed."""
+        done = self.run_script(script, typed, **variables)
+        self.assertEqual(done.code, 0, done)
+        return done.text
 
     def start_from(self, name):
         self.cluster.kill()
@@ -103,8 +102,9 @@ class UpkeepPages(ProcessTest):
     def test_an_upgrade_prints_what_the_page_says(self):
         self.cluster.server_words = ("--cluster-version", "1")
         steady_leader(self.cluster.form())
-        wait_until("the leader hands over",
-                   lambda: self.shell(commands_in("upgrades", "One node at a time")))
+        done = hand_over(lambda: self.run_script(commands_in("upgrades", "One node at a time")))
+        self.assertEqual(done.code, 0, done)
+        self.assertIn("node 2 leads", done.text)
         steady_leader(self.cluster)
         script = commands_in("upgrades", "Raise the cluster version")
         said = self.shell(script)
