@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the manual: types its sessions into real clusters on free ports, compares the output, and checks
 # its lists and links. Part of scripts/test.sh as process.Readme, process.RecoveryPage,
-# process.Exercises and process.Manual.
+# process.ExercisesAlone and process.Manual.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"

@@ -5,7 +5,7 @@ import unittest
 
 from case import ProcessTest
 from cluster import wait_until
-from load import Writer, unique_puts
+from load import Shell, Writer, unique_puts
 from small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
 
 
@@ -35,6 +35,15 @@ class _FullDiskCase(ProcessTest):
 
     def full(self):
         return {node["id"] for node in self.cluster.status()["nodes"] if node["full"]}
+
+    def assert_readable(self, puts):
+        """One client reads the values of all these lines."""
+        reader = Shell(self.cluster, self.cluster.leader())
+        for line in puts:
+            _, key, value = line.split()
+            answer = reader.ask(f"get {key}")
+            self.assertEqual(answer.get("value"), value, answer)
+        reader.close()
 
     def tip(self, node_id):
         nodes = self.cluster.status()["nodes"]
@@ -112,10 +121,7 @@ class FullDisk(_FullDiskCase):
             self.cluster.start(full)
         for writer in writers:
             writer.wait_for(20)
-        acknowledged = [line for writer in writers for line, _ in writer.finish()]
-        for line in acknowledged:
-            _, key, value = line.split()
-            self.assertEqual(self.cluster.get(key).decode(), value)
+        self.assert_readable([line for writer in writers for line, _ in writer.finish()])
         self.cluster.settle(*self.cluster.nodes)
         self.cluster.stop()
         self.cluster.verify_all()
@@ -147,9 +153,7 @@ class FullDiskAlone(_FullDiskCase):
         writer.wait_for(20)
         acknowledged = writer.finish()
         self.assertEqual(writer.refused, [], "a majority had room all the time")
-        for line, _ in acknowledged:
-            _, key, value = line.split()
-            self.assertEqual(self.cluster.get(key).decode(), value)
+        self.assert_readable(line for line, _ in acknowledged)
         self.cluster.settle()
         self.cluster.stop()
         self.cluster.verify_all()

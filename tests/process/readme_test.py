@@ -3,6 +3,7 @@
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 
 from case import ProcessTest, steady_leader
@@ -137,13 +138,10 @@ class RecoveryPage(ProcessTest):
         self.assertIn("2 passed", self.finish(script))
 
 
-class Exercises(ProcessTest):
+class ExercisesAlone(ProcessTest):
     """Of a class. Node 5 leads in the text; here, whoever does stands for it."""
 
     maxDiff = None
-
-    def setUp(self):
-        self.cluster = self.make_cluster(5).form()
 
     def type(self, command):
         environment = clean_environment(CAIRN_CONFIG=self.cluster.config)
@@ -208,11 +206,22 @@ class Exercises(ProcessTest):
         text = EXERCISES.read_text("utf-8").split("## Nine exercises\n")[1].split("\n## ")[0]
         exercises = re.split(r"(?m)^\*\*\d\. ", text)[1:]
         self.assertEqual(len(exercises), 9)
+        self.undisturbed(lambda: self.match_their_text(exercises))
+
+    def match_their_text(self, exercises):
+        """An election that the text does not expect changes what the commands print."""
+        self.cluster = self.make_cluster(5).form()
         for exercise in exercises:
             for command, expected, said in self.play("### begin\n" + exercise):
                 # Whichever node has heard of the last decision first is compared with the others.
                 same = self.assertCountEqual if "verify" in command else self.assertEqual
-                same(words_alone(said), words_alone("\n".join(expected)), command)
+                try:
+                    same(words_alone(said), words_alone("\n".join(expected)), command)
+                except AssertionError as difference:
+                    print(difference, file=sys.stderr)
+                    self.cluster.kill()
+                    return False
+        return True
 
 
 def words_alone(text):
