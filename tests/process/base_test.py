@@ -9,7 +9,7 @@ import urllib.request
 from case import ProcessTest, SharedClusterTest, report_of
 from cluster import wait_until
 from pruned import TILE, Past
-from rot import flip
+from rot import flip, flip_in_value
 
 VOTERS = ("leader", "follower")
 
@@ -210,7 +210,12 @@ class InstallOfABase(ProcessTest):
         wait_until("status says so", lambda: words in cluster.cairn("status").text)
         wait_until("node 1 lacks it, too", lambda: report_of(cluster, 1)["lost_parts"] == 1)
         words = f"node 3: not compared: it has not reached slot {past.base}"
-        wait_until("verify says so", lambda: words in cluster.cairn("verify", "--cluster").text)
+
+        def verify_says_so():
+            done = cluster.cairn("verify", "--cluster", "--timeout", "5")
+            return done.code == 4 and words in done.text
+
+        wait_until("verify says so", verify_says_so)
         cluster.kill(3)
         cluster.start()
         past.await_base(3)
@@ -222,8 +227,7 @@ class InstallOfABase(ProcessTest):
         self.cluster[3].stop()
         past.prune()
         past.delete_derived(3)
-        (blocks,) = (self.cluster[3].data / "ledger").rglob("*.blocks")
-        flip(blocks, (blocks.read_bytes().index(past.large(1)[:64]) + 9) / blocks.stat().st_size)
+        flip_in_value(self.cluster[3].data / "ledger", past.large(1))
         self.assert_installs_and_votes(past)
 
 

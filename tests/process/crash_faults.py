@@ -275,7 +275,7 @@ def _tables(data):
         file
         for part in ("ledger", "state")
         for file in glob.glob(f"{part}/*", root_dir=data)
-        if file.endswith((".sst", ".blocks", ".blob"))
+        if file.endswith((".sst", ".blob"))
     }
 
 

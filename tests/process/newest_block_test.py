@@ -22,7 +22,7 @@ def rot(node, needle):
 class NewestBlock(ProcessTest):
     def test_two_nodes_of_three_fetch_it_from_the_third_and_stay_who_they_are(self):
         cluster = self.make_cluster(3).form()
-        for suffix, size in ((".log", 8), (".blocks", 20_000), (".sst", 8)):
+        for suffix, size in ((".log", 8), (".log", 20_000), (".sst", 8), (".sst", 20_000)):
             value = secrets.token_hex(size)
             cluster.put("key", value)
             cluster.settle()

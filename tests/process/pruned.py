@@ -7,7 +7,7 @@ from case import report_of
 from cluster import wait_until
 from load import Shell
 
-# Bytes. The state of a node keeps only the place of such a value, and each one fills a part.
+# Bytes. Each such value fills a part of a checkpoint.
 LARGE = 200_000
 # Blocks. The history tree has files only for whole tiles of so many.
 TILE = 256

@@ -8,7 +8,7 @@ from cluster import wait_until
 from load import Shell
 
 TIMEOUT = ("--timeout", "60")
-# Bytes. The state of a node keeps only the place of such a value.
+# Bytes. The state keeps such a value in a blob file.
 LARGE = 200_000
 
 

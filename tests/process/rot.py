@@ -1,5 +1,7 @@
 """What old disks do: bytes change by themselves, and files are gone."""
 
+import re
+
 
 def table_of(directory):
     """The largest table file of a RocksDB directory."""
@@ -17,3 +19,24 @@ def flip(path, part):
         file.seek(at)
         file.write(bytes([before ^ 0x10]))
     return at, before
+
+
+def flip_in_value(directory, value):
+    """Flips a bit in each copy of a random value in a RocksDB directory, and returns the changed
+    files. A put that was sent again may be stored in two blocks."""
+    # A log splits its records every 32 KiB, which may cut one of the two samples.
+    middle = len(value) // 2
+    samples = [value[at:at + 32] for at in (middle, middle + 32)]
+    changed = []
+    for path in sorted(directory.iterdir()):
+        try:
+            with open(path, "r+b") as file:
+                found = list(re.finditer(b"|".join(map(re.escape, samples)), file.read()))
+                for match in found:
+                    file.seek(match.start())
+                    file.write(bytes([match[0][0] ^ 0x10]))
+        except FileNotFoundError:  # A running node has deleted it.
+            continue
+        changed += [path] if found else []
+    assert changed, f"no file in {directory} has the value"
+    return changed

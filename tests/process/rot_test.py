@@ -9,7 +9,7 @@ import shutil
 from case import ProcessTest
 from cluster import wait_until
 from load import Writer, unique_puts
-from rot import flip, table_of
+from rot import flip, flip_in_value, table_of
 
 FLIPPED = 0.4  # of the table: among its blocks, not in its index
 
@@ -128,7 +128,8 @@ class Rot(ProcessTest):
         self.node.start()
         self.node.says("until then this node neither votes nor serves")
         other = next(n for n in self.cluster.nodes if n != self.node.id)
-        done = self.cluster.cairn("get", "--stale", "--node", str(self.node.id), "w1-1")
+        done = self.cluster.cairn("get", "--stale", "--node", str(self.node.id), "w1-1",
+                                  "--timeout", "5")
         self.assertEqual(done.code, 4, done)
         self.assertIn("is fetching blocks", done.err)
         self.cluster.start(other)
@@ -184,10 +185,10 @@ class Rot(ProcessTest):
         self.form(large_puts, each=180)
         self.node.start()
         self.node.says("listens on")
-        blocks = self.node.data / "ledger" / "000001.blocks"
-        flip(blocks, 0.01)
+        oldest = self.acknowledged[0].split()[2]
+        (table,) = flip_in_value(self.node.data / "ledger", oldest.encode())
         self.node.says(r"(?s)is damaged.*This node restarts")
-        self.assertIn(str(blocks), self.node.log())
+        self.assertIn(str(table), self.node.log())
         self.node.says("the damaged one was moved to .*quarantine/ledger-1")
         self.node.says("leads")
         self.assert_whole()
