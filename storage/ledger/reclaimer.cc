@@ -40,16 +40,14 @@ class PrunedBlockFilters final : public rocksdb::CompactionFilterFactory {
   std::shared_ptr<const std::atomic<Slot>> base_;
 };
 
-std::unique_ptr<rocksdb::Iterator> UncachedFrom(rocksdb::DB* db, Slot slot) {
+/// Whether a block from slot 1 up to below `base` is stored. Also true if that can't be read.
+bool HasBlockBelow(rocksdb::DB* db, Slot base) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
-  at->Seek(BlockKey(slot));
-  return at;
-}
-
-std::optional<Slot> SlotAt(const rocksdb::Iterator& at) {
-  return at.Valid() ? SlotOfKey(at.key().ToStringView()) : std::nullopt;
+  const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
+  at->Seek(BlockKey(1));
+  return !at->status().ok() ||
+         (at->Valid() && SlotOfKey(at->key().ToStringView()).value_or(base) < base);
 }
 
 }  // namespace
@@ -118,19 +116,26 @@ rocksdb::Status Reclaimer::DropTables(Slot base) {
 }
 
 rocksdb::Status Reclaimer::Compact(Slot base) {
-  if (const auto at = UncachedFrom(db_, 1);
-      at->status().ok() && SlotAt(*at).value_or(base) >= base) {
-    return rocksdb::Status::OK();
-  }
   const std::string first = BlockKey(1);
   const std::string last = BlockKey(base - 1);
   const rocksdb::Slice from(first);
   const rocksdb::Slice to(last);
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;  // Commits stall if level 0 must wait.
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   options.canceled = &stop_;
-  return db_->CompactRange(options, &from, &to);
+  // The first pass skips the tables that an automatic compaction writes meanwhile, although that one
+  // has no filter. The second pass takes them.
+  for (const auto tables : {rocksdb::BottommostLevelCompaction::kForceOptimized,
+                            rocksdb::BottommostLevelCompaction::kForce}) {
+    if (!HasBlockBelow(db_, base)) {
+      break;
+    }
+    options.bottommost_level_compaction = tables;
+    if (rocksdb::Status status = db_->CompactRange(options, &from, &to); !status.ok()) {
+      return status;
+    }
+  }
+  return rocksdb::Status::OK();
 }
 
 }  // namespace cairn::storage

@@ -365,6 +365,20 @@ TEST_F(LedgerBaseTest, AStartGivesBackWhatIsLeftAndRewritesNothingOtherwise) {
   EXPECT_EQ(Files(".sst"), tables);
 }
 
+TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfTheFlushOfAPruneStartsAnAutomaticCompaction) {
+  // Each start writes one table to level 0, and the fourth table starts a compaction.
+  Fill(100, 25, 25, 100'000);
+  for (const Slot tip : {50, 75, 100}) {
+    Reopen();
+    Append(tip, tip);
+  }
+  ASSERT_EQ(Files(".sst").size(), 3U);
+  Prune(99);
+  ExpectWhole(99, 100);
+  ledger_.reset();
+  EXPECT_LT(BytesOf(".sst"), 3 * 100'000U);
+}
+
 TEST_F(LedgerBaseTest, DamageThatTheReclaimerMeetsIsReported) {
   Fill(20, 20, 20, 40'000);
   Reopen();
