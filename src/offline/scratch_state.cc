@@ -74,7 +74,8 @@ Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
                                          path_.substr(0, path_.rfind('/')), free >> 20));
 }
 
-Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes) {
+Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes,
+                                                         storage::State::Options options) {
   const std::string parent = system::ScratchFolder();
   RemoveLeftovers(parent);
   std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
@@ -86,7 +87,8 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes) {
   if (Status room = scratch->CheckRoom(bytes); !room.ok()) {
     return room;
   }
-  auto state = storage::State::Open(path, {.name = "replay"});
+  options.name = "replay";
+  auto state = storage::State::Open(path, options);
   if (!state.ok()) {
     return state.status();
   }

@@ -20,7 +20,8 @@ class ScratchState {
  public:
   /// Makes an empty state. Removes the folders that killed runs of this user have left. Other if no folder
   /// can be made, or if fewer than `bytes` are free there.
-  static Result<std::unique_ptr<ScratchState>> Make(std::uintmax_t bytes);
+  static Result<std::unique_ptr<ScratchState>> Make(std::uintmax_t bytes,
+                                                    storage::State::Options options = {});
   /// Removes the folder.
   ~ScratchState();
   ScratchState(const ScratchState&) = delete;

@@ -199,9 +199,12 @@ using BasePtr = std::shared_ptr<storage::BaseFile>;
 
 /// A table for the replay of the state in `path`: that of the base, or an empty one.
 kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateInDoubt* doubt) {
+  // Writing an overlay of large values takes three times its size in memory.
+  constexpr std::size_t kMemory = std::size_t{4} << 20;
   // A merge of its tables needs their room once more.
   auto scratch =
-      ScratchState::Make(2 * (storage::BytesOfFiles(path) + storage::PlacedBytes(*doubt->state)));
+      ScratchState::Make(2 * (storage::BytesOfFiles(path) + storage::PlacedBytes(*doubt->state)),
+                         {.overlay_bytes = kMemory, .read_bytes = kMemory});
   Status status = scratch.status();
   if (status.ok() && base->slot() > 0) {
     status = scratch.value()->state()->LoadBase(base->get()->reader(), [](std::size_t) {});
