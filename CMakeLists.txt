@@ -85,6 +85,7 @@ endif()
 
 # cairn_library(NAME FOLDERS folder... USES library... [COLD]): one library of these folders and their
 # subfolders. COLD is for code that serves no request: at -Og, it compiles in less than half the time.
+set(cold $<$<CONFIG:Release>:-Og>)
 function(cairn_library name)
   cmake_parse_arguments(PARSE_ARGV 1 library COLD "" "FOLDERS;USES")
   list(TRANSFORM library_FOLDERS APPEND /*.cc)
@@ -94,7 +95,7 @@ function(cairn_library name)
   target_include_directories(cairn_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
   target_link_libraries(cairn_${name} PUBLIC ${library_USES})
   if(library_COLD)
-    target_compile_options(cairn_${name} PRIVATE $<$<CONFIG:Release>:-Og>)
+    target_compile_options(cairn_${name} PRIVATE ${cold})
   endif()
 endfunction()
 
@@ -157,6 +158,7 @@ cairn_library(cli FOLDERS src/cli USES cairn_server cairn_offline cairn_load CLI
 
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
+target_compile_options(cairn PRIVATE ${cold})
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_custom_target(cairn_release
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${PROJECT_BINARY_DIR}
