@@ -61,6 +61,28 @@ Result<std::uint64_t> FindPlacedValues(node::DurableState* durable, const LogLin
   return bytes;
 }
 
+Status VerifyChain(const storage::Ledger& ledger, const LogLine& log) {
+  constexpr Slot kBlocksPerStep = 256;
+  const Slot base = ledger.base();
+  const Slot tip = ledger.head().tip;
+  Micros due = system::MonotonicNow() + kProgressInterval;
+  std::optional<Hash> hash;
+  for (Slot last = tip; last > base;) {
+    const Slot first = last - std::min(last - base, kBlocksPerStep) + 1;
+    const storage::Ledger::Checked checked = ledger.Check(first, last, hash);
+    if (checked.highest_bad) {
+      return checked.problem;
+    }
+    hash = checked.below;
+    last = first - 1;
+    if (IsProgressDue(&due)) {
+      log(fmt::format("verifying the chain before the state is rebuilt: {} of {} blocks",
+                      tip - last, tip - base));
+    }
+  }
+  return Status::Ok();
+}
+
 Status DeleteStateWithPlacedValues(node::DurableState* durable, std::uint64_t placed_bytes,
                                    const LogLine& log) {
   const storage::DataDirectory& directory = durable->directory;

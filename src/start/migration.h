@@ -22,6 +22,9 @@ using LogLine = std::function<void(const std::string& line)>;
 [[nodiscard]] Result<std::uint64_t> FindPlacedValues(node::DurableState* durable,
                                                      const LogLine& log);
 
+/// Verifies all blocks from the base to the tip, except known holes. Returns kIntegrity for damage.
+[[nodiscard]] Status VerifyChain(const storage::Ledger& ledger, const LogLine& log);
+
 /// Closes and deletes the state, so that the start rebuilds it. Returns kOther and changes nothing if
 /// the disk has too little free space for `placed_bytes` of additional values.
 [[nodiscard]] Status DeleteStateWithPlacedValues(node::DurableState* durable,

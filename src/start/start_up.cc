@@ -232,8 +232,13 @@ Status MigrateState(node::DurableState* memory, const config::Cluster& cluster,
   if (!placed.ok() || placed.value() == 0) {
     return placed.status();
   }
-  // The old state stays until the chain is complete: it knows the members, and may be the only copy of keys.
-  Status status = FetchFor(memory, cluster, 0, talk);
+  // The old state stays until the base and the chain are complete: it knows the members, and may be
+  // the only copy of some keys.
+  if (Status verified = VerifyChain(*memory->ledger, inform); !verified.ok()) {
+    return SalvageNext(memory->directory.path(), verified, talk);
+  }
+  Status status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
+  status = status.ok() ? FetchFor(memory, cluster, 0, talk) : status;
   status = status.ok() ? DeleteStateWithPlacedValues(memory, placed.value(), inform) : status;
   if (!status.ok()) {
     return status;

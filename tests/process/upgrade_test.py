@@ -1,42 +1,15 @@
 """Data directories of older versions: today's program goes on with them."""
 
-import json
-import pathlib
 import re
 import shutil
 import tarfile
 
 from case import ProcessTest, steady_leader
 from cluster import run_cairn, wait_until
+from samples import SAMPLES, fields_of, unpack
 
-ARCHIVES = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("*.tar.xz"))
-CLUSTERS = sorted((pathlib.Path(__file__).resolve().parents[1] / "upgrade").glob("clusters/*.xz"))
-
-
-def unpack(archive, cluster):
-    """Gives the cluster the files of a sample, for their owner alone; returns what is recorded."""
-    with tarfile.open(archive) as files:
-        for member in files:
-            path = cluster.directory / member.name
-            for folder in reversed(pathlib.Path(member.name).parents):
-                (cluster.directory / folder).mkdir(mode=0o700, exist_ok=True)
-            path.write_bytes(files.extractfile(member).read())
-            path.chmod(0o600)
-    text = cluster.config.read_text()
-    for node_id in cluster.nodes:
-        text = text.replace("client_port = 0", f"client_port = {cluster.client_port(node_id)}", 1)
-        text = text.replace("peer_port = 0", f"peer_port = {cluster.peer_port(node_id)}", 1)
-    cluster.config.write_text(text)
-    return json.loads((cluster.directory / "recorded.json").read_text())
-
-
-def fields_of(then, now):
-    """`now` without the fields that JSON objects have gained since `then`."""
-    if isinstance(then, dict) and isinstance(now, dict):
-        return {name: fields_of(then[name], now[name]) for name in then if name in now}
-    if isinstance(then, list) and isinstance(now, list) and len(then) == len(now):
-        return [fields_of(*pair) for pair in zip(then, now)]
-    return now
+ARCHIVES = sorted(SAMPLES.glob("*.tar.xz"))
+CLUSTERS = sorted(SAMPLES.glob("clusters/*.xz"))
 
 
 class Upgrade(ProcessTest):
@@ -85,6 +58,7 @@ class Upgrade(ProcessTest):
                 self.assertEqual(cluster.stop(), [0, 0, 0])
                 cluster.verify_all()
                 self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
+                self.assertEqual(list(cluster.directory.rglob("*.blocks")), [])
 
     def test_the_backup_of_an_older_version_is_restored(self):
         restored = 0

@@ -2,11 +2,12 @@
 """Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, a
 backup, and what the release answers about its data. process.Upgrade asks today's program the same.
 
-    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py NAME
+    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node] NAME
 """
 
 import argparse
 import io
+import itertools
 import json
 import pathlib
 import re
@@ -38,6 +39,8 @@ HUGE = b"a value above 1 MiB\n" * 60_000
 MANY = [f"many/{number}" for number in range(4200)]
 # Blocks. The checkpoint has a whole tile of the history.
 TILE = 256
+# Bytes of a key. Such keys fill the memory of the index of versions, which then writes a table.
+LONG_KEY = 4000
 # A lease's time runs only while a node leads, so this only has to outlast one run of the test.
 LEASE_SECONDS = "300"
 QUESTIONS = (
@@ -48,6 +51,8 @@ QUESTIONS = (
     ("history", "account/a"),
     ("history", "revoked"),
     ("history", "pruned/large"),
+    ("history", "replaced"),
+    ("history", "batch/3"),
     ("history", MANY[0]),
     ("history", "many/999"),  # the last one in the order of keys
 )
@@ -81,6 +86,31 @@ def come_and_go(cluster, learner):
     cluster.remove(4)
     shutil.rmtree(node.data)
     (cluster.directory / "keys/node4.key").unlink()
+
+
+def write_across_restarts(cluster):
+    """Each start puts the next large blocks into a new file."""
+    for number in range(2):
+        cluster.settle()
+        assert cluster.stop() == [0, 0, 0]
+        cluster.start()
+        steady_leader(cluster)
+        cluster.put("replaced", f"version {number}\n" * 4000)
+        puts = [{"put": f"batch/{key}", "value": f"{number}.{key} " * 1500} for key in range(8)]
+        ok(cluster, "txn", stdin=json.dumps({"then": puts}).encode())
+
+
+def fill_index(cluster):
+    """The index of versions is written to the disk only when its memory is full."""
+    for first in itertools.count(step=50):
+        if all(any(node.data.glob("versions/*.sst")) for node in cluster.nodes.values()):
+            return
+        puts = [{"put": f"long/{number}".ljust(LONG_KEY, "-"), "value": ""}
+                for number in range(first, first + 50)]
+        ok(cluster, "txn", stdin=json.dumps({"then": puts}).encode())
+        ok(cluster, "del", "long/", "--prefix")
+        for node_id in cluster.nodes:
+            ok(cluster, "history", "color", "--node", str(node_id))
 
 
 def fill(cluster):
@@ -132,6 +162,8 @@ def fill(cluster):
     wait_until("node 3 is readmitted, and its new key is in the chain", lambda: re.search(
         r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
     steady_leader(cluster)
+    write_across_restarts(cluster)
+    fill_index(cluster)
     ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
        *accepted)
     return accepted
@@ -153,21 +185,50 @@ def record(cluster):
     }
 
 
-def pack(cluster, recorded, path):
+def files_of(root, paths):
+    return {str(path.relative_to(root)): path.read_bytes() for path in sorted(paths)
+            if path.is_file() and not LEFT_OUT.fullmatch(path.name)}
+
+
+def sample_of_cluster(cluster):
+    """Returns the content of each file by its name."""
     root = cluster.directory
-    files = {
+    cluster.server_words = ("--cluster-version", "1")
+    ok(cluster, "keys", "init")
+    table = ok(cluster, "keys", "new", "billing", "--out", root / "keys/billing.key").text
+    with cluster.config.open("a") as file:
+        file.write(f'{table}prefixes = ["billing/"]\n')
+    accepted = fill(cluster.form())
+    recorded = {**record(cluster), "accepted": accepted}
+    ok(cluster, "backup", root / "backup.cairn", *accepted)
+    assert cluster.stop() == [0, 0, 0]
+    return {
         "cluster.toml": re.sub(r"(?m)^(\w+_port) = \d+$", r"\1 = 0",
                                cluster.config.read_text().replace(ADDRESS, "127.0.0.1")).encode(),
         "recorded.json": json.dumps(recorded, indent=1).encode(),
+        **files_of(root, [*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof",
+                          root / "backup.cairn"]),
     }
-    for file in sorted([*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof",
-                        root / "backup.cairn"]):
-        if file.is_file() and not LEFT_OUT.fullmatch(file.name):
-            files[str(file.relative_to(root))] = file.read_bytes()
+
+
+def sample_of_node(cluster):
+    """Returns the content of each file by its name. It uses only commands that every commit has."""
+    cluster.start()
+    wait_until("the node takes a put", lambda: cluster.cairn("put", "key1", "value 1").code == 0)
+    for number in range(2, 8):
+        ok(cluster, "put", f"key{number}", f"value {number}")
+    ok(cluster, "put", "key8", "value 8" + " and so on" * 10_000)
+    ok(cluster, "put", "key1", "new value")
+    ok(cluster, "del", "key2")
+    assert cluster.stop() == [0]
+    return files_of(cluster[1].data, cluster[1].data.rglob("*"))
+
+
+def pack(files, root, path):
     private = (str(root), f"host.identity{socket.gethostname()}")
     for name, content in files.items():
         assert not any(text.encode() in content for text in private), f"{name} has one of {private}"
-    with tarfile.open(path, "w:xz") as archive:
+    with tarfile.open(path, "w:xz", preset=9) as archive:
         for name, content in files.items():
             member = tarfile.TarInfo(name)
             member.size, member.mode = len(content), 0o600
@@ -178,23 +239,17 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", help="of the archive: the commit, or the cluster version")
-    path = HERE / "clusters" / f"{parser.parse_args().name}.tar.xz"
+    parser.add_argument("--one-node", action="store_true",
+                        help="only the directory of a single node, with a few keys")
+    options = parser.parse_args()
+    path = (HERE if options.one_node else HERE / "clusters") / f"{options.name}.tar.xz"
     if path.exists():
         sys.exit(f"{path} exists, and the sample of a release stays as it is.")
-    cluster = Cluster(3, name="upgrade", host=ADDRESS)
+    cluster = Cluster(1 if options.one_node else 3, name="upgrade", host=ADDRESS)
     cluster.wrap_of = lambda node: RENAMED
-    cluster.server_words = ("--cluster-version", "1")
     try:
-        ok(cluster, "keys", "init")
-        table = ok(cluster, "keys", "new", "billing",
-                   "--out", cluster.directory / "keys/billing.key").text
-        with cluster.config.open("a") as file:
-            file.write(f'{table}prefixes = ["billing/"]\n')
-        accepted = fill(cluster.form())
-        recorded = {**record(cluster), "accepted": accepted}
-        ok(cluster, "backup", cluster.directory / "backup.cairn", *accepted)
-        assert cluster.stop() == [0, 0, 0]
-        pack(cluster, recorded, path)
+        files = sample_of_node(cluster) if options.one_node else sample_of_cluster(cluster)
+        pack(files, cluster.directory, path)
     finally:
         cluster.close()
     print(f"{path}: {path.stat().st_size:,} bytes")
