@@ -1,11 +1,14 @@
-"""A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
+"""A cluster of the release bab981bf, with keys and large values, is upgraded node by node under
+load, taken back, and upgraded again. In between it prunes and replaces members.
+
+A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
 keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
 It prunes the blocks that the release wrote. No put fails, and none is lost. At the end a backup
 from before the upgrade is restored. Another cluster of that release grows, and all its nodes are
 replaced, while its clients keep their cluster file.
 
-The release is built from the git history, once, into build/releases. It compiles on Debian 12 and
-not on Debian 13: there, name a program of it with --old. These packages are what it is built with.
+Each release is built from the git history, once, into build/releases. 3b89c5c compiles on Debian 12
+and not on Debian 13: there, name a binary of it with --old. The builds need these packages.
 
 packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-dev
 """
@@ -15,12 +18,9 @@ import copy
 import itertools
 import os
 import pathlib
-import random
 import re
 import shutil
-import subprocess
 import sys
-import threading
 import time
 import traceback
 
@@ -29,91 +29,16 @@ sys.path[:0] = [str(HERE.parent / "process"), str(HERE / "releases")]
 
 from case import report_of, steady_leader  # noqa: E402
 from cluster import (  # noqa: E402
-    PATIENCE, PROGRAM, Cluster, Node, clean_environment, run_cairn, wait_until)
+    PATIENCE, PROGRAM, Node, clean_environment, run_cairn, wait_until)
 from history import program_of  # noqa: E402
-from load import Shell  # noqa: E402
+from mixed_cluster import Client, MixedCluster  # noqa: E402
 from old_client import OldClient  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
-RELEASE = "3b89c5c"
 NEWEST = 4  # cluster version
-# For each client: the bytes of its values, and the seconds that it rests after a put. The state
-# has only the place of a value as large as the last.
+# For each client: the bytes of its values, and the seconds that it rests after a put. Both
+# releases store the largest values in block files.
 LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
-
-
-class MixedCluster(Cluster):
-    """Three nodes, each of the kind "old" or "new". Verbs are those of the old program, but for
-    `member`. Nodes that come later are new."""
-
-    def __init__(self, programs):
-        super().__init__(3, prefix="cairn-upgrade-")
-        self.programs = programs
-        self.kinds = dict.fromkeys(self.nodes, "old")
-        # The shell puts the node's program in the place of the one that Node.start names.
-        self.wrap_of = lambda node: (
-            "sh", "-c", 'shift; exec "$0" "$@"', programs[self.kinds.setdefault(node.id, "new")])
-
-    def cairn(self, *words, kind=None, **options):
-        kind = kind or ("new" if words[0] == "member" else "old")
-        return super().cairn(*words, program=self.programs[kind], **options)
-
-    def ok(self, *words, **options):
-        done = self.cairn(*words, **options)
-        assert done.code == 0, done
-        return done
-
-    def named(self, node_id):
-        return f"node {node_id} ({self.kinds[node_id]})"
-
-
-class OldShell(Shell):
-    """A console of the old program."""
-
-    def __init__(self, cluster, node_id):
-        self.process = cluster.adopt(subprocess.Popen(
-            [cluster.programs["old"], "client", str(node_id), "--json", "--timeout", "30"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            env=clean_environment(CAIRN_CONFIG=cluster.config)))
-
-
-class Client(threading.Thread):
-    """Puts new keys, and after each put reads one of its keys. It ends at the first fault."""
-
-    def __init__(self, cluster, name, node_id, size, rest):
-        super().__init__(daemon=True)
-        self.prefix = f"{name}/{size}/"
-        self.shell = OldShell(cluster, node_id)
-        self.size = size
-        self.rest = rest
-        self.acknowledged = []
-        self.error = None
-        self.told_to_stop = threading.Event()
-        self.start()
-
-    def value_of(self, key):
-        return random.Random(key).randbytes(self.size // 2).hex()
-
-    def ask(self, verb, key, value=""):
-        answer = self.shell.ask(f"{verb} {key} {value}")
-        assert answer["ok"], f"{verb} {key} failed: {answer['error']}: {answer.get('message')}"
-        return answer
-
-    def run(self):
-        try:
-            while not self.told_to_stop.wait(self.rest):
-                key = f"{self.prefix}{len(self.acknowledged)}"
-                self.ask("put", key, self.value_of(key))
-                self.acknowledged.append(key)
-                key = random.choice(self.acknowledged)
-                assert self.ask("get", key)["value"] == self.value_of(key), f"{key} has changed"
-        except Exception as error:
-            self.error = error
-
-    def count(self):
-        """Of the acknowledged puts; fails if the client has."""
-        assert self.error is None, f"a client: {self.error}"
-        return len(self.acknowledged)
 
 
 class Story:
@@ -225,8 +150,8 @@ class Story:
             self.read_puts(client, client.acknowledged)
         self.say("no put has failed, and each one is read back")
 
-    def read_puts(self, client, keys):
-        entries = self.cluster.ok("get", client.prefix, "--prefix", "--json",
+    def read_puts(self, client, keys, *words):
+        entries = self.cluster.ok("get", client.prefix, "--prefix", "--json", *words,
                                   "--timeout", "30").lines
         found = {entry["key"]: (entry["value"], entry["version"]) for entry in entries}
         wrong = [key for key in keys if found.get(key) != (client.value_of(key), 1)]
@@ -448,6 +373,74 @@ class Growth(Story):
         self.verify([old_receipt], cluster_key, readers=("new",))
 
 
+class Migration(Story):
+    """The old release has block files, and a state without large values. Each start of the new
+    release on one of its directories migrates both."""
+
+    def block_files(self, node_id):
+        return list(self.cluster[node_id].data.glob("ledger/*.blocks"))
+
+    def restart(self, node_id, kind=None):
+        migrates = (self.cluster.kinds[node_id], kind) == ("old", "new")
+        if migrates:
+            self.await_puts()
+            wait_until(f"node {node_id} has a block file", lambda: self.block_files(node_id))
+        super().restart(node_id, kind)
+        log = self.cluster[node_id].log()
+        assert ("migrating the block files" in log) == migrates, log
+        if self.cluster.kinds[node_id] == "new":
+            assert not self.block_files(node_id), self.block_files(node_id)
+
+    def prune_all(self):
+        base = self.cluster.ok("prune", "--yes", "--json", "--timeout", "60").json["base"]
+        wait_until(f"all nodes have the base {base}", lambda: self.new_status("base") == {base})
+        self.await_puts()
+        self.say(f"the blocks below slot {base} are pruned")
+
+    def replace(self, node_id, successor, kind):
+        """The successor installs the base."""
+        cluster = self.cluster
+        cluster.kinds[successor] = kind
+        cluster.add(successor)
+        self.await_puts()
+        cluster.remove(node_id)
+        self.say(f"{cluster.named(successor)} has replaced {cluster.named(node_id)}")
+        del cluster.kinds[node_id]
+        self.await_puts()
+
+    def read_at_each_node(self):
+        """Every node has the acknowledged values in its own state."""
+        for node_id, client in itertools.product(self.cluster.nodes, self.clients):
+            keys = list(client.acknowledged)
+            self.await_caught_up(node_id)
+            self.read_puts(client, keys, "--stale", "--node", str(node_id))
+        self.say("each node has all values")
+
+    def play(self):
+        cluster = self.cluster.form()
+        receipts = [self.make_receipt("old")]
+        cluster_key = cluster.ok("key").text.strip()
+        self.begin_load("migration")
+        self.prune_all()
+        self.replace(1, 4, "old")
+        self.change_all_to("new")
+        self.read_at_each_node()
+        receipts.append(self.make_receipt("new"))
+        self.prune_all()
+        self.change_all_to("old")
+        self.read_at_each_node()
+
+        # Nodes 3 and 4 are migrated a second time. Both releases write a checkpoint with the same
+        # digest, and a new node joins while old ones run.
+        self.restart(3, "new")
+        self.prune_all()
+        self.replace(2, 5, "new")
+        self.restart(4, "new")
+        self.read_at_each_node()
+        self.read_back()
+        self.verify(receipts, cluster_key, readers=("new", "old"))
+
+
 def files_of(directory):
     """Paths and sizes, without RocksDB's logs and the lock, which every start writes anew."""
     return {(str(path), path.stat().st_size) for path in directory.rglob("*")
@@ -477,6 +470,17 @@ def growth_without_keys(cluster):
 def growth_with_keys(cluster):
     cluster.ok("keys", "init")
     Growth(cluster).play()
+
+
+def migration_with_keys(cluster):
+    cluster.ok("keys", "init")
+    Migration(cluster).play()
+
+
+PARTS = {
+    "bab981bf": (migration_with_keys,),
+    "3b89c5c": (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys),
+}
 
 
 def passes(programs, part):
@@ -526,18 +530,25 @@ def executable(path):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
+    parser.add_argument("--only", choices=PARTS, help="test only the upgrade from this release")
+    parser.add_argument("--previous", type=executable, metavar="PROGRAM",
+                        help="a binary of bab981bf (else it is built)")
     parser.add_argument("--old", type=executable, metavar="PROGRAM",
-                        help=f"a program of {RELEASE} (else it is built)")
+                        help="a binary of 3b89c5c (else it is built)")
     parser.add_argument("--new", type=executable, metavar="PROGRAM", default=PROGRAM,
                         help="today's program (else $CAIRN_PROGRAM, else build/cairn)")
     parser.add_argument("--oldest", type=executable, metavar="PROGRAM",
-                        help="a program of 605a1b4, whose client is tried first")
+                        help="a program of 605a1b4, whose client is tried before 3b89c5c")
     options = parser.parse_args()
-    programs = {"old": options.old or str(program_of(RELEASE)), "new": options.new}
-    if options.oldest:
-        serves_the_oldest_client(programs, options.oldest)
-    parts = (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys)
-    return 0 if all(passes(programs, part) for part in parts) else 1
+    given = {"bab981bf": options.previous, "3b89c5c": options.old}
+    for release in [options.only] if options.only else PARTS:
+        print(f"From {release}", flush=True)
+        programs = {"old": given[release] or str(program_of(release)), "new": options.new}
+        if options.oldest and release == "3b89c5c":
+            serves_the_oldest_client(programs, options.oldest)
+        if not all(passes(programs, part) for part in PARTS[release]):
+            return 1
+    return 0
 
 
 if __name__ == "__main__":

@@ -8,7 +8,8 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-WAY_OUT = "name a program of that release with --old PROGRAM"
+WAY_OUT = "name a binary of that release (see --help)"
+ONLY_ON_DEBIAN_12 = ("3b89c5c",)
 
 
 def git(*words):
@@ -43,7 +44,8 @@ def program_of(commit):
     program, source, log = folder / "cairn", folder / "source", folder / "build.log"
     if program.exists():
         return program
-    require_a_system_for(commit)
+    if commit in ONLY_ON_DEBIAN_12:
+        require_a_system_for(commit)
     sources = sources_of(commit)
     print(f"Building {commit}, once; that takes some minutes. The log is {log}", flush=True)
     shutil.rmtree(source, ignore_errors=True)
