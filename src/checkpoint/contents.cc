@@ -201,7 +201,9 @@ Status AddTableRow(const Source& source, std::string_view key, std::string_view 
     return writer->Add({key, row});
   }
   std::string_view value;
-  CAIRN_CHECK(!kv::DecodeRecord(row, &value).placed, "a state that lacks values is not used");
+  if (kv::DecodeRecord(row, &value).placed) {
+    return NoCheckpoint(Code::kOther, source, "the state gave the place of a value, not its bytes");
+  }
   return writer->Add({key, row.substr(1, row.size() - value.size() - 1), value});
 }
 

@@ -343,7 +343,7 @@ void ReadCheckpoint(const checkpoint::FileReader& file) {
   (void)checkpoint::ReadBlocks(file);
   (void)checkpoint::ScanTiles(file, [](const checkpoint::Tile&) { return true; });
   (void)checkpoint::LevelsOf(file)(0, 3, 128);
-  (void)file.Find("kleased", [](const checkpoint::Row& row) { return row.value == "held"; });
+  (void)file.Find("kleased");
 }
 /// The bytes as a file, as an index, and as a part. The part gets a file with right hashes.
 void Checkpoints(std::string_view bytes) {

@@ -67,8 +67,12 @@ inline Result<checkpoint::IndexPtr> MakeBase(const std::string& path, Slot slot,
   }
   const auto base = std::make_shared<storage::BaseFile>();
   Status status = storage::OpenBase(path, ledger, base, /*verifies=*/true);
-  const auto scratch = status.ok() ? ScratchState::Make(ledger, 0, base) : status;
-  status = scratch.ok() ? ReplayForBase(*ledger, slot, scratch.value()->state()) : scratch.status();
+  const auto scratch = status.ok() ? ScratchState::Make(0) : status;
+  status = scratch.status();
+  if (status.ok() && base->slot() > 0) {
+    status = scratch.value()->state()->LoadBase(base->get()->reader(), [](std::size_t) {});
+  }
+  status = status.ok() ? ReplayForBase(*ledger, slot, scratch.value()->state()) : status;
   const auto history = !status.ok() ? status
                                     : storage::HistoryStore::Open(
                                           path, ledger, decided, [](const std::string&) {}, base);

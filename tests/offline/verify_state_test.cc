@@ -69,7 +69,7 @@ TEST_F(VerifyStateTest, EachByteOfEachRecordCounts) {
       std::string altered = value;
       altered[i] = static_cast<char>(altered[i] ^ 1);
       stored_.Put(key, altered);
-      const bool names_older_format = key == "a" && altered.front() == 4;  // which is still read
+      const bool names_older_format = key == "a" && altered.front() == 5;  // which is still read
       if (kv::CheckFormat(stored_).ok() && !names_older_format) {
         EXPECT_TRUE(Compare().has_value()) << key.front() << " " << i;
       }

@@ -37,12 +37,12 @@ class PrunedRot(ProcessTest):
     def cases(self, files):
         """One damage for one file of each kind that holds data; the damages take turns."""
         kinds = {re.sub(r"\d+", "", str(file)): file for file in files
-                 if re.search(r"^(checkpoints|history)/|\.(sst|blocks)$", str(file))}
+                 if re.search(r"^(checkpoints|history)/|\.(sst|blob)$", str(file))}
         names = list(DAMAGES)
         return [(file, names[at % len(names)]) for at, file in enumerate(kinds.values())]
 
     def fill(self):
-        """Node 3 gets a base, tables, large blocks, a tile, and an index of versions."""
+        """Node 3 gets a base, tables, blob files, a tile, and an index of versions."""
         self.stage.write(blocks=TILE)
         self.stage.prune()
         self.stage.write()

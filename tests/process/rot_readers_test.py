@@ -11,14 +11,13 @@ import subprocess
 from case import ProcessTest, report_of, steady_leader
 from cluster import wait_until
 from load import Shell
-from rot import flip, table_of
+from rot import flip_in_value, table_of
 
 # The files of a data directory that a running node reads, and what its log says of their damage.
 READ_WHILE_RUNNING = {
     "state/*.blob": r"quarantine/state-\d",
     "state/*.sst": r"quarantine/state-\d",
     "history/0": "the history for proofs in .* is damaged",
-    "ledger/*.blocks": r"quarantine/ledger-\d",
     "ledger/*.sst": r"quarantine/ledger-\d",
     "versions/*.sst": r"quarantine/versions-\d",
 }
@@ -147,10 +146,7 @@ class RotUnderReaders(ProcessTest):
         self.form()
         for number, reader in enumerate(self.readers()):
             self.restart()
-            for blocks in self.node.data.glob("ledger/*.blocks"):
-                content = blocks.read_bytes()
-                if (at := content.rfind(self.values["old"].encode())) >= 0:
-                    flip(blocks, (at + 1_000) / len(content))
+            flip_in_value(self.node.data / "ledger", self.values["old"].encode())
             repaired = f"quarantine/ledger-{number + 1}"
             for _ in range(3):  # --node is a preference: another node may have given the answer
                 self.assert_reads(reader)
