@@ -92,7 +92,7 @@ class Install(SharedClusterTest):
     def test_the_release_names_the_commit_of_its_own_tree_only(self):
         def recorded(source):
             self.run_here("cmake", f"-DSOURCE={self.directory / source}", f"-DOUT={self.directory}",
-                          "-DVERSION=1.2.3", "-P", ROOT / "cmake" / "release.cmake")
+                          "-DVERSION=1.2.3", "-P", ROOT / "scripts/cmake/release.cmake")
             file = self.directory / "release.cc"
             return re.search('"release 1.2.3, commit (.*)"', file.read_text("utf-8"))[1], file.stat().st_mtime_ns
 

@@ -49,6 +49,8 @@ class RotUnderReaders(ProcessTest):
         self.node = self.cluster[1]
         self.values = {"old": secrets.token_hex(50_000), "large": secrets.token_hex(50_000),
                        "blob": secrets.token_hex(15_000)}
+        # A start reads slot 1, and RocksDB caches the records beside it. Keep `old` away from them.
+        self.cluster.put("spacer", secrets.token_hex(50_000))
         self.first = self.cluster.put("old", self.values["old"])
         for key in ("large", "blob"):
             self.cluster.put(key, self.values[key])

@@ -10,6 +10,7 @@ from samples import SAMPLES, fields_of, unpack
 
 ARCHIVES = sorted(SAMPLES.glob("*.tar.xz"))
 CLUSTERS = sorted(SAMPLES.glob("clusters/*.xz"))
+IN_TODAYS_FORMAT = "ed3ff7d.tar.xz"
 
 
 class Upgrade(ProcessTest):
@@ -22,7 +23,8 @@ class Upgrade(ProcessTest):
                     files.extractall(cluster.directory / "node1")
                 verified = cluster.cairn("verify", str(cluster.directory / "node1"))
                 self.assertEqual(verified.code, 0, verified)
-                self.assertIn("has the format of an older program", verified.err)
+                self.assertEqual("has the format of an older program" in verified.err,
+                                 archive.name != IN_TODAYS_FORMAT, verified)
                 cluster.start()
                 cluster.leader()
                 self.assertEqual(cluster.get("key1"), b"new value")
