@@ -132,7 +132,9 @@ set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BI
 # Tests of real processes: each class of process/*_test.py is the test process.<Class>.
 # A class whose name ends in Soak is soak.<Class>, which scripts/soak.sh runs. One whose name ends in
 # Alone runs while nothing else does. The slowest classes run in scripts/sanitize.sh, not scripts/test.sh.
-set(slow_classes SlowNetwork SlowNetworkAlone)
+set(slow_classes BenchReport Blackout CrashLoop CrashLoopUpkeep Crowd Drill ExercisesAlone Leases
+                 Links MigrationSteps PruningOfFullDisks PruningSteps Recover Rot RotUnderReaders
+                 SlowNetworkAlone Transports Upgrade)
 # Nodes under strace: two cores leave no room for other tests beside them.
 set(traced_classes Durability SlowDisk)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
