@@ -54,7 +54,7 @@ slow_process_tests() {
   run_ctest --label-regex slow --label-regex alone
 }
 
-# Process tests would take half an hour here. A few seeds of the simulator stand for them.
+# Process tests would take half an hour here. A few seeds of the simulator replace them.
 run_asan() {
   build_asan
   run_unit_tests build/asan "${asan_tests[@]}"

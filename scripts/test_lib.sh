@@ -27,7 +27,7 @@ report_failed_step() {
       "$(basename "$0")" "$current" >&2
 }
 
-# Builds the program, and the tools and libraries that the process tests use.
+# Builds the binary, and the tools and libraries that the process tests use.
 build_for_process_tests() {
   scripts/build.sh
   cmake --build --preset release --parallel "$jobs" --target cairn-crash cairn-power-loss cairn-refuse

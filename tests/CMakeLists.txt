@@ -66,7 +66,7 @@ cairn_test(render cairn_server)
 cairn_test(server cairn_server)
 cairn_test(cli cairn_cli)
 
-# The tests of the state alone, for the thread sanitizer: the rest of the storage has no threads.
+# The tests of the state, which the thread sanitizer runs without the other tests of the storage.
 file(GLOB state_sources CONFIGURE_DEPENDS storage/state/*_test.cc)
 add_executable(cairn-state-test EXCLUDE_FROM_ALL ${state_sources} storage/forgetful_file_system.cc)
 target_include_directories(cairn-state-test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

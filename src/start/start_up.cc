@@ -221,6 +221,22 @@ Status FetchFor(node::DurableState* memory, const config::Cluster& cluster, Slot
              : fetched;
 }
 
+/// Fetches what the base and the chain lack. The older release needs only the present values, so going
+/// back to it is safer than the usual advice for data that no node has.
+Status FetchForMigration(node::DurableState* memory, const config::Cluster& cluster,
+                         StartUpTalk talk) {
+  const std::string go_back =
+      ". But first try the previous release: only the migration needs all of these data, and it "
+      "has kept the state. With that release, run `cairn prune` for a damaged checkpoint, or move "
+      "to a new cluster with `cairn export` and `cairn import` for lost blocks";
+  talk.say = [say = talk.say, go_back](const std::string& line) {
+    say(line.find("If no node has") == std::string::npos ? line : line + go_back);
+  };
+  Status status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
+  status = status.ok() ? FetchFor(memory, cluster, 0, talk) : status;
+  return status.code() == Code::kIntegrity ? Status::Integrity(status.message() + go_back) : status;
+}
+
 /// Replaces a state that lacks large values by an empty one, which the start then rebuilds.
 Status MigrateState(node::DurableState* memory, const config::Cluster& cluster,
                     const StartUpTalk& talk) {
@@ -237,8 +253,7 @@ Status MigrateState(node::DurableState* memory, const config::Cluster& cluster,
   if (Status verified = VerifyChain(*memory->ledger, inform); !verified.ok()) {
     return SalvageNext(memory->directory.path(), verified, talk);
   }
-  Status status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
-  status = status.ok() ? FetchFor(memory, cluster, 0, talk) : status;
+  Status status = FetchForMigration(memory, cluster, talk);
   status = status.ok() ? DeleteStateWithPlacedValues(memory, placed.value(), inform) : status;
   if (!status.ok()) {
     return status;

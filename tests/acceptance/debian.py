@@ -7,7 +7,7 @@ is not tested. The scripts install all else themselves. The steps:
   keys   scripts/demo.sh --keys
   data   a cluster is written on one system, then verified, read and written on the other, and then
          on the first again; with merged tables, large values, and a log that a kill has left
-  test   scripts/test.sh
+  test   .ci/run, which calls scripts/test.sh and scripts/sanitize.sh
   package
          scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types
          the session of docs/use/getting-started.md there. Then its systemd passes service.py
@@ -41,7 +41,7 @@ from readme_test import type_session  # noqa: E402
 SYSTEMS = ("bookworm", "trixie")
 STEPS = ("demo", "keys", "data", "test", "package")
 SCRIPTS = {"demo": ["scripts/demo.sh"], "keys": ["scripts/demo.sh", "--keys"],
-           "test": ["scripts/test.sh"]}
+           "test": [".ci/run"]}
 ENVIRONMENT = {
     "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": "/root",
@@ -325,7 +325,6 @@ def run_steps(roots, steps, packages):
             for root in roots:
                 step(f"{root.name}: {' '.join(SCRIPTS[name])}", root.script, *SCRIPTS[name])
         elif all(step(f"{root.name}: scripts/build.sh", root.build) for root in roots):
-            # One node keeps large values in RocksDB's blob files; three keep them in the ledger.
             for nodes in (1, 3):
                 for home, abroad in (roots, roots[::-1]):
                     step(f"data of {nodes} node(s) from {home.name} to {abroad.name} and back",

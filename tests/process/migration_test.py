@@ -137,7 +137,7 @@ class Migration(Sample, ProcessTest):
         for file in block_files(self.node):
             file.unlink()
         self.node.start()
-        self.node.says("until then this node neither votes nor serves")
+        self.node.says("neither votes nor serves.*But first try the previous release")
         self.assertNotRegex(self.node.log(), STATE_IS_REBUILT)
         self.cluster.start()
         self.assert_migrated()
@@ -146,7 +146,7 @@ class Migration(Sample, ProcessTest):
         (base,) = self.node.data.glob("checkpoints/*")
         flip(base, 0.5)
         self.node.start()
-        self.node.says("neither votes nor serves")
+        self.node.says("neither votes nor serves.*But first try the previous release")
         self.assertNotRegex(self.node.log(), STATE_IS_REBUILT)
         self.cluster.start()
         self.assert_migrated()
