@@ -5,6 +5,7 @@ import itertools
 import re
 import secrets
 import shutil
+import signal
 
 from case import ProcessTest
 from cluster import wait_until
@@ -186,7 +187,9 @@ class Rot(ProcessTest):
         self.node.start()
         self.node.says("listens on")
         oldest = self.acknowledged[0].split()[2]
+        self.node.signal(signal.SIGSTOP)  # The search may take longer than that pass.
         (table,) = flip_in_value(self.node.data / "ledger", oldest.encode())
+        self.node.signal(signal.SIGCONT)
         self.node.says(r"(?s)is damaged.*This node restarts")
         self.assertIn(str(table), self.node.log())
         self.node.says("the damaged one was moved to .*quarantine/ledger-1")
