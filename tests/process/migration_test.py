@@ -144,7 +144,7 @@ class Migration(Sample, ProcessTest):
 
     def test_a_node_with_a_damaged_base_keeps_its_state_until_it_has_the_base(self):
         (base,) = self.node.data.glob("checkpoints/*")
-        flip(base, 0.5)
+        flip(base, 0.95)  # In the rows of the state. Any start reads the first part.
         self.node.start()
         self.node.says("neither votes nor serves.*But first try the previous release")
         self.assertNotRegex(self.node.log(), STATE_IS_REBUILT)
