@@ -376,7 +376,8 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfTheFlushOfAPruneStartsAnAutomaticComp
   Prune(99);
   ExpectWhole(99, 100);
   ledger_.reset();
-  EXPECT_LT(BytesOf(".sst"), 3 * 100'000U);
+  // Block 100 and two copies of block 99 may stay, because a prune writes the base's block again.
+  EXPECT_LT(BytesOf(".sst"), 4 * 100'000U);
 }
 
 TEST_F(LedgerBaseTest, DamageThatTheReclaimerMeetsIsReported) {
