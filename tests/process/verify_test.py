@@ -27,7 +27,7 @@ class VerifyDirectory(ProcessTest):
 
     def test_it_needs_less_memory_than_the_store_has_bytes_and_leaves_nothing_behind(self):
         cluster = self.make_cluster(1).form()
-        megabytes = 200
+        megabytes = 320  # The buffers of verify have fixed sizes, and take up to 175 MB.
         value = secrets.token_hex(500_000)
         lines = "".join(f"put key{number} {value}\n" for number in range(megabytes))
         self.assertEqual(cluster.cairn("batch", stdin=lines.encode()).code, 0)
