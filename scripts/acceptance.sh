@@ -23,7 +23,6 @@ build_quietly cairn cairn-ask
 failed=()
 for name in "${names[@]}"; do
   read -ra packages < <(sed -n 's/^packages: //p' "tests/acceptance/$name.py") || true
-  mask_services "${packages[@]}"
   ensure_packages "${packages[@]}"
   echo "--- $name"
   # Not the first python3 of PATH, which may not see the modules of Debian's packages.

@@ -71,7 +71,6 @@ if [[ -n $prepare ]]; then
     peer_packages=(etcd-client golang-go golang-etcd-server-dev)
     [[ -n $etcd || -z $peers ]] || peer_packages+=(etcd-server)
     [[ -z $peers ]] || peer_packages+=(zookeeper default-jre-headless libzookeeper-mt-dev)
-    mask_services "${peer_packages[@]}"
     ensure_packages "${peer_packages[@]}"
     build_generators
   fi

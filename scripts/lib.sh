@@ -11,10 +11,13 @@ build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev l
   libnghttp2-dev libxxhash-dev libboost-dev)
 # Also needed to make its Debian packages.
 packaging_packages=(dpkg-dev file git)
+# Debian 12 has promtool only in the package of the Prometheus server.
+promtool_package=promtool
+if grep -qs '^12\.' /etc/debian_version; then promtool_package=prometheus; fi
 # Also needed to test it. clang-format and clang-tidy are named with their version, the same on
 # Debian 12 and 13, because each version has its own verdicts.
 test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch procps xz-utils openssl
-  strace tmux etcd-client curl python3-pytest)
+  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
 sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-19)
 
@@ -30,7 +33,11 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
-  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest)
+  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
+  [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man)
+
+# The units that Debian enables and starts when it installs a package.
+declare -A unit_of=([etcd-server]=etcd.service [prometheus]=prometheus.service [man-db]=man-db.timer)
 
 # Compiled files are shared between checkouts in different folders.
 export CCACHE_BASEDIR=$cairn_root CCACHE_NOHASHDIR=1
@@ -95,6 +102,31 @@ name_missing_packages() {
   ((${#unknown[@]} == 0)) || echo "Needed, and not checked without apt: ${unknown[*]}"
 }
 
+# mask_units AS_ROOT PACKAGE...: keeps the units of packages that are about to be installed from
+# starting, now or at a boot. Tests and benchmarks start the servers that they need themselves.
+mask_units() {
+  local as_root=$1 package unit
+  for package in "${@:2}"; do
+    unit=${unit_of[$package]:-}
+    [[ -n $unit && ! -e /etc/systemd/system/$unit ]] || continue
+    $as_root mkdir -p /etc/systemd/system
+    $as_root ln -s /dev/null "/etc/systemd/system/$unit"
+    echo "Masked $unit, so that its package does not start it. To use it: systemctl unmask $unit"
+  done
+}
+
+# disable_init_scripts AS_ROOT PACKAGE...: does the same for SysV init, after the installation.
+disable_init_scripts() {
+  local as_root=$1 package service
+  for package in "${@:2}"; do
+    service=${unit_of[$package]:-}
+    service=${service%.*}
+    [[ -n $service && -x /etc/init.d/$service ]] || continue
+    $as_root invoke-rc.d "$service" stop || true
+    $as_root update-rc.d "$service" disable || true
+  done
+}
+
 # Installs those of the named Debian packages that are missing. Prints nothing if none is.
 ensure_packages() {
   if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
@@ -108,6 +140,8 @@ ensure_packages() {
   as_root=$(root_command) ||
     fail "packages are missing and only root can install them. Run as root: $by_hand"
   echo "Installing Debian packages: $missing"
+  # shellcheck disable=SC2086  # A list of words.
+  mask_units "$as_root" $missing
   log=$(mktemp)
   # Try to install even if the update fails, because only one of many sources may have failed.
   # shellcheck disable=SC2086  # Both are lists of words.
@@ -121,20 +155,9 @@ ensure_packages() {
     fail "the packages above could not be installed (is there a network?)." \
       "Run as root: $by_hand"
   fi
+  # shellcheck disable=SC2086  # A list of words.
+  disable_init_scripts "$as_root" $missing &>/dev/null
   rm -f "$log"
-}
-
-# Debian starts the service of etcd-server when that is installed, and at every boot. Masks it if the
-# package is among the named ones and not there yet: what tests and benches need, they start themselves.
-mask_services() {
-  local as_root unit=/etc/systemd/system/etcd.service
-  if [[ " $* " == *" etcd-server "* && -d /run/systemd/system && ! -e $unit &&
-    -n $(missing_packages etcd-server) ]]; then
-    as_root=$(root_command) || fail "only root can install etcd-server"
-    $as_root ln -s /dev/null "$unit"
-    echo "The service etcd is masked, so that the package does not start it; to have it:" \
-      "systemctl unmask etcd"
-  fi
 }
 
 # configure PRESET DIRECTORY [OPTION]...: creates the build directory; silent unless it fails. Ninja

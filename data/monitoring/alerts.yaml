@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has done nothing for {{ $value | humanizeDuration }}, and serves nobody."
-          action: Check its disk and the kernel log: most likely a sync hangs.
+          action: "Check its disk and the kernel log: most likely a sync hangs."
 
       - alert: CairnNodeNotReady
         expr: cairn_ready == 0 unless cairn_is_removed == 1
