@@ -37,7 +37,10 @@ struct ReplicaStatus {
   Slot lost = 0;      ///< Decided blocks that its disk has lost and that are fetched again.
   Micros ahead = 0;   ///< How far the newest block's time is ahead of this node's clock.
   bool full = false;  ///< Its disk is full: it takes no new blocks.
-  std::string words;  ///< The situation as a sentence for a person.
+  /// Microseconds by which this node's clock is ahead of a quorum's; negative if it is behind, and 0 without
+  /// a quorum.
+  std::int64_t skew = 0;
+  std::string words;                       ///< The situation as a sentence for a person.
   ClusterVersion version = kFirstVersion;  ///< The cluster version that it has applied.
   ClusterVersion speaks = kFirstVersion;   ///< The greatest one that its program runs.
   /// The greatest one that all nodes run; 0 if it does not hear them all.

@@ -12,22 +12,39 @@ namespace {
 
 /// Half of what a double holds exactly: the other half is left for writes. The clock reaches it in 2112.
 constexpr Micros kLatestSkip = Micros{1} << 52;
+/// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
+constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
+/// A clock that is less than this behind an earlier restore can be waited for.
+constexpr Micros kLongestClockWait = 600 * kSecond;
 
 }  // namespace
 
-Status CheckClock(Micros wall, Slot slot, Micros time) {
-  if (wall <= time) {
+Result<Revision> SkipTarget(Micros wall, Revision skipped) {
+  if (wall <= skipped && (skipped - wall < kLongestClockWait || wall <= kEarliestClock)) {
     return Status::Usage(
-        "the clock of this machine is " + std::to_string((time - wall) / kSecond + 1) +
-        " s behind the block of slot " + std::to_string(slot) +
-        ". The new revisions are taken from the clock, so they could repeat old ones. Set the "
-        "clock, or wait until it has passed that block.");
+        "the clock of this machine is " + std::to_string((skipped - wall) / kSecond + 1) +
+        " s behind that of an earlier restore. The new revisions are taken from the clock, so they "
+        "could repeat old ones. Set the clock, or wait that long.");
   }
-  return wall < kLatestSkip
-             ? Status::Ok()
-             : Status::Usage(
-                   "the clock of this machine is past the year 2111, and the new revisions are "
-                   "taken from it. Set the clock.");
+  // The lost history has made fewer revisions after `skipped` than microseconds have passed since 2020.
+  const Revision target = wall > skipped ? wall : skipped + (wall - kEarliestClock);
+  if (target >= kLatestSkip) {
+    return Status::Usage(
+        "the new revisions are taken from the clock, and would be too large for JSON: the clock of "
+        "this machine is past the year 2111, or that of an earlier restore was. Set the clock.");
+  }
+  return target;
+}
+
+Status CheckClock(Micros wall, Slot slot, Micros time) {
+  if (wall > std::min(time, kEarliestClock)) {
+    return Status::Ok();
+  }
+  return Status::Usage(
+      "the clock of this machine shows a time before 2020, and is behind the block of slot " +
+      std::to_string(slot) +
+      ". The new revisions are taken from the clock, so they could repeat old ones. Set the "
+      "clock.");
 }
 
 std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Member> nodes,
@@ -43,6 +60,10 @@ std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Memb
 Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall) {
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
+  }
+  const Result<Revision> target = SkipTarget(wall, closing.skipped);
+  if (!target.ok()) {
+    return target.status();
   }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
@@ -65,8 +86,9 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (closing.prune) {
     requests.push_back(*closing.prune);
   }
-  requests.push_back(SkipRequest(wall, closing.doubted));
-  return Seal(last.slot() + 1, last.hash, wall, std::move(requests));
+  requests.push_back(SkipRequest(target.value(), closing.doubted));
+  return Seal(last.slot() + 1, last.hash, std::max(wall, last.header.time + 1),
+              std::move(requests));
 }
 
 std::optional<Revision> SkipIn(const Block& block) {

@@ -10,6 +10,9 @@
 //   kPrune      only if the kept chain has a base and ends before the record that names the base's digest
 //   kSkip       moves the revision to the time of day in microseconds. No cluster makes a revision in a
 //               microsecond, so that is above all revisions that any lost history has given out.
+//
+// The block's time is the time of day, or just after the last block's if a wrong clock has left the chain in
+// the future. Revisions do not depend on block times.
 
 #include <optional>
 #include <vector>
@@ -23,8 +26,11 @@
 
 namespace cairn::chain {
 
-/// Usage unless the time of day `wall` is after `time`, which is that of the block at `slot`, and gives a
-/// revision that JSON can carry.
+/// Returns the revision to which a restore skips at the time of day `wall`. `skipped` is the target of the
+/// last skip in the old chain, or 0. If that came from a clock far ahead of this one, the result still exceeds
+/// it and grows with `wall`. Usage if the clock is evidently wrong, or just behind `skipped`.
+[[nodiscard]] Result<Revision> SkipTarget(Micros wall, Revision skipped);
+/// Usage if the clock is behind `time`, which is that of the block at `slot`, and evidently not set.
 [[nodiscard]] Status CheckClock(Micros wall, Slot slot, Micros time);
 
 /// The nodes as the entries of a table that `slot` records after `before`: each voter has its incarnation
@@ -42,8 +48,9 @@ struct Closing {
   Signers keys = {};  ///< The new incarnation and key of each; only those of voters are named.
   Slot doubted = 0;   ///< See SkipRequest.
   std::optional<Request> prune = std::nullopt;
+  Revision skipped = 0;  ///< See SkipTarget.
 };
-/// The block above `last`. Errors: those of CheckClock.
+/// The block above `last`. Errors: those of CheckClock and SkipTarget.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
 
 /// The revision to which a closing block skips; empty for any other block.

@@ -228,14 +228,15 @@ bool HasRegrouping(const Proof& proof) {
 std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
                                   const Proven& proven) {
   const Trusted before = ClaimedBy(earlier);
+  // A wrong clock may have dated the block in the future, but the signers saw it before they signed.
+  const Micros seen = std::min(proven.block.time, (proven.head.Time() + 1) * kSecond);
   for (const ProofLeg& leg : later.legs) {
     for (const ProofStep& step : leg.steps) {
       const BlockHeader block = DecodeHeader(step.header).value();
       const Recovery recovery{block.slot, Sha256(step.header)};
       // Two restores may end at one slot. The time tells which one came first.
       if (accepted.recoveries.contains(recovery) && !before.recoveries.contains(recovery) &&
-          IsClosing(block) && block.slot < proven.head.head.size &&
-          block.time > proven.block.time) {
+          IsClosing(block) && block.slot < proven.head.head.size && block.time > seen) {
         return block.slot - 1;
       }
     }

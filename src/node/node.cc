@@ -444,7 +444,7 @@ void Node::SayWhatChanged() {
               .fetched = replica_.fetched(),
               .who = machine().incarnations()},
              replica_now_);
-  if (const auto complaint = clock_.Complaint(status.ahead, last_turn_)) {
+  if (const auto complaint = clock_.Complaint(status.ahead, status.skew, last_turn_)) {
     spdlog::warn(*complaint);
   }
   signer_.SayWhoIsTheCluster();
@@ -564,6 +564,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kUnsentToPeers, peers_->unsent());
   set(Figure::kUnsentToClients, door_->unsent());
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
+  set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
   if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
     scrub_passes_ = passes;

@@ -67,7 +67,10 @@ class ChainCopy {
     if (!status.ok()) {
       return status;
     }
-    const chain::Closing plan = PlanClosing();
+    chain::Closing plan = PlanClosing();
+    const std::vector<kv::Skip>& skips = machine().skips().all();
+    plan.skipped = std::max(skipped_, skips.empty() ? 0 : skips.back().to);
+    made_.chain_ahead = read_->header.time - std::min(read_->header.time, wall);
     const Result<BlockPtr> closing = chain::SealClosing(*kept_, plan, wall);
     if (!closing.ok()) {
       return closing.status();
@@ -162,6 +165,7 @@ class ChainCopy {
       const std::uintmax_t before = bytes;
       for (const BlockPtr& block : piece.value()) {
         bytes += block->encoded.size();
+        skipped_ = std::max(skipped_, chain::SkipIn(*block).value_or(0));
       }
       if (Wants(*piece->front())) {
         // A ledger that meets a full disk ends the process, and leaves its files.
@@ -254,6 +258,7 @@ class ChainCopy {
   BlockPtr kept_;  // the last block that is applied
   BlockPtr read_;
   Revision revision_before_ = 0;  // before kept_; 0: no restore can end there
+  Revision skipped_ = 0;          // the last skip that was read, also behind the point
   SignerList signers_;            // by the blocks that NoteList has seen
   NewCluster made_;
 };

@@ -57,7 +57,8 @@ struct NewCluster {
   Revision revision = 0;                       ///< Of the store after that block,
   Revision new_revision = 0;                   ///< and after the closing block.
   Slot last_read = 0;                          ///< The last slot of the old chain.
-  Slot base = 0;                               ///< Of the new directories.
+  Micros chain_ahead = 0;  ///< How far the time of that slot is ahead of this machine's clock.
+  Slot base = 0;           ///< Of the new directories.
   ClusterVersion version = kSecondVersion;
   std::string cluster_key = {};  ///< Empty: the chain names no signers yet.
   /// The blocks that verifiers must accept (chain/recovery.h). With a cluster key, the last one is `decision`.
@@ -67,7 +68,7 @@ struct NewCluster {
 /// Makes `out`/node1 … for all nodes of the new cluster, or nothing: it writes them to `out`.partial,
 /// syncs them, and renames that. It reads the old chain to its end, wherever the kept one ends.
 ///
-/// Usage if `out` exists, if the chain does not have the point, or if the clock is behind the old chain.
+/// Usage if `out` exists, if the chain does not have the point, or if the clock is evidently wrong.
 /// Other if there is no room or the files can't be made. The errors of `chain`. A disk that fails while
 /// blocks are written ends the process (storage::Ledger::Commit). No node starts in what that or a kill
 /// leaves in `out`.partial, and the next attempt removes it.

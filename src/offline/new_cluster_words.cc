@@ -69,6 +69,12 @@ text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
 std::string ConsequencesText(const NewCluster& made) {
   const Slot tip = made.decision->slot() - 1;
   std::string text = NewMembersText(made);
+  if (made.chain_ahead > 60 * kSecond) {
+    text +=
+        "CHECK THE CLOCK: the old cluster's newest block is dated after the time on this machine.\n"
+        "If this machine's clock is wrong, set it, delete the new directories and run the command\n"
+        "again, because the new revisions come from it. If it is right, no action is needed.\n";
+  }
   text += fmt::format(
       "The new directories have cluster version {3}, so all nodes need this program or a newer "
       "one.\n"

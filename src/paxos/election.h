@@ -76,6 +76,10 @@ class Election {
   /// The last heartbeat of the node; null if there was none.
   [[nodiscard]] const Heartbeat* Last(NodeId node) const;
   [[nodiscard]] Incarnation IncarnationOf(NodeId node) const;
+  /// Returns the time since the node's last new heartbeat arrived. Requires: Last(node) is not null.
+  [[nodiscard]] Micros AgeOfLast(NodeId node, Micros now) const {
+    return now - known_.at(node).beat_at;
+  }
 
   /// The linked, content leader with the greatest ballot, if it is at least `promised`; else 0.
   [[nodiscard]] NodeId Leader(const Ballot& promised, Micros now) const;

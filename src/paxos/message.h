@@ -56,6 +56,7 @@ struct Heartbeat {
   bool taking = false;   ///< The sender still writes that file.
   bool reserve = false;  ///< Its disk is full, but the reserve has room (replica/room.h).
   Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
+  Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
 };
 
 struct Prepare {

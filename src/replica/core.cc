@@ -1,5 +1,7 @@
 #include "replica/core.h"
 
+#include <array>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -11,6 +13,8 @@ namespace {
 
 /// The notice of a removal counts for this time, unless it is repeated.
 constexpr Micros kToldRemoved = 5 * kSecond;
+/// A leader uses its own clock while it is this close to the quorum's, which heartbeats report with a delay.
+constexpr Micros kClockTolerance = kSecond;
 
 /// See Contacts::updated.
 std::vector<Member> UpdatedPeers(const paxos::Log& log, NodeId self) {
@@ -157,9 +161,36 @@ NodeId Core::LeaderHint() const {
   return leader ? options.self : election.Leader(acceptor.promised(), now);
 }
 
+Micros Core::QuorumTime() const {
+  std::array<Micros, kMaxNodes> clocks{};
+  std::size_t count = 0;
+  for (const Member& member : members().all) {
+    if (!member.votes()) {
+      continue;
+    }
+    const paxos::Heartbeat* const last = election.Last(member.id);
+    if (member.id == options.self) {
+      clocks.at(count++) = wall;
+    } else if (last == nullptr) {
+      clocks.at(count++) = 0;
+    } else if (last->wall != 0) {
+      // A silent voter still counts, or a leader that is cut off would be left with its own clock.
+      clocks.at(count++) = last->wall + election.AgeOfLast(member.id, now);
+    }
+  }
+  if (count == 0) {
+    return wall;
+  }
+  std::ranges::sort(clocks, std::greater());
+  return clocks.at(QuorumOf(count) - 1);
+}
+
 Micros Core::BlockTime() const {
+  const Micros agreed = QuorumTime();
+  const bool is_close = std::max(wall, agreed) - std::min(wall, agreed) <= kClockTolerance;
+  const Micros time = is_close ? wall : agreed;
   const Micros parent = log().tip_block().header.time;
-  return wall >= parent ? wall : parent + (now - paced_at) / 2;
+  return time >= parent ? time : parent + (now - paced_at) / 2;
 }
 
 std::uint64_t Core::Random(std::uint64_t below) {

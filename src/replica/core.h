@@ -79,9 +79,12 @@ struct Core {
     return std::max(floor, election.ToAQuorum(now));
   }
   [[nodiscard]] Micros ElectionTime() const { return AtLeast(options.timing.election / 2) * 2; }
-  /// R11: the time that a leader gives the next block. If the chain is ahead of this node's clock,
-  /// because an earlier leader's clock was wrong, block time runs at half speed until the clock has
-  /// caught up. It never goes back and never stands still.
+  /// Returns the latest time of day that the clocks of a quorum of voters have reached, or 0 if too few
+  /// voters were heard. Voters that run an older release send no time, and are left out.
+  [[nodiscard]] Micros QuorumTime() const;
+  /// R11: the time that a leader gives the next block. It is this node's time of day if that is close to
+  /// QuorumTime, and QuorumTime otherwise. If the chain is already ahead of that, block time runs at half
+  /// speed until the clocks have caught up. It never goes back and never stands still.
   [[nodiscard]] Micros BlockTime() const;
   /// A random number less than `below`, or any number if `below` is 0. Only the seed determines it.
   std::uint64_t Random(std::uint64_t below);

@@ -7,6 +7,7 @@
 #include "replica/pruning.h"
 #include "replica/replica.h"
 #include "replica/upgrade.h"
+#include "text/text.h"
 
 namespace cairn::replica {
 
@@ -121,6 +122,9 @@ api::ReplicaStatus Replica::Report() const {
   pruning_->Report(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
+  if (const Micros agreed = core_.QuorumTime(); agreed != 0 && core_.HasLinkedQuorum()) {
+    status.skew = static_cast<std::int64_t>(core_.wall - agreed);
+  }
   status.full = !disks_.HasRoom();
   status.version = core_.machine->version();
   status.speaks = core_.options.speaks;
@@ -133,6 +137,9 @@ api::ReplicaStatus Replica::Report() const {
 
 api::MembersStatus Replica::ReportMembers() const {
   api::MembersStatus status{.table = members(), .waits = changes_.Waits()};
+  if (changes_.HasWork() && !disks_.RoomForWrites() && !disks_.MajorityHasReserve()) {
+    status.waits = "free space at " + text::NodesText(disks_.Full());
+  }
   for (const NodeId node : core_.election.peers()) {
     if (core_.election.Linked(node, core_.now)) {
       const paxos::Heartbeat& last = *core_.election.Last(node);

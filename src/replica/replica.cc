@@ -425,7 +425,8 @@ paxos::Heartbeat Replica::Beat() const {
                         .leaving = handover_.leaving(),
                         .base = core_.base.slot,
                         .reserve = !disks_.HasRoom() && !disks_.HasNone(),
-                        .kept = heads_.stored()};
+                        .kept = heads_.stored(),
+                        .wall = core_.wall};
   pruning_->Tell(&beat);
   return beat;
 }

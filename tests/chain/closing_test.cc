@@ -80,11 +80,29 @@ TEST(Closing, ATableGetsNewAddressesAndEndsAnOpenChange) {
 }
 
 TEST(Closing, RefusesAClockThatCouldRepeatRevisionsOrExceedJson) {
-  for (const Micros wall : {kLastKept - 9 * kSecond, kLastKept, Micros{1} << 53}) {
-    const Result<BlockPtr> block = SealClosing(*LastKept(), OfTheSameNodes(2), wall);
+  Closing closing = OfTheSameNodes(2);
+  closing.skipped = kLastKept;
+  for (const Micros wall : {kSecond, kLastKept - 9 * kSecond, kLastKept, Micros{1} << 53}) {
+    const Result<BlockPtr> block = SealClosing(*LastKept(), closing, wall);
     EXPECT_EQ(block.status().code(), Code::kUsage);
     EXPECT_NE(block.status().message().find("Set the clock"), std::string::npos);
   }
+}
+
+constexpr Micros kOneYear = Micros{365} * 86'400 * kSecond;
+
+TEST(Closing, AChainInTheFutureIsClosedWithRevisionsFromTheClock) {
+  const Micros wall = kLastKept - kOneYear;
+  const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), wall).value();
+  EXPECT_EQ(block->header.time, kLastKept + 1);
+  EXPECT_EQ(SkipIn(*block), wall);
+}
+
+TEST(Closing, RevisionsStillGrowAfterARestoreWhoseClockWasAhead) {
+  const Revision skipped = kLastKept + kOneYear;
+  const Revision first = SkipTarget(kLastKept, skipped).value();
+  EXPECT_GT(first, skipped + kOneYear);
+  EXPECT_EQ(SkipTarget(kLastKept + kSecond, skipped).value(), first + kSecond);
 }
 
 }  // namespace

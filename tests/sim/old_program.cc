@@ -81,7 +81,7 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
     DropFieldsOfPruning(message);
   }
   if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
-    beat->kept = 0;
+    beat->kept = beat->wall = 0;
   }
   const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
   const auto has_known_blocks = [&is_read](const auto& body) {

@@ -60,7 +60,7 @@ class Striker {
       case FaultKind::kLongDown:
         return world_->KillFor(Any(), dice_.Between(1, 4) * kSecond);
       case FaultKind::kClockJump:
-        return world_->JumpClock(Any(), dice_.Between(0, 7200) * kSecond);
+        return WrongClock();
       case FaultKind::kSlowDisk:
         return SlowDisk();
       case FaultKind::kStand:
@@ -167,6 +167,15 @@ class Striker {
   }
 
   /// Sometimes the leader's disk stalls for longer than the others wait.
+  void WrongClock() {
+    const NodeId node = LeaderOrAny();
+    const Micros seconds = dice_.Between(0, 7200);
+    if (dice_.Chance(0.4)) {
+      return world_->JumpClock(Any(), seconds * kSecond);
+    }
+    world_->BreakClock(node, dice_.Chance(0.8), seconds * 1000);
+  }
+
   void SlowDisk() {
     if (dice_.Chance(0.2)) {
       return world_->SlowDisk(LeaderOrAny(), dice_.Between(kSecond, 2 * kSecond), 100'000);

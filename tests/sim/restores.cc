@@ -234,6 +234,7 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
                         .members = fold.members(),
                         .signers = fold.signers(),
                         .doubted = kept.doubted};
+  wanted.skipped = fold.skips().all().empty() ? 0 : fold.skips().all().back().to;
   std::vector<Disk> disks;
   std::vector<NodeId> go_on;
   const double share = dice.Chance(0.3) ? 0 : 0.7;
@@ -253,7 +254,7 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
         PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
   }
   const Result<BlockPtr> closing =
-      chain::SealClosing(*kept.chain.back(), wanted, world_->LatestClock() + 1);
+      chain::SealClosing(*kept.chain.back(), wanted, world_->TrueTime());
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }

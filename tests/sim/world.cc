@@ -188,6 +188,7 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
   if (!IsCopy(id)) {
     CheckGate(id, node.syncing->write.blocks);
   }
+  CheckBlockTimes(id, node.syncing->write.blocks);
   TakeFromReserve(id, before, node.syncing->write);
   SayAll(id, node.syncing->before_sync);
   if (!node.syncing->write.needed) {
@@ -454,7 +455,7 @@ bool World::Converged() const {
          });
 }
 
-Micros World::LatestClock() const { return kWallStart + now_ + greatest_offset_; }
+Micros World::TrueTime() const { return kWallStart + now_; }
 
 void World::Trace(const std::string& line) const {
   if (options_.trace != nullptr) {

@@ -99,6 +99,9 @@ class World {
   void Terminate(NodeId node, Micros down_for);
   /// Sets how far the node's wall clock is ahead of the true time; a smaller offset sets it back.
   void JumpClock(NodeId node, Micros offset);
+  /// Sets a wall clock a year ahead or back for that time. Only one machine ever has such a clock: `node`, or
+  /// the one of the first call.
+  void BreakClock(NodeId node, bool ahead, Micros duration);
   /// For `duration`, each sync of the node takes `sync`.
   void SlowDisk(NodeId node, Micros sync, Micros duration);
   /// For `duration`, the node's disk is full except for a reserve of `reserve` bytes of blocks.
@@ -251,8 +254,8 @@ class World {
   [[nodiscard]] std::size_t era() const { return eras_.size() - 1; }
   /// The slot of the closing block with which the present era began; 0 before the first restore.
   [[nodiscard]] Slot closing() const { return eras_.back().closing; }
-  /// A time of day that no node's clock has passed.
-  [[nodiscard]] Micros LatestClock() const;
+  /// The true time of day.
+  [[nodiscard]] Micros TrueTime() const;
   /// Whether EndAllFaults was called.
   [[nodiscard]] bool healed() const { return healed_.has_value(); }
   [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
@@ -399,6 +402,8 @@ class World {
   void TakeFromReserve(NodeId id, replica::Room before, const replica::LedgerWrite& write);
   std::optional<Micros> ArrivalOf(NodeId from, const replica::Outbound& message);
   Micros Clock(Node& node);
+  /// R11: one broken clock does not move the time of blocks.
+  void CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks);
   void NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_t life);
   void NoteWrite(const Node& node);
   void NoteRoles(NodeId id);
@@ -481,7 +486,9 @@ class World {
   std::set<Hash> gates_;                              // the blocks with a kVersion request
   std::map<ClusterVersion, std::uint32_t> left_out_;  // by all calls for an upgrade to the version
   std::optional<Micros> healed_;                      // when all faults last ended
-  Micros greatest_offset_ = 0;                        // that any wall clock has had
+  NodeId broken_clock_ = 0;                           // see BreakClock
+  bool had_old_program_ = false;
+  bool chain_is_ahead_ = false;  // a leader could not know that its clock was broken
   Situations situations_;
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;

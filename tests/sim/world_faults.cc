@@ -64,7 +64,27 @@ void World::JumpClock(NodeId id, Micros offset) {
     situations_.Note(Situation::kClockWentBack);
   }
   nodes_.at(id).clock_offset = offset;
-  greatest_offset_ = std::max(greatest_offset_, offset);
+}
+
+void World::BreakClock(NodeId id, bool ahead, Micros duration) {
+  constexpr Micros kYear = Micros{365} * 86'400 * kSecond;
+  broken_clock_ = broken_clock_ != 0 ? broken_clock_ : id;
+  nodes_.at(broken_clock_).clock_offset = ahead ? kYear : -kYear;  // the sum wraps around
+  At(now_ + duration, [this] { JumpClock(broken_clock_, 0); });
+}
+
+void World::CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks) {
+  had_old_program_ = had_old_program_ || nodes_.at(id).speaks < kNewestVersion;
+  // Other clocks are two hours ahead at most.
+  if (blocks.empty() || chain_is_ahead_ ||
+      blocks.back()->header.time < TrueTime() + 3 * 3600 * kSecond) {
+    return;
+  }
+  // A lone voter has no other clock to ask, and older releases do not send theirs.
+  chain_is_ahead_ = had_old_program_ || nodes_.at(id).replica->members().CountVoters() == 1;
+  if (!chain_is_ahead_) {
+    Fail("R11: node " + std::to_string(id) + " has a block whose time only one clock has reached");
+  }
 }
 
 void World::SlowDisk(NodeId id, Micros sync, Micros duration) {

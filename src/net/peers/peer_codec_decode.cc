@@ -53,7 +53,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .digest = CheckedHashOrNone(from.digest(), check).value_or(Hash{}),
           .taking = from.taking(),
           .reserve = from.reserve(),
-          .kept = CheckedSlot(from.kept(), check)};
+          .kept = CheckedSlot(from.kept(), check),
+          .wall = from.wall()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

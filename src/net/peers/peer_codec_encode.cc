@@ -57,6 +57,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_taking(from.taking);
   to->set_reserve(from.reserve);
   to->set_kept(from.kept);
+  to->set_wall(from.wall);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {

@@ -8,6 +8,8 @@ namespace {
 // Clocks that are not synchronised differ by seconds.
 constexpr Micros kTooFar = 10 * kSecond;
 constexpr Micros kClockComplaintEvery = 600 * kSecond;
+// Heartbeats that have waited in a queue, as after a pause of this node, look like skew for a moment.
+constexpr Micros kSkewLasts = 3 * kSecond;
 
 std::string Duration(Micros duration) {
   const Micros seconds = duration / kSecond;
@@ -18,17 +20,28 @@ std::string Duration(Micros duration) {
 
 }  // namespace
 
-std::optional<std::string> ClockWatch::Complaint(Micros ahead, Micros now) {
-  if (ahead <= kTooFar) {
+std::optional<std::string> ClockWatch::Complaint(Micros ahead, std::int64_t skew, Micros now) {
+  const auto distance = static_cast<Micros>(skew < 0 ? -(skew + 1) : skew);
+  skewed_since_ = distance > kTooFar ? std::optional(skewed_since_.value_or(now)) : std::nullopt;
+  if (skewed_since_ && now - *skewed_since_ >= kSkewLasts) {
+    words_ = fmt::format(
+        "this node's clock is {} {} the clocks of the other voters. Compare the clocks of all "
+        "nodes and correct them (timedatectl shows whether a clock is synchronized). Blocks get "
+        "the "
+        "majority's time meanwhile",
+        Duration(distance), skew < 0 ? "behind" : "ahead of");
+  } else if (ahead > kTooFar && !skewed_since_) {
+    words_ = fmt::format(
+        "the time of the newest block is {} ahead of this node's clock. Compare the clocks of all "
+        "nodes and correct them (timedatectl shows whether a clock is synchronized). If they are "
+        "right, an earlier clock was wrong: block times advance at half speed until the clocks "
+        "have "
+        "caught up, and nothing is lost",
+        Duration(ahead));
+  } else {
     words_.reset();
     return std::nullopt;
   }
-  words_ = fmt::format(
-      "the time of the newest block is {} ahead of this node's clock: a node with a wrong clock "
-      "has led, or this node's clock is behind. Compare the clocks of all nodes and correct them "
-      "(timedatectl shows whether a clock is synchronized); until they have caught up, block times "
-      "advance at half speed. Nothing is lost, and agreement does not depend on clocks",
-      Duration(ahead));
   if (complained_at_ != 0 && now - complained_at_ < kClockComplaintEvery) {
     return std::nullopt;
   }

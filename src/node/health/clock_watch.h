@@ -1,9 +1,8 @@
 #pragma once
-// Compares block times with this node's clock. Time enters through blocks only and never goes back
-// (R11), so one leader with a clock too far ahead leaves the chain ahead of all other clocks. No
-// rule depends on this, and block time still advances (Replica::BlockTime), but the operator must
-// know.
+// Warns of wrong clocks: of this node's, if it differs from a quorum's, and of a chain whose block times are
+// in the future (R11). Agreement does not depend on clocks, but the operator must know.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -13,16 +12,16 @@ namespace cairn::node {
 
 class ClockWatch {
  public:
-  /// `ahead` is how far the newest block's time is ahead of this node's clock (0: it is not).
-  /// Returns a sentence for the log if that is too much, at most once in ten minutes. `now` is
-  /// monotonic.
-  std::optional<std::string> Complaint(Micros ahead, Micros now);
-  /// The sentence, as long as it is true.
+  /// `ahead` and `skew` are those of api::ReplicaStatus. Returns a message for the log if one of them is too
+  /// large, at most once in ten minutes. `now` is monotonic.
+  std::optional<std::string> Complaint(Micros ahead, std::int64_t skew, Micros now);
+  /// The message, as long as it is true.
   [[nodiscard]] const std::optional<std::string>& words() const { return words_; }
 
  private:
   std::optional<std::string> words_;
   Micros complained_at_ = 0;
+  std::optional<Micros> skewed_since_;
 };
 
 }  // namespace cairn::node

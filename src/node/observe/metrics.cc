@@ -101,6 +101,8 @@ constexpr auto kRows = std::to_array<Row>({
      "Messages that were dropped because the receiver is gone or too slow.",
      {"port", "peer"}},
     {Figure::kUnsentToClients, kCounter, "cairn_unsent_messages_total", "", {"port", "client"}},
+    {Figure::kClockSkew, kGauge, "cairn_clock_skew_seconds",
+     "How far this node's clock is ahead of the majority's; negative if it is behind."},
     {Figure::kDiskFree, kGauge, "cairn_disk_free_bytes", "Room on the disk of its data."},
     {Figure::kDiskFull, kGauge, "cairn_disk_full",
      "Whether the disk is full: the node takes no new blocks."},

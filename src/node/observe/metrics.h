@@ -53,6 +53,7 @@ enum class Figure : std::uint8_t {
   kDroppedFromClients,
   kUnsentToPeers,
   kUnsentToClients,
+  kClockSkew,
   kDiskFree,
   kDiskFull,
   kLedgerBytes,
