@@ -45,6 +45,8 @@ const OperationRow* FindOperation(Op op) {
 
 bool IsTransaction(Op op) { return op == Op::kTxn; }
 
+bool IsDelete(Op op) { return op == Op::kDel; }
+
 std::string NameOf(Op op) {
   if (op == Op::kHidden) {
     return "hidden";

@@ -25,6 +25,7 @@ struct OperationRow {
 [[nodiscard]] const OperationRow* FindOperation(Op op);
 /// The value of such a request is a transaction (api/transaction_format.h).
 [[nodiscard]] bool IsTransaction(Op op);
+[[nodiscard]] bool IsDelete(Op op);
 /// "put"; "op 9" if this program does not know it.
 [[nodiscard]] std::string NameOf(Op op);
 

@@ -107,7 +107,8 @@ std::string Describe(const Situation& situation) {
     case Kind::kReplaced:
       return node +
              " is not the one that the chain knows (its data directory was replaced): it learns, "
-             "without a vote, until a leader readmits it";
+             "without a vote, until a leader readmits it" +
+             AndFull(situation);
     case Kind::kBlockOneOpen:
       return node +
              " has block 1 and does not know yet whether it is decided: it asks the other nodes" +

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/compaction.h"
 #include "api/operation.h"
 #include "common/check.h"
 #include "common/limits.h"
+#include "replica/reserve_use.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -321,15 +321,15 @@ Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) co
 }
 
 bool ClientRequests::MayUseReserve(const Request& request) const {
-  if (request.op != Op::kCompact || core_.machine->version() < kThirdVersion) {
-    return false;
-  }
-  const Revision first = api::DecodeCompaction(request.value).value_or(0);
-  return first > core_.machine->compacted() && first <= core_.machine->revision() &&
-         disks_.MayUseReserve();
+  return disks_.MayUseReserve() && FreesSpace(request, *core_.machine);
 }
 
-Status ClientRequests::FullDisks() const { return Status::Full(api::Describe(situation_().full)); }
+Status ClientRequests::FullDisks() const {
+  const api::FullDisks full = situation_().full;
+  const bool has_way_out = disks_.MayUseReserve() && full.effect != api::FullDisks::Effect::kStuck;
+  return Status::Full(api::Describe(full) +
+                      (has_way_out ? ". To free space, delete keys and run `cairn prune`" : ""));
+}
 
 void ClientRequests::BeginRound() {
   reads_.BeginRound(core_.log().decided());
@@ -357,8 +357,9 @@ void ClientRequests::LookAtLeases() {
   next_lease_look_ = core_.now + kLeaseLook;
   // Writes of clients wait behind these. Even a full queue leaves room for some.
   const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
+  const bool may_seal = disks_.RoomForWrites() || disks_.MayUseReserve();
   for (const api::LeaseEnd& end :
-       lease_times_.Look(disks_.RoomForWrites() && !core_.machine->paused() ? most : 0)) {
+       lease_times_.Look(may_seal && !core_.machine->paused() ? most : 0)) {
     // Nobody waits for an answer: no client has the token 0 at this node.
     proposals_.Add({core_.options.self, 0},
                    {0, end.id, 0, 0, Op::kRevoke, {}, api::EncodeRevoke(end)});

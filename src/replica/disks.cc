@@ -9,9 +9,22 @@ bool Disks::MayLead() const { return HasRoom() || (room_ == Room::kReserve && !M
 
 bool Disks::MayTake() const {
   // A full node frees its disk only by following the others to their base.
+  const Slot reached = std::max(core_.base.slot, core_.machine->retention().agreed.slot);
   return MayLead() ||
-         (room_ == Room::kReserve &&
-          core_.GreatestBase() > std::max(core_.base.slot, core_.machine->retention().agreed.slot));
+         (room_ == Room::kReserve && (core_.GreatestBase() > reached || NeedsFullSigners()));
+}
+
+bool Disks::NeedsFullSigners() const {
+  const Signers& signers = core_.machine->signers().signers;
+  const auto is_majority = [&](bool with_reserves) {
+    const auto count = std::ranges::count_if(signers, [&](const auto& each) {
+      const auto& [node, signer] = each;
+      return core_.IsThere(node) && core_.LifeOf(node) == signer.incarnation &&
+             HasSpace(node, with_reserves);
+    });
+    return static_cast<std::size_t>(count) >= QuorumOf(signers.size());
+  };
+  return !is_majority(false) && is_majority(true);
 }
 
 bool Disks::MayUseReserve() const { return MayLead() && (RoomForWrites() || MajorityHasReserve()); }
@@ -21,13 +34,16 @@ bool Disks::MayTake(Slot slot, const Hash& hash) const {
 }
 
 bool Disks::IsMajority(bool with_reserves) const {
-  return core_.HasQuorum(core_.members(), [&](NodeId node) {
-    if (node == core_.options.self) {
-      return HasRoom() || (with_reserves && !HasNone());
-    }
-    const paxos::Heartbeat& last = *core_.election.Last(node);
-    return !last.full || (with_reserves && last.reserve);
-  });
+  return core_.HasQuorum(core_.members(),
+                         [&](NodeId node) { return HasSpace(node, with_reserves); });
+}
+
+bool Disks::HasSpace(NodeId node, bool with_reserve) const {
+  if (node == core_.options.self) {
+    return HasRoom() || (with_reserve && !HasNone());
+  }
+  const paxos::Heartbeat& last = *core_.election.Last(node);
+  return !last.full || (with_reserve && last.reserve);
 }
 
 bool Disks::RoomForWrites() const { return Full().empty() || MajorityHasRoom(); }

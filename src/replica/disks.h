@@ -25,7 +25,11 @@ class Disks {
   [[nodiscard]] bool MayTake(Slot slot, const Hash& hash) const;
   /// Whether this node has room, or may use its reserve because too few others have room.
   [[nodiscard]] bool MayLead() const;
-  /// Whether a leader may seal a block that can free space: a compaction, or a record of the cluster.
+  /// The same for a linked peer, by its last heartbeat.
+  [[nodiscard]] bool MayLead(const paxos::Heartbeat& peer) const {
+    return !peer.full || (peer.reserve && !MajorityHasRoom());
+  }
+  /// Whether a leader may seal a block that can free space (reserve_use.h), or a record of the cluster.
   [[nodiscard]] bool MayUseReserve() const;
   [[nodiscard]] bool MajorityHasRoom() const { return IsMajority(false); }
   /// Whether a majority has room, be it only in its reserves.
@@ -36,6 +40,10 @@ class Disks {
 
  private:
   [[nodiscard]] bool IsMajority(bool with_reserves) const;
+  /// Requires: the node is this one, or is linked.
+  [[nodiscard]] bool HasSpace(NodeId node, bool with_reserve) const;
+  /// Whether the next list of signers needs the signature of a node whose disk is full.
+  [[nodiscard]] bool NeedsFullSigners() const;
 
   const Core& core_;
   Room room_ = Room::kFree;

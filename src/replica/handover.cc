@@ -114,7 +114,7 @@ Status Handover::CheckFit(NodeId node) const {
   if (last.leaving) {
     return unfit(" is stopping");
   }
-  return last.full ? unfit(" has a full disk") : Status::Ok();
+  return disks_.MayLead(last) ? Status::Ok() : unfit(" has a full disk");
 }
 
 bool Handover::KnowsTakeOver(NodeId node) const {

@@ -13,13 +13,14 @@
 
 #include "api/answer.h"
 #include "replica/core.h"
+#include "replica/disks.h"
 
 namespace cairn::replica {
 
 class Handover {
  public:
-  /// `core` is not owned.
-  explicit Handover(Core& core) : core_(core) {}
+  /// Neither is owned.
+  Handover(Core& core, const Disks& disks) : core_(core), disks_(disks) {}
 
   /// Works towards "`node` leads", for a call that came at `since`. Returns the answer once there is
   /// one. Requires: this node leads.
@@ -55,6 +56,7 @@ class Handover {
   [[nodiscard]] NodeId Successor() const;
 
   Core& core_;
+  const Disks& disks_;
   std::optional<Attempt> attempt_;
   bool leaving_ = false;
   NodeId failed_ = 0;  // the last node that did not take over,

@@ -88,6 +88,10 @@ std::string PrunePlanner::Waits(const CheckpointVotes& votes) const {
                ? checkpoint + " to be " + NameOfPolicy(retention.policy) + " old"
                : "a compaction to revision " + std::to_string(retention.pending.revision);
   }
+  if (!votes.MayAgree() && !votes.Agree() && !disks_.RoomForWrites()) {
+    return "free space for " + checkpoint +
+           ", which holds all keys: delete keys, or enlarge the disks";
+  }
   return votes.Agree()      ? "the leader to record " + checkpoint
          : votes.MayAgree() ? "a majority to write " + checkpoint
          : votes.lost > 0   ? "a new checkpoint, because no majority could write " + checkpoint

@@ -320,6 +320,8 @@ void Replica::KeepLeading() {
   }
   if (disks_.HasRoom()) {
     ProposeForming();
+  }
+  if (disks_.HasRoom() || disks_.MayUseReserve()) {
     ProposeReadmission();
     ProposeSigners();
   }

@@ -359,7 +359,7 @@ class Replica {
   std::unique_ptr<Install> install_;
   std::unique_ptr<Pruning> pruning_;
   Heads heads_;
-  Handover handover_{core_};
+  Handover handover_{core_, disks_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
   std::optional<paxos::Candidate> candidate_;

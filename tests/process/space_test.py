@@ -242,6 +242,35 @@ class PruningOfFullDisks(Writes, ProcessTest):
         self.cluster.stop()
         self.cluster.verify_all()
 
+    def test_disks_that_are_full_of_live_keys_are_freed_by_a_delete_and_a_prune(self):
+        self.form(3)
+        self.cluster.put("stays", "value")
+        self.cluster.put("goes", "value")
+        self.write(60, 1_000_000, keys=60)
+        self.fill(RESERVE - 2 * MIB)
+        refused = self.cluster.cairn("put", "--json", "k", "v")
+        self.assertEqual(refused.code, 4, refused)
+        self.assertIn("cairn prune", refused.json["message"])
+        self.ok("del", "goes")
+        self.ok("del", "big/", "--prefix")
+        self.ok("prune", "--yes")
+        wait_until("writes go on", self.takes_writes)
+        self.assertEqual(self.cluster.get("stays"), b"value")
+
+    def test_a_cluster_with_full_disks_moves_to_larger_ones(self):
+        self.form(3)
+        self.cluster.put("stays", "value")
+        self.fill(RESERVE - 2 * MIB)
+        for node, disk in zip(self.cluster.nodes.values(), self.disks):
+            node.stop()
+            disk.unmount()
+            node.start()
+            node.says("votes again")
+            self.cluster.leader()
+        wait_until("writes go on", self.takes_writes)
+        self.assertEqual(self.cluster.get("stays"), b"value")
+        self.ok("head")
+
     def test_under_a_policy_a_node_keeps_room_for_its_next_checkpoint(self):
         self.form(1)
         self.ok("retain", "compacted")
