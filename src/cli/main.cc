@@ -7,6 +7,8 @@
 #endif
 
 #include <CLI/CLI.hpp>
+#include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <iostream>
 #include <limits>
@@ -50,6 +52,22 @@ void KeepMemoryForTheNextBlock() {
 #else
   mi_option_set(mi_option_decommit_delay, kKeptMs);
 #endif
+#endif
+}
+
+/// mimalloc aborts without a message when `new` fails, so this reports the first failed allocation.
+void ReportLackOfMemory() {
+#ifdef CAIRN_MIMALLOC
+  const auto report = [](int error, void* /*argument*/) {
+    static std::atomic<bool> has_reported = false;
+    constexpr std::string_view kLine =
+        "cairn: out of memory; raise the limit on address space (ulimit -v, LimitAS), or add "
+        "memory\n";
+    if (error == ENOMEM && !has_reported.exchange(true)) {
+      [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kLine.data(), kLine.size());
+    }
+  };
+  mi_register_error(report, nullptr);
 #endif
 }
 
@@ -210,6 +228,7 @@ int CheckNeeds(const std::vector<std::string>& words) {
 
 int main(int argc, char** argv) {
   cairn::system::HoldStandardDescriptors();
+  ReportLackOfMemory();
   cairn::keys::InitSodium();
   CLI::App app{
       "A replicated key-value store that survives crashes and can prove that it kept your data"};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/limits.h"
+#include "net/peers/multipart.h"
 
 namespace cairn::net {
 namespace {
@@ -77,6 +78,7 @@ void Outbox::Connect(const std::vector<PeerAddress>& ways) {
     Peer& peer = peers_[address.id];
     peer.id = address.id;
     peer.echoes = old.echoes;
+    peer.multipart = old.multipart;
     if (address.host.empty() || std::ranges::count(peer.ways, address, &Way::address) > 0) {
       continue;
     }
@@ -123,11 +125,16 @@ std::string Outbox::AddressesOf(NodeId id) const {
   return text;
 }
 
-void Outbox::Heard(NodeId id, bool echoes) {
+bool Outbox::HasOlderPeers() const {
+  return std::ranges::any_of(peers_, [](const auto& peer) { return !peer.second.multipart; });
+}
+
+void Outbox::Heard(NodeId id, bool echoes, bool multipart) {
   const auto peer = peers_.find(id);
   if (peer == peers_.end()) {
     return;
   }
+  peer->second.multipart = multipart;
   const bool echoed = std::exchange(peer->second.echoes, echoes);
   const Way* const best = peer->second.Best();
   for (Way& way : peer->second.ways) {
@@ -298,7 +305,7 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
 
 bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) {
   const std::size_t bytes = frame.size();
-  if (!dealer->socket().Send(frame)) {
+  if (!(peer.multipart ? SendInParts(&dealer->socket(), frame) : dealer->socket().Send(frame))) {
     return false;
   }
   traffic_.sent += bytes;

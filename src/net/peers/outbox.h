@@ -53,8 +53,11 @@ class Outbox {
   /// Opens the connections that have ended. Call it regularly.
   void Tend();
   /// A frame of the peer has come, so a refused connection to it is worth another attempt. `echoes`:
-  /// as in its header. If not, only the bytes that wait at this node are bounded.
-  void Heard(NodeId id, bool echoes);
+  /// as in its header. If not, only the bytes that wait at this node are bounded. `multipart`: as
+  /// PeerDecoder::multipart.
+  void Heard(NodeId id, bool echoes, bool multipart);
+  /// Whether the last frame of any peer came from a release without multipart frames.
+  [[nodiscard]] bool HasOlderPeers() const;
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   void SetEra(const Hash& era) { header_.era = era; }
@@ -115,6 +118,7 @@ class Outbox {
     NodeId id = 0;
     std::vector<Way> ways = {};
     bool echoes = false;
+    bool multipart = true;
 
     /// The way that messages take; null if none is open.
     [[nodiscard]] const Way* Best() const;

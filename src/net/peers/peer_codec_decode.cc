@@ -361,6 +361,10 @@ std::size_t PeerDecoder::left() const {
              : static_cast<std::size_t>(impl_->envelope->messages_size() - impl_->next);
 }
 
+bool PeerDecoder::multipart() const {
+  return impl_->envelope != nullptr && impl_->envelope->multipart();
+}
+
 void PeerDecoder::Skip() { impl_->envelope = nullptr; }
 
 Result<PeerBody> PeerDecoder::Next() {

@@ -265,6 +265,7 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
   envelope.set_to(header.to);
   envelope.set_incarnation(header.incarnation);
   envelope.set_echoes(header.echoes);
+  envelope.set_multipart(true);
   FillStamp(header.stamp, envelope.mutable_stamp());
   if (header.seen.incarnation != 0) {
     FillSeen(header.seen, envelope.mutable_seen());

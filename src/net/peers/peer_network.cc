@@ -272,7 +272,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
   said = std::move(opened).value();
   received[said.from] += router->body().size();
   router->Trust();
-  outbox->Heard(said.from, said.echoes);
+  outbox->Heard(said.from, said.echoes, peer_decoder.multipart());
   links.Met(said.from, said.stamp.life);
   NoteAddress();
 }
@@ -406,6 +406,7 @@ bool PeerNetwork::MayReceive() {
 void PeerNetwork::Look() { impl_->sockets->Look(); }
 void PeerNetwork::Flush() { impl_->outbox->Look(); }
 void PeerNetwork::Tend() {
+  impl_->router->SetOlderPeers(impl_->outbox->HasOlderPeers());
   impl_->router->Tend(Router::Handshakes::kJudge);
   impl_->outbox->Look();
   impl_->outbox->Tend();

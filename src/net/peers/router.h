@@ -3,7 +3,8 @@
 // is a CURVE server, and zap_handler.h decides whom it admits. No call blocks.
 //
 // The socket's queues have no limit (socket_set.cc says why). Nodes limit themselves (credit.h), and
-// visitors.h bounds what somebody without a key can cost. docs/operate/security.md has the rest.
+// visitors.h and multipart.h bound what somebody without a key can cost.
+// docs/operate/security.md has the rest.
 
 #include <chrono>
 #include <cstdint>
@@ -45,6 +46,10 @@ class Router {
   /// Requires: the own key is the same in all calls.
   Status SetKeys(const std::optional<Keys>& keys);
 
+  /// Sets whether a peer runs an older release, which sends large frames in one part. Only then does the
+  /// socket accept parts above kFramePartBytes. Tend applies a change, which closes all connections.
+  void SetOlderPeers(bool any);
+
   /// What becomes of the handshakes that wait for this node.
   enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
   /// Follows the connections that come and go, and keeps strangers within their bounds.
@@ -55,7 +60,7 @@ class Router {
   /// Takes the next frame, which the functions below describe until the next Receive. False if there
   /// is none, or if the call has only dropped something.
   [[nodiscard]] bool Receive();
-  [[nodiscard]] std::string_view body() const { return View(body_); }
+  [[nodiscard]] std::string_view body() const { return View(joined_ ? *joined_ : body_); }
   /// The connection, as the ROUTER names it.
   [[nodiscard]] std::string from() const { return from_.to_string(); }
   /// The node whose key the sender has proved; 0: the link has no keys, or that key is no longer
@@ -78,6 +83,7 @@ class Router {
          std::function<void(const std::string&)> dropped, ZapHandler::Denied denied);
   Status Listen();
   void FollowConnections();
+  [[nodiscard]] bool MustChangeLimit() const;
   void SkipParts();
   [[nodiscard]] int connection() const;
   /// The frame's User-Id; empty if the link has no keys.
@@ -93,10 +99,14 @@ class Router {
   std::optional<MonitoredSocket> socket_;
   Visitors visitors_;
   Clock::time_point weighed_at_;
+  bool has_older_peers_ = false;
+  Clock::time_point older_peers_changed_at_;
+  bool accepts_large_parts_ = false;
   bool handshake_failed_ = false;  // of the connection whose end is the next event
   bool skipping_ = false;          // the parts of a message that has too many
   zmq::message_t from_;
-  zmq::message_t body_;
+  zmq::message_t body_;  // The first part of the frame, which has the connection's properties.
+  std::optional<zmq::message_t> joined_;  // The whole frame, if it had several parts.
   std::uint64_t received_ = 0;
   std::uint64_t sent_ = 0;
 };

@@ -1,6 +1,6 @@
 #pragma once
 // The connections to a node's ROUTER, by their descriptors. ZeroMQ accepts any number of connections,
-// and holds a frame of any allowed size for each, even before its handshake. So this class bounds the
+// and holds a part (multipart.h) of any allowed size for each, even before its handshake. So this class bounds the
 // number and the bytes of strangers: connections that have not brought a frame of a node yet. ZeroMQ
 // owns the descriptors; a connection is ended by shutdown(2), which ZeroMQ takes for the other side's
 // close.

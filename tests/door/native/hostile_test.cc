@@ -14,6 +14,7 @@
 #include "codec/client_codec.h"
 #include "door/native/zmtp/listener.h"
 #include "door/nodes.h"
+#include "net/peers/multipart.h"
 
 namespace cairn::door {
 namespace {
@@ -213,6 +214,23 @@ std::string EmptyMessages(std::size_t count) {
   return bytes;
 }
 
+std::vector<std::string> PartsOf(const std::string& frame) {
+  std::vector<std::string> parts;
+  for (std::size_t offset = 0; offset < frame.size(); offset += net::kFramePartBytes) {
+    parts.push_back(frame.substr(offset, net::kFramePartBytes));
+  }
+  return parts;
+}
+
+TEST(HostileTest, PartsThatExceedTheLargestFrameAreDroppedAndCountedOnce) {
+  Nodes nodes(2);
+  Stranger peer(nodes[1].options.peer_port);
+  peer.Say(PartsOf(std::string(net::kMaxPeerFrameBytes + 2 * net::kFramePartBytes, 'x')));
+  peer.Say({net::testing::PeerFrame(HeaderOfNode2(nodes), {paxos::Fetch{1, 1}}).value()});
+  ASSERT_TRUE(nodes.RunUntil([&] { return !nodes[1].messages.empty(); }));
+  EXPECT_EQ(nodes[1].dropped(), 1U);
+}
+
 TEST(HostileTest, AFrameOfTooManyMessagesIsDroppedWholeAndCountedOnce) {
   Nodes nodes(2);
   Stranger peer(nodes[1].options.peer_port);
@@ -221,7 +239,7 @@ TEST(HostileTest, AFrameOfTooManyMessagesIsDroppedWholeAndCountedOnce) {
       net::testing::PeerFrame(HeaderOfNode2(nodes), {paxos::Fetch{1, 1}}).value();
   const std::string call_frame =
       net::testing::CallFrame(HeaderOfClient(nodes), 1, {api::Hello{}}).value();
-  peer.Say({peer_frame + EmptyMessages(10'000'000)});
+  peer.Say(PartsOf(peer_frame + EmptyMessages(10'000'000)));
   client.Say({call_frame + EmptyMessages(300'000)});
   peer.Say({peer_frame + EmptyMessages(net::kMaxBatch + 16)});
   client.Say({call_frame + EmptyMessages(net::kMaxBatch + 16)});

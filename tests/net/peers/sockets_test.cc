@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <list>
 
+#include "common/coding.h"
 #include "common/limits.h"
 #include "door/nodes.h"
+#include "net/peers/multipart.h"
 #include "net/peers/visitors.h"
 
 namespace cairn::net {
@@ -70,6 +72,35 @@ class PeerSocketsTest : public PeerPair, public ::testing::WithParamInterface<bo
     });
     nodes()[2].messages.clear();
     return arrived;
+  }
+  /// Acts as node 1 of a release without multipart frames, until its large frame has arrived.
+  bool ArrivesFromOlderRelease() {
+    const PeerHeader header{.cluster = {.genesis = nodes()[1].options.cluster, .name = "alpha"},
+                            .from = 1,
+                            .to = 2,
+                            .incarnation = 101,
+                            .stamp = {1, 1}};
+    const std::string not_multipart("\x60\0", 2);  // The last value of a field counts.
+    const std::string small =
+        testing::PeerFrame(header, {paxos::Fetch{1, 1}}).value() + not_multipart;
+    const std::string large = testing::PeerFrame(header, {Large().message}).value() + not_multipart;
+    zmq::context_t context;
+    zmq::socket_t dealer(context, zmq::socket_type::dealer);
+    dealer.set(zmq::sockopt::linger, 0);
+    dealer.set(zmq::sockopt::sndhwm, 4);
+    dealer.set(zmq::sockopt::immediate, true);
+    if (GetParam()) {
+      SetDialKeys(dealer, {node_keys_.at(1), node_keys_.at(2).public_key});
+    }
+    dealer.connect(Endpoint("127.0.0.1", nodes()[2].options.peer_port));
+    nodes()[2].messages.clear();
+    return nodes().RunUntil([&] {
+      zmq::message_t frame(nodes()[2].messages.empty() ? small : large);
+      (void)TrySend(dealer, frame);
+      return std::ranges::any_of(nodes()[2].messages, [](const replica::Inbound& got) {
+        return std::holds_alternative<paxos::Blocks>(got.message);
+      });
+    });
   }
   /// Sends the message so often while node 2 takes nothing; returns how often it left.
   std::uint64_t SendToHeldUp(const replica::Outbound& message, std::uint64_t times) {
@@ -216,7 +247,37 @@ TEST_P(PeerSocketsTest, StrangersAreBoundedInNumberAndCostNoNodeItsConnection) {
   EXPECT_EQ(nodes()[1].unsent(), unsent);
 }
 
+/// The head of a command, which ZeroMQ allocates before any handshake.
+std::string HeadOfCommand(std::size_t bytes) { return "\6" + OrderedU64(bytes); }
+
+TEST_P(PeerSocketsTest, AConnectionThatAnnouncesALargePartIsClosed) {
+  RawConnection modest(nodes()[2].options.peer_port);
+  RawConnection greedy(nodes()[2].options.peer_port);
+  modest.Say(GreetingOf(GetParam()) + HeadOfCommand(kFramePartBytes));
+  greedy.Say(GreetingOf(GetParam()) + HeadOfCommand(2 * kFramePartBytes));
+  ASSERT_TRUE(nodes().RunUntil([&] { return greedy.Ended(); }));
+  EXPECT_FALSE(modest.Ended());
+  EXPECT_TRUE(Arrives(Large()));
+}
+
+TEST_P(PeerSocketsTest, LargePartsAreAcceptedOnlyWhileAPeerRunsAnOlderRelease) {
+  ASSERT_TRUE(ArrivesFromOlderRelease());
+  // The change of the limit closes all connections, also one that has announced nothing.
+  RawConnection idle(nodes()[2].options.peer_port);
+  ASSERT_TRUE(nodes().RunUntil([&] {
+    nodes().Send(1, 2, 1);
+    return idle.Ended();
+  }));
+  RawConnection modest(nodes()[2].options.peer_port);
+  RawConnection greedy(nodes()[2].options.peer_port);
+  greedy.Say(GreetingOf(GetParam()) + HeadOfCommand(2 * kFramePartBytes));
+  ASSERT_TRUE(nodes().RunUntil([&] { return greedy.Ended(); }));
+  EXPECT_FALSE(modest.Ended());
+  EXPECT_TRUE(Arrives(Large()));
+}
+
 TEST_P(PeerSocketsTest, StrangersAreBoundedInBytes) {
+  ASSERT_TRUE(ArrivesFromOlderRelease());
   const std::string megabyte(std::size_t{1} << 20, 'x');
   std::list<RawConnection> strangers;
   for (int i = 0; i < 4; ++i) {
@@ -233,6 +294,7 @@ TEST_P(PeerSocketsTest, StrangersAreBoundedInBytes) {
   ASSERT_TRUE(
       nodes().RunUntil([&] { return std::ranges::any_of(strangers, &RawConnection::Ended); }));
   EXPECT_FALSE(modest.Ended());
+  nodes()[2].messages.clear();
   EXPECT_TRUE(Linked());
 }
 
