@@ -31,6 +31,7 @@ class Channel {
     bool is_gateway = false;                         ///< The transport is HTTP with JSON.
     const void* connection = nullptr;                ///< As in net::http::Request.
     std::size_t body_bytes = 0;                      ///< That the gateway holds during the call.
+    std::shared_ptr<void> share = nullptr;           ///< From OpenStreams, if the call is a stream.
   };
   /// Runs in a later turn, once the client can take more. It never runs if the call ends first.
   using Room = std::function<void()>;

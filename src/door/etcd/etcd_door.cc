@@ -28,7 +28,8 @@ EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
       port_{.runner = runner(),
             .facts = facts,
             .warn = warn,
-            .waiters = etcd::Waiters(place.most_connections / 2)} {
+            .waiters = etcd::Waiters(place.most_connections / 2),
+            .streams = etcd::OpenStreams(place.most_connections)} {
   etcd::AddMethodsTo(&port_.calls);
   Listen({.host = place.host,
           .port = place.port,

@@ -60,13 +60,16 @@ void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
   const bool is_stream = method == nullptr || method->kind == Method::Kind::kStream;
   std::vector<std::string_view> documents = SplitDocuments(exchange->request().body);
   documents.resize(is_stream ? documents.size() : 1);
-  const Refusal refusal = method == nullptr                   ? CheckWatch(documents)
-                          : documents.size() > kMostDocuments ? TooLarge()
-                                                              : Refusal();
+  Refusal refusal = method == nullptr                   ? CheckWatch(documents)
+                    : documents.size() > kMostDocuments ? TooLarge()
+                                                        : Refusal();
+  context.body_bytes = exchange->request().body.size();
+  if (refusal.ok()) {
+    refusal = AdmitStream(method, port, &context);
+  }
   if (!refusal.ok()) {
     return exchange->Send(ErrorReply(refusal));
   }
-  context.body_bytes = exchange->request().body.size();
   const auto channel = std::make_shared<JsonChannel>(
       std::move(context), &port->bridge().loop(), exchange,
       is_stream || method->kind == Method::Kind::kFeed, port->calls.Of(CountedName(method)));

@@ -136,7 +136,7 @@ Refusal Job::BeginStream(ops::Compound* op, Places* places, Translate translate)
   if (places == nullptr) {
     Continue();
   } else {
-    place_ = places->Take(channel_->context().connection, [this] { Continue(); });
+    place_ = places->Take(caller(), context().connection, [this] { Continue(); });
     places_ = places;
   }
   return {};

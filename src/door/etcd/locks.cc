@@ -1,6 +1,8 @@
 #include "door/etcd/locks.h"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -26,8 +28,12 @@ Refusal NoLeaderKey() { return {GrpcCode::kUnknown, "\"leader\" field must be pr
 
 Waiters::Handle SeatFor(Job* job, const Message& request) {
   const Channel::Context& context = job->context();
-  return job->port().waiters.Seat(context.connection,
-                                  std::max(context.body_bytes, request.ByteSizeLong()));
+  std::array handles = {
+      job->port().streams.Open(context),
+      job->port().waiters.Seat(context.caller, context.connection,
+                               std::max(context.body_bytes, request.ByteSizeLong()))};
+  return handles[0] && handles[1] ? std::make_shared<decltype(handles)>(std::move(handles))
+                                  : nullptr;
 }
 
 bool MissesALeader(Job* job) {

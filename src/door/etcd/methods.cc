@@ -164,6 +164,14 @@ class MethodCall final : public Receiver {
 
 }  // namespace
 
+Refusal AdmitStream(const Method* method, Port* port, Channel::Context* context) {
+  if (method != nullptr && method->kind != Method::Kind::kStream) {
+    return {};  // Calls that wait for a lock or follow an election are counted in locks.cc.
+  }
+  context->share = port->streams.Open(*context);
+  return context->share == nullptr ? TooBusy() : Refusal();
+}
+
 std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
                                     std::shared_ptr<Channel> channel) {
   return method->begin != nullptr ? method->begin(port, std::move(channel))

@@ -38,6 +38,9 @@ void AddMethodsTo(CallCounts* calls);
 /// Under which name a call of the method is counted. Null: a watch.
 [[nodiscard]] std::string_view CountedName(const Method* method);
 
+/// Counts a call that can stay open for long towards its client's share, or refuses it. Null: a watch.
+[[nodiscard]] Refusal AdmitStream(const Method* method, Port* port, Channel::Context* context);
+
 /// Returns the receiver for a call of the method. It serves the requests one after the other.
 [[nodiscard]] std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
                                                   std::shared_ptr<Channel> channel);

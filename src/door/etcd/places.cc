@@ -4,8 +4,10 @@
 
 namespace cairn::door::etcd {
 
-Places::Ticket Places::Take(const void* connection, std::function<void()> begin) {
-  const auto ticket = waiting_.insert(waiting_.end(), {connection, std::move(begin)});
+Places::Ticket Places::Take(std::shared_ptr<const api::Caller> caller, const void* connection,
+                            std::function<void()> begin) {
+  const auto ticket =
+      waiting_.insert(waiting_.end(), {std::move(caller), connection, std::move(begin)});
   (void)Grant(ticket);
   return ticket;
 }
@@ -18,6 +20,7 @@ void Places::Leave(Ticket ticket) {
   if (--taken_.at(ticket->connection) == 0) {
     taken_.erase(ticket->connection);
   }
+  budget_.Release(ticket->caller.get());
   running_.erase(ticket);
   for (auto next = waiting_.begin(); next != waiting_.end() && !Grant(next);) {
     ++next;
@@ -25,10 +28,11 @@ void Places::Leave(Ticket ticket) {
 }
 
 bool Places::Grant(Ticket ticket) {
-  if (running_.size() == count_ || taken_[ticket->connection] == count_ - count_ / 4) {
+  if (!budget_.Allows(ticket->caller.get()) || taken_[ticket->connection] == count_ - count_ / 4) {
     return false;
   }
   ++taken_[ticket->connection];
+  budget_.Take(ticket->caller.get());
   running_.splice(running_.end(), waiting_, ticket);
   std::exchange(ticket->begin, nullptr)();
   return true;

@@ -12,6 +12,7 @@
 #include "common/members.h"
 #include "door/etcd/call_counts.h"
 #include "door/etcd/disk_thread.h"
+#include "door/etcd/open_streams.h"
 #include "door/etcd/places.h"
 #include "door/etcd/waiters.h"
 #include "door/etcd/watches.h"
@@ -56,7 +57,8 @@ struct Port {
   Places results = Places(64);
   /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
   Places sorts = Places(16);
-  Waiters waiters = Waiters(0);  ///< The door gives them half of its connections.
+  Waiters waiters = Waiters(0);               ///< The door gives them half of its connections.
+  OpenStreams streams = OpenStreams(10'000);  ///< The door sets the number of its connections.
   /// For snapshots. Each has a scratch file with all keys and values.
   Places snapshots = Places(2);
   DiskThread disk = DiskThread();

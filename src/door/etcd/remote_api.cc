@@ -75,11 +75,14 @@ std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::
   const std::string_view rpc = path.starts_with(kPackage) ? path.substr(kPackage.size()) : path;
   const Method* const method = FindRpc(rpc);
   Channel::Context context;
-  const Refusal refusal =
+  Refusal refusal =
       method == nullptr && rpc != "Watch/Watch"
           ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
           : Admit(port->bridge(), call->request(),
                   method != nullptr && method->kind == Method::Kind::kOpen, &context);
+  if (refusal.ok()) {
+    refusal = AdmitStream(method, port, &context);
+  }
   auto channel = std::make_shared<GrpcChannel>(std::move(context), call, port->calls.Of(rpc));
   if (!refusal.ok()) {
     channel->End(refusal);

@@ -33,7 +33,8 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     if (!refusal.ok() || !port_->disk.Start()) {
       return End(refusal.ok() ? TooBusy() : refusal);
     }
-    place_ = port_->snapshots.Take(channel_->context().connection, [this] { Begin(); });
+    place_ = port_->snapshots.Take(channel_->context().caller, channel_->context().connection,
+                                   [this] { Begin(); });
   }
   void ReceiveEnd() override {
     if (!has_request_) {

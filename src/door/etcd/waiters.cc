@@ -14,17 +14,19 @@ constexpr std::size_t kMostBytesOfWaiters = std::size_t{8} << 20;
 Waiters::Queued::Queued(Runner* runner, const CallerPtr& caller, ops::Candidacy candidacy)
     : op(runner->SessionOf(caller), std::move(candidacy)), task(runner, caller) {}
 
-Waiters::Handle Waiters::Seat(const void* connection, std::size_t bytes) {
-  if (count_ >= most_ || bytes_ + bytes > kMostBytesOfWaiters ||
+Waiters::Waiters(std::size_t most) : calls_(most), bytes_(kMostBytesOfWaiters) {}
+
+Waiters::Handle Waiters::Seat(const CallerPtr& caller, const void* connection, std::size_t bytes) {
+  if (!calls_.Allows(caller.get()) || !bytes_.Allows(caller.get(), bytes) ||
       by_connection_[connection] == kMostWaitersOfAConnection) {
     return nullptr;
   }
-  ++count_;
+  calls_.Take(caller.get());
   ++by_connection_[connection];
-  bytes_ += bytes;
-  return {this, [connection, bytes](Waiters* self) {
-            --self->count_;
-            self->bytes_ -= bytes;
+  bytes_.Take(caller.get(), bytes);
+  return {this, [caller, connection, bytes](Waiters* self) {
+            self->calls_.Release(caller.get());
+            self->bytes_.Release(caller.get(), bytes);
             if (--self->by_connection_.at(connection) == 0) {
               self->by_connection_.erase(connection);
             }

@@ -1,6 +1,7 @@
 #pragma once
 // The calls of a port that wait for a lock or follow an election. They may last for days, so they get only a
-// part of the port's connections, streams and memory. It belongs to the thread of the port.
+// part of the port's connections, streams and memory, and each client gets a share of that.
+// It belongs to the thread of the port.
 
 #include <cstddef>
 #include <functional>
@@ -8,6 +9,7 @@
 #include <map>
 #include <memory>
 
+#include "door/budget.h"
 #include "door/task.h"
 #include "ops/queue.h"
 
@@ -20,12 +22,12 @@ class Waiters {
   /// Takes each output and the end. It must not destroy the handle.
   using Then = std::function<void(const ops::Queue& op)>;
 
-  explicit Waiters(std::size_t most) : most_(most) {}
+  explicit Waiters(std::size_t most);
   Waiters(const Waiters&) = delete;
   Waiters& operator=(const Waiters&) = delete;
 
   /// A seat for a call whose request has so many bytes. Null: there is none.
-  [[nodiscard]] Handle Seat(const void* connection, std::size_t bytes);
+  [[nodiscard]] Handle Seat(const CallerPtr& caller, const void* connection, std::size_t bytes);
   /// Runs an op for the candidacy. If the handle is destroyed before its end, `then` is no longer called,
   /// and the op keeps the seat until it has left the queue.
   [[nodiscard]] Handle Enter(Handle seat, Runner* runner, const CallerPtr& caller,
@@ -41,9 +43,8 @@ class Waiters {
     Task task;
   };
 
-  const std::size_t most_;
-  std::size_t count_ = 0;
-  std::size_t bytes_ = 0;
+  Budget calls_;
+  Budget bytes_;
   std::map<const void*, std::size_t> by_connection_;
   std::list<Queued> queued_;
 };

@@ -12,7 +12,6 @@ namespace {
 using net::http::Loop;
 
 constexpr std::size_t kMostWatchesOfAStream = 5'000;
-constexpr std::size_t kMostWatchesOfAPort = 20'000;
 // A larger message needs a reservation.
 constexpr std::size_t kSmallMessageBytes = 64 * 1024;
 // So much is written before the client must have read it.
@@ -34,7 +33,7 @@ void WatchStream::Receive(Incoming request) {
 
 void WatchStream::Cancel() {
   if (!std::exchange(is_over_, true)) {
-    port_->watches.count -= watches_.size();
+    port_->watches.budget.Release(channel_->context().caller.get(), watches_.size());
   }
   large_.reset();
   barrier_.reset();
@@ -137,13 +136,14 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
   }
   const Id id = request->watch_id();
   ops::WatchQuery query;
+  const api::Caller* const caller = channel_->context().caller.get();
   Response message;
   message.set_created(true);
   message.set_cancel_reason(
       watches_.contains(id) ? "mvcc: duplicate watch ID provided on the WatchStream"
-      : watches_.size() >= kMostWatchesOfAStream    ? "mvcc: the stream has too many watches"
-      : port_->watches.count >= kMostWatchesOfAPort ? "mvcc: the node has too many watches"
-                                                    : Translate(*request, now, &query));
+      : watches_.size() >= kMostWatchesOfAStream ? "mvcc: the stream has too many watches"
+      : !port_->watches.budget.Allows(caller)    ? "mvcc: the node has too many watches"
+                                                 : Translate(*request, now, &query));
   if (!message.cancel_reason().empty()) {
     message.set_canceled(true);
     return Send(-1, now, &message);
@@ -152,7 +152,7 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
   if (barrier_ && *barrier_ < now) {
     SetBarrier(now);  // A lower report would make the client resume this watch before its start.
   }
-  ++port_->watches.count;
+  port_->watches.budget.Take(caller);
   Follow(&watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
               .first->second);
 }
@@ -165,7 +165,7 @@ void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
   granted_ -= watch->grant;
   behind_.erase(id);
   watches_.erase(id);
-  --port_->watches.count;
+  port_->watches.budget.Release(channel_->context().caller.get());
   message->set_canceled(true);
   Send(id, revision, message);
 }

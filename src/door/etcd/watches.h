@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <optional>
 
+#include "door/budget.h"
 #include "door/etcd/leader_watch.h"
 #include "door/etcd/pace.h"
 #include "door/task.h"
 #include "ops/call.h"
 
 namespace cairn::door::etcd {
+
+inline constexpr std::size_t kMostWatchesOfAPort = 20'000;
 
 class Watches {
  public:
@@ -31,7 +34,7 @@ class Watches {
   }
 
   Pace pace;
-  std::size_t count = 0;  ///< Of the watches of all streams.
+  Budget budget = Budget(kMostWatchesOfAPort);  ///< For the watches of all streams.
 
  private:
   LeaderWatch leader_;

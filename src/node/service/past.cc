@@ -82,7 +82,8 @@ Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr
       durable_(durable),
       recent_(std::move(recent)),
       learns_(std::move(learns)),
-      shrunk_(durable->base->slot()) {}
+      shrunk_(durable->base->slot()),
+      open_calls_(kMostWaiting) {}
 
 Past::~Past() = default;
 
@@ -309,10 +310,11 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   const bool is_up_to_date = is_watch && part.ok() && part->entries.empty() &&
                              part->revision >= durable_->machine->revision();
   const bool waits = Lags(part.status()) || (is_up_to_date && range.wait_ms > 0);
-  if (waits && waiting_.size() + watches_.size() >= kMostWaiting) {
+  if (waits && !open_calls_.Allows(call.caller.get())) {
     Refuse(call.address, Status::Unavailable("too many clients wait at this node for changes: ask "
                                              "another one, or again in a moment"));
   } else if (waits && !part.ok()) {
+    open_calls_.Take(call.caller.get());
     waiting_.push_back({std::move(call), now + kIndexPatience});
   } else if (waits) {
     range.revision = std::max(range.revision, part->revision);
@@ -364,6 +366,7 @@ void Past::ServeWaiting(bool watches_only) {
     if (watches_only && RangeOf(one.call).view != api::View::kChanges) {
       waiting_.push_back(std::move(one));
     } else {
+      open_calls_.Release(one.call.caller.get());
       door_->Owe(std::move(one.call));
     }
   }
@@ -395,6 +398,7 @@ void Past::EndOverdue(Micros now) {
     if (now < one.until && (blocked_by_.ok() || is_watch)) {
       return false;
     }
+    open_calls_.Release(one.call.caller.get());
     if (!blocked_by_.ok()) {
       Refuse(one.call.address, blocked_by_);
       return true;
@@ -437,6 +441,7 @@ void Past::Keep(door::InboundCall call, Micros until) {
     watched_ranges_.emplace(id, range);
   }
   watch_of_call_[IdOf(call.address)] = id;
+  open_calls_.Take(call.caller.get());
   watches_.emplace(id, Watch{std::move(call), until});
 }
 
@@ -448,6 +453,7 @@ void Past::Wake(Id id, Revision from) {
   }
   door::InboundCall call = std::move(watch->second.call);
   watches_.erase(watch);
+  open_calls_.Release(call.caller.get());
   watch_of_call_.erase(IdOf(call.address));
   watched_ranges_.erase(id);
   api::RangeCall& range = RangeOf(call);

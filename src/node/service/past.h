@@ -20,6 +20,7 @@
 #include <tuple>
 #include <vector>
 
+#include "door/budget.h"
 #include "door/door.h"
 #include "kv/history.h"
 #include "node/durable_state.h"
@@ -113,6 +114,7 @@ class Past {
   Slot shrunk_;               // the base for which the index was last shrunk or deleted
   Revision swept_up_to_ = 0;  // the sweep has kept pace with the index up to this revision
   std::future<Status> deleting_;
+  door::Budget open_calls_;     // Counts waiting_ and watches_.
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
   std::map<Id, Watch> watches_;

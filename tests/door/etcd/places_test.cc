@@ -13,7 +13,7 @@ TEST(PlacesTest, OneConnectionLeavesAQuarterToTheOthers) {
   const int other = 0;
   std::string begun;
   const auto take = [&](const int* connection, char name) {
-    return places.Take(connection, [&begun, name] { begun += name; });
+    return places.Take(nullptr, connection, [&begun, name] { begun += name; });
   };
   const auto first = take(&greedy, 'a');
   (void)take(&greedy, 'b');
@@ -28,6 +28,24 @@ TEST(PlacesTest, OneConnectionLeavesAQuarterToTheOthers) {
   places.Leave(cancelled);
   places.Leave(first);
   EXPECT_EQ(begun, "abcXYe");
+}
+
+TEST(PlacesTest, OneClientWithManyConnectionsLeavesAQuarterToTheOthers) {
+  Places places(4);
+  const std::string connections = "abcdX";
+  std::string begun;
+  const auto take = [&](const std::string& client, const char* connection) {
+    return places.Take(std::make_shared<api::Caller>(api::Caller{.name = client}), connection,
+                       [&begun, connection] { begun += *connection; });
+  };
+  const auto first = take("greedy", &connections.at(0));
+  for (std::size_t i = 1; i < 4; ++i) {
+    (void)take("greedy", &connections.at(i));
+  }
+  (void)take("other", &connections.at(4));
+  EXPECT_EQ(begun, "abcX");
+  places.Leave(first);
+  EXPECT_EQ(begun, "abcXd");
 }
 
 }  // namespace

@@ -153,7 +153,7 @@ TEST_F(ServicesTest, WaitersLeaveRoomForOtherCalls) {
   const int other = 0;
   std::vector<Waiters::Handle> seats;
   const auto fill = [&](const int* connection, std::size_t bytes) {
-    while (Waiters::Handle seat = waiters.Seat(connection, bytes)) {
+    while (Waiters::Handle seat = waiters.Seat(nullptr, connection, bytes)) {
       seats.push_back(std::move(seat));
     }
     return seats.size();

@@ -97,7 +97,7 @@ class WatchStreamTest : public ::testing::Test {
   }
   ~WatchStreamTest() override {
     Leave();
-    OnLoop([this] { EXPECT_EQ(port_.watches.count, 0U); });
+    OnLoop([this] { EXPECT_EQ(port_.watches.budget.used(), 0U); });
     bridge_.loop().Stop();
   }
 
