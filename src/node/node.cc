@@ -194,7 +194,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     LearnIdentity();
     TellOfStrangers(&replica_, peers_.get());
     replica_.HoldBase(service_.backups().HoldsTheBase(last_turn_));
-    pruner_.Look(last_turn_, service_.past().shrinks());
+    pruner_.Look(last_turn_, service_.past().shrinks(), service_.past().HighestBase());
     memory_watch_.Look(last_turn_, driver_.stops().full_disk(), pruner_.RoomToKeep());
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf

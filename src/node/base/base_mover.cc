@@ -32,7 +32,8 @@ Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
 
 }  // namespace
 
-void BaseMover::Look(Micros now) {
+void BaseMover::Look(Micros now, Slot highest) {
+  waits_for_index_ = false;
   if (const std::optional<Prepared> prepared = TakeIfDone(&preparing_)) {
     OnPrepared(*prepared, now);
   }
@@ -43,10 +44,16 @@ void BaseMover::Look(Micros now) {
   }
   if (base->slot != slot_ || !is_prepared_) {
     Prepare(base->slot, now);
+  } else if (slot_ > highest && MayWaitForIndex(now)) {
+    waits_for_index_ = true;
   } else if (durable_->state->WriteUpTo(generation_) &&
              storage::HoleAt(durable_->ledger->holes(), slot_) == nullptr) {
     Move(*base, now);
   }
+}
+
+bool BaseMover::MayWaitForIndex(Micros now) const {
+  return now - prepared_at_ < replica::Options().base_patience && !replica_->Report().full;
 }
 
 void BaseMover::Prepare(Slot slot, Micros now) {
@@ -79,6 +86,7 @@ void BaseMover::OnPrepared(const Prepared& prepared, Micros now) {
     trouble_.clear();
     pause_ = 0;
     is_prepared_ = true;
+    prepared_at_ = now;
   }
 }
 
@@ -123,6 +131,9 @@ void BaseMover::TryLater(std::string waits_for, Micros now) {
 }
 
 std::string BaseMover::waits_for() const {
+  if (waits_for_index_) {
+    return "its index of versions to reach slot " + std::to_string(slot_);
+  }
   if (!trouble_.empty() || !busy()) {
     return trouble_;
   }

@@ -3,6 +3,7 @@
 //
 //   1 on a thread: verify the file unless it was just written, and write the archive
 //   2 wait until the state is durable beyond the file's slot, so that a start need not load the file
+//     and for an index of versions that clients need (service/past.h)
 //   3 move the base: first for the readers, then by one commit of the ledger
 //   4 delete the older files; the ledger gives back the space of its blocks by itself
 //
@@ -40,10 +41,11 @@ class BaseMover {
   BaseMover(const BaseMover&) = delete;
   BaseMover& operator=(const BaseMover&) = delete;
 
-  /// Once a tick, between two turns. `now` is monotonic.
-  void Look(Micros now);
+  /// Once a tick, between two turns. `now` is monotonic. `highest`: Past::HighestBase.
+  void Look(Micros now, Slot highest);
 
   [[nodiscard]] bool busy() const { return preparing_.valid(); }
+  [[nodiscard]] bool waits_for_index() const { return waits_for_index_; }
   /// What it waits for, in the words of api::ReplicaStatus::pruning_waits; empty: nothing.
   [[nodiscard]] std::string waits_for() const;
 
@@ -53,6 +55,8 @@ class BaseMover {
     Status file = {};
     Status archive = {};
   };
+  /// Like a backup, the index delays the move for a limited time, and not if the disk is full.
+  [[nodiscard]] bool MayWaitForIndex(Micros now) const;
   void Prepare(Slot slot, Micros now);
   void OnPrepared(const Prepared& prepared, Micros now);
   void Move(const replica::Base& base, Micros now);
@@ -67,8 +71,10 @@ class BaseMover {
   Slot slot_ = 0;                 // of the file for which step 1 was begun
   bool is_prepared_ = false;      // and has succeeded
   std::uint64_t generation_ = 0;  // of the state, for step 2
-  std::string trouble_;           // of the last attempt
-  Micros pause_ = 0;              // after it
+  Micros prepared_at_ = 0;
+  bool waits_for_index_ = false;
+  std::string trouble_;  // of the last attempt
+  Micros pause_ = 0;     // after it
   Micros next_try_ = 0;
   std::atomic<bool> stop_ = false;
   std::future<Prepared> preparing_;  // Declared last, so that its thread ends first.

@@ -34,12 +34,12 @@ std::vector<replica::Outbound> Pruner::Work(replica::Effects* effects) {
   return keeper_.Work(effects);
 }
 
-void Pruner::Look(Micros now, bool index_shrinks) {
+void Pruner::Look(Micros now, bool index_shrinks, Slot highest_base) {
   files_.Look();
   space_.Look(index_shrinks || files_.is_deleting());
   keeper_.Look(now);
   checkpointer_.Look(now);
-  mover_.Look(now);
+  mover_.Look(now, highest_base);
   meter_.Look(now);
   replica_->SetLiveBytes(meter_.use().live);
   LookAtWait(now);
@@ -62,7 +62,9 @@ void Pruner::LookAtWait(Micros now) {
   metrics_->Set(Figure::kPruningWaits, static_cast<double>(waited) / kSecond);
   // The mover logs its own failures.
   if (waited >= kWaitIsToldAfter && !std::exchange(has_said_wait_, true)) {
-    if (const std::string why = replica_->Report().pruning_waits; !why.empty()) {
+    const std::string why =
+        mover_.waits_for_index() ? mover_.waits_for() : replica_->Report().pruning_waits;
+    if (!why.empty()) {
       spdlog::info("the base stays at slot {}: it waits for {}", base, why);
     }
   }

@@ -30,7 +30,8 @@ class Pruner {
   /// Once a turn, right after Replica::Apply. Returns what is to be sent.
   [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
   /// Once a tick, between two turns. `now` is monotonic. `index_shrinks`: Past::shrinks.
-  void Look(Micros now, bool index_shrinks);
+  /// `highest_base`: Past::HighestBase.
+  void Look(Micros now, bool index_shrinks, Slot highest_base);
 
   /// Whether peers wait for parts.
   [[nodiscard]] bool HasWork() const { return keeper_.HasWork(); }

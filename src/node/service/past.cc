@@ -22,6 +22,8 @@ namespace {
 constexpr char kName[] = "versions";
 /// A call waits this long for the index; then its client is told how far it is.
 constexpr Micros kIndexPatience = 2 * kSecond;
+/// The base waits for the index for this long after a call has needed the index.
+constexpr Micros kIndexNeededFor = 600 * kSecond;
 /// Time between two looks for watches whose time is over.
 constexpr Micros kLookEvery = kSecond / 20;
 /// A node follows the changes for so long after a call for them, because its client will ask again.
@@ -174,6 +176,13 @@ bool Past::shrinks() const {
   return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleting_.valid();
 }
 
+Slot Past::HighestBase() const {
+  // An index that can't read its base must not delay the next base, which may repair it.
+  return needed_until_ != 0 && blocked_by_.ok() ? index_->slot() : ~Slot{0};
+}
+
+bool Past::DelaysBase() const { return HighestBase() < durable_->machine->retention().agreed.slot; }
+
 bool Past::ShrinkerIsDue() const {
   return shrinker_ == nullptr && index_->floor() > shrunk_ && index_->IsSwept(index_->floor());
 }
@@ -303,6 +312,9 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
       (range.with_previous && (Lags(part.status()) || now < indexes_until_))) {
     indexes_until_ = now + kFollowFor;
   }
+  if (Lags(part.status())) {
+    needed_until_ = now + kIndexNeededFor;
+  }
   // While others wait, the index grows once a turn (Work), however many calls there are.
   if (Lags(part.status()) && waiting_.empty() && CatchUp(time_is_up)) {
     part = history_->Read(visible.range());
@@ -341,6 +353,7 @@ Slot Past::behind() const {
 
 void Past::Work(Micros now, const TimeIsUp& time_is_up) {
   blocked_by_ = Status::Ok();
+  needed_until_ = now < needed_until_ ? needed_until_ : 0;
   FollowBase();
   if (Follows(now)) {
     Follow(time_is_up);
@@ -349,7 +362,7 @@ void Past::Work(Micros now, const TimeIsUp& time_is_up) {
     followed_revision_ = durable_->machine->revision();
   }
   index_ == nullptr ? DeleteUnusedIndex() : PruneIndex(time_is_up);
-  if ((!waiting_.empty() || now < indexes_until_) && CatchUp(time_is_up)) {
+  if ((!waiting_.empty() || now < indexes_until_ || DelaysBase()) && CatchUp(time_is_up)) {
     ServeWaiting(/*watches_only=*/false);
   }
   if (now >= next_look_) {
@@ -391,6 +404,18 @@ void Past::WorkAhead(const TimeIsUp& time_is_up) {
   }
 }
 
+Status Past::NotIndexedYet() const {
+  const Slot base = history_->base().slot;
+  const std::string progress = index_->slot() < base
+                                   ? "it is reading the checkpoint of slot " + text::CountText(base)
+                                   : text::CountText(index_->slot()) + " of " +
+                                         text::CountText(durable_->machine->applied()) + " blocks";
+  return Status::Unavailable(
+      "node " + std::to_string(durable_->directory.identity().node) +
+      " is building its index of versions: " + progress +
+      "; on a large store that takes minutes, so retry with a longer timeout");
+}
+
 void Past::EndOverdue(Micros now) {
   std::erase_if(waiting_, [&](const Watch& one) {
     // A watch may come to do without the index.
@@ -399,15 +424,7 @@ void Past::EndOverdue(Micros now) {
       return false;
     }
     open_calls_.Release(one.call.caller.get());
-    if (!blocked_by_.ok()) {
-      Refuse(one.call.address, blocked_by_);
-      return true;
-    }
-    Refuse(one.call.address,
-           Status::Unavailable(
-               "node " + std::to_string(durable_->directory.identity().node) +
-               " is building its index of versions: " + text::CountText(index_->slot()) + " of " +
-               text::CountText(durable_->machine->applied()) + " blocks; ask again in a moment"));
+    Refuse(one.call.address, blocked_by_.ok() ? NotIndexedYet() : blocked_by_);
     return true;
   });
   std::vector<Id> over;

@@ -6,6 +6,7 @@
 //
 // The index follows the node's base. It is seeded if it has not reached the base; otherwise it is swept, some
 // rows in each turn, and then its files shrink. If no client has asked for it since the start, it is deleted.
+// While clients need the index, the base waits for it, or each move would start the seeding again.
 //
 // A client that waits for changes (a watch) costs a node its open call and nothing else: it asks again
 // from the revision that it has reached, here or at another node.
@@ -50,8 +51,10 @@ class Past {
   void WorkAhead(const TimeIsUp& time_is_up);
   /// Whether a call waits for Work, and Work can go on.
   [[nodiscard]] bool HasWork() const {
-    return (!waiting_.empty() || behind() > 0) && blocked_by_.ok();
+    return (!waiting_.empty() || behind() > 0 || DelaysBase()) && blocked_by_.ok();
   }
+  /// The highest slot to which the base can move without discarding an index that clients need.
+  [[nodiscard]] Slot HighestBase() const;
   /// Whether each turn seeds or sweeps some rows of the index, so that the loop should turn often.
   [[nodiscard]] bool sweeps() const;
   /// Whether the index is below the base. It keeps its old rows until WorkAhead or a call has seeded it.
@@ -72,6 +75,10 @@ class Past {
 
   [[nodiscard]] api::RangeCall& RangeOf(door::InboundCall& call) const;
   Status Open();
+  /// Whether an agreed checkpoint waits for the index, which then grows at full speed.
+  [[nodiscard]] bool DelaysBase() const;
+  /// The error for a call that has waited too long for the index.
+  [[nodiscard]] Status NotIndexedYet() const;
   /// Tells the history if the base has moved. Watches that have not seen the blocks up to it ask again.
   void FollowBase();
   /// One step of the sweep of the index. False if there is nothing to do now.
@@ -125,6 +132,7 @@ class Past {
   Revision followed_revision_ = 0;                              // and this revision
   Micros follows_until_ = 0;
   Micros indexes_until_ = 0;  // for watches that read previous versions
+  Micros needed_until_ = 0;   // 0: no call has waited for the index lately.
   bool defers_merges_ = false;
   Id next_id_ = 1;
   Micros next_look_ = 0;
