@@ -6,6 +6,8 @@
 #include "chain/sha256.h"
 #include "common/limits.h"
 #include "keys/key_file.h"
+#include "text/lines.h"
+#include "text/text.h"
 
 namespace cairn::config {
 namespace {
@@ -21,7 +23,7 @@ Result<api::Role> ReadRole(const toml::table& table, const TableReader& reader) 
     return name.status();
   }
   for (const api::Role role : {api::Role::kReader, api::Role::kWriter, api::Role::kAdmin}) {
-    if (name.value() == api::NameOf(role)) {
+    if (text::Lower(text::Trim(name.value())) == api::NameOf(role)) {
       return role;
     }
   }

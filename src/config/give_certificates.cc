@@ -261,7 +261,8 @@ class Certifier {
       return root["cluster"].as_table();
     }
     for (std::size_t i = 0; root["node"][i]; ++i) {
-      if (root["node"][i]["id"].value_or(0) == static_cast<int>(id)) {
+      const toml::node* const written = root["node"][i]["id"].node();
+      if (written != nullptr && ValueOf<std::int64_t>(*written) == std::int64_t{id}) {
         return root["node"][i].as_table();
       }
     }

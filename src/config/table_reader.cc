@@ -1,9 +1,12 @@
 #include "config/table_reader.h"
 
 #include <algorithm>
+#include <charconv>
 
+#include "text/lines.h"
 #include "text/mistake.h"
 #include "text/nearest.h"
+#include "text/text.h"
 
 namespace cairn::config {
 namespace {
@@ -37,6 +40,27 @@ std::string KindOf(const toml::node& node) {
     default:
       return "a date or time";
   }
+}
+
+template <>
+std::optional<std::int64_t> ValueOf(const toml::node& node) {
+  if (!node.is_string()) {
+    return node.value_exact<std::int64_t>();
+  }
+  const std::string_view digits = text::Trim(node.as_string()->get());
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return error == std::errc() && end == digits.data() + digits.size() ? std::optional(number)
+                                                                      : std::nullopt;
+}
+
+template <>
+std::optional<bool> ValueOf(const toml::node& node) {
+  if (!node.is_string()) {
+    return node.value_exact<bool>();
+  }
+  const std::string word = text::Lower(text::Trim(node.as_string()->get()));
+  return word == "true" || word == "false" ? std::optional(word == "true") : std::nullopt;
 }
 
 Status TableReader::Wrong(std::size_t line, const std::string& what, std::size_t column) const {

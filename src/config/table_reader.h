@@ -2,6 +2,7 @@
 // Reads values of a cluster file, and words the errors: each names the file, the line, the problem,
 // and what to write instead.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,16 @@ namespace cairn::config {
 [[nodiscard]] std::string Quoted(std::string_view text);
 /// The kind of a value, in the words of a person who edits the file.
 [[nodiscard]] std::string KindOf(const toml::node& node);
+
+/// Returns the value if it has the type T. A whole number, true and false may also be written in quotes.
+template <typename T>
+[[nodiscard]] std::optional<T> ValueOf(const toml::node& node) {
+  return node.value_exact<T>();
+}
+template <>
+std::optional<std::int64_t> ValueOf(const toml::node& node);
+template <>
+std::optional<bool> ValueOf(const toml::node& node);
 
 class TableReader {
  public:
@@ -33,7 +44,7 @@ class TableReader {
   [[nodiscard]] Status CheckKeys(const toml::table& table, const std::string& table_name,
                                  const std::vector<std::string>& known) const;
 
-  /// The value of a key, which must have exactly the type T. `expected` says what to write.
+  /// The value of a key, which ValueOf must accept. `expected` says what to write.
   template <typename T>
   Result<T> Need(const toml::table& table, const std::string& table_name, const char* key,
                  const std::string& expected) const {
@@ -42,7 +53,7 @@ class TableReader {
       return Wrong(table,
                    table_name + " has no key " + Quoted(key) + "; write " + key + " = " + expected);
     }
-    const auto value = node->value_exact<T>();
+    const auto value = ValueOf<T>(*node);
     if (!value) {
       return Wrong(*node, "the value of " + Quoted(key) + " is " + KindOf(*node) + "; write " +
                               key + " = " + expected);

@@ -110,7 +110,7 @@ TEST_F(ClusterTest, SaysWhatToWriteWhenATypeIsWrong) {
   EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\nallow_faults = \"yes\"\n") + kNode1),
             ":3: the value of \"allow_faults\" is a quoted string; write allow_faults = true or "
             "false");
-  EXPECT_EQ(ErrorOf("[cluster]\nname = \"x\"\n[[node]]\nid = \"1\"\n"),
+  EXPECT_EQ(ErrorOf("[cluster]\nname = \"x\"\n[[node]]\nid = \"one\"\n"),
             ":4: the value of \"id\" is a quoted string; write id = 1 (a whole number, 1 to 9)");
   EXPECT_EQ(ErrorOf("node = [1]\n[cluster]\nname = \"x\"\n"),
             ":1: a node is a whole number; write a table [[node]] with id, host, client_port and "
