@@ -10,6 +10,7 @@
 #include "checkpoint/part.h"
 #include "common/coding.h"
 #include "common/limits.h"
+#include "text/packed.h"
 #include "text/text.h"
 
 namespace cairn::backup {
@@ -19,6 +20,8 @@ constexpr std::size_t kMostFrameBytes =
     std::max({chain::kMaxProofBytes, kMaxEncodedBlockBytes, checkpoint::kMaxPartBytes});
 /// The buffer grows to this size, or to that of the largest frame.
 constexpr std::size_t kSourceBufferBytes = std::size_t{256} << 10;
+/// The number of bytes in which a file that begins with other bytes is searched for a backup.
+constexpr std::size_t kMostLeadingBytes = 4096;
 
 bool IsKnown(FrameKind kind) { return kind >= FrameKind::kStart && kind <= FrameKind::kArchive; }
 
@@ -60,6 +63,28 @@ void FrameReader::Skip(std::size_t count) {
   offset_ += count;
 }
 
+Status FrameReader::ForeignBytes() {
+  if (offset_ > 0) {
+    return Status::Integrity(name() + " is changed: other bytes follow its end. If they are " +
+                             "messages, as after `2>&1`, cut them off with `head -c " +
+                             std::to_string(offset_) + "`; otherwise use another copy");
+  }
+  const Result<std::string_view> front = Peek(kMostLeadingBytes);
+  if (!front.ok()) {
+    return front.status();
+  }
+  if (const std::string advice = text::AdviceIfPacked(front.value()); !advice.empty()) {
+    return Status::Integrity(name() + " " + advice);
+  }
+  const std::size_t magic = front->find(std::string(kMagic) + static_cast<char>(kFileVersion));
+  return Status::Integrity(
+      name() + " does not begin like a backup of cairn; " +
+      (magic == std::string_view::npos
+           ? "name a file that `cairn backup` wrote"
+           : "if it begins with messages, as after `2>&1`, cut them off with `tail -c +" +
+                 std::to_string(magic + 1) + "`"));
+}
+
 Result<bool> FrameReader::BeginFile() {
   const Result<std::string_view> front = Peek(kMagic.size() + 1);
   if (!front.ok()) {
@@ -71,12 +96,7 @@ Result<bool> FrameReader::BeginFile() {
                : Status::Integrity(name() + " is empty; use another copy, or an older backup");
   }
   if (!kMagic.starts_with(front->substr(0, kMagic.size()))) {
-    return Status::Integrity(
-        offset_ > 0 ? name() + " is changed: other bytes follow its end, from byte " +
-                          text::CountText(offset_) + " on; use another copy, or an older backup"
-                    : name() +
-                          " does not begin like a backup of cairn; name a file that `cairn "
-                          "backup` wrote, and unpack it first if it is compressed");
+    return ForeignBytes();
   }
   if (front->size() <= kMagic.size()) {
     return Cut(front->size());

@@ -41,6 +41,8 @@ class FrameReader {
   void Skip(std::size_t count);
   /// False at the end of the source.
   Result<bool> BeginFile();
+  /// Returns the error for bytes that should begin a file and do not.
+  Status ForeignBytes();
   Result<Frame> ReadFrame();
   [[nodiscard]] Status CheckPlace(const Frame& frame) const;
   [[nodiscard]] bool MayFollow(const Frame& frame) const;

@@ -112,7 +112,6 @@ class SeriesReader::Impl {
     }
     start_ = start.value();
     next_ = first_block_ = start_.first;
-    may_overlap_ = may_overlap_ || start_.is_archive;
     if (summary_.last != nullptr) {
       return CheckSequel();
     }
@@ -139,16 +138,12 @@ class SeriesReader::Impl {
     if (start_.first == tree_.size()) {
       return start_.parent == summary_.last->hash ? Status::Ok() : OfAnotherHistory();
     }
-    if (!may_overlap_) {
-      return Misfit("is out of order: it begins at slot " + text::CountText(start_.first) +
-                    ", and " + EndOfPrevious() +
-                    "; name each file behind the one that its --after named");
-    }
+    // Only the newest block is at hand, so a backup that ends earlier can't be compared with the series.
     return start_.is_archive || start_.last + 1 >= tree_.size()
                ? Status::Ok()
                : Misfit("is out of order: it ends at slot " + text::CountText(start_.last) +
-                        ", and " + EndOfPrevious() +
-                        "; name the files in the order of their last slots");
+                        ", and " + EndOfPrevious() + "; leave " + frames_->name() +
+                        " out, or name the files in the order of their last slots");
   }
 
   Status TakeBase(std::string_view content) {
@@ -172,6 +167,7 @@ class SeriesReader::Impl {
       return file.ok() ? BeginAt(file.value()) : file.status();
     }
     // The files before this one have the blocks for which its base stands.
+    unvouched_ = index;
     Status status = next_ > tree_.size() ? Gap(next_) : Status::Ok();
     for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
       status = part(number).status();
@@ -213,9 +209,11 @@ class SeriesReader::Impl {
     if (block.slot() != next_) {
       return Damaged("the block of slot " + text::CountText(next_) + " is missing");
     }
-    if (++next_ <= tree_.size()) {  // An earlier file has it.
-      return next_ < tree_.size() || block.hash == summary_.last->hash ? Status::Ok()
-                                                                       : OfAnotherHistory();
+    if (unvouched_ != nullptr && VouchesFor(block, unvouched_->slot(), unvouched_->digest())) {
+      unvouched_ = nullptr;
+    }
+    if (++next_ <= tree_.size()) {
+      return SkipRepeated(block);
     }
     if (const Status fits = CheckLink(block); !fits.ok()) {
       const bool follows_a_file =
@@ -224,13 +222,21 @@ class SeriesReader::Impl {
     }
     tree_.Append(block.hash);
     NoteSigners(block);
-    if (unvouched_ != nullptr && VouchesFor(block, unvouched_->slot(), unvouched_->digest())) {
-      unvouched_ = nullptr;
-    }
     summary_.last = read.value();
     summary_.requests += block.requests.size();
     item_ = read.value();
     return CheckKey();
+  }
+
+  /// Checks a block that an earlier file has too. The links lead to the newest block so far, whose hash is known.
+  Status SkipRepeated(const Block& block) {
+    if (block.header.parent != std::exchange(repeated_, block.hash) &&
+        block.slot() > first_block_) {
+      return Damaged("the block of slot " + text::CountText(block.slot()) +
+                     " does not link to the previous block");
+    }
+    return next_ < tree_.size() || block.hash == summary_.last->hash ? Status::Ok()
+                                                                     : OfAnotherHistory();
   }
 
   [[nodiscard]] Status CheckKey() const {
@@ -339,7 +345,7 @@ class SeriesReader::Impl {
   Start start_;
   Slot first_block_ = 0;  // of the present file
   Slot next_ = 0;         // the slot of its next block
-  bool may_overlap_ = false;
+  Hash repeated_;         // of the last block that the present file shares with earlier ones
   checkpoint::IndexPtr unvouched_;  // the base, until a kPrune names it
   chain::HistoryTree tree_;
   std::string origin_;

@@ -3,8 +3,8 @@
 // order, cluster, base, blocks, links, kept heads and the proof at the end of each file. It holds one
 // block at a time.
 //
-// Archive files may stand anywhere in a series. A node cuts them at its bases, and not where a backup ends,
-// so from the first one on a file may begin below the end of those before it.
+// Files may overlap: a node cuts archive files at its bases, and two backups may continue the same file.
+// A backup must reach at least as far as the files before it.
 //
 //   SeriesReader reader(sources, trusted);
 //   for (auto item = reader.Next(); item.ok() && !std::holds_alternative<End>(item.value()); …)

@@ -12,6 +12,7 @@
 #include "offline/import_lines.h"
 #include "storage/files/files.h"
 #include "system/scratch_file.h"
+#include "text/packed.h"
 
 namespace cairn::offline {
 namespace {
@@ -21,8 +22,8 @@ constexpr std::uintmax_t kSnapshotIndexMargin = std::uintmax_t{128} << 20;
 constexpr std::size_t kSnapshotCopiedAtATime = std::size_t{1} << 20;
 
 /// Returns the first bytes, or all of a shorter file. The source still gives them.
-Result<std::string> PeekAtStart(backup::Source* source) {
-  std::string start(bolt::kSignatureBytes, '\0');
+Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
+  std::string start(bytes, '\0');
   std::size_t filled = 0;
   for (bool goes_on = true; goes_on && filled < start.size();) {
     const Result<std::size_t> count = source->read(std::span(start).subspan(filled));
@@ -115,7 +116,11 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
     return file.status();
   }
   backup::Source source = file->source;
-  const Result<std::string> start = PeekAtStart(&source);
+  Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
+  if (start.ok() && !start->starts_with('{')) {
+    // ImportLines recognizes a tar file only if its first read has the whole header.
+    start = PeekAtStart(&source, text::kPackedSignatureBytes);
+  }
   if (!start.ok()) {
     return start.status();
   }

@@ -11,6 +11,7 @@
 #include "json/lease_id.h"
 #include "text/json_input.h"
 #include "text/mistake.h"
+#include "text/packed.h"
 #include "text/text.h"
 
 namespace cairn::offline {
@@ -82,12 +83,12 @@ class ExportFields {
 };
 
 /// What to do with a file that begins so; empty if it may be an export.
-std::string_view AdviceForOtherFile(std::string_view start) {
+std::string AdviceForOtherFile(std::string_view start) {
   if (start.starts_with("cairnbak")) {
     return "is a backup, not an export: `cairn restore` reads it";
   }
-  const bool is_packed = start.starts_with("\x1f\x8b") || start.starts_with("\x28\xb5\x2f\xfd");
-  return is_packed ? "is compressed: unpack it into `cairn import -`" : "";
+  const std::string advice = text::AdviceIfPacked(start);
+  return advice.empty() ? advice : advice + ", and pipe the result into `cairn import -`";
 }
 
 }  // namespace
@@ -109,7 +110,7 @@ Status ImportLines::ReadPiece() {
     return count.status();
   }
   const std::string_view piece(piece_.data(), count.value());
-  if (const std::string_view advice = read_bytes_ == 0 ? AdviceForOtherFile(piece) : "";
+  if (const std::string advice = read_bytes_ == 0 ? AdviceForOtherFile(piece) : "";
       !advice.empty()) {
     return Status::Usage(fmt::format("{} {}", file_.name, advice));
   }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 
 #include "offline/new_directories.h"
@@ -18,6 +19,30 @@ namespace {
 // A block is written to the ledger's log and to its tables, and its values to the state. The log is deleted.
 constexpr std::uintmax_t kRoomFactor = 2;
 constexpr std::uintmax_t kRoomForRest = std::uintmax_t{16} << 20;
+/// The work folder within an existing directory, which may be a mount point and so can't be replaced.
+constexpr char kInnerPartial[] = "nodes.partial";
+static_assert(std::string_view(kInnerPartial).ends_with(storage::kUnfinishedEnding));
+
+bool IsEmptyPlace(const std::string& place) {
+  const Result<std::vector<std::string>> names = storage::ListNames(place);
+  return names.ok() && std::ranges::all_of(names.value(), [](const std::string& name) {
+           return name == "lost+found" || name == kInnerPartial;
+         });
+}
+
+/// Moves the finished directories of the nodes into `place`, and deletes `partial`.
+Status MoveNodesUp(const std::string& partial, const std::string& place) {
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    const std::string name = "/" + DirectoryName(node);
+    const Result<bool> made = storage::Exists(partial + name);
+    Status status = made.ok() && made.value() ? storage::MoveDurably(partial + name, place + name)
+                                              : made.status();
+    if (!status.ok()) {
+      return status;
+    }
+  }
+  return storage::DeleteTree(partial);
+}
 
 /// Makes the place and locks it. Usage if another process works there.
 Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
@@ -69,9 +94,10 @@ Status ClearPartial(const std::string& partial) {
 Status CheckFree(const std::string& out) {
   const std::string place = storage::AbsolutePath(out);
   const Result<bool> taken = storage::Exists(place);
-  return taken.ok() && taken.value()
+  return taken.ok() && taken.value() && !IsEmptyPlace(place)
              ? Status::Usage(place +
-                             " already exists. Move it away, or name another directory with --out.")
+                             " already exists and is not an empty directory. Move it away, or name "
+                             "another directory with --out.")
              : taken.status();
 }
 
@@ -93,7 +119,9 @@ Status CheckRoom(std::uintmax_t bytes, std::size_t nodes, const std::string& par
 
 Status MakePlace(const std::string& out, const FillPlace& fill) {
   const std::string place = storage::AbsolutePath(out);
-  const std::string partial = place + storage::kUnfinishedEnding;
+  const bool exists = IsEmptyPlace(place);
+  const std::string partial =
+      exists ? place + "/" + kInnerPartial : place + storage::kUnfinishedEnding;
   Status status = CheckFree(place);
   const Result<storage::FileDescriptor> lock = status.ok() ? TakePartial(partial) : status;
   status = lock.ok() ? ClearPartial(partial) : lock.status();
@@ -102,7 +130,9 @@ Status MakePlace(const std::string& out, const FillPlace& fill) {
   }
   status = fill(place, partial);
   status = status.ok() ? CheckFree(place) : status;
-  status = status.ok() ? storage::MoveDurably(partial, place) : status;
+  if (status.ok()) {
+    status = exists ? MoveNodesUp(partial, place) : storage::MoveDurably(partial, place);
+  }
   if (!status.ok()) {
     const Status removed = storage::DeleteTree(partial);
     return removed.ok() ? status

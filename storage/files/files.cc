@@ -268,7 +268,7 @@ Status SyncDirectory(const std::string& path) {
   if (!directory.valid()) {
     return SystemError("open the directory", path, errno);
   }
-  if (::fsync(directory.get()) != 0) {
+  if (::fsync(directory.get()) != 0 && errno != EINVAL && errno != ENOTSUP) {
     return SystemError("sync the directory", path, errno,
                        "Check the disk; what was last written there may be lost.");
   }

@@ -68,6 +68,8 @@ Result<std::vector<std::string>> ListNames(const std::string& path);
 /// The names of the files that end with `ending`. Empty if there is no such directory.
 Result<std::vector<std::string>> ListFiles(const std::string& path, std::string_view ending);
 /// Makes the names in a directory durable, after files were created, renamed or deleted there.
+/// Succeeds on file systems that have no such operation, such as some network shares. RocksDB does not
+/// open a database there, so this never weakens a ledger.
 Status SyncDirectory(const std::string& path);
 /// Makes the files of a directory and their names durable.
 Status SyncFiles(const std::string& path);

@@ -98,6 +98,7 @@ TEST_F(PrunedSeriesTest, ArchiveFilesGiveTheBlocksBelowABase) {
   ExpectWhole({stage_.ArchiveFile(0, 19), full}, 0);
   ExpectWhole({stage_.ArchiveFile(0, 14), stage_.File(15)}, 0);
   ExpectWhole({stage_.File(0, 6), stage_.ArchiveFile(0, 4), stage_.ArchiveFile(5, kBase), full}, 0);
+  ExpectWhole({stage_.File(0, 14), full}, 0);
   ExpectWhole({full, stage_.ArchiveFile(0, kBase)}, kBase);
   ExpectWhole({stage_.FileWithBase(12), stage_.ArchiveFile(10, 16), stage_.File(13)}, kBase);
 }
@@ -109,7 +110,6 @@ TEST_F(PrunedSeriesTest, NamesTheArchiveFileThatDoesNotFit) {
   ExpectFault({stage_.ArchiveFile(0, kBase - 1), full}, "b leaves a gap");
   ExpectFault({stage_.ArchiveFile(0, 15), stage_.FileWithBase(14)}, "b is out of order");
   ExpectFault({lost.ArchiveFile(0, 10), full}, "b continues another history than a");
-  ExpectFault({stage_.File(0, 14), full}, "b is out of order");
 }
 
 TEST_F(PrunedSeriesTest, ASeriesEndsWithAnArchiveFileOnlyOnRequest) {

@@ -152,11 +152,23 @@ TEST_F(SeriesReaderTest, RefusesAWrongKeptHead) {
   ExpectFault({with(BackupStage("other").kept().at(7))}, "of another history");
 }
 
+TEST_F(SeriesReaderTest, SkipsOverlapOnlyWithinOneHistory) {
+  const std::string full = stage_.File(0, 10);
+  EXPECT_EQ(Read({full, full, stage_.File(11, 14), stage_.File(11)}).message(), "");
+  ExpectWholeChain();
+  const BackupStage lost("formed", "lost");
+  ExpectFault({full, lost.File()}, "from before a restore");
+
+  StageFrames frames = FramesOf(stage_.File());
+  std::ranges::find(frames, stage_.At(10).encoded, &StageFrames::value_type::second)->second =
+      lost.At(10).encoded;
+  ExpectFault({stage_.File(0, 14), FileOf(frames)}, "does not link to the previous block");
+}
+
 TEST_F(SeriesReaderTest, NamesTheFileThatDoesNotFit) {
   const std::string full = stage_.File(0, 10);
   ExpectFault({stage_.File(11), full}, "a is an incremental backup that begins at slot 11");
-  ExpectFault({full, full}, "b is out of order");
-  ExpectFault({full, stage_.File(11, 14), stage_.File(11)}, "c is out of order");
+  ExpectFault({full, stage_.File(11), stage_.File(11, 14)}, "leave c out");
   ExpectFault({full, stage_.File(15)}, "b leaves a gap");
   ExpectFault({full, BackupStage("other").File(11)}, "b is of another cluster than a");
   ExpectFault({full, BackupStage("formed", "lost").File(11)}, "from before a restore");

@@ -204,7 +204,7 @@ class ImportInput(_ImportCase):
                                     'line 2: key "kkk', 'line 4: key "big"', "2 keys or leases")
         done = self.cluster.cairn("import", "missing.jsonl", "--out", self.out)
         self.assert_nothing_is_made(done, "missing.jsonl", "`cairn export`")
-        self.out.mkdir()
+        (self.out / "node1").mkdir(parents=True)
         self.assertIn("already exists", self.run_import(whole, "--json").json["message"])
 
     def test_a_killed_import_leaves_no_directory_and_the_next_one_clears_its_files(self):

@@ -220,7 +220,13 @@ CAIRN_FILE("write", int, fallocate, (int file, int mode, off_t at, off_t size),
            (file, mode, at, size))
 CAIRN_FILE("write", int, fallocate64, (int file, int mode, off64_t at, off64_t size),
            (file, mode, at, size))
-CAIRN_FILE("sync", int, fsync, (int file), (file))
+int fsync(int file) {
+  static auto* const real = Real<int(int)>("fsync");
+  struct stat facts{};
+  const bool as_directory = std::strcmp(g_kinds.data(), "directory") == 0 &&
+                            ::fstat(file, &facts) == 0 && S_ISDIR(facts.st_mode);
+  return RefusesFile(as_directory ? "directory" : "sync", "fsync", file) ? -1 : real(file);
+}
 CAIRN_FILE("sync", int, fdatasync, (int file), (file))
 CAIRN_FILE("lock", int, flock, (int file, int what), (file, what))
 

@@ -6,7 +6,8 @@
 //   REFUSE_BELOW   a path: only calls on it, and on what lies below it, count
 //   REFUSE_ERROR   the number of the error
 //   REFUSE_CALLS   which calls, by their kind: "open", "list", "look", "read", "write", "sync",
-//                  "change" (names), "lock"; some with commas, or "all" (the default)
+//                  "change" (names), "lock"; some with commas, or "all" (the default); or
+//                  "directory" alone, for the syncs of directories
 //   REFUSE_FROM    the first of these calls that fails (default 1), and all that follow it
 //   REFUSE_COUNT   how many fail (default: all)
 //

@@ -193,9 +193,9 @@ void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
                    "what `cairn export` or `etcdctl snapshot save` wrote; - reads standard input")
       ->required();
   verb->add_option("--config", words->config, "the file of the new cluster")->type_name("FILE");
-  verb->add_option("--out", words->out, "a new directory for node1, node2 and so on")
+  verb->add_option("--out", words->out, "a new or empty directory for node1, node2 and so on")
       ->type_name("DIR")
-      ->check(NotEmpty("name a directory that does not exist yet"))
+      ->check(NotEmpty("name a new or empty directory"))
       ->required();
   CLI::Option* skip = verb->add_flag(
       "--skip", words->skip,

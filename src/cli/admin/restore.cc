@@ -158,9 +158,9 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   verb->add_option("--config", words->config,
                    "the cluster file, which may name other nodes than the backup")
       ->type_name("FILE");
-  verb->add_option("--out", words->out, "a new directory for node1, node2 and so on")
+  verb->add_option("--out", words->out, "a new or empty directory for node1, node2 and so on")
       ->type_name("DIR")
-      ->check(NotEmpty("name a directory that does not exist yet"))
+      ->check(NotEmpty("name a new or empty directory"))
       ->required();
   const CLI::Validator number = CLI::Range(Slot{1}, Slot{1} << 56).description("");
   CLI::Option* slot = verb->add_option("--at", words->point.slot, "restore up to this slot")

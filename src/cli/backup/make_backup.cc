@@ -14,6 +14,7 @@
 #include "cli/backup/backup_place.h"
 #include "cli/backup/base_fetch.h"
 #include "cli/backup/block_fetch.h"
+#include "cli/backup/shared_output.h"
 #include "client/proof_client.h"
 #include "offline/backup_files.h"
 #include "storage/files/draft_file.h"
@@ -274,10 +275,15 @@ std::string SlotsOfBackup(Slot base, Slot first, Slot last) {
 }
 
 int MakeBackup(const Invocation& verb, const BackupOrder& order) {
+  const bool is_silent = order.file == "-" && ErrorsShareOutput(verb.streams);
+  if (is_silent) {
+    verb.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
+  }
   const Result<MadeBackup> made = BackUp(verb, order);
   Streams words = verb.streams;
   words.out = order.file == "-" ? words.err : words.out;
   if (!made.ok()) {
+    words.err->clear();
     return Refuse(words, verb.json, "backup", made.status());
   }
   const backup::Start& start = made->start;
@@ -311,7 +317,7 @@ int MakeBackup(const Invocation& verb, const BackupOrder& order) {
         << "store the cluster key separately from the backup; it proves that the file is genuine: "
         << head.head.head.origin << "\n";
   }
-  return Written(words, Code::kOk);
+  return Written(is_silent ? verb.streams : words, Code::kOk);
 }
 
 }  // namespace cairn::cli
