@@ -19,8 +19,8 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA
     ${CMAKE_CURRENT_LIST_DIR}/debian/postrm)
 set(CPACK_DEBIAN_PROGRAM_DESCRIPTION [[
 cairn keeps its data in a chain of blocks on which a majority of nodes agrees.
-This package has the server, the command-line client and a systemd unit.
-It starts no service.]])
+This package has the server, the command-line client, and systemd units for
+nodes and backups. It starts no service.]])
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME cairn-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)

@@ -79,7 +79,8 @@ Result<Cluster> WithClientKey(Cluster cluster, const std::string& flag) {
     return cluster;
   }
   if (const std::string named = Named(flag); !named.empty()) {
-    return Load(std::move(cluster), named);
+    const Result<std::string> readable = keys::OrCredential(named, keys::kClientCredential);
+    return readable.ok() ? Load(std::move(cluster), readable.value()) : readable.status();
   }
   const std::string beside = BesideClusterFile(cluster, "client.key");
   for (const std::string& path : {beside, InHome()}) {

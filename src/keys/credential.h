@@ -1,6 +1,6 @@
 #pragma once
 // systemd's credentials: copies of root's private files, which a service gets at its start in the
-// folder $CREDENTIALS_DIRECTORY. data/systemd/cairn@.service loads the two that are named here.
+// folder $CREDENTIALS_DIRECTORY. The units in data/systemd load the credentials that are named here.
 
 #include <string>
 
@@ -8,8 +8,9 @@
 
 namespace cairn::keys {
 
-inline constexpr char kNodeCredential[] = "node.key";  ///< The node's key file.
-inline constexpr char kHttpCredential[] = "http.key";  ///< The private key of its certificate.
+inline constexpr char kNodeCredential[] = "node.key";      ///< The node's key file.
+inline constexpr char kHttpCredential[] = "http.key";      ///< The private key of its certificate.
+inline constexpr char kClientCredential[] = "client.key";  ///< The key file of a client.
 
 /// The path of the credential if this process has credentials and may not read `path`; else `path`.
 /// So a file that can be read always wins over a copy, which may be old. Usage if the credential is

@@ -81,6 +81,9 @@ class Install(SharedClusterTest):
                                                  share / "bash-completion/completions/cairn"))
         self.assertRegex((share / "zsh/site-functions/_cairn").read_text("utf-8"), "^#compdef cairn")
         for installed, source in (("lib/systemd/system/cairn@.service", "data/systemd/cairn@.service"),
+                                  ("lib/systemd/system/cairn-backup.service", "data/systemd/cairn-backup.service"),
+                                  ("lib/systemd/system/cairn-backup.timer", "data/systemd/cairn-backup.timer"),
+                                  ("bin/cairn-backup", "scripts/cairn-backup.sh"),
                                   ("share/cairn/examples/cluster.toml", "data/cluster.toml"),
                                   ("share/cairn/monitoring/alerts.yaml", "data/monitoring/alerts.yaml")):
             self.assertEqual((self.prefix / installed).read_bytes(), (ROOT / source).read_bytes())

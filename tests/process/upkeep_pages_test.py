@@ -67,27 +67,12 @@ class UpkeepPages(ProcessTest):
         self.shell(commands_in("backup", "Archive"))
         self.shell('cairn prove verify receipt --key color --cluster-key "$(cairn key)"')
 
-    def test_the_script_for_cron_makes_a_series_with_the_key_of_a_reader(self):
+    def test_keys_are_put_back(self):
         cluster = self.cluster.form()
-        self.shell(commands_in("backup", "Backups from cron"))
-        script = re.search(r"(?s)```sh\n(.*?)```", page("operate/backup.md"))[1]
-        # Midnight must not begin another series.
-        (cluster.directory / "script").write_text(script.replace("+%F", "+day"), "utf-8")
-        key = self.shell("cairn key").strip()
-        for value in ("green", "red", "blue"):
-            cluster.put("color", value)
-            self.shell("sh script backups", CAIRN_KEY="backup.key", CAIRN_CLUSTER_KEY=key)
-        self.assertEqual(len(list(cluster.directory.glob("backups/day/*"))), 3)
-        cluster.put("color", "blue")
-        self.shell("cairn prune --yes")
-        self.shell("sh script backups", CAIRN_KEY="backup.key", CAIRN_CLUSTER_KEY=key)
-        self.assertEqual(len(list(cluster.directory.glob("backups/day.until-*/*"))), 3)
-        said = self.shell("cairn restore backups/day/* --out restored")
-        self.start_from("restored")
-        self.assertEqual(cluster.get("color"), b"blue")
-        accepted = re.search(r"--accept-recovery \d+:\w+", said)[0]
-        self.shell(f"mv backups/day old; sh script backups {accepted}",
-                   CAIRN_KEY="backup.key", CAIRN_CLUSTER_KEY=key)
+        cluster.put("app/color", "green")
+        cluster.put("app/color", "red")
+        self.shell(commands_in("backup", "Put keys back"))
+        self.assertEqual(cluster.get("app/color"), b"green")
 
     def test_a_survivor_rebuilds_a_cluster(self):
         cluster = self.cluster.form()

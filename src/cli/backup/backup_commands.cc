@@ -128,9 +128,15 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
 
   auto exported = std::make_shared<Words>();
   CLI::App* dump =
-      AddVerb(app, context, "export",
-              "Print all keys of one revision and the leases, as JSON lines", exported,
-              [](const Invocation& verb, const Words& typed) { return RunExport(verb, typed.at); });
+      AddVerb(app, context, "export", "Print all keys or a range at one revision, as JSON lines",
+              exported, RunExport);
+  AddBytes(dump, "KEY", &exported->key,
+           "the key to export, or the start of a range (default: all keys)");
+  dump->get_option("KEY")->required(false)->check(NotEmpty("leave KEY out to export all keys"));
+  AddRange(dump, exported);
+  for (const char* range : {"--prefix", "--to", "--from-key"}) {
+    dump->get_option(range)->needs("KEY");
+  }
   dump->add_option("--at", exported->at, "export this revision (default: the newest)")
       ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""))
       ->type_name("REVISION");

@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "cli/backup/shared_output.h"
 #include "ops/scan.h"
 #include "system/progress.h"
 #include "text/text.h"
@@ -13,7 +14,8 @@ namespace {
 
 class ExportLines {
  public:
-  explicit ExportLines(const Invocation& verb) : verb_(verb) {}
+  /// Without `all_leases`, only the leases of exported keys are printed.
+  ExportLines(const Invocation& verb, bool all_leases) : verb_(verb), all_leases_(all_leases) {}
 
   /// Prints the first line and the leases, unless that is done.
   Status Begin(Revision revision) {
@@ -21,8 +23,8 @@ class ExportLines {
       return Status::Ok();
     }
     Print({{"cairn", 1}, {"revision", revision}});
-    Status listed = PrintLeases(0);
-    if (leases_.size() == api::kMostListedLeases) {
+    Status listed = all_leases_ ? PrintLeases(0) : Status::Ok();
+    if (leases_.size() == api::kMostListedLeases && !ErrorsShareOutput(verb_.streams)) {
       *verb_.streams.err << "note: beyond the first " << text::CountText(leases_.size())
                          << " leases, the export includes only those that have keys\n";
     }
@@ -67,6 +69,7 @@ class ExportLines {
   }
 
   const Invocation& verb_;
+  bool all_leases_;
   bool begun_ = false;
   std::unordered_set<api::LeaseId> leases_;
   std::uint64_t keys_ = 0;
@@ -74,9 +77,13 @@ class ExportLines {
 
 }  // namespace
 
-int RunExport(const Invocation& verb, std::optional<Revision> at) {
-  ops::Scan scan({.revision = at.value_or(0)}, verb.client->PatientTerms());
-  ExportLines lines(verb);
+int RunExport(const Invocation& verb, const Words& words) {
+  const std::optional<Revision>& at = words.at;
+  const bool is_whole = words.key.empty();
+  ops::Scan scan(
+      {.from = words.key, .to = is_whole ? "" : words.span_end(), .revision = at.value_or(0)},
+      verb.client->PatientTerms());
+  ExportLines lines(verb, is_whole);
   system::Progress progress(verb.streams.to_terminal ? nullptr : system::Progress::Terminal());
   Status status;
   const client::OperationResult result = verb.client->Drive(scan, [&] {

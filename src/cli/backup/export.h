@@ -1,13 +1,13 @@
 #pragma once
 // `cairn export`: the keys of one revision and the leases, as JSON lines (docs/use/commands.md).
 
-#include <optional>
-
 #include "cli/invocation.h"
+#include "cli/verb.h"
 
 namespace cairn::cli {
 
-/// `at`: nothing: the present revision. Returns the exit code. Only a complete export has its last line.
-int RunExport(const Invocation& verb, std::optional<Revision> at);
+/// Prints the key or range in `words`, or all keys if it names none. Returns the exit code. Only a complete
+/// export has its last line.
+int RunExport(const Invocation& verb, const Words& words);
 
 }  // namespace cairn::cli

@@ -8,14 +8,17 @@
 #include <vector>
 
 #include "api/transaction_format.h"
+#include "cli/data/export_reader.h"
 #include "cli/data/transaction_input.h"
 #include "json/transaction_json.h"
+#include "offline/import_lines.h"
 #include "render/entry_text.h"
 #include "render/transaction_text.h"
 #include "system/clock.h"
 #include "text/json_input.h"
 #include "text/lines.h"
 #include "text/mistake.h"
+#include "text/packed.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -37,6 +40,7 @@ struct BatchLine {
 struct Sent {
   std::size_t number;
   bool is_delete;
+  bool is_exported;
 };
 
 /// A mistake in the line as a whole.
@@ -44,40 +48,23 @@ Status Wrong(const text::Line& line, const Status& why) {
   return Status::Usage(text::Mistake(line, line.text.find_first_not_of(" \t"), why.message()));
 }
 
-/// An operation or a transaction.
-Result<api::Transaction> ParseJson(const text::Line& line) {
+Result<text::Json> ParseJson(const text::Line& line) {
   std::size_t at = 0;
   Result<text::Json> parsed = text::ParseJson(line.text, &at);
-  if (!parsed.ok()) {
-    const bool is_cut = text::Trim(line.text.substr(at)).empty();
-    return Status::Usage(text::Mistake(
-        line, at, parsed.status().message() + (is_cut ? "; write each object on one line" : "")));
+  if (parsed.ok()) {
+    return parsed;
   }
-  text::Json json = std::move(parsed).value();
+  const bool is_cut = text::Trim(line.text.substr(at)).empty();
+  return Status::Usage(text::Mistake(
+      line, at, parsed.status().message() + (is_cut ? "; write each object on one line" : "")));
+}
+
+/// `json` is an operation or a transaction.
+Result<api::Transaction> TransactionOfJson(text::Json json) {
   if (!json.contains("then") && !json.contains("else")) {
     json = {{"then", text::Json::array({std::move(json)})}};
   }
-  Result<api::Transaction> transaction = json::ReadTransaction(json);
-  return transaction.ok() ? std::move(transaction) : Wrong(line, transaction.status());
-}
-
-Result<api::Transaction> ParseLine(const text::Line& line) {
-  api::Transaction transaction;
-  if (text::Trim(line.text).starts_with('{')) {
-    Result<api::Transaction> parsed = ParseJson(line);
-    if (!parsed.ok()) {
-      return parsed;
-    }
-    transaction = std::move(parsed).value();
-  } else {
-    Result<api::TxnOperation> operation = ParseOperation(line, SecondKey::kIsMistake);
-    if (!operation.ok()) {
-      return operation.status();
-    }
-    transaction.then.push_back(std::move(operation).value());
-  }
-  const Status status = api::CheckTransaction(transaction);
-  return status.ok() ? Result<api::Transaction>(std::move(transaction)) : Wrong(line, status);
+  return json::ReadTransaction(json);
 }
 
 /// A single operation that needs no transaction, or else the transaction.
@@ -138,14 +125,17 @@ class BatchRun {
       : client_(client), streams_(streams), json_(json), progress_(progress) {}
 
   Status Run() {
-    text::LineReader reader;
-    while (!reader.ended()) {
+    for (bool is_first = true; !reader_.ended(); is_first = false) {
       const Result<std::string> read = streams_.read_some(kMostBytes);
       if (!read.ok()) {
         return read.status();
       }
-      reader.Add(read.value());
-      while (const std::optional<text::Line> line = reader.Next()) {
+      if (const std::string advice = is_first ? text::AdviceIfPacked(read.value()) : "";
+          !advice.empty()) {
+        return EndAt(Status::Usage("standard input " + advice));
+      }
+      reader_.Add(read.value());
+      while (const std::optional<text::Line> line = reader_.Next()) {
         if (Status taken = Take(*line); !taken.ok()) {
           return taken;
         }
@@ -156,7 +146,8 @@ class BatchRun {
       }
       streams_.out->flush();
     }
-    return reader.error().ok() ? Status::Ok() : EndAt(reader.error());
+    const Status ended = reader_.error().ok() ? export_.CheckComplete() : reader_.error();
+    return ended.ok() ? ended : EndAt(ended);
   }
 
   void Say(const Status& status) const {
@@ -170,7 +161,8 @@ class BatchRun {
                       {"executed", done_},
                       {"not_found", not_found_},
                       {"condition_failed", condition_failed_},
-                      {"deleted", deleted_}};
+                      {"deleted", deleted_},
+                      {"lease_ended", lease_ended_}};
       if (!status.ok()) {
         json["message"] = status.message();
       }
@@ -185,6 +177,9 @@ class BatchRun {
                   << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
                   << (condition_failed_ > 0
                           ? ", " + text::CountText(condition_failed_) + " whose condition failed"
+                          : "")
+                  << (lease_ended_ > 0
+                          ? ", " + text::CountText(lease_ended_) + " skipped for an ended lease"
                           : "")
                   << "\n";
   }
@@ -205,11 +200,41 @@ class BatchRun {
     if (text::Trim(given.text).empty()) {
       return Flush();
     }
-    const Result<api::Transaction> transaction = ParseLine(given);
-    if (!transaction.ok()) {
-      return EndAt(transaction.status());
+    if (text::Trim(given.text).starts_with('{')) {
+      return TakeJson(given);
     }
-    BatchLine line = LineOf(transaction.value());
+    Result<api::TxnOperation> operation = ParseOperation(given, SecondKey::kIsMistake);
+    if (!operation.ok()) {
+      return EndAt(operation.status());
+    }
+    api::Transaction transaction;
+    transaction.then.push_back(std::move(operation).value());
+    return Enqueue(given, transaction, false);
+  }
+
+  Status TakeJson(const text::Line& given) {
+    Result<text::Json> parsed = ParseJson(given);
+    if (!parsed.ok()) {
+      return EndAt(parsed.status());
+    }
+    text::Json json = std::move(parsed).value();
+    const Result<ExportReader::Kind> kind = export_.Translate(&json);
+    if (kind.ok() && kind.value() == ExportReader::Kind::kSkipped) {
+      reader_.SetLimit(offline::ImportLines::kLineBytes);  // An export can have longer lines.
+      return Status::Ok();
+    }
+    const Result<api::Transaction> transaction =
+        kind.ok() ? TransactionOfJson(std::move(json)) : kind.status();
+    return transaction.ok()
+               ? Enqueue(given, transaction.value(), kind.value() == ExportReader::Kind::kKey)
+               : EndAt(Wrong(given, transaction.status()));
+  }
+
+  Status Enqueue(const text::Line& given, const api::Transaction& transaction, bool is_exported) {
+    if (const Status valid = api::CheckTransaction(transaction); !valid.ok()) {
+      return EndAt(Wrong(given, valid));
+    }
+    BatchLine line = LineOf(transaction);
     const bool conflicts =
         line.has_ranges || std::ranges::any_of(line.keys, [this](const std::string& key) {
           return keys_.contains(key);
@@ -219,7 +244,7 @@ class BatchRun {
         return status;
       }
     }
-    sent_.push_back({given.number, line.is_delete});
+    sent_.push_back({given.number, line.is_delete, is_exported});
     bytes_ += given.text.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
@@ -235,6 +260,12 @@ class BatchRun {
     bytes_ = 0;
     for (std::size_t i = 0; i < results.size(); ++i) {
       const client::OperationResult& result = results[i];
+      if (sent[i].is_exported && result.code == Code::kNoLease) {
+        ++lease_ended_;  // Without its lease, the key would never expire.
+        *streams_.err << "cairn batch: line " << sent[i].number
+                      << " is skipped, because the lease of its key has ended\n";
+        continue;
+      }
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
           !(can_lack_its_key && result.code == Code::kNotFound)) {
@@ -301,6 +332,8 @@ class BatchRun {
   Streams streams_;
   bool json_;
   bool progress_;
+  text::LineReader reader_;
+  ExportReader export_;
   std::vector<client::Operation> operations_;
   std::vector<Sent> sent_;      // one for each of operations_
   std::set<std::string> keys_;  // of operations_
@@ -309,6 +342,7 @@ class BatchRun {
   std::uint64_t deleted_ = 0;  // keys
   std::uint64_t not_found_ = 0;
   std::uint64_t condition_failed_ = 0;
+  std::uint64_t lease_ended_ = 0;
   Micros began_ = system::MonotonicNow();
   Micros said_ = began_;
 };

@@ -1,6 +1,6 @@
 #pragma once
 // `cairn batch`: executes the lines of standard input, many at once. A line is an operation or a whole
-// transaction, as `cairn txn` takes them (transaction_text.h, transaction_json.h).
+// transaction, as `cairn txn` takes them (transaction_text.h, transaction_json.h), or a line of an export.
 //
 // Lines that name the same key are executed in their order, and so are ranges and transactions; all
 // others in any order. The first line that fails ends the run.

@@ -200,6 +200,7 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
               });
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
+      "The lines of `cairn export` put its keys back. "
       "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
       "Lines with the same key are executed in their order. The first line that fails ends the "
       "batch.");

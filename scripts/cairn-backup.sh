@@ -1,0 +1,91 @@
+#!/bin/sh
+# Makes, verifies and rotates backups. It is installed as cairn-backup, which cairn-backup.timer runs
+# every hour. See docs/operate/backup.md.
+#
+#   DIR/current/      the newest series: a full backup and the incremental ones of the same day
+#   DIR/<time>/       an earlier series, named after its first file
+#   DIR/unverified/   a full backup that is being made, or that failed verification
+set -eu
+umask 077
+export LC_ALL=C
+
+fail() {
+  echo "cairn-backup: $2" >&2
+  exit "$1"
+}
+
+case ${1:--} in
+  -*) fail 2 "usage: cairn-backup DIR [--cluster-key KEY] [--accept-recovery SLOT:HASH]..." ;;
+esac
+root=$1
+shift
+keep=${CAIRN_BACKUP_KEEP:-7}
+case $keep in
+  *[!0-9]*) fail 2 "CAIRN_BACKUP_KEEP is \"$keep\"; set it to a number of series, such as 7" ;;
+esac
+
+mkdir -p "$root"
+exec 9>"$root/lock"
+flock -w 1800 9 || fail 1 "can't lock $root/lock; check whether an earlier run hangs"
+rm -f "$root"/current/*.cairn.new
+now=$(date -u +%FT%H%M%S.%3NZ)
+
+# The time of the first file and the path of the last file in the current series.
+began=
+last=
+for file in "$root"/current/*.cairn; do
+  [ -e "$file" ] || continue
+  began=${began:-$(basename "$file" .cairn)}
+  last=$file
+done
+
+continue_series() {
+  code=0
+  { errors=$(cairn backup "$root/current/$now.cairn" --after "$last" "$@" 2>&1 >&3) || code=$?; } 3>&1
+  # Exit code 3 is routine: the cluster has pruned blocks that the series lacks.
+  [ "$code" = 3 ] || [ -z "$errors" ] || printf '%s\n' "$errors" >&2
+  [ "$code" = 0 ] || return "$code"
+  cairn backup verify "$root"/current/*.cairn "$@"
+}
+
+begin_series() {
+  rm -rf "$root/unverified"
+  mkdir "$root/unverified"
+  cairn backup "$root/unverified/$now.cairn" "$@"
+  cairn backup verify "$root/unverified/$now.cairn" "$@"
+  [ -z "$began" ] || mv -T "$root/current" "$root/$began"
+  mv -T "$root/unverified" "$root/current"
+  # Some network shares can't sync a directory.
+  sync "$root" 2>/dev/null || true
+}
+
+# Keeps the newest series, and the last series of each of the newest days. It counts and does not
+# compare times, so neither a wrong clock nor a long outage deletes more.
+rotate() {
+  find -H "$root" -mindepth 1 -maxdepth 1 -type d -name '????-??-??T??????.???Z' -printf '%f\n' |
+    sort -r |
+    awk -F T -v keep="$keep" '
+      { last_of_day = $1 != day; days += last_of_day; day = $1 }
+      NR > keep + 0 && !(last_of_day && days <= keep + 0)' |
+    while read -r series; do
+      rm -rf "${root:?}/$series"
+      echo "deleted $root/$series"
+    done
+}
+
+if [ "${began%%T*}" = "${now%%T*}" ]; then
+  result=0
+  continue_series "$@" || result=$?
+  case $result in
+    3) begin_series "$@" ;;
+    6)
+      begin_series "$@"
+      fail 6 "could not continue the series, which is now $root/$began; a new series is in $root/current"
+      ;;
+    0) ;;
+    *) exit "$result" ;;
+  esac
+else
+  begin_series "$@"
+fi
+rotate
