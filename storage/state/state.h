@@ -119,6 +119,7 @@ class State final : public kv::Table {
                                        [](std::size_t) { return true; }) const;
 
  private:
+  friend class StateEraser;
   friend class StateShrinker;
   friend class StateWeight;
   struct Impl;

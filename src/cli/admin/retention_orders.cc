@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/erasure.h"
+#include "client/erasure.h"
 #include "json/status_json.h"
 #include "render/retention_text.h"
 #include "text/text.h"
@@ -11,6 +13,15 @@ namespace cairn::cli {
 namespace {
 
 constexpr Micros kPruneOrderPatience = 3600 * kSecond;
+
+void AddLeftovers(const std::vector<client::Leftover>& leftovers, OrderOutcome* outcome) {
+  outcome->more["leftovers"] = text::Json::array();
+  for (const auto& [node, files] : leftovers) {
+    outcome->more["leftovers"].push_back({{"node", node}, {"files", files}});
+    outcome->text +=
+        "node " + std::to_string(node) + " " + std::string(api::kLeftoverNote) + files + "\n";
+  }
+}
 
 }  // namespace
 
@@ -39,7 +50,7 @@ OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool wa
     }
   };
   OrderOutcome outcome;
-  outcome.more = {{"base", nullptr}, {"pending_nodes", nullptr}};
+  outcome.more = {{"leftovers", nullptr}, {"base", nullptr}, {"pending_nodes", nullptr}};
   outcome.result = name == client->cluster().name
                        ? client::Prune(*client, kPruneOrderPatience, tell)
                        : client::ResultOf(Status::Usage(
@@ -61,6 +72,7 @@ OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool wa
   for (const client::Unpruned& each : unpruned) {
     outcome.more["pending_nodes"].push_back(each.node);
   }
+  AddLeftovers(client::AwaitErasure(*client, unpruned, tell), &outcome);
   return outcome;
 }
 

@@ -24,6 +24,7 @@ Pruner::Pruner(replica::Replica* replica, DurableState* durable, Metrics* metric
       files_(durable),
       keeper_(replica, durable, &files_),
       checkpointer_(replica, durable, &files_, metrics),
+      erasure_(durable, archive),
       mover_(replica, durable, &files_, std::move(archive), std::move(wait)),
       space_(durable),
       meter_(durable) {}
@@ -31,15 +32,22 @@ Pruner::Pruner(replica::Replica* replica, DurableState* durable, Metrics* metric
 std::vector<replica::Outbound> Pruner::Work(replica::Effects* effects) {
   checkpointer_.Work(*effects);
   space_.Work();
+  erasure_.NoteOrder();
   return keeper_.Work(effects);
 }
 
 void Pruner::Look(Micros now, bool index_shrinks, Slot highest_base) {
   files_.Look();
-  space_.Look(index_shrinks || files_.is_deleting());
+  erasure_.Poll(now,
+                !space_.sweeps() && !durable_->ledger->IsReclaiming() && !files_.is_deleting());
+  // An erasure leaves nothing to shrink.
+  if (!erasure_.busy()) {
+    space_.Look(index_shrinks || files_.is_deleting());
+  }
   keeper_.Look(now);
   checkpointer_.Look(now);
   mover_.Look(now, highest_base);
+  erasure_.NoteOrder();
   meter_.Look(now);
   replica_->SetLiveBytes(meter_.use().live);
   LookAtWait(now);
@@ -87,6 +95,7 @@ void Pruner::Describe(api::StatusReport* report) const {
   if (std::string why = mover_.waits_for(); !why.empty()) {
     report->replica.pruning_waits = std::move(why);
   }
+  erasure_.Describe(&report->notes);
   if (const std::optional<std::string> failure = checkpointer_.failure()) {
     report->notes.push_back(fmt::format("{} A checkpoint takes about {}.", *failure,
                                         text::SizeText(report->disk.live)));

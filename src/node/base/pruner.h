@@ -3,6 +3,7 @@
 //
 //   Checkpointer  takes a checkpoint              BaseKeeper   serves and stores the parts of files
 //   BaseMover     makes the agreed one the base   SpaceKeeper  gives back the space of the state
+//   Erasure       erases pruned values from the files
 //
 // This class calls them in order, and reports on them.
 
@@ -14,6 +15,7 @@
 #include "node/base/base_keeper.h"
 #include "node/base/base_mover.h"
 #include "node/base/checkpointer.h"
+#include "node/base/erasure.h"
 #include "node/base/held_files.h"
 #include "node/base/space_keeper.h"
 #include "node/health/disk_meter.h"
@@ -38,7 +40,9 @@ class Pruner {
   /// Whether each turn erases some rows, so that the loop should turn often.
   [[nodiscard]] bool sweeps() const { return space_.sweeps(); }
   /// Whether the next ticks bring the end of a step.
-  [[nodiscard]] bool AwaitsTicks() const { return checkpointer_.busy() || mover_.busy(); }
+  [[nodiscard]] bool AwaitsTicks() const {
+    return checkpointer_.busy() || mover_.busy() || erasure_.busy();
+  }
   /// The free bytes that the node keeps beside its reserve, so that it can still write a checkpoint when
   /// its disk counts as full. Under the policy "all" it keeps them only if its blocks take more than twice
   /// its live data.
@@ -55,6 +59,7 @@ class Pruner {
   HeldFiles files_;
   BaseKeeper keeper_;
   Checkpointer checkpointer_;
+  Erasure erasure_;
   BaseMover mover_;
   SpaceKeeper space_;
   DiskMeter meter_;

@@ -1,0 +1,105 @@
+#include "node/base/erasure.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/erasure.h"
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
+
+namespace cairn::node {
+namespace {
+
+/// The status shows the leftovers of an erasure for this long. The log keeps them.
+constexpr Micros kLeftoversShownFor = 600 * kSecond;
+
+bool IsOrderedBase(const storage::BaseFile& base) {
+  const Result<BlockPtr> block = base.Read(base.slot());
+  return block.ok() && block.value()->requests.size() == 1 &&
+         CheckpointOf(block.value()->requests.front()).value_or(CheckpointRecord{}).ordered;
+}
+
+void AppendLeftover(const std::string& files, const std::string& advice, std::string* list) {
+  *list += (list->empty() ? "" : "; in ") + files + ": " + advice;
+}
+
+}  // namespace
+
+Erasure::Erasure(const DurableState* durable, std::string archive)
+    : durable_(durable),
+      archive_(std::move(archive)),
+      erased_(storage::StateEraser::LastErased(*durable->state)) {
+  NoteOrder();
+}
+
+void Erasure::NoteOrder() {
+  const Slot base = durable_->base->slot();
+  if (std::exchange(base_, base) != base) {
+    if (IsOrderedBase(*durable_->base)) {
+      due_ = base;
+    } else if (ordered_ <= base) {
+      due_ = std::max(due_, ordered_);
+    }
+  }
+  if (const kv::Retention& retention = durable_->machine->retention(); retention.ordered) {
+    ordered_ = retention.pending.slot;
+  }
+}
+
+void Erasure::Poll(Micros now, bool is_ready) {
+  if (eraser_ == nullptr && now >= leftovers_until_) {
+    leftovers_.clear();
+  }
+  if (eraser_ == nullptr && due_ > erased_ && is_ready) {
+    leftovers_ = FindLeftovers();
+    eraser_ = std::make_unique<storage::StateEraser>(durable_->state.get(), base_);
+  }
+  if (eraser_ == nullptr || !eraser_->Poll()) {
+    return;
+  }
+  erased_ = std::exchange(eraser_, nullptr)->base();
+  leftovers_until_ = now + kLeftoversShownFor;
+  spdlog::info("has erased the values that were pruned below slot {}{}", erased_,
+               leftovers_.empty() ? "" : ", but " + std::string(api::kLeftoverNote) + leftovers_);
+}
+
+std::string Erasure::FindLeftovers() const {
+  std::string list;
+  if (!durable_->ledger->AwaitReclaim().ok()) {
+    AppendLeftover(durable_->directory.Sub("ledger"), "its log has the error", &list);
+  }
+  const std::string& directory = durable_->directory.path();
+  if (const Result<std::vector<Slot>> slots = storage::ListCheckpoints(directory);
+      slots.ok() && !slots->empty() && slots->front() < base_) {
+    AppendLeftover(storage::CheckpointPath(directory, slots->front()), "delete that file", &list);
+  }
+  const std::string quarantine = durable_->directory.Sub("quarantine");
+  if (const Result<std::vector<std::string>> names = storage::ListNames(quarantine);
+      names.ok() && !names->empty()) {
+    AppendLeftover(quarantine, "delete its contents when you no longer need them", &list);
+  }
+  if (!archive_.empty()) {
+    AppendLeftover(archive_, "the archive keeps all pruned blocks", &list);
+  }
+  return list;
+}
+
+bool Erasure::busy() const {
+  return due_ > erased_ && (eraser_ == nullptr || eraser_->obstacle().empty());
+}
+
+void Erasure::Describe(std::vector<std::string>* notes) const {
+  if (busy()) {
+    notes->push_back(std::string(api::kErasingNote) +
+                     (eraser_ == nullptr ? durable_->directory.path() : eraser_->Files()));
+  } else if (eraser_ != nullptr) {
+    notes->push_back(std::string(api::kLeftoverNote) + eraser_->Files() + ": " +
+                     eraser_->obstacle() + (leftovers_.empty() ? "" : "; in " + leftovers_));
+  } else if (!leftovers_.empty()) {
+    notes->push_back(std::string(api::kLeftoverNote) + leftovers_);
+  }
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,18 @@
+#pragma once
+// A compaction of all files of a state, which drops the values that were deleted or replaced.
+
+#include <atomic>
+
+#include "rocksdb/db.h"
+
+namespace cairn::storage {
+
+/// Whether the disk has enough free space for MergeAll.
+[[nodiscard]] bool HasRoomToMerge(rocksdb::DB* db, bool moves_large_values);
+
+/// Compacts all tables, and blocks until that ends or `stop` is set. `moves_large_values`: it also copies the
+/// live large values to new files.
+[[nodiscard]] rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values,
+                                       std::atomic<bool>* stop);
+
+}  // namespace cairn::storage

@@ -1,0 +1,173 @@
+#include "storage/state/state_eraser.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <iterator>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "storage/files/files.h"
+#include "storage/state/full_merge.h"
+#include "storage/state/state_impl.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr std::string_view kErasedMarker = "erased-";
+
+std::vector<std::string> NamesInState(const std::string& path) {
+  Result<std::vector<std::string>> names = ListNames(path);
+  return names.ok() ? std::move(names).value() : std::vector<std::string>();
+}
+
+std::string WithoutFolder(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+bool HasSnapshotBefore(rocksdb::DB* db, std::uint64_t sequence) {
+  std::uint64_t count = 0;
+  std::uint64_t oldest = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &count);
+  db->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
+  return count > 0 && oldest < sequence;
+}
+
+}  // namespace
+
+StateEraser::StateEraser(State* state, Slot base)
+    : state_(state), base_(base), generation_(state->GenerationOfPresent()) {}
+
+Slot StateEraser::LastErased(const State& state) {
+  Slot last = 0;
+  for (const std::string& name : NamesInState(state.impl_->path)) {
+    Slot slot = 0;
+    if (name.starts_with(kErasedMarker)) {
+      std::from_chars(name.data() + kErasedMarker.size(), name.data() + name.size(), slot);
+    }
+    last = std::max(last, slot);
+  }
+  return last;
+}
+
+bool StateEraser::Poll() {
+  while (RunStep()) {
+    step_ = static_cast<Step>(static_cast<int>(step_) + 1);
+  }
+  return step_ == Step::kDone;
+}
+
+bool StateEraser::RunStep() {
+  rocksdb::DB* const db = state_->impl_->db.get();
+  switch (step_) {
+    case Step::kWrite:
+      if (!state_->WriteUpTo(generation_)) {
+        return false;
+      }
+      sequence_ = db->GetLatestSequenceNumber();
+      old_files_ = LiveFiles();
+      return true;
+    case Step::kSnapshots:
+      return !HasSnapshotBefore(db, sequence_);
+    case Step::kTables:
+      return Compact(false);
+    case Step::kLargeValues:
+      // Only the compaction of the tables has found out what is garbage.
+      if ((compaction_.valid() || LargeValuesIn(db).garbage > 0) && !Compact(true)) {
+        return false;
+      }
+      old_files_ = UnusedFiles();
+      return true;
+    case Step::kOldFiles: {
+      // The output of a running compaction is unused too, until that compaction ends.
+      const Names unused = UnusedFiles();
+      std::erase_if(old_files_, [&](const std::string& name) { return !unused.contains(name); });
+      if (old_files_.empty()) {
+        Record();
+      }
+      return old_files_.empty();
+    }
+    case Step::kDone:
+    case Step::kFailed:
+      break;
+  }
+  return false;
+}
+
+bool StateEraser::Compact(bool moves_large_values) {
+  if (compaction_.valid()) {
+    if (compaction_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+      return false;
+    }
+    obstacle_ = compaction_.get();
+    step_ = obstacle_.empty() ? step_ : Step::kFailed;
+    return obstacle_.empty();
+  }
+  rocksdb::DB* const db = state_->impl_->db.get();
+  if (!HasRoomToMerge(db, moves_large_values)) {
+    obstacle_ = "it needs more free space to rewrite them";
+    return false;
+  }
+  obstacle_.clear();
+  old_files_ = LiveFiles();
+  compaction_ = std::async(std::launch::async, [this, db, moves_large_values] {
+    const rocksdb::Status status = MergeAll(db, moves_large_values, &stop_);
+    return status.ok() ? std::string()
+                       : "RocksDB reports \"" + status.ToString() + "\", so restart the node";
+  });
+  return false;
+}
+
+StateEraser::Names StateEraser::LiveFiles() const {
+  rocksdb::ColumnFamilyMetaData files;
+  state_->impl_->db->GetColumnFamilyMetaData(&files);
+  Names names;
+  for (const rocksdb::LevelMetaData& level : files.levels) {
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      names.insert(WithoutFolder(table.name));
+    }
+  }
+  for (const rocksdb::BlobMetaData& blob : files.blob_files) {
+    names.insert(WithoutFolder(blob.blob_file_name));
+  }
+  return names;
+}
+
+StateEraser::Names StateEraser::UnusedFiles() const {
+  const Names live = LiveFiles();
+  const std::string incoming = WithoutFolder(IncomingFile(state_->impl_->path));
+  Names unused;
+  for (const std::string& name : NamesInState(state_->impl_->path)) {
+    if ((name.ends_with(".sst") || name.ends_with(".blob")) && name != incoming &&
+        !live.contains(name)) {
+      unused.insert(name);
+    }
+  }
+  return unused;
+}
+
+std::string StateEraser::Files() const {
+  const std::string& path = state_->impl_->path;
+  std::vector<std::string> left;
+  std::ranges::set_intersection(NamesInState(path), old_files_, std::back_inserter(left));
+  if (left.empty()) {
+    return path;
+  }
+  return path + "/" + left.front() +
+         (left.size() == 1 ? ""
+                           : " and " + std::to_string(left.size() - 1) + " more in that folder");
+}
+
+// Errors are ignored, because they only make the next start erase again.
+void StateEraser::Record() const {
+  const std::string prefix = state_->impl_->path + "/" + std::string(kErasedMarker);
+  const std::string marker = prefix + std::to_string(base_);
+  if (const Slot last = LastErased(*state_); last != 0) {
+    (void)::unlink((prefix + std::to_string(last)).c_str());
+  }
+  const FileDescriptor file(::open(marker.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+}
+
+}  // namespace cairn::storage

@@ -1,0 +1,92 @@
+"""When `cairn prune` ends, no file of a node has a pruned value, or the command names the file."""
+
+import random
+
+from case import ProcessTest, report_of
+from cluster import wait_until
+
+# Bytes of a value that a table holds, and of one that goes to a file of large values.
+SMALL = 64
+LARGE = 100_000
+
+
+def files_with(node, secret):
+    """Random bytes do not compress, so the middle of a value appears in a file as it is."""
+    while True:
+        try:
+            return [path for path in node.data.rglob("*")
+                    if path.is_file() and secret[16:48] in path.read_bytes()]
+        except FileNotFoundError:
+            continue
+
+
+class Erasure(ProcessTest):
+    def ok(self, *words, **options):
+        done = self.cluster.cairn(*words, **options)
+        self.assertEqual(done.code, 0, done)
+        return done
+
+    def put(self, key, size):
+        value = random.randbytes(size)
+        self.ok("put", key, "-", stdin=value)
+        return value
+
+    def restart(self):
+        """A clean stop writes the state to its files."""
+        self.cluster.settle()
+        self.cluster.stop()
+        self.cluster.start()
+        self.cluster.leader()
+
+    def assert_erases(self, nodes, size):
+        cluster = self.cluster = self.make_cluster(nodes).form()
+        kept = {f"kept/{number}": self.put(f"kept/{number}", size) for number in range(12)}
+        secrets = [self.put("deleted", size), self.put("replaced", size)]
+        self.restart()
+        self.ok("history", "deleted", "--node", "1", "--json")
+        self.assertIn("state", [path.parent.name for path in files_with(cluster[1], secrets[0])])
+        secrets.append(self.put("recent", size))
+        self.ok("del", "deleted")
+        self.ok("del", "recent")
+        kept["replaced"] = self.put("replaced", size)
+
+        done = self.ok("prune", "--yes", "--json").json
+        for node in cluster.nodes.values():
+            for secret in secrets:
+                self.assertEqual(files_with(node, secret), [])
+        self.assertEqual((done["pending_nodes"], done["leftovers"]), ([], []))
+        for key, value in kept.items():
+            self.assertEqual(cluster.get(key), value)
+        cluster.stop()
+        cluster.verify_all()
+
+    def test_small_values_are_gone_from_all_files(self):
+        self.assert_erases(3, SMALL)
+
+    def test_large_values_are_gone_from_all_files(self):
+        self.assert_erases(1, LARGE)
+
+    def test_a_node_that_was_down_erases_when_it_is_back_and_only_once(self):
+        cluster = self.cluster = self.make_cluster(3).form()
+        secret = self.put("secret", SMALL)
+        self.restart()
+        self.ok("del", "secret")
+        cluster.settle()
+        cluster[3].stop()
+        self.assertEqual(self.ok("prune", "--yes", "--json").json["pending_nodes"], [3])
+        cluster.start(3)
+        cluster[3].says("has erased the values")
+        self.assertEqual(files_with(cluster[3], secret), [])
+        self.restart()
+        wait_until("it has the base", lambda: report_of(cluster, 3)["base"])
+        self.assertNotIn("erasing", str(report_of(cluster, 3)["notes"]))
+        self.assertNotIn("has erased the values", cluster[3].log())
+
+    def test_the_quarantine_and_the_archive_are_named(self):
+        cluster = self.cluster = self.make_cluster(1)
+        archive, quarantine = cluster.directory / "archive", cluster[1].data / "quarantine"
+        cluster.server_words = ("--archive", str(archive))
+        cluster.form()
+        (quarantine / "state-1").mkdir(parents=True)
+        self.assertRegex(self.ok("prune", "--yes").text,
+                         f"node 1 may still have pruned values in {quarantine}: .*; in {archive}: ")
