@@ -129,6 +129,29 @@ groups:
           summary: "{{ $labels.instance }} has moved damaged data to its quarantine."
           action: The data were repaired from the other nodes. Check the disk.
 
+      # Tools that renew by themselves do so 30 days ahead. Shorten both times for short-lived certificates.
+      - alert: CairnCertificateExpiresSoon
+        expr: (cairn_certificate_expiry_timestamp_seconds > 0) - time() < 21 * 86400 >= 3 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within 21 days."
+          action: "`cairn status` names the certificate. Renew it; the node loads the new file by itself."
+
+      - alert: CairnCertificateExpiresNow
+        expr: (cairn_certificate_expiry_timestamp_seconds > 0) - time() < 3 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within 3 days, or has expired."
+          action: "`cairn status` names the certificate. Renew it; the node loads the new file by itself."
+
+      - alert: CairnCertificateRejected
+        expr: cairn_certificate_rejected == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has rejected its changed TLS files, and still uses the old ones."
+          action: "`cairn status` names the file and the reason. Correct it before the node restarts."
+
       - alert: CairnCannotProve
         expr: max(cairn_proofs_lost) == 1
         for: 1m

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,7 +21,6 @@
 #include "api/permission.h"
 #include "common/status.h"
 #include "keys/key.h"
-#include "keys/tls_files.h"
 #include "net/wire/port.h"
 
 namespace cairn::door {
@@ -87,12 +87,8 @@ class Door : public net::Port {
   /// rights have changed. `plain_links`: clients without keys are accepted, too. No effect if the
   /// cluster has no keys; if it has, the door answers nobody before the first call.
   virtual void SetCallers(Callers callers, bool plain_links) = 0;
-  /// Reads and tests a new certificate, and changes nothing: the function that it returns puts the
-  /// certificate to use. Usage, with the file and the reason, if it can't be used.
-  [[nodiscard]] virtual Result<std::function<void()>> TryCertificate(
-      const keys::TlsFiles& /*files*/) {
-    return std::function<void()>([] {});
-  }
+  /// Appends a sentence for each port that could not be opened yet.
+  virtual void ListOutages(std::vector<std::string>* /*notes*/) const {}
   /// From now on frames also name the cluster by the hash of its block 1.
   virtual void SetFormed(const Hash& block_1) = 0;
   /// The node calls this when the facts have changed, before any reply that rests on the change.

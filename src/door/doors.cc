@@ -77,20 +77,10 @@ void Doors::SetCallers(Callers callers, bool plain_links) {
   }
 }
 
-Result<std::function<void()>> Doors::TryCertificate(const keys::TlsFiles& files) {
-  std::vector<std::function<void()>> uses;
+void Doors::ListOutages(std::vector<std::string>* notes) const {
   for (const auto& door : doors_) {
-    Result<std::function<void()>> use = door->TryCertificate(files);
-    if (!use.ok()) {
-      return use;
-    }
-    uses.push_back(std::move(use).value());
+    door->ListOutages(notes);
   }
-  return std::function<void()>([uses = std::move(uses)] {
-    for (const auto& use : uses) {
-      use();
-    }
-  });
 }
 
 void Doors::SetFormed(const Hash& block_1) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "door/door.h"
@@ -31,7 +32,7 @@ class Doors final : public Door {
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void HandOver(const ReturnAddress& to, api::RangePart&& part) override;
   void SetCallers(Callers callers, bool plain_links) override;
-  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override;
+  void ListOutages(std::vector<std::string>* notes) const override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
   void ListHurried(std::vector<ReturnAddress>* calls) override;

@@ -3,9 +3,10 @@
 // on one loop.
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "door/bridge.h"
 #include "door/task.h"
@@ -19,8 +20,10 @@ class ServerDoor : public Bridge {
     Bridge::SetCallers(std::move(callers), plain_links);
     server_->Start();
   }
-  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) override {
-    return server_->TryCertificate(files);
+  void ListOutages(std::vector<std::string>* notes) const override {
+    if (std::string outage = server_->outage(); !outage.empty()) {
+      notes->push_back(std::move(outage));
+    }
   }
   void SetFacts(const NodeFacts& facts) override {
     Bridge::SetFacts(facts);

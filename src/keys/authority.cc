@@ -94,22 +94,6 @@ void AddHosts(X509* certificate, const std::vector<std::string>& hosts) {
   Must(::X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1);
 }
 
-std::vector<std::string> HostsOf(const X509* certificate) {
-  const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(
-                                       certificate, NID_subject_alt_name, nullptr, nullptr)),
-                                   ::GENERAL_NAMES_free);
-  std::vector<std::string> hosts;
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type == GEN_DNS) {
-      hosts.push_back(text::Lower(StringOf(name->d.dNSName)));
-    } else if (name->type == GEN_IPADD) {
-      hosts.push_back(TextOfAddress(StringOf(name->d.iPAddress)));
-    }
-  }
-  return hosts;
-}
-
 std::int64_t UnixTimeOf(const ASN1_TIME* time) {
   std::tm utc{};
   return ::ASN1_TIME_to_tm(time, &utc) == 1 ? ::timegm(&utc) : 0;
@@ -172,6 +156,22 @@ struct Authority::Signer {
 std::string HostInCertificates(const std::string& host) {
   const std::string address = AddressBytesOf(host);
   return address.empty() ? text::Lower(host) : TextOfAddress(address);
+}
+
+std::vector<std::string> HostsOf(const X509* certificate) {
+  const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(
+                                       certificate, NID_subject_alt_name, nullptr, nullptr)),
+                                   ::GENERAL_NAMES_free);
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type == GEN_DNS) {
+      hosts.push_back(text::Lower(StringOf(name->d.dNSName)));
+    } else if (name->type == GEN_IPADD) {
+      hosts.push_back(TextOfAddress(StringOf(name->d.iPAddress)));
+    }
+  }
+  return hosts;
 }
 
 Authority::Authority(std::shared_ptr<const Signer> signer) : signer_(std::move(signer)) {}

@@ -10,6 +10,8 @@
 
 #include "common/status.h"
 
+struct x509_st;
+
 namespace cairn::keys {
 
 /// In seconds since the Unix epoch.
@@ -33,6 +35,8 @@ struct CertifiedKey {
 
 /// The host as Authority::Read returns it: an IP address in its usual form, or a name in lower case.
 [[nodiscard]] std::string HostInCertificates(const std::string& host);
+/// Returns the names and IP addresses for which one of OpenSSL's certificates is valid.
+[[nodiscard]] std::vector<std::string> HostsOf(const x509_st* certificate);
 
 class Authority {
  public:

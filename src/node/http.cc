@@ -102,6 +102,7 @@ std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
 std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                          const config::Cluster& cluster, NodeId self,
                                          const DurableState& memory,
+                                         const std::shared_ptr<CertificateWatch>& certificates,
                                          const std::shared_ptr<Metrics>& metrics,
                                          const std::shared_ptr<EtcdMetrics>& of_etcd,
                                          const Surroundings& surroundings) {
@@ -109,6 +110,10 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   const config::NodeAddress& address = *cluster.Find(self);
   const ConnectionLimits limits = ShareDescriptors(address, net::FileLimit());
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
+  net::http::TlsSource tls;
+  if (certificates->has_tls()) {
+    tls = [certificates] { return certificates->identity(); };
+  }
   std::vector<std::unique_ptr<door::Door>> doors;
   doors.push_back(std::move(door));
   if (address.http_port != 0) {
@@ -116,14 +121,14 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     facts.metrics = [metrics] { return metrics->Text(); };
     facts.log = surroundings.log;
     facts.start = StartFactsOf(memory);
-    facts.tls = address.tls;
+    facts.tls = tls;
     facts.listen = config::ListenHost(cluster, self);
     facts.most_connections = limits.http;
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {
     const door::EtcdDoor::Place place{config::ListenHost(cluster, self), address.etcd_port,
-                                      cluster.has_keys(), address.tls, limits.etcd};
+                                      cluster.has_keys(), tls, limits.etcd};
     doors.push_back(std::make_unique<door::EtcdDoor>(
         EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
   }

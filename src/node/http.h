@@ -11,6 +11,7 @@
 #include "door/door.h"
 #include "door/http/node_facts.h"
 #include "node/durable_state.h"
+#include "node/health/certificate_watch.h"
 #include "node/observe/etcd_metrics.h"
 #include "node/observe/metrics.h"
 
@@ -40,11 +41,10 @@ struct Surroundings {
                                                            const Hash& cluster);
 
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
-[[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
-                                                       const config::Cluster& cluster, NodeId self,
-                                                       const DurableState& memory,
-                                                       const std::shared_ptr<Metrics>& metrics,
-                                                       const std::shared_ptr<EtcdMetrics>& of_etcd,
-                                                       const Surroundings& surroundings);
+[[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(
+    std::unique_ptr<door::Door> door, const config::Cluster& cluster, NodeId self,
+    const DurableState& memory, const std::shared_ptr<CertificateWatch>& certificates,
+    const std::shared_ptr<Metrics>& metrics, const std::shared_ptr<EtcdMetrics>& of_etcd,
+    const Surroundings& surroundings);
 
 }  // namespace cairn::node

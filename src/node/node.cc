@@ -83,21 +83,24 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   }
   const auto metrics = std::make_shared<Metrics>(memory->directory.path());
   const auto of_etcd = MakeEtcdMetrics(metrics, memory->directory.identity().cluster);
-  std::unique_ptr<door::Door> all =
-      AddHttpDoors(std::move(door).value(), cluster, self, *memory, metrics, of_etcd, surroundings);
+  const auto certificates = std::make_shared<CertificateWatch>(*cluster.Find(self));
+  std::unique_ptr<door::Door> all = AddHttpDoors(std::move(door).value(), cluster, self, *memory,
+                                                 certificates, metrics, of_etcd, surroundings);
   return std::unique_ptr<Node>(new Node(cluster, self, memory, std::move(peers).value(),
-                                        std::move(all), metrics, of_etcd, surroundings));
+                                        std::move(all), metrics, of_etcd, certificates,
+                                        surroundings));
 }
 
 Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
            std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
-           const Surroundings& surroundings)
+           std::shared_ptr<CertificateWatch> certificates, const Surroundings& surroundings)
     : self_(self),
       memory_(memory),
       changed_(surroundings.changed),
       metrics_(std::move(metrics)),
       of_etcd_(std::move(of_etcd)),
+      certificates_(std::move(certificates)),
       peers_(std::move(peers)),
       door_(std::move(door)),
       last_turn_(system::MonotonicNow()),
@@ -108,7 +111,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
           &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
       news_([](const std::string& line) { spdlog::info(line); }),
       member_news_([](const std::string& line) { spdlog::info(line); }),
-      settings_(cluster, memory, peers_.get(), door_.get(), &replica_),
+      settings_(cluster, memory, peers_.get(), door_.get(), &replica_, certificates_.get()),
       memory_watch_(&replica_, memory),
       signer_(&replica_, memory),
       pruner_(&replica_, memory, metrics_.get(), surroundings.archive,
@@ -503,6 +506,10 @@ std::vector<std::string> Node::Notes() const {
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }
+  door_->ListOutages(&notes);
+  for (std::string& note : certificates_->Notes()) {
+    notes.push_back(std::move(note));
+  }
   if (memory_watch_.slow_disk()) {
     notes.push_back(*memory_watch_.slow_disk());
   }
@@ -533,6 +540,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
     return;
   }
   measured_at_ = last_turn_;
+  certificates_->Poll(metrics_.get());
   const api::StatusReport report = Report();
   metrics_->Set(report);
   of_etcd_->Set(report, {.open_writes = service_.CountOpenWrites(),

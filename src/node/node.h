@@ -88,7 +88,7 @@ class Node {
   Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
        std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
        std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
-       const Surroundings& surroundings);
+       std::shared_ptr<CertificateWatch> certificates, const Surroundings& surroundings);
 
   /// `began`: the turn, by the thread's clock.
   void TakeMessages(Micros began);
@@ -115,6 +115,7 @@ class Node {
   std::function<void(const api::ReplicaStatus&)> changed_;
   std::shared_ptr<Metrics> metrics_;  // also that of the threads which render them
   std::shared_ptr<EtcdMetrics> of_etcd_;
+  std::shared_ptr<CertificateWatch> certificates_;  // shared with the threads of the HTTP ports
   Micros measured_at_ = 0;
   std::uint64_t scrub_passes_ = 0;
   Ballot won_;              // the last election that this node has won,

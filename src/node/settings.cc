@@ -92,12 +92,13 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
 }
 
 Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
-                   door::Door* door, replica::Replica* replica)
+                   door::Door* door, replica::Replica* replica, CertificateWatch* certificates)
     : cluster_(std::move(cluster)),
       memory_(memory),
       peers_(peers),
       door_(door),
-      replica_(replica) {}
+      replica_(replica),
+      certificates_(certificates) {}
 
 void Settings::Follow(bool new_clients) {
   const replica::Contacts& contacts = replica_->contacts();
@@ -219,13 +220,11 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
   const config::NodeAddress& runs = *cluster_.Find(self);
   const config::NodeAddress& file = *cluster.Find(self);
   std::string more;
-  if (runs.tls.any() && file.tls.any() && (runs.http_port != 0 || runs.etcd_port != 0)) {
-    const Result<std::function<void()>> use = door_->TryCertificate(file.tls);
-    if (!use.ok()) {
-      return Status::Usage(use.status().message() +
-                           "; nothing was reloaded: correct it, and reload again");
+  if (certificates_->has_tls() && file.tls.any()) {
+    // No step after this one can fail.
+    if (const Status used = certificates_->Reload(file.tls); !used.ok()) {
+      return Status::Usage(used.message() + "; nothing was reloaded: correct it, and reload again");
     }
-    use.value()();  // nothing below can fail
     more = "; the certificate is that of " + file.tls.certificate;
     if (!file.tls.client_ca.empty()) {
       more += "; clients' certificates are verified by " + file.tls.client_ca;

@@ -11,6 +11,7 @@
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
 #include "node/durable_state.h"
+#include "node/health/certificate_watch.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
@@ -27,7 +28,7 @@ class Settings {
  public:
   /// The pointers are not owned.
   Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
-           door::Door* door, replica::Replica* replica);
+           door::Door* door, replica::Replica* replica, CertificateWatch* certificates);
 
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
   /// Whether the chain knows this node at another address.
@@ -62,6 +63,7 @@ class Settings {
   net::PeerNetwork* peers_;
   door::Door* door_;
   replica::Replica* replica_;
+  CertificateWatch* certificates_;
   std::uint64_t followed_ = 0;                   // the number of the contacts
   std::map<keys::PublicKey, NodeId> node_keys_;  // that the door knows
   bool runs_elsewhere_ = false;                  // as logged

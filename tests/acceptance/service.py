@@ -151,10 +151,12 @@ echo "a new client: $(cairn get key --key late.key --stale --node 1)"
 echo nonsense >>$CAIRN_CONFIG
 reload
 cp good.toml $CAIRN_CONFIG
+cp $certs/node1.pem old.pem
 cairn keys certs --renew >&2
-serves_its_certificate || echo "the certificate is renewed"
-reload
+cmp -s $certs/node1.pem old.pem || echo "the certificate is renewed"
+for _ in $(seq 60); do serves_its_certificate && break; sleep 0.5; done
 serves_its_certificate && echo "the node serves it"
+reload
 rm $certs/node1.{key,pem}
 cairn keys certs >&2
 reload
@@ -215,8 +217,8 @@ class Service(unittest.TestCase):
             "a new client: value",
             "reload: failed",
             "the certificate is renewed",
-            "reload: ok",
             "the node serves it",
+            "reload: ok",
             "reload: failed",
             "restart the service",
             "no reload has ended the node",

@@ -51,10 +51,10 @@ class Reload(ProcessTest):
         self.assertIn("old.key: it is not the key of", self.reload(2))
         self.make("old", "ec", "-pkeyopt", "ec_paramgen_curve:secp256k1")  # not in TLS 1.3
         self.assertIn("a handshake with it fails", self.reload(2))
-        self.make("old", *EC)
-        self.openssl("x509", "-in", "old.pem", "-signkey", "old.key", "-days", "0",
-                     "-out", "past.pem")
-        (self.folder / "past.pem").replace(self.folder / "old.pem")
+        self.make("past", *EC)
+        self.openssl("x509", "-in", "past.pem", "-signkey", "past.key", "-days", "0",
+                     "-out", "old.pem")
+        (self.folder / "past.key").replace(self.folder / "old.key")
         self.assertIn("it has expired", self.reload(2))
         self.assert_serves(old)
         self.assertEqual(self.cluster.cairn("get", "a", "--key", self.folder / "ann.key").code, 7)

@@ -35,6 +35,12 @@ FAULTS = {
     "CairnRepairsBase": {"cairn_lost_parts": "1"},
     "CairnRepairs": {"cairn_lost_slots": "1"},
     "CairnFoundDamage": {"cairn_quarantined": "0+1"},
+    # promtool's clock starts at 0.
+    "CairnCertificateExpiresSoon": {
+        'cairn_certificate_expiry_timestamp_seconds{file="http_client_ca"}': "1700000"},
+    "CairnCertificateExpiresNow": {
+        'cairn_certificate_expiry_timestamp_seconds{file="http_cert"}': "60"},
+    "CairnCertificateRejected": {"cairn_certificate_rejected": "1"},
     "CairnCannotProve": {"cairn_proofs_lost": "1"},
     "CairnBackupOld": {"cairn_backup_age_seconds": "100000"},
     "CairnSlowDisk": {'cairn_sync_seconds_bucket{le="1.048576"}': "0+60",

@@ -19,7 +19,7 @@ class EtcdDoor final : public ServerDoor {
     std::string host;
     std::uint16_t port = 0;
     bool has_keys = false;  ///< The cluster has keys.
-    keys::TlsFiles tls = {};
+    net::http::TlsSource tls = nullptr;
     std::size_t most_connections = 10'000;
   };
   /// `warn` writes a line to the log.

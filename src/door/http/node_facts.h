@@ -11,7 +11,7 @@
 #include "common/members.h"
 #include "common/types.h"
 #include "door/http/guard.h"
-#include "keys/tls_files.h"
+#include "net/http/tls.h"
 #include "text/json.h"
 
 namespace cairn::door {
@@ -39,8 +39,8 @@ struct HttpFacts {
   NodeId self = 0;
   std::string cluster_name;
   bool allow_faults = false;
-  bool has_keys = false;    ///< The links of the cluster have keys.
-  keys::TlsFiles tls = {};  ///< With what this node serves HTTP.
+  bool has_keys = false;               ///< The links of the cluster have keys.
+  net::http::TlsSource tls = nullptr;  ///< Null: this node serves HTTP in the clear.
   /// Where the nodes serve HTTP, by node; port 0: it does not. `sites[0]` is that of `cairn dev`.
   std::vector<HttpAddress> sites;
   /// The same by the chain's table; empty while the door knows none.

@@ -38,40 +38,27 @@ class Server::Listener {
   Listener(Loop* loop, ServerOptions options) : site_(loop, std::move(options)) {
     shared_.flushed = [this] { Shed(); };
     shared_.closed = [this](Connection* connection) { Forget(connection); };
-    shared_.identity = [this] { return tls(); };
+    shared_.identity = site_.options.tls;
     shared_.warn = [this](const std::string& line) { refusals_.Warn(line); };
-  }
-
-  Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files) {
-    const Result<TlsIdentity> identity = LoadTlsIdentity(files);
-    if (!identity.ok()) {
-      return identity.status();
-    }
-    if (const TlsIdentity old = tls(); old && !HasExpired(old) && HasExpired(identity.value())) {
-      return Status::Usage("can't use " + files.certificate + ": it has expired");
-    }
-    return std::function<void()>([this, tested = identity.value()] {
-      const std::lock_guard lock(mutex_);
-      tls_ = tested;
-    });
-  }
-
-  void Warn(const std::string& line) const {
-    if (options().warn) {
-      options().warn("no " + options().service + line);
-    }
   }
 
   void Listen(bool is_first) {
     const Result<int> fd = ListenAt(options().host, options().port, options().setting);
+    const std::string why =
+        fd.ok() ? ""
+                : "no " + options().service + " for now: " + fd.status().message() +
+                      ". Everything else works, and the port is tried again until it is free";
+    {
+      const std::lock_guard lock(mutex_);
+      outage_ = why;
+    }
     if (fd.ok()) {
       socket_.emplace(loop(), fd.value());
       listening = true;
       return AwaitClients();
     }
-    if (is_first) {
-      Warn(" for now: " + fd.status().message() +
-           ". Everything else works, and the port is tried again until it is free");
+    if (is_first && options().warn) {
+      options().warn(why);
     }
     retry_ = loop()->After(kListenAgain, [this] { Listen(false); });
   }
@@ -107,6 +94,11 @@ class Server::Listener {
 
   [[nodiscard]] bool draining() const { return count_ > 0 && Loop::now() < drains_until_; }
 
+  [[nodiscard]] std::string outage() {
+    const std::lock_guard lock(mutex_);
+    return outage_;
+  }
+
   [[nodiscard]] Loop* loop() const { return site_.loop; }
   [[nodiscard]] const ServerOptions& options() const { return site_.options; }
   [[nodiscard]] Traffic traffic() const { return {shared_.received, shared_.sent, count_}; }
@@ -116,11 +108,6 @@ class Server::Listener {
   std::once_flag stop_once;
 
  private:
-  TlsIdentity tls() {
-    const std::lock_guard lock(mutex_);
-    return tls_;
-  }
-
   void AwaitClients() {
     if (started_ && socket_) {
       socket_->Wait(Watcher::For::kRead, [this] { Accept(); });
@@ -147,8 +134,8 @@ class Server::Listener {
   }
 
   void Admit(int fd) {
-    const TlsIdentity identity = tls();
-    if (options().tls.any() && identity == nullptr) {
+    const TlsIdentity identity = options().tls ? options().tls() : nullptr;
+    if (options().tls && identity == nullptr) {
       ::close(fd);  // never in the clear instead
       return;
     }
@@ -257,8 +244,8 @@ class Server::Listener {
   Site site_;
   WarnLimiter refusals_{site_.options.warn};
   Connection::Shared shared_;
-  std::mutex mutex_;  // for the identity
-  TlsIdentity tls_;
+  std::mutex mutex_;  // for outage_
+  std::string outage_;
   std::optional<Watcher> socket_;
   std::map<Connection*, std::shared_ptr<Connection>> open_;
   std::atomic<std::size_t> count_ = 0;  // of those
@@ -273,14 +260,6 @@ class Server::Listener {
 
 Server::Server(Loop* loop, ServerOptions options)
     : listener_(std::make_unique<Listener>(loop, std::move(options))) {
-  if (const keys::TlsFiles& files = listener_->options().tls; files.any()) {
-    if (const auto use = TryCertificate(files); use.ok()) {
-      use.value()();
-    } else {
-      listener_->Warn(": " + use.status().message() +
-                      "; correct it, and run `cairn keys reload`: the servers read it again");
-    }
-  }
   loop->Call([this] { listener_->Listen(true); });
   if (!listener_->options().waits_for_start) {
     Start();
@@ -307,10 +286,7 @@ void Server::Stop() {
   });
 }
 
-Result<std::function<void()>> Server::TryCertificate(const keys::TlsFiles& files) {
-  return listener_->TryCertificate(files);
-}
-
+std::string Server::outage() const { return listener_->outage(); }
 bool Server::listening() const { return listener_->listening; }
 bool Server::draining() const { return listener_->draining(); }
 Traffic Server::traffic() const { return listener_->traffic(); }

@@ -7,11 +7,9 @@
 // again every few seconds, because a node's vote is worth more than its page.
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <string>
 
-#include "common/status.h"
-#include "keys/tls_files.h"
 #include "net/http/loop.h"
 #include "net/http/server_options.h"
 #include "net/wire/port.h"
@@ -34,13 +32,11 @@ class Server {
   /// Drains, and gives open exchanges a moment from then on to end. Then it ends the rest
   /// (Exchange::OnGone) and closes all connections. No callback runs after it returns.
   void Stop();
-  /// Reads and tests a certificate, its key and the authorities of clients, and returns a function that
-  /// puts them to use. From then on the clients of other authorities get no more bytes. Usage if the
-  /// files can't be used, or if an expired certificate would replace a good one.
-  [[nodiscard]] Result<std::function<void()>> TryCertificate(const keys::TlsFiles& files);
 
   // These are for any thread.
   [[nodiscard]] bool listening() const;
+  /// Returns why the port could not be opened yet, or "".
+  [[nodiscard]] std::string outage() const;
   /// Whether that moment lasts, and connections are open.
   [[nodiscard]] bool draining() const;
   [[nodiscard]] Traffic traffic() const;

@@ -8,8 +8,8 @@
 
 #include "common/limits.h"
 #include "common/types.h"
-#include "keys/tls_files.h"
 #include "net/http/exchange.h"
+#include "net/http/tls.h"
 
 namespace cairn::net::http {
 
@@ -27,7 +27,9 @@ struct ServerOptions {
   std::function<Reply(const Request&, int status, const std::string& why)> refusal = nullptr;
   /// Writes a line to the log, from any thread.
   std::function<void(const std::string&)> warn = nullptr;
-  keys::TlsFiles tls = {};            ///< None: in the clear.
+  /// Null: in the clear. While it returns no identity, connections are closed at once. When the identity
+  /// changes, the clients of authorities that it lacks get no more bytes.
+  TlsSource tls = nullptr;
   std::string setting = "http_port";  ///< The name of the port in the cluster file.
   std::string service = "HTTP";       ///< What the port serves, for the log.
   bool waits_for_start = false;  ///< Connections wait in the kernel's queue until Start is called.

@@ -7,22 +7,32 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <ctime>
 #include <limits>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
+#include "keys/authority.h"
 #include "keys/credential.h"
+#include "keys/pem.h"
 #include "net/wire/tcp.h"
 #include "text/text.h"
 
 namespace cairn::net::http {
 
+using X509List = std::vector<std::shared_ptr<X509>>;
+
 struct TlsContext {
-  std::shared_ptr<SSL_CTX> settings;
-  std::set<std::string> authorities;  ///< Their fingerprints.
+  keys::TlsFiles files;
+  std::shared_ptr<SSL_CTX> settings = nullptr;
+  X509List shown = {};   ///< The content of http_cert; the server's own certificate is the first.
+  X509List chain = {};   ///< Those of `shown` that lead from the first one towards its root.
+  X509List bundle = {};  ///< The content of http_client_ca.
+  std::set<std::string> authorities = {};  ///< The fingerprints of `bundle`.
+  std::string skipped = {};  ///< "FILE: reason" if a file has a certificate that was not read.
+  TlsFacts facts = {};
 };
 
 namespace {
@@ -39,8 +49,8 @@ std::string LastReason() {
   return reason == nullptr ? "it can't be read" : reason;
 }
 
-Status Unusable(const std::string& file) {
-  return Status::Usage("can't use " + file + ": " + LastReason());
+Status Unusable(const std::string& file, const std::string& why) {
+  return Status::Usage("can't use " + file + ": " + why);
 }
 
 /// What the server speaks, the best first (ALPN, RFC 7301): names, each after its length.
@@ -100,45 +110,143 @@ std::int64_t SecondsOf(const ASN1_TIME* time) {
   return ::ASN1_TIME_to_tm(time, &utc) == 1 ? ::timegm(&utc) : 0;
 }
 
-/// "2024-05-01 12:00:00 UTC".
-std::string MomentText(std::int64_t seconds) {
-  constexpr std::size_t kWholeSeconds = 19;
-  const auto wall = static_cast<Micros>(std::max<std::int64_t>(seconds, 0)) * kSecond;
-  return text::TimeText(wall).substr(0, kWholeSeconds) + " UTC";
+std::int64_t EndOf(const std::shared_ptr<X509>& certificate) {
+  return SecondsOf(::X509_get0_notAfter(certificate.get()));
+}
+
+std::string SubjectOf(const std::shared_ptr<X509>& certificate) {
+  std::array<char, 256> name{};
+  ::X509_NAME_oneline(::X509_get_subject_name(certificate.get()), name.data(), SizeOf(name.size()));
+  return text::Quote(name.data());
+}
+
+/// Returns null if the block is damaged or needs a passphrase. It never asks the terminal for one.
+template <typename T>
+std::shared_ptr<T> Decode(const keys::PemBlock& block,
+                          T* (*read)(BIO*, T**, pem_password_cb*, void*), void (*destroy)(T*)) {
+  const std::shared_ptr<BIO> source(::BIO_new_mem_buf(block.text.data(), SizeOf(block.text.size())),
+                                    ::BIO_free);
+  CAIRN_CHECK(source != nullptr, "there is memory for a certificate");
+  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
+  return {read(source.get(), nullptr, no_passphrase, nullptr), destroy};
+}
+
+/// Returns the distinct certificates of a file, at least one.
+Result<X509List> ReadCertificates(const std::string& path, std::string* skipped) {
+  const Result<keys::PemFile> file = keys::ReadPem(path);
+  if (!file.ok()) {
+    return Unusable(path, file.status().message());
+  }
+  X509List certificates;
+  std::set<std::string> known;
+  for (const keys::PemBlock& block : file->certificates) {
+    const auto next = Decode(block, ::PEM_read_bio_X509_AUX, ::X509_free);
+    if (next == nullptr) {
+      return Unusable(path,
+                      "the certificate at line " + std::to_string(block.line) + " is damaged");
+    }
+    if (known.insert(FingerprintOf(next.get())).second) {
+      certificates.push_back(next);
+    }
+    if (known.size() > kMostAuthorities) {
+      return Unusable(path,
+                      "it has more than " + std::to_string(kMostAuthorities) + " certificates");
+    }
+  }
+  if (certificates.empty()) {
+    return Unusable(
+        path, "it has no certificate in PEM: " +
+                  (file->private_keys.empty() ? file->description
+                                              : "it has a private key, which belongs in http_key"));
+  }
+  if (file->skipped_line != 0) {
+    *skipped = path + ": the certificate at line " + std::to_string(file->skipped_line) +
+               " is not read; it must begin with the line -----BEGIN CERTIFICATE-----";
+  }
+  return certificates;
+}
+
+/// Returns the certificate among the candidates that has signed this one and lasts longest, or null.
+std::shared_ptr<X509> IssuerAmong(const X509List& candidates, const std::shared_ptr<X509>& signee) {
+  std::shared_ptr<X509> best;
+  for (const auto& each : candidates) {
+    if (::X509_check_issued(each.get(), signee.get()) == X509_V_OK &&
+        ::X509_verify(signee.get(), ::X509_get0_pubkey(each.get())) == 1 &&
+        (best == nullptr || EndOf(each) > EndOf(best))) {
+      best = each;
+    }
+  }
+  return best;
+}
+
+bool IsSelfSigned(const std::shared_ptr<X509>& certificate) {
+  return ::X509_self_signed(certificate.get(), 0) == 1;
+}
+
+Status UseChain(TlsContext* context) {
+  const std::string& path = context->files.certificate;
+  Result<X509List> shown = ReadCertificates(path, &context->skipped);
+  if (!shown.ok()) {
+    return shown.status();
+  }
+  context->shown = std::move(shown).value();
+  for (const auto& each : context->shown) {
+    if (each == context->shown.front()
+            ? ::SSL_CTX_use_certificate(context->settings.get(), each.get()) != 1
+            : SSL_CTX_add1_chain_cert(context->settings.get(), each.get()) != 1) {
+      return Unusable(path, LastReason());
+    }
+  }
+  X509List& chain = context->chain;
+  for (auto next = context->shown.front(); next != nullptr && std::ranges::count(chain, next) == 0;
+       next = IssuerAmong(context->shown, next)) {
+    chain.push_back(next);
+  }
+  const auto first = std::ranges::min(chain, {}, EndOf);
+  const std::string name = first == chain.front() ? "" : SubjectOf(first) + " in ";
+  context->facts.node = {EndOf(first), "the certificate " + name + path};
+  return Status::Ok();
+}
+
+/// Whether the two certificates have the same subject and key, as after a renewal.
+bool IsSameAuthority(const std::shared_ptr<X509>& a, const std::shared_ptr<X509>& b) {
+  return ::X509_subject_name_cmp(a.get(), b.get()) == 0 &&
+         ::EVP_PKEY_eq(::X509_get0_pubkey(a.get()), ::X509_get0_pubkey(b.get())) == 1;
+}
+
+Expiry FirstToExpire(const X509List& bundle, const std::string& path) {
+  Expiry first;
+  for (const auto& each : bundle) {
+    const bool is_renewed = std::ranges::any_of(bundle, [&](const auto& other) {
+      return EndOf(other) > EndOf(each) && IsSameAuthority(other, each);
+    });
+    if (!is_renewed && (first.time == 0 || EndOf(each) < first.time)) {
+      first = {EndOf(each), "the authority " + SubjectOf(each) + " in " + path};
+    }
+  }
+  return first;
 }
 
 /// Makes the server ask clients for a certificate, and trust each certificate in the file as an authority.
-/// Returns their fingerprints.
-Result<std::set<std::string>> AskForCertificates(SSL_CTX* settings, const std::string& path) {
-  const std::unique_ptr<BIO, decltype(&::BIO_free)> file(::BIO_new_file(path.c_str(), "re"),
-                                                         ::BIO_free);
-  if (file == nullptr) {
-    const int error = ERR_GET_REASON(::ERR_peek_error());
-    return Status::Usage("can't use " + path + ": " + std::strerror(error));
+Status AskForCertificates(TlsContext* context) {
+  const std::string& path = context->files.client_ca;
+  Result<X509List> bundle = ReadCertificates(path, &context->skipped);
+  if (!bundle.ok()) {
+    return bundle.status();
   }
+  context->bundle = std::move(bundle).value();
+  context->facts.authority = FirstToExpire(context->bundle, path);
   // A store of its own, or OpenSSL would complete the server's chain from it.
+  SSL_CTX* const settings = context->settings.get();
   X509_STORE* const store = ::X509_STORE_new();
   CAIRN_CHECK(store != nullptr, "there is memory at the start");
   SSL_CTX_set0_verify_cert_store(settings, store);
-  std::set<std::string> authorities;
-  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
-  while (X509* const next = ::PEM_read_bio_X509(file.get(), nullptr, no_passphrase, nullptr)) {
-    const std::unique_ptr<X509, decltype(&::X509_free)> owned(next, ::X509_free);
-    if (authorities.insert(FingerprintOf(next)).second &&
-        (::X509_STORE_add_cert(store, next) != 1 || ::SSL_CTX_add_client_CA(settings, next) != 1)) {
-      return Unusable(path);
+  for (const auto& each : context->bundle) {
+    context->authorities.insert(FingerprintOf(each.get()));
+    if (::X509_STORE_add_cert(store, each.get()) != 1 ||
+        ::SSL_CTX_add_client_CA(settings, each.get()) != 1) {
+      return Unusable(path, LastReason());
     }
-    if (authorities.size() > kMostAuthorities) {
-      return Status::Usage("can't use " + path + ": it has more than " +
-                           std::to_string(kMostAuthorities) + " certificates");
-    }
-  }
-  if (ERR_GET_REASON(::ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-    return Status::Usage("can't use " + path + ": a certificate in it is damaged: " + LastReason());
-  }
-  ::ERR_clear_error();
-  if (authorities.empty()) {
-    return Status::Usage("can't use " + path + ": it has no certificate in PEM");
   }
   ::SSL_CTX_set_verify(settings, SSL_VERIFY_PEER, nullptr);
   ::SSL_CTX_set_verify_depth(settings, kMostIntermediates);
@@ -146,7 +254,7 @@ Result<std::set<std::string>> AskForCertificates(SSL_CTX* settings, const std::s
   ::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(settings), X509_V_FLAG_PARTIAL_CHAIN);
   ::SSL_CTX_set_options(settings, SSL_OP_NO_TICKET);
   ::SSL_CTX_set_num_tickets(settings, 0);
-  return authorities;
+  return Status::Ok();
 }
 
 Peer PeerOf(const SSL* session, const X509* certificate) {
@@ -195,24 +303,123 @@ std::string FlawOf(const X509_STORE_CTX* step) {
   }
 }
 
-Status UsePrivateKey(SSL_CTX* settings, const keys::TlsFiles& files) {
+Status UseKeyIn(const std::string& path, const TlsContext& context) {
+  const Result<keys::PemFile> file = keys::ReadPem(path);
+  if (!file.ok()) {
+    return Unusable(path, file.status().message());
+  }
+  if (file->private_keys.empty()) {
+    return Unusable(path, "it has no private key in PEM: " +
+                              (file->certificates.empty()
+                                   ? file->description
+                                   : "it has a certificate, which belongs in http_cert"));
+  }
+  const keys::PemBlock& block = file->private_keys.front();
+  const auto key = Decode(block, ::PEM_read_bio_PrivateKey, ::EVP_PKEY_free);
+  if (key == nullptr) {
+    return Unusable(path, block.text.find("ENCRYPTED") != std::string::npos
+                              ? "the key has a passphrase; remove it with `openssl pkey`"
+                              : "the key at line " + std::to_string(block.line) +
+                                    " is damaged, or is no key for TLS");
+  }
+  const auto at = std::ranges::find_if(context.shown, [&](const auto& each) {
+    return ::X509_check_private_key(each.get(), key.get()) == 1;
+  });
+  if (at != context.shown.begin()) {
+    const char* const hint =
+        at == context.shown.end() ? "" : ", which must begin with the node's own certificate";
+    return Unusable(path,
+                    "it is not the key of the certificate " + context.files.certificate + hint);
+  }
+  return ::SSL_CTX_use_PrivateKey(context.settings.get(), key.get()) == 1
+             ? Status::Ok()
+             : Unusable(path, LastReason());
+}
+
+Status UsePrivateKey(const TlsContext& context) {
+  const keys::TlsFiles& files = context.files;
   const Result<std::string> path = keys::OrCredential(files.key, keys::kHttpCredential);
   if (!path.ok()) {
     return path.status();
   }
-  Status status = Status::Ok();
-  if (::SSL_CTX_use_PrivateKey_file(settings, path->c_str(), SSL_FILETYPE_PEM) != 1) {
-    status = Unusable(path.value());
-  } else if (::SSL_CTX_check_private_key(settings) != 1) {
-    // OpenSSL keeps a certificate and a key for each algorithm, and compares only those of the same.
-    ::ERR_clear_error();
-    status = Status::Usage("can't use " + path.value() + ": it is not the key of the certificate " +
-                           files.certificate);
-  }
+  const Status status = UseKeyIn(path.value(), context);
   return status.ok() || path.value() == files.key
              ? status
              : Status::Usage(status.message() + "; systemd made that copy at the start, so if " +
                              files.key + " is new, restart the service");
+}
+
+/// The mistakes for which clients fail, each as "FILE: reason", or empty. The first is the expiry.
+std::array<std::string, 6> FlawsOf(const TlsContext& context) {
+  const std::int64_t now = std::time(nullptr);
+  const auto begin_of = [](const auto& each) {
+    return SecondsOf(::X509_get0_notBefore(each.get()));
+  };
+  const auto admits_clients = [&](const auto& each) {
+    return begin_of(each) <= now && now < EndOf(each) &&
+           (::X509_check_ca(each.get()) != 0 ||
+            ::X509_check_purpose(each.get(), X509_PURPOSE_SSL_CLIENT, 0) == 1);
+  };
+  const auto flaw = [&](bool has_it, const std::string& why) {
+    return has_it ? context.files.certificate + ": " + why : "";
+  };
+  const auto& own = context.chain.front();
+  const std::int64_t begin = begin_of(std::ranges::max(context.chain, {}, begin_of));
+  const std::int64_t end = context.facts.node.time;
+  return {flaw(end <= now, (end == EndOf(own) ? "it" : "an authority in it") +
+                               (" has expired, at " + MomentText(end))),
+          flaw(now < begin, "it is not valid before " + MomentText(begin) + "; check the clocks"),
+          flaw(::X509_check_purpose(own.get(), X509_PURPOSE_SSL_SERVER, 0) != 1,
+               "it is not for servers (serverAuth)"),
+          flaw(context.chain.size() == 1 && context.shown.size() > 1 && !IsSelfSigned(own) &&
+                   IssuerAmong(context.bundle, own) == nullptr,
+               "none of its other certificates has signed the first one"),
+          context.bundle.empty() || std::ranges::any_of(context.bundle, admits_clients)
+              ? ""
+              : context.files.client_ca + ": it has no authority that is valid now",
+          context.skipped};
+}
+
+/// Whether a client that trusts the bundle accepts the chain.
+bool IsVouchedFor(const X509List& chain, const X509List& bundle) {
+  return std::ranges::any_of(
+      chain, [&](const auto& each) { return IssuerAmong(bundle, each) != nullptr; });
+}
+
+/// Returns why clients that accept `old` would reject the certificate of `next`, or "".
+std::string WhatClientsLose(const TlsContext& old, const TlsContext& next, const Replacement& how) {
+  X509* const before = old.chain.front().get();
+  X509* const after = next.chain.front().get();
+  const auto covers = [](X509* certificate, const std::string& host) {
+    return ::X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
+           ::X509_check_host(certificate, host.data(), host.size(),
+                             X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+  };
+  const std::vector<std::string> hosts =
+      covers(before, how.host) ? std::vector{how.host} : keys::HostsOf(before);
+  if (!hosts.empty() &&
+      std::ranges::none_of(hosts, [&](const std::string& host) { return covers(after, host); })) {
+    return "it is not valid for " + text::Quote(hosts.front()) +
+           ", as the old one is; if that is intended, restart the node";
+  }
+  const auto lost = IssuerAmong(old.chain, next.chain.back());
+  if (lost != nullptr && !IsSelfSigned(lost) &&
+      IssuerAmong(next.bundle, next.chain.back()) == nullptr) {
+    return "it lacks the intermediate certificate " + SubjectOf(lost) + "; append that";
+  }
+  // Clients probably trust the authorities that vouch for the old certificate. A new path is deliberate.
+  if (::X509_cmp(before, after) == 0 || old.files.certificate != next.files.certificate ||
+      !IsVouchedFor(old.chain, old.bundle)) {
+    return "";
+  }
+  if (!next.bundle.empty() && !IsVouchedFor(next.chain, next.bundle)) {
+    return "no authority in " + next.files.client_ca +
+           " has signed it, unlike the old one; append its intermediate certificates, or, if "
+           "clients trust its authority, give it another path in http_cert and reload";
+  }
+  return how.automatic && !IsVouchedFor(next.chain, old.bundle)
+             ? "it is of a new authority; run `cairn keys reload` once the clients trust that"
+             : "";
 }
 
 }  // namespace
@@ -228,32 +435,55 @@ Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files) {
                                          SSL_MODE_RELEASE_BUFFERS);
   ::SSL_CTX_set_session_cache_mode(identity.get(), SSL_SESS_CACHE_OFF);
   ::SSL_CTX_set_alpn_select_cb(identity.get(), &ChooseProtocol, nullptr);
-  // Without this, a key with a passphrase would make the server ask its terminal.
-  ::SSL_CTX_set_default_passwd_cb(identity.get(), [](char*, int, int, void*) { return 0; });
-  if (::SSL_CTX_use_certificate_chain_file(identity.get(), files.certificate.c_str()) != 1) {
-    return Unusable(files.certificate);
-  }
-  if (Status used = UsePrivateKey(identity.get(), files); !used.ok()) {
-    return used;
-  }
-  TlsContext context{identity, {}};
-  if (!files.client_ca.empty()) {
-    Result<std::set<std::string>> authorities = AskForCertificates(identity.get(), files.client_ca);
-    if (!authorities.ok()) {
-      return authorities.status();
-    }
-    context.authorities = std::move(authorities).value();
+  TlsContext context{files, identity};
+  Status status = UseChain(&context);
+  status = status.ok() ? UsePrivateKey(context) : status;
+  status = status.ok() && !files.client_ca.empty() ? AskForCertificates(&context) : status;
+  ::ERR_clear_error();
+  if (!status.ok()) {
+    return status;
   }
   if (!ShakesHands(identity.get())) {
-    return Status::Usage("can't use " + files.certificate +
-                         ": a handshake with it fails: " + LastReason());
+    return Unusable(files.certificate, "a handshake with it fails: " + LastReason());
   }
   return std::make_shared<const TlsContext>(std::move(context));
 }
 
-bool HasExpired(const TlsIdentity& identity) {
-  const X509* const certificate = ::SSL_CTX_get0_certificate(identity->settings.get());
-  return ::X509_cmp_current_time(::X509_get0_notAfter(certificate)) < 0;
+const TlsFacts& FactsOf(const TlsIdentity& identity) { return identity->facts; }
+
+std::string FlawBesidesExpiry(const TlsIdentity& identity) {
+  const auto flaws = FlawsOf(*identity);
+  const auto* const found = std::find_if(flaws.begin() + 1, flaws.end(),
+                                         [](const std::string& flaw) { return !flaw.empty(); });
+  return found == flaws.end() ? "" : *found;
+}
+
+Status CheckReplacement(const TlsIdentity& old, const TlsIdentity& next, const Replacement& how) {
+  const auto before = FlawsOf(*old);
+  const auto after = FlawsOf(*next);
+  for (std::size_t i = 0; i < after.size(); ++i) {
+    if (before.at(i).empty() && !after.at(i).empty()) {
+      return Status::Usage("can't use " + after.at(i));
+    }
+  }
+  for (const auto& each : old->bundle) {
+    const auto is_same = [&](const auto& other) { return IsSameAuthority(other, each); };
+    if (how.automatic && std::time(nullptr) < EndOf(each) &&
+        std::ranges::none_of(next->bundle, is_same)) {
+      return Unusable(next->files.client_ca,
+                      "it lacks the authority " + SubjectOf(each) +
+                          "; run `cairn keys reload` to cut off its clients");
+    }
+  }
+  // An expired certificate has no clients to lose.
+  const std::string loss = before.front().empty() ? WhatClientsLose(*old, *next, how) : "";
+  return loss.empty() ? Status::Ok() : Unusable(next->files.certificate, loss);
+}
+
+std::string MomentText(std::int64_t seconds) {
+  constexpr std::size_t kWholeSeconds = 19;
+  const auto wall = static_cast<Micros>(std::max<std::int64_t>(seconds, 0)) * kSecond;
+  return text::TimeText(wall).substr(0, kWholeSeconds) + " UTC";
 }
 
 std::string RefusalLine(const Peer& peer, const std::string& why) {

@@ -27,10 +27,36 @@ namespace cairn::net::http {
 struct TlsContext;
 /// A server's certificate and key, and the authorities of its clients.
 using TlsIdentity = std::shared_ptr<const TlsContext>;
-/// Usage, with the file and the reason, if the files can't be used. A handshake with them has succeeded.
+/// Returns a server's current identity, or null if it has none. Any thread may call it.
+using TlsSource = std::function<TlsIdentity()>;
+
+/// The certificate of a file that expires first.
+struct Expiry {
+  std::int64_t time = 0;  ///< In Unix time; 0: there is no such file.
+  std::string what = {};  ///< Names the certificate and its file, for a message.
+};
+
+struct TlsFacts {
+  Expiry node;       ///< Of the server's certificate and its intermediate ones.
+  Expiry authority;  ///< Of the clients' authorities, without those that the file also has renewed.
+};
+
+/// Returns kUsage, with the file and the reason, unless a handshake with the files succeeds.
 [[nodiscard]] Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files);
-/// Whether the time of the certificate is over.
-[[nodiscard]] bool HasExpired(const TlsIdentity& identity);
+[[nodiscard]] const TlsFacts& FactsOf(const TlsIdentity& identity);
+/// Returns "FILE: reason" if the files have a mistake that makes clients fail, or else "".
+[[nodiscard]] std::string FlawBesidesExpiry(const TlsIdentity& identity);
+
+struct Replacement {
+  std::string host;        ///< The server's name or address.
+  bool automatic = false;  ///< No operator has asked for it, so clients may not be prepared.
+};
+/// Returns kUsage, with the file and the reason, if clients that work with `old` would fail with `next`.
+[[nodiscard]] Status CheckReplacement(const TlsIdentity& old, const TlsIdentity& next,
+                                      const Replacement& how);
+
+/// Formats Unix time as "2024-05-01 12:00:00 UTC".
+[[nodiscard]] std::string MomentText(std::int64_t seconds);
 
 /// Says that the certificate of this client was refused, and why. The name is quoted.
 [[nodiscard]] std::string RefusalLine(const Peer& peer, const std::string& why);

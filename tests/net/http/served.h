@@ -33,7 +33,9 @@ class Served : public ::testing::TestWithParam<Way> {
     options_.streams = [](const Request& request) { return request.path == "/stream"; };
     options_.serve = [this](const ExchangePtr& exchange) { Serve(exchange); };
     if (GetParam().tls) {
-      options_.tls = WriteCertificate(folder_ + "/first");
+      options_.tls = [identity = LoadTlsIdentity(WriteCertificate(folder_ + "/first")).value()] {
+        return identity;
+      };
     }
   }
   ~Served() override {

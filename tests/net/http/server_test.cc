@@ -344,25 +344,30 @@ TEST_P(HttpPortTest, ATakenPortIsReportedOnceAndTriedAgain) {
   ASSERT_EQ(::bind(taken, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ASSERT_EQ(::listen(taken, 1), 0);
   EXPECT_FALSE(Start().listening());
+  EXPECT_NE(server_->outage(), "");
   ::close(taken);
   ASSERT_TRUE(Becomes([&] { return server_->listening(); }));
   EXPECT_EQ(Connect()->Ask("GET", "/").status, 200);
+  EXPECT_EQ(server_->outage(), "");
   ASSERT_EQ(warnings_.size(), 1U);
   EXPECT_NE(warnings_[0].find("http_port"), std::string::npos) << warnings_[0];
 }
 
 TEST_P(HttpPortTest, ACertificateIsTestedAsAWholeAndNothingIsServedWithoutOne) {
-  const keys::TlsFiles good = options_.tls;
-  options_.tls.key = WriteCertificate(folder_ + "/other").key;
-  Server& server = Start();
-  ASSERT_EQ(warnings_.size(), 1U);
+  keys::TlsFiles mixed = WriteCertificate(folder_ + "/one");
+  mixed.key = WriteCertificate(folder_ + "/other").key;
+  EXPECT_FALSE(LoadTlsIdentity(mixed).ok());
+  const TlsIdentity good = options_.tls();
+  const auto is_loaded = std::make_shared<std::atomic<bool>>(false);
+  options_.tls = [good, is_loaded] { return *is_loaded ? good : nullptr; };
+  Start();
   EXPECT_EQ(TestClient(options_.port, {}).Ask("GET", "/").status, 0);
-  EXPECT_FALSE(server.TryCertificate(options_.tls).ok());
-  server.TryCertificate(good).value()();
+  *is_loaded = true;
   EXPECT_EQ(Connect()->Ask("GET", "/").status, 200);
   EXPECT_EQ(TestClient(options_.port, {}).Ask("GET", "/").status, 0);
-  const auto expired = server.TryCertificate(WriteCertificate(folder_ + "/old", -1));
-  EXPECT_NE(expired.status().message().find("has expired"), std::string::npos);
+  const TlsIdentity expired = LoadTlsIdentity(WriteCertificate(folder_ + "/old", -1)).value();
+  EXPECT_NE(CheckReplacement(good, expired, {"127.0.0.1"}).message().find("has expired"),
+            std::string::npos);
 }
 
 INSTANTIATE_TEST_SUITE_P(Ways, HttpPortTest, ::testing::Values(Way{false, true}), NameOfWay);
