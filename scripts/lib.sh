@@ -17,7 +17,7 @@ if grep -qs '^12\.' /etc/debian_version; then promtool_package=prometheus; fi
 # Also needed to test it. clang-format and clang-tidy are named with their version, the same on
 # Debian 12 and 13, because each version has its own verdicts.
 test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch procps xz-utils openssl
-  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db)
+  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db libfaketime)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
 sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-19)
 

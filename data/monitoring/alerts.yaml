@@ -68,6 +68,14 @@ groups:
           summary: "{{ $labels.instance }} takes no new blocks, because its disk is full."
           action: "Make room on the disk, or run `cairn prune`; the node goes on by itself."
 
+      - alert: CairnClockSkew
+        expr: abs(cairn_clock_skew_seconds) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the majority's by {{ $value | humanizeDuration }}."
+          action: Compare the clocks of all nodes, and synchronize them. Blocks get the majority's time meanwhile.
+
       - alert: CairnDiskNearlyFull
         expr: cairn_disk_free_bytes < 2e9
         for: 10m

@@ -27,6 +27,7 @@ FAULTS = {
     "CairnRemovedNodeRuns": {"cairn_is_removed": "1", "cairn_ready": "0",
                              'cairn_members{role="joining"}': "1"},
     "CairnDiskFull": {"cairn_disk_full": "1"},
+    "CairnClockSkew": {"cairn_clock_skew_seconds": "-60"},
     "CairnDiskNearlyFull": {"cairn_disk_free_bytes": "1000000000"},
     "CairnNoRoomForCheckpoints": {"cairn_live_bytes": "60000000000"},
     "CairnCheckpointFails": {"cairn_checkpoint_failures_total": "0+1"},
