@@ -88,6 +88,30 @@ Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text, std::s
   return signatures;
 }
 
+Status CheckSignatureForm(const NoteSignature& signature) {
+  // These are the plus sign and all characters from U+0020 on with the Unicode property White_Space.
+  static constexpr std::array<std::string_view, 21> kForbidden = {
+      "+",      " ",      "\xc2\x85", "\u00a0", "\u1680", "\u2000", "\u2001",
+      "\u2002", "\u2003", "\u2004",   "\u2005", "\u2006", "\u2007", "\u2008",
+      "\u2009", "\u200a", "\u2028",   "\u2029", "\u202f", "\u205f", "\u3000"};
+  const std::string& name = signature.name;
+  const auto is_in_name = [&name](std::string_view each) {
+    return name.find(each) != std::string::npos;
+  };
+  const auto is_control = [](char byte) { return static_cast<std::uint8_t>(byte) < 0x20; };
+  if (name.empty() || std::ranges::any_of(kForbidden, is_in_name) ||
+      std::ranges::any_of(name, is_control)) {
+    return Status::Integrity("C2SP forbids the key name " + text::Quote(name, 80) +
+                             ": a name is not empty, and has no space, plus sign or control "
+                             "character");
+  }
+  return signature.payload.size() > kKeyIdBytes
+             ? Status::Ok()
+             : Status::Integrity(
+                   "the line of " + text::Quote(name, 80) +
+                   " is too short: C2SP requires a key id of 4 bytes and a signature");
+}
+
 std::string Verifier::KeyId() const {
   const std::array<std::uint8_t, 2> mark{'\n', static_cast<std::uint8_t>(type)};
   const Hash hash = Sha256({name, ViewOf(mark), ViewOf(key.bytes)});

@@ -48,6 +48,10 @@ struct Note {
 [[nodiscard]] Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text,
                                                                  std::size_t begin = 0);
 
+/// Returns kIntegrity if C2SP forbids the line. The parser accepts such lines, because older releases wrote
+/// them into proofs.
+[[nodiscard]] Status CheckSignatureForm(const NoteSignature& signature);
+
 /// Who signs under which name.
 struct Verifier {
   std::string name;

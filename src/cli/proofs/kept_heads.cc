@@ -33,8 +33,8 @@ struct HeadWords {
 
 struct Answer {
   Status status;
-  std::string text;      ///< For a person, without a newline at the end.
-  text::Json json = {};  ///< Beside ok, error and message.
+  std::string text;                        ///< For a person, without a newline at the end.
+  text::Json json = text::Json::object();  ///< Beside ok, error and message.
 };
 
 std::string Blocks(const chain::Proven& proven) {
@@ -171,8 +171,8 @@ Answer BodyForWitness(const HeadWords& words) {
     }
   }
   body += "\n" + proof->head;
-  body.pop_back();  // Say ends the last line
-  return {Status::Ok(), body};
+  // Say ends the last line of the text.
+  return {Status::Ok(), body.substr(0, body.size() - 1), {{"request", body}}};
 }
 
 /// Whether `cairn prove verify` would take these bytes, from those who trust the keys in them.
@@ -187,7 +187,14 @@ Result<std::vector<chain::NoteSignature>> ReadSignatures(const std::string& path
   if (lines.ok() && lines->empty()) {
     return Status::Usage("the file is empty; ask the witness again");
   }
-  return lines.ok() ? chain::ParseSignatures(lines.value()) : lines.status();
+  Result<std::vector<chain::NoteSignature>> signatures =
+      lines.ok() ? chain::ParseSignatures(lines.value()) : lines.status();
+  for (std::size_t i = 0; signatures.ok() && i < signatures->size(); ++i) {
+    if (const Status form = chain::CheckSignatureForm(signatures->at(i)); !form.ok()) {
+      return Status::Integrity("line " + std::to_string(i + 1) + ": " + form.message());
+    }
+  }
+  return signatures;
 }
 
 Answer JoinSignatures(const HeadWords& words) {
@@ -230,8 +237,10 @@ Answer JoinSignatures(const HeadWords& words) {
 }  // namespace
 
 void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams) {
-  const auto words = std::make_shared<HeadWords>();
+  std::shared_ptr<HeadWords> words;
   const auto add = [&](const std::string& name, const char* what, Answer (*run)(const HeadWords&)) {
+    // The parser fills in $CAIRN_CLUSTER_KEY for all commands, which would replace a shared flag.
+    words = std::make_shared<HeadWords>();
     CLI::App* verb = head->add_subcommand(name, what);
     verb->add_flag("--json", words->json, "print JSON");
     verb->callback([=] { *exit_code = Say(streams, *words, name, run(*words)); });
