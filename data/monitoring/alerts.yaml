@@ -168,6 +168,14 @@ groups:
           summary: Too few nodes have their signing keys, so the cluster gives no receipts.
           action: "`cairn status` says which nodes to start. If their keys are gone, run `cairn key recover`."
 
+      - alert: CairnProofsLong
+        expr: min(cairn_proof_key_changes > 0) >= 500
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Proofs contain 500 changes of keys or more. At 990 the cluster shortens them by itself.
+          action: Run `cairn key recover`, and give the value that it prints to everybody who verifies proofs or backups offline.
+
       # A node that was down during a backup reports an older one, and a starting node reports 0.
       - alert: CairnBackupOld
         expr: min(cairn_backup_age_seconds > 0) > 26 * 3600

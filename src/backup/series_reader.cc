@@ -9,6 +9,7 @@
 #include "backup/frame_reader.h"
 #include "chain/block_format.h"
 #include "chain/history_tree.h"
+#include "chain/key_history.h"
 #include "checkpoint/contents.h"
 #include "common/signers.h"
 #include "text/text.h"
@@ -275,6 +276,7 @@ class SeriesReader::Impl {
       if (list.ok()) {
         origin_ = lists_.empty() ? chain::OriginOf(block.hash) : origin_;
         lists_.push_back(list.value());
+        keys_.Add(origin_, list.value());
       }
     }
   }
@@ -292,15 +294,13 @@ class SeriesReader::Impl {
     if (head->size == tree_.size() && head->root != tree_.Root()) {
       return Damaged(what + " is of another history");
     }
-    const auto has_signed = [&](const SignerList& list) {
-      const Result<chain::SignedHead> opened = chain::OpenHead(note, origin_, list.signers);
-      return opened.ok() && chain::CheckQuorum(opened.value(), list.signers).ok();
-    };
-    if (std::ranges::none_of(lists_, has_signed)) {
+    // Older releases copied damaged signatures into backups. A head is valid if enough others remain.
+    const chain::CheckedHead checked = keys_.Check(note).value();
+    if (!checked.IsSignedByAnyOf(lists_)) {
       return Damaged("no majority of the members has signed " + what);
     }
     if (kept_.insert(head->size).second) {
-      item_ = KeptHead{head->size, std::string(note)};
+      item_ = KeptHead{head->size, checked.note};
     }
     return Status::Ok();
   }
@@ -350,7 +350,8 @@ class SeriesReader::Impl {
   chain::HistoryTree tree_;
   std::string origin_;
   std::vector<SignerList> lists_;  // all that the chain has had
-  std::set<Slot> kept_;            // sizes
+  chain::KeyHistory keys_;
+  std::set<Slot> kept_;  // sizes
   Summary summary_;
   std::optional<Item> item_;
   Status fault_;

@@ -38,8 +38,9 @@ namespace cairn::chain {
 
 /// Bytes of a proof file: room for the largest value and a thousand changes of keys.
 inline constexpr std::size_t kMaxProofBytes = std::size_t{8} << 20;
-/// Legs, and steps in all of them.
-inline constexpr std::size_t kMaxProofLegs = 1000;
+/// Legs, and steps in all of them. Only a chain that older releases wrote needs more than a thousand
+/// (chain/recovery.h).
+inline constexpr std::size_t kMaxProofLegs = 20'000;
 
 struct RequestProof {
   std::uint32_t index = 0;

@@ -7,7 +7,6 @@
 #include "api/transaction_format.h"
 #include "chain/block_format.h"
 #include "chain/record.h"
-#include "chain/recovery.h"
 #include "chain/sha256.h"
 #include "common/coding.h"
 
@@ -58,6 +57,18 @@ std::string ValueOf(const ProofStep& step) {
 /// Of the lists that are recoveries, only that of a closing block (chain/closing.h) is not alone in its block.
 bool IsClosing(const BlockHeader& recovery) { return recovery.request_count > 1; }
 
+std::optional<Recovery> RenewalIn(const ProofLeg& first) {
+  if (first.steps.size() < 2) {
+    return std::nullopt;
+  }
+  const ProofStep& step = first.steps[1];
+  const Result<Request> request = DecodeRecord(step.request.record);
+  const Result<BlockHeader> block = DecodeHeader(step.header);
+  return request.ok() && block.ok() && IsRenewal(request.value())
+             ? std::optional(Recovery{block->slot, Sha256(step.header)})
+             : std::nullopt;
+}
+
 /// Goes from the first signers to those of the last head.
 class Walk {
  public:
@@ -71,7 +82,8 @@ class Walk {
         return Status::Integrity("the proof does not begin with the block of the cluster key " +
                                  trusted_.cluster_key + ": it belongs to another cluster");
       }
-      status = Change(leg.steps[given++], SignersAfter);
+      status = CheckRenewalIsAccepted(leg);
+      status = status.ok() ? Change(leg.steps[given++], SignersAfter) : status;
     }
     const ProofStep* next = given < leg.steps.size() ? &leg.steps[given] : nullptr;
     if (status.ok() && next != nullptr && IsAccepted(*next)) {
@@ -102,6 +114,17 @@ class Walk {
   [[nodiscard]] bool IsAccepted(const ProofStep& step) const {
     const Result<BlockHeader> block = DecodeHeader(step.header);
     return block.ok() && trusted_.recoveries.contains({block->slot, Sha256(step.header)});
+  }
+
+  [[nodiscard]] Status CheckRenewalIsAccepted(const ProofLeg& first) const {
+    const std::optional<Recovery> renewal = RenewalIn(first);
+    if (!renewal || trusted_.recoveries.contains(*renewal)) {
+      return Status::Ok();
+    }
+    return Status::Integrity(
+        "the proof leaves out the changes of keys before slot " + std::to_string(renewal->first) +
+        ". If `cairn key recover` prints the same value for your operator, add --accept-recovery " +
+        FormatRecovery(*renewal) + trusted_.advice);
   }
 
   Status Change(const ProofStep& step, decltype(&SignersAfter) signers_after) {
@@ -214,6 +237,10 @@ Trusted ClaimedBy(const Proof& proof) {
     }
   }
   return claimed;
+}
+
+std::optional<Recovery> RenewalOf(const Proof& proof) {
+  return proof.legs.empty() ? std::nullopt : RenewalIn(proof.legs.front());
 }
 
 bool HasRegrouping(const Proof& proof) {

@@ -15,6 +15,7 @@
 
 #include "chain/head.h"
 #include "chain/proof.h"
+#include "chain/recovery.h"
 #include "common/block.h"
 #include "common/signers.h"
 
@@ -48,6 +49,9 @@ struct Proven {
 /// The key that the proof itself names, and all recoveries in it: what a person compares with the
 /// key that he knows.
 [[nodiscard]] Trusted ClaimedBy(const Proof& proof);
+/// Returns the renewal before which the proof leaves out the lists of signers, if there is one. Its step is
+/// the second one of the first leg.
+[[nodiscard]] std::optional<Recovery> RenewalOf(const Proof& proof);
 /// Whether the proof has a list of signers that programs below cluster version 4 refuse.
 [[nodiscard]] bool HasRegrouping(const Proof& proof);
 /// Integrity with a sentence about the first thing that is wrong.

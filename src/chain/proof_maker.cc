@@ -1,6 +1,7 @@
 #include "chain/proof_maker.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,8 @@
 
 namespace cairn::chain {
 namespace {
+
+constexpr Slot kAnySlot = std::numeric_limits<Slot>::max();
 
 Status Unreadable() {
   return Status::Unavailable("the node can't read its history at the moment; ask another node");
@@ -40,17 +43,32 @@ Result<KnownHead> Read(const std::string& text) {
                    : head.status();
 }
 
-/// Whether a majority signed. The signatures themselves were checked when they were gathered.
-bool HasQuorum(const KnownHead& known, const Signers& signers) {
-  const auto signed_by = [&](const auto& signer) {
-    const Verifier verifier = VerifierOf(known.head.origin, signer.first, signer.second.key);
-    return std::ranges::any_of(known.note.signatures, [&](const NoteSignature& line) {
-      return line.name == verifier.name && line.payload.starts_with(verifier.KeyId());
-    });
-  };
-  return !signers.empty() && static_cast<std::size_t>(std::ranges::count_if(signers, signed_by)) >=
-                                 QuorumOf(signers.size());
-}
+/// Counts the signatures of one list under heads. The signatures themselves were checked when they were
+/// gathered.
+class SignerCount {
+ public:
+  SignerCount(std::string_view origin, const Signers& signers) {
+    for (const auto& [node, signer] : signers) {
+      const Verifier verifier = VerifierOf(origin, node, signer.key);
+      prefixes_.push_back({verifier.name, verifier.KeyId()});
+    }
+  }
+
+  [[nodiscard]] bool HasQuorum(const KnownHead& known) const {
+    const auto has_signed = [&known](const NoteSignature& prefix) {
+      return std::ranges::any_of(known.note.signatures, [&prefix](const NoteSignature& line) {
+        return line.payload.starts_with(prefix.payload) && line.name == prefix.name;
+      });
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(prefixes_, has_signed)) >=
+           QuorumOf(prefixes_.size());
+  }
+
+ private:
+  std::vector<NoteSignature> prefixes_;  // the name and the key id of each signer
+};
+
+bool RenewsKeys(const BlockPtr& block) { return std::ranges::any_of(block->requests, IsRenewal); }
 
 RequestProof PlaceOf(const Block& block, std::uint32_t index, bool shown) {
   const Request& request = block.requests[index];
@@ -65,24 +83,29 @@ std::string HeaderOf(const Block& block) { return block.encoded.substr(0, kHeade
 /// Finds the way from the first signers to those of a head. CheckProof goes the same way.
 class LegMaker {
  public:
-  /// `heads`: the last one is that of the proof.
-  LegMaker(const Archive& archive, std::vector<KnownHead> heads)
-      : archive_(archive), heads_(std::move(heads)) {}
+  /// `heads`: the last one is that of the proof. The legs start at the last renewal below `start_below`.
+  LegMaker(const Archive& archive, std::vector<KnownHead> heads, Slot start_below)
+      : archive_(archive), heads_(std::move(heads)), start_below_(start_below) {}
 
   Result<std::vector<ProofLeg>> Make() {
     std::vector<ProofLeg> legs;
     while (size_ < heads_.back().head.size) {
       std::vector<const Block*> given;  // changes whose blocks the user knows
+      bool skips = false;
       if (known_ == 0 && !archive_.changes.empty()) {
         given.push_back(archive_.changes.front().get());
         if (Status status = Apply(); !status.ok()) {
           return status;
         }
+        skips = SkipToRenewal();
       }
       const KnownHead* next = Farthest(list_, NextIfFlagged());
       if (next == nullptr && Recover()) {
-        given.push_back(archive_.changes[known_ - 1].get());
+        skips = true;
         next = Farthest(list_);
+      }
+      if (skips) {
+        given.push_back(archive_.changes[known_ - 1].get());
       }
       if (next == nullptr) {
         return Status::Unavailable(
@@ -94,20 +117,43 @@ class LegMaker {
       }
       legs.push_back(std::move(leg).value());
     }
-    return HasQuorum(heads_.back(), list_.signers)
+    return CountOf(list_).HasQuorum(heads_.back())
                ? Result<std::vector<ProofLeg>>(std::move(legs))
                : Status::Unavailable("the head is older than the members' present keys; try again");
   }
 
  private:
+  [[nodiscard]] SignerCount CountOf(const SignerList& list) const {
+    return {heads_.back().head.origin, list.signers};
+  }
+
+  /// Moves on to the last renewal that the proof may start at. Returns false if there is none.
+  bool SkipToRenewal() {
+    for (std::size_t i = archive_.changes.size(); i-- > known_;) {
+      const BlockPtr& block = archive_.changes[i];
+      if (block->slot() >= start_below_ || !RenewsKeys(block)) {
+        continue;
+      }
+      Result<SignerList> after =
+          SignersAfterRecovery(list_, block->slot(), block->requests[IndexIn(*block)].value);
+      if (after.ok()) {
+        list_ = std::move(after).value();
+        known_ = i + 1;
+        return true;
+      }
+    }
+    return false;
+  }
+
   /// The largest head behind the present place that a majority of these signers signed, and also one
   /// of the list `too` if the head covers that.
   [[nodiscard]] const KnownHead* Farthest(const SignerList& list,
                                           const std::optional<SignerList>& too = {}) const {
     const std::uint64_t behind = std::max(size_, list.last);
+    const SignerCount count = CountOf(list);
     for (auto head = heads_.rbegin(); head != heads_.rend() && head->head.size > behind; ++head) {
-      if (HasQuorum(*head, list.signers) &&
-          (!too || head->head.size <= too->last || HasQuorum(*head, too->signers))) {
+      if (count.HasQuorum(*head) &&
+          (!too || head->head.size <= too->last || CountOf(*too).HasQuorum(*head))) {
         return &*head;
       }
     }
@@ -191,6 +237,7 @@ class LegMaker {
 
   const Archive& archive_;
   const std::vector<KnownHead> heads_;
+  const Slot start_below_;
   std::uint64_t size_ = 0;  // of the last leg's head
   std::size_t known_ = 0;   // changes that list_ has behind it
   SignerList list_;
@@ -207,7 +254,7 @@ void AddSignatures(const KnownHead& kept, KnownHead* head) {
   }
 }
 
-Status SetHeadAndLegs(const Archive& archive, KnownHead head, Proof* proof) {
+Status SetHeadAndLegs(const Archive& archive, KnownHead head, Slot start_below, Proof* proof) {
   std::vector<KnownHead> heads;
   for (const std::string& text : archive.heads) {
     Result<KnownHead> kept = Read(text);
@@ -218,8 +265,9 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Proof* proof) {
     }
   }
   proof->head = FormatNote(head.note);
+  start_below = std::min(start_below, head.head.size);
   heads.push_back(std::move(head));
-  Result<std::vector<ProofLeg>> legs = LegMaker(archive, std::move(heads)).Make();
+  Result<std::vector<ProofLeg>> legs = LegMaker(archive, std::move(heads), start_below).Make();
   if (!legs.ok()) {
     return legs.status();
   }
@@ -227,17 +275,9 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Proof* proof) {
   return Status::Ok();
 }
 
-}  // namespace
-
-Archive BeforeRegrouping(Archive archive) {
-  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
-    return std::ranges::any_of(block->requests, RegroupsSigners);
-  });
-  archive.changes.erase(first, archive.changes.end());
-  return archive;
-}
-
-Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head) {
+/// Completes a proof under this head. Its legs start at the last renewal below `start_below`.
+Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string& head,
+                         Slot start_below) {
   const Result<KnownHead> known = Read(head);
   if (!known.ok()) {
     return known.status();
@@ -255,8 +295,33 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
     return Unreadable();
   }
   proof.path = std::move(*path);
-  const Status status = SetHeadAndLegs(archive, known.value(), &proof);
+  const Status status = SetHeadAndLegs(archive, known.value(), start_below, &proof);
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
+}
+
+}  // namespace
+
+Archive BeforeRegrouping(Archive archive) {
+  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
+    return std::ranges::any_of(block->requests, RegroupsSigners);
+  });
+  archive.changes.erase(first, archive.changes.end());
+  return archive;
+}
+
+Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head) {
+  const Slot slot = proof.slot;
+  const auto change = std::ranges::lower_bound(archive.changes, slot, {},
+                                               [](const BlockPtr& block) { return block->slot(); });
+  if (change == archive.changes.end() || (*change)->slot() != slot || !RenewsKeys(*change)) {
+    return ProveUnder(archive, std::move(proof), head, kAnySlot);
+  }
+  // The first head that covers a renewal gives the shortest proof that leads to it.
+  const auto kept = std::ranges::find_if(archive.heads, [slot](const std::string& note) {
+    const Result<KnownHead> known = Read(note);
+    return known.ok() && known->head.size > slot;
+  });
+  return ProveUnder(archive, std::move(proof), kept == archive.heads.end() ? head : *kept, slot);
 }
 
 Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown) {
@@ -282,7 +347,7 @@ Result<Proof> ProveHead(const Archive& archive, const Block& block, std::uint64_
   Proof proof;
   proof.header = HeaderOf(block);
   proof.slot = block.slot();
-  Result<Proof> made = Refresh(archive, std::move(proof), head);
+  Result<Proof> made = ProveUnder(archive, std::move(proof), head, kAnySlot);
   if (!made.ok() || older == 0) {
     return made;
   }

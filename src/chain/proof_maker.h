@@ -41,7 +41,8 @@ struct Archive {
 [[nodiscard]] Result<Proof> ProveHead(const Archive& archive, const Block& block,
                                       std::uint64_t older, const std::string& head);
 /// The same proof under a newer head. It needs the history only, not the block. Compacted if the hash of
-/// the block is dropped.
+/// the block is dropped. The block of a renewal (chain/recovery.h) is proven under its kept head instead, by
+/// the lists before it.
 [[nodiscard]] Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head);
 
 }  // namespace cairn::chain

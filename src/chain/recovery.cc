@@ -4,6 +4,12 @@
 #include <charconv>
 
 namespace cairn::chain {
+namespace {
+
+/// Older releases ignore the key of a kIdentify request.
+constexpr std::string_view kRenewalKey = "renew";
+
+}  // namespace
 
 std::string FormatRecovery(const Recovery& recovery) {
   return std::to_string(recovery.first) + ":" + recovery.second.Hex();
@@ -35,6 +41,16 @@ bool IsRecovery(const SignerList& before, std::string_view value) {
   return before.regrouped || named->regrouped
              ? named->recovery
              : IsRecovery(named->signers.size(), before.signers.size());
+}
+
+Request MakeRenewalRequest(const SignerList& current) {
+  Request request = MakeRecoveryRequest(current, current.signers);
+  request.key = kRenewalKey;
+  return request;
+}
+
+bool IsRenewal(const Request& request) {
+  return NamesSigners(request) && request.key == kRenewalKey;
 }
 
 Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,

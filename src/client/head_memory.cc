@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -59,22 +61,25 @@ Result<std::string> Read(const std::string& path) {
                                  : std::move(bytes);
 }
 
-/// In one step: a reader finds the old file or the new one. False if it can't be written.
-bool Write(const std::string& path, const std::string& bytes) {
+/// Writes in one step: a reader finds the old file or the new one.
+std::error_code Write(const std::string& path, std::string_view bytes) {
   std::error_code failed;
   fs::create_directories(fs::path(path).parent_path(), failed);
-  const std::string draft = path + "." + std::to_string(::getpid());
-  const File file(draft, O_WRONLY | O_CREAT | O_TRUNC);
-  const bool whole =
-      file.ok() &&
-      ::write(file.number(), bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()) &&
-      ::fsync(file.number()) == 0;
-  if (whole) {
-    fs::rename(draft, path, failed);
-  } else {
-    fs::remove(draft, failed);
+  std::string draft = path + ".XXXXXX";
+  const int file = failed ? -1 : ::mkostemp(draft.data(), O_CLOEXEC);
+  if (file < 0) {
+    return failed ? failed : std::error_code(errno, std::generic_category());
   }
-  return whole && !failed;
+  for (ssize_t written = 0;
+       !bytes.empty() && (written = ::write(file, bytes.data(), bytes.size())) > 0;) {
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  if (!bytes.empty() || ::fsync(file) != 0 || ::rename(draft.c_str(), path.c_str()) != 0) {
+    failed.assign(errno, std::generic_category());
+    ::unlink(draft.c_str());
+  }
+  ::close(file);
+  return failed;
 }
 
 }  // namespace
@@ -102,6 +107,45 @@ Status ForkStatus(const HeadMemory::Comparison& known, const chain::Proven& prov
 }
 
 }  // namespace
+
+void HeadMemory::Met::AddNews(const std::string& lines) {
+  if (news.find(lines) == std::string::npos) {
+    news += (news.empty() ? "" : "\n") + lines;
+  }
+}
+
+HeadMemory::Lock::Lock(const HeadMemory& memory, const std::string& cluster_key) : memory_(memory) {
+  if (memory.locked_ || memory.directory_.empty()) {
+    return;
+  }
+  const std::string folder = memory.FolderOf(cluster_key);
+  std::error_code ignored;
+  fs::create_directories(folder, ignored);
+  file_ = ::open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  while (file_ >= 0 && ::flock(file_, LOCK_EX) != 0 && errno == EINTR) {
+  }
+  memory.locked_ = file_ >= 0;
+}
+
+HeadMemory::Lock::~Lock() {
+  if (file_ >= 0) {
+    ::close(file_);
+    memory_.locked_ = false;
+  }
+}
+
+std::string HeadMemory::Store(const std::string& path, const std::string& bytes,
+                              const std::string& effect) const {
+  if (directory_.empty()) {
+    return "warning: neither $HOME nor $XDG_STATE_HOME is an absolute path, so " + effect;
+  }
+  const std::error_code failed = Write(path, bytes);
+  // A user who sets XDG_STATE_HOME=/dev/null has chosen to store nothing.
+  return !failed || directory_.starts_with("/dev/null/")
+             ? ""
+             : "warning: can't write " + path + " (" + failed.message() + "), so " + effect +
+                   "; fix that, or set $XDG_STATE_HOME to a writable directory";
+}
 
 std::string HeadMemory::FolderOf(const std::string& cluster_key) const {
   return directory_ + "/" + cluster_key.substr(cluster_key.find('/') + 1);
@@ -166,10 +210,12 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   if (compared->kinship == chain::Kinship::kForked) {
     return ForkStatus(compared.value(), proven.value());
   }
-  if (first_use && formed && !directory_.empty()) {
-    (void)Write(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key);
+  Met met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
+  if (first_use && formed) {
+    met.AddNews(Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,
+                      "the next command will accept any cluster key"));
   }
-  return Met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
+  return met;
 }
 
 Result<std::string> HeadMemory::SetAsideWhatIsCut(const chain::Proof& proof,
@@ -198,10 +244,7 @@ Result<std::string> HeadMemory::SetAside(const Known& known, Slot restored) cons
   const std::string folder = FolderOf(head.origin);
   const std::string evidence =
       folder + "/lost-" + std::to_string(head.size) + "-" + std::to_string(known.proven.block.time);
-  const File lock(folder + "/lock", O_RDWR | O_CREAT);
-  if (lock.ok()) {
-    (void)::flock(lock.number(), LOCK_EX);
-  }
+  const Lock lock(*this, head.origin);
   // Another client may have done this a moment ago.
   std::error_code failed;
   const std::string path = PathOf(head.origin);
@@ -275,23 +318,16 @@ Result<HeadMemory::Comparison> HeadMemory::Compare(const chain::Proof& proof,
                              std::to_string(std::max(size, other));
     const chain::Fork fork =
         newer ? chain::Fork{known->proof, proof} : chain::Fork{proof, known->proof};
-    comparison.evidence = Write(path, chain::FormatFork(fork)) ? path : "";
+    comparison.evidence = Write(path, chain::FormatFork(fork)) ? "" : path;
   }
   return comparison;
 }
 
-Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven) const {
-  if (directory_.empty()) {
-    return Status::Ok();
-  }
-  const std::string folder = FolderOf(proven.head.head.origin);
-  std::error_code ignored;
-  fs::create_directories(folder, ignored);
+Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven,
+                        std::string* warning) const {
+  const std::string& origin = proven.head.head.origin;
   // Two clients must not replace the larger of two heads by the smaller one.
-  const File lock(folder + "/lock", O_RDWR | O_CREAT);
-  if (lock.ok()) {
-    (void)::flock(lock.number(), LOCK_EX);
-  }
+  const Lock lock(*this, origin);
   const Result<Comparison> compared = Compare(proof, proven);
   if (!compared.ok()) {
     return compared.status();
@@ -311,9 +347,15 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven) 
   if (known.kinship != chain::Kinship::kSame) {
     chain::Proof head = proof;
     head.request.reset();
-    (void)Write(
-        chain::HasRegrouping(proof) ? folder + kRegroupedHead : PathOf(proven.head.head.origin),
-        FormatProof(head));
+    std::string problem =
+        Store(chain::HasRegrouping(proof) ? FolderOf(origin) + kRegroupedHead : PathOf(origin),
+              FormatProof(head),
+              known.size == 0 ? "the check for a rewritten history is off"
+                              : "the check for a rewritten history covers only the first " +
+                                    std::to_string(known.size) + " blocks");
+    if (warning != nullptr) {
+      *warning = std::move(problem);
+    }
   }
   return Status::Ok();
 }

@@ -9,7 +9,7 @@
 //     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on
 //
-// If nothing can be kept, everything else works without it. But what was kept and can't be read is an
+// If nothing can be stored, everything else works, with a warning. But what was kept and can't be read is an
 // error, because a cluster must not be trusted as if it were a new one.
 
 #include <cstdint>
@@ -34,8 +34,26 @@ class HeadMemory {
     chain::Proof proof;
     chain::Proven proven;
     bool first_use = false;  ///< The user should compare the cluster key with what others know.
-    std::string news = {};   ///< A sentence for the user, if a restore has cut the remembered head.
+    std::string news =
+        {};  ///< Lines for the user, such as that a restore has cut the remembered head.
+
+    /// Appends to the news, unless they have these lines already.
+    void AddNews(const std::string& lines);
   };
+
+  /// While it exists, no other client changes the remembered head of the cluster. Locks may be nested.
+  class Lock {
+   public:
+    Lock(const HeadMemory& memory, const std::string& cluster_key);
+    ~Lock();
+    Lock(const Lock&) = delete;
+    Lock& operator=(const Lock&) = delete;
+
+   private:
+    const HeadMemory& memory_;
+    int file_ = -1;
+  };
+
   /// Checks a proof file that came from a cluster. `formed`: the hash of the cluster's block 1. If
   /// `trusted` has no key, the key is the one that was met there first. Integrity if the file is wrong,
   /// or excludes the remembered head. If a restore that `trusted` accepts has cut that head, it is kept as
@@ -65,8 +83,10 @@ class HeadMemory {
 
   /// Compares the newest head that a cluster shows, and remembers it if it continues the remembered
   /// one. Integrity if the two exclude each other; Unavailable if it is smaller, so that another node
-  /// must be asked; Usage if `proof` does not show the root at the remembered size.
-  [[nodiscard]] Status Take(const chain::Proof& proof, const chain::Proven& proven) const;
+  /// must be asked; Usage if `proof` does not show the root at the remembered size. If the head can't be
+  /// stored, that is no error, and `warning` gets a sentence.
+  [[nodiscard]] Status Take(const chain::Proof& proof, const chain::Proven& proven,
+                            std::string* warning = nullptr) const;
 
  private:
   /// Nothing if there is none. Other if it can't be read, or does not verify.
@@ -79,8 +99,12 @@ class HeadMemory {
   /// Returns the news of Met.
   [[nodiscard]] Result<std::string> SetAside(const Known& known, Slot restored) const;
   [[nodiscard]] std::string FolderOf(const std::string& cluster_key) const;
+  /// Stores a file. If that fails, returns a warning that ends with `effect`.
+  [[nodiscard]] std::string Store(const std::string& path, const std::string& bytes,
+                                  const std::string& effect) const;
 
   std::string directory_;
+  mutable bool locked_ = false;
 };
 
 }  // namespace cairn::client

@@ -1,9 +1,28 @@
 #include "client/proof_client.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace cairn::client {
+namespace {
+
+/// A client without a remembered head follows at most this many renewals back to the cluster key.
+constexpr int kMaxConfirmedRenewals = 64;
+
+/// Adds to the result what the check of an earlier proof has found out for the user.
+Result<HeadMemory::Met> WithNewsOf(const HeadMemory::Met& earlier, Result<HeadMemory::Met> result) {
+  if (!result.ok()) {
+    return result;
+  }
+  HeadMemory::Met met = std::move(result).value();
+  const std::string later = std::exchange(met.news, earlier.news);
+  met.AddNews(later);
+  met.first_use = met.first_use || earlier.first_use;
+  return met;
+}
+
+}  // namespace
 
 ProofClient::ProofClient(Client* client, chain::Trusted trusted)
     : client_(client), memory_(client->heads_at()), trusted_(std::move(trusted)) {
@@ -12,10 +31,46 @@ ProofClient::ProofClient(Client* client, chain::Trusted trusted)
   }
 }
 
-Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call) {
+Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
   const OperationResult result = client_->Prove(call);
-  return result.ok() ? memory_.Check(client_->formed(), trusted_, result.value)
-                     : Status(result.code, result.message);
+  return result.ok() ? Check(result.value, depth) : Status(result.code, result.message);
+}
+
+Result<HeadMemory::Met> ProofClient::Check(const std::string& file, int depth) {
+  Result<HeadMemory::Met> checked = memory_.Check(client_->formed(), trusted_, file);
+  if (checked.status().code() == Code::kIntegrity && depth < kMaxConfirmedRenewals) {
+    checked = ConfirmRenewal(file, depth, checked.status());
+  }
+  if (!checked.ok() || depth > 0) {
+    return checked;
+  }
+  HeadMemory::Met met = std::move(checked).value();
+  const std::optional<chain::Recovery> renewal = chain::RenewalOf(met.proof);
+  if (renewal && (confirmed_.contains(*renewal) || !trusted_.recoveries.contains(*renewal))) {
+    met.AddNews(
+        "the proof leaves out older changes of keys; to verify it offline, add --accept-recovery " +
+        chain::FormatRecovery(*renewal));
+  }
+  return met;
+}
+
+Result<HeadMemory::Met> ProofClient::ConfirmRenewal(const std::string& file, int depth,
+                                                    const Status& refusal) {
+  const Result<chain::Proof> proof = chain::ParseProof(file);
+  const std::optional<chain::Recovery> renewal =
+      proof.ok() ? chain::RenewalOf(proof.value()) : std::nullopt;
+  if (!renewal || trusted_.recoveries.contains(*renewal)) {
+    return refusal;
+  }
+  const Result<HeadMemory::Met> voucher =
+      Ask(api::ReceiptCall{.slot = renewal->first, .header = proof->legs.front().steps[1].header},
+          depth + 1);
+  if (!voucher.ok() || voucher->proven.hash != renewal->second) {
+    return refusal;
+  }
+  trusted_.recoveries.insert(*renewal);
+  confirmed_.insert(*renewal);
+  return WithNewsOf(voucher.value(), memory_.Check(client_->formed(), trusted_, file));
 }
 
 Result<HeadMemory::Met> ProofClient::HeadSince(Slot slot, std::uint64_t older) {
@@ -32,12 +87,15 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   const std::uint64_t guess = memory_.SizeOf(key.value());
   Result<HeadMemory::Met> met = HeadSince(slot, guess);
   std::string origin = key.value();
+  std::optional<HeadMemory::Lock> lock;
   if (met.ok()) {
     origin = met->proven.head.head.origin;
+    // Another command may have stored a newer head meanwhile. The lock keeps that from happening again.
+    lock.emplace(memory_, origin);
     const std::uint64_t size = memory_.SizeOf(origin);
     if (size != 0 && (size != guess || size > met->proven.head.head.size)) {
       // A node that is behind what was remembered says so, and another one is asked.
-      met = HeadSince(std::max(slot, size - 1), size);
+      met = WithNewsOf(met.value(), HeadSince(std::max(slot, size - 1), size));
     }
   }
   if (met.status().code() == Code::kCompacted) {
@@ -49,8 +107,13 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   if (!met.ok()) {
     return met;
   }
-  Status status = memory_.Take(met->proof, met->proven);
-  return status.ok() ? std::move(met) : Result<HeadMemory::Met>(std::move(status));
+  HeadMemory::Met head = std::move(met).value();
+  std::string warning;
+  if (Status taken = memory_.Take(head.proof, head.proven, &warning); !taken.ok()) {
+    return taken;
+  }
+  head.AddNews(warning);
+  return head;
 }
 
 Result<HeadMemory::Met> ProofClient::Receipt(const api::ReceiptCall& call) { return Ask(call); }
@@ -68,7 +131,7 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   }
   chain::Proof renewed = std::move(block).value();
   renewed.request = receipt.request;
-  Result<HeadMemory::Met> met = memory_.Check(client_->formed(), trusted_, FormatProof(renewed));
+  Result<HeadMemory::Met> met = Check(FormatProof(renewed), 0);
   // The cluster's own receipt of that place shows the caller whether the block is another one.
   call.header.clear();
   if (met.status().code() != Code::kIntegrity) {

@@ -1,8 +1,11 @@
 #pragma once
 // Gets proofs (chain/proof.h) from a cluster. Each one is checked, and compared with the head that
-// this user remembers (client/head_memory.h), before it is returned.
+// this user remembers (client/head_memory.h), before it is returned. If a proof starts at
+// a renewal (chain/recovery.h), the client also fetches the proof that leads to the renewal.
 
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include "api/call.h"
 #include "chain/proof_check.h"
@@ -29,11 +32,17 @@ class ProofClient {
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
 
  private:
-  Result<HeadMemory::Met> Ask(const api::CallBody& call);
+  /// `depth` is the number of proofs that wait for this one to confirm a renewal.
+  Result<HeadMemory::Met> Ask(const api::CallBody& call, int depth = 0);
+  Result<HeadMemory::Met> Check(const std::string& file, int depth);
+  /// Checks the file again after the cluster has proven its renewal. Returns `refusal` if there is no
+  /// such proof.
+  Result<HeadMemory::Met> ConfirmRenewal(const std::string& file, int depth, const Status& refusal);
 
   Client* client_;
   HeadMemory memory_;
   chain::Trusted trusted_;
+  std::set<chain::Recovery> confirmed_;  // the renewals in trusted_ that the user did not name
 };
 
 }  // namespace cairn::client

@@ -2,10 +2,19 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+
 #include "chain/head.h"
+#include "storage/files/quarantine.h"
 #include "system/clock.h"
 
 namespace cairn::node {
+namespace {
+
+/// Checking this many files takes a few milliseconds at most.
+constexpr int kStoredHeadsATick = 16;
+
+}  // namespace
 
 std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects) {
   storage::HistoryStore& history = *memory_->history;
@@ -50,6 +59,50 @@ void HeadSigner::StoreAgain() {
   }
 }
 
+void HeadSigner::CheckStoredHeads() {
+  if (!unchecked_) {
+    const Result<std::vector<Slot>> sizes = memory_->history->KeptSizes();
+    if (!sizes.ok()) {
+      return;
+    }
+    unchecked_.emplace(sizes->begin(), sizes->end());
+  }
+  // A head can be checked once the node has applied the blocks that name its signers.
+  const Slot known = replica_->heads().lists().empty() ? 0 : memory_->machine->applied() + 1;
+  for (int i = 0; i < kStoredHeadsATick && !unchecked_->empty() && unchecked_->front() <= known;
+       ++i) {
+    if (const Status repaired = RepairStoredHead(unchecked_->front()); !repaired.ok()) {
+      spdlog::warn("can't check or repair a signed head until the next start: {}",
+                   repaired.message());
+    }
+    unchecked_->pop_front();
+  }
+}
+
+Status HeadSigner::RepairStoredHead(Slot size) {
+  const storage::HistoryStore& history = *memory_->history;
+  const replica::Succession& succession = replica_->heads().succession();
+  const auto kept =
+      std::ranges::lower_bound(succession.kept(), size, {}, &replica::HeadToKeep::size);
+  const bool is_kept = kept != succession.kept().end() && kept->size == size;
+  const Result<std::string> stored = history.ReadHead(size);
+  if (!stored.ok() || (is_kept && kept->note == stored.value())) {
+    return stored.status();
+  }
+  if (const auto head = succession.HeadIfIntact(stored.value()); head && head->size == size) {
+    return Status::Ok();
+  }
+  const Result<std::string> copy = storage::KeepInQuarantine(
+      memory_->directory.path(), "head-" + std::to_string(size), stored.value());
+  if (!copy.ok()) {
+    return copy.status();
+  }
+  spdlog::warn(
+      "the signed head of {} blocks is damaged, and is moved to {}; {}", size, copy.value(),
+      is_kept ? "its valid signatures are kept" : "the node fetches it again if proofs need it");
+  return is_kept ? history.KeepHead(size, kept->note) : history.DeleteHead(size);
+}
+
 void HeadSigner::SayWhoIsTheCluster() {
   StoreAgain();
   replica::Heads& heads = replica_->heads();
@@ -59,6 +112,17 @@ void HeadSigner::SayWhoIsTheCluster() {
       const Result<BlockPtr> block = ledger.Read(slot);
       return block.ok() ? block.value() : nullptr;
     }));
+  }
+  CheckStoredHeads();
+  if (heads.ProofsAreLong() != long_proofs_) {
+    long_proofs_ = heads.ProofsAreLong();
+    if (long_proofs_) {
+      spdlog::warn(heads.LongProofsWarning());
+    } else if (heads.missing() == 0) {
+      spdlog::info(
+          "new proofs are short again; `cairn key recover` prints the value that offline verifiers "
+          "need");
+    }
   }
   if (heads.lost() != lost_proofs_) {
     lost_proofs_ = heads.lost();

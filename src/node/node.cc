@@ -503,6 +503,9 @@ std::vector<std::string> Node::Notes() const {
   if (const auto& lost = replica_.heads().lost()) {
     notes.push_back(api::Describe(*lost));
   }
+  if (replica_.heads().ProofsAreLong()) {
+    notes.push_back(replica_.heads().LongProofsWarning());
+  }
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }
@@ -574,6 +577,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
   set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
+  set(Figure::kProofKeyChanges, replica_.heads().succession().KeyChanges());
   if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
     scrub_passes_ = passes;
     set(Figure::kScrubPasses, passes);

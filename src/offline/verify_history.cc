@@ -123,6 +123,7 @@ void HistoryCheck::NoteSigners(const Block& block) {
     if (list.ok()) {
       origin_ = lists_.empty() ? chain::OriginOf(block.hash) : origin_;
       lists_.push_back(list.value());
+      keys_.Add(origin_, list.value());
       closed_ = chain::SkipIn(block) ? block.slot() : closed_;
     }
   }
@@ -152,35 +153,20 @@ std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
 }
 
 Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) const {
-  const Result<chain::Note> note = chain::ParseNote(bytes);
+  const Result<chain::CheckedHead> checked = keys_.Check(bytes);
   const std::optional<Hash>& root = kept_.at(size).root;
-  if (!note.ok() || !root) {
-    return note.status();  // A node that has forgotten keeps its heads while it learns the chain.
+  if (!checked.ok() || !root) {
+    return checked
+        .status();  // A node that has forgotten keeps its heads while it learns the chain.
   }
-  if (note->text != chain::FormatHead({origin_, size, *root})) {
+  if (checked->head != chain::Head{origin_, size, *root}) {
     return Status::Integrity("it is not the head of the first " + std::to_string(size) + " blocks");
   }
-  for (const chain::NoteSignature& line : note->signatures) {
-    const std::string alone = chain::FormatNote({note->text, {line}});
-    const auto made_it = [&](const auto& member) {
-      const SignerKey& key = member.second.key;
-      return chain::HasSignature(alone, chain::VerifierOf(origin_, member.first, key)) ||
-             chain::HasSignature(alone, {origin_, chain::SignatureType::kPlain, key});
-    };
-    if (std::ranges::none_of(lists_, [&](const SignerList& list) {
-          return std::ranges::any_of(list.signers, made_it);
-        })) {
-      return Status::Integrity("one of its signatures matches no key in the chain");
-    }
+  if (checked->note != bytes) {
+    return Status::Integrity("one of its signatures matches no key in the chain");
   }
-  return std::ranges::any_of(lists_,
-                             [&](const SignerList& list) {
-                               const auto head = chain::OpenHead(bytes, origin_, list.signers);
-                               return head.ok() &&
-                                      chain::CheckQuorum(head.value(), list.signers).ok();
-                             })
-             ? Status::Ok()
-             : Status::Integrity("no majority has signed it");
+  return checked->IsSignedByAnyOf(lists_) ? Status::Ok()
+                                          : Status::Integrity("no majority has signed it");
 }
 
 Status HistoryCheck::Finish() const {
@@ -193,9 +179,8 @@ Status HistoryCheck::Finish() const {
       return bytes.status();
     }
     if (const Status checked = CheckHead(size, bytes.value()); !checked.ok()) {
-      return Status::Integrity("the signed head " + kept.path +
-                               " is damaged: " + checked.message() +
-                               ". Move it away and start the node, which asks the others for it.");
+      return Status::Integrity("the signed head " + kept.path + " is damaged: " +
+                               checked.message() + ". Start the node, which repairs it.");
     }
   }
   return Status::Ok();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "chain/history_tree.h"
+#include "chain/key_history.h"
 #include "common/block.h"
 #include "common/signers.h"
 #include "common/status.h"
@@ -55,7 +56,8 @@ class HistoryCheck {
   std::map<std::uint64_t, Kept> kept_;  // by size
   std::string origin_;
   std::vector<SignerList> lists_;  // all that the chain has had
-  Slot closed_ = 0;                // the last closing block
+  chain::KeyHistory keys_;
+  Slot closed_ = 0;  // the last closing block
   std::string path_;
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;

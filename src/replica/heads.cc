@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "chain/recovery.h"
 #include "text/text.h"
 
 namespace cairn::replica {
@@ -61,6 +62,27 @@ bool Heads::CanConvince(ClusterVersion speaks) const {
   return static_cast<std::size_t>(left) >= QuorumOf(known.size());
 }
 
+void Heads::WantRecovery() {
+  recover_ = lost_.has_value() && core_.leader.has_value();
+  renew_ = ProofsAreLong() && core_.leader.has_value();
+}
+
+bool Heads::ProofsAreLong() const { return succession_.KeyChanges() >= chain::kKeyChangesToWarn; }
+
+std::string Heads::LongProofsWarning() const {
+  if (!ProofsAreLong()) {
+    return "";
+  }
+  return "proofs contain " + text::CountText(succession_.KeyChanges()) + " changes of keys. At " +
+         std::to_string(chain::kMaxKeyChanges) +
+         " the cluster shortens them, and offline verifiers then need a value for "
+         "--accept-recovery. To choose the time, run `cairn key recover`";
+}
+
+bool Heads::IsRenewalDue() const {
+  return (renew_ || succession_.KeyChanges() >= chain::kMaxKeyChanges) && !succession_.MustKeep();
+}
+
 std::string Heads::Awaited() const {
   if (missing_ != 0) {
     return "the repair of block " + std::to_string(missing_) + ", which names signing keys";
@@ -105,7 +127,7 @@ void Heads::OnApplied(const Block& block) {
   }
   succession_.Add(block, signers);
   collection_.reset();  // the keys that it waits for may be gone
-  recover_ = false;
+  recover_ = renew_ = false;
   watch_at_ = 0;
 }
 

@@ -66,9 +66,17 @@ class Heads {
   [[nodiscard]] const std::map<NodeId, std::string>& forks() const { return forks_; }
   /// Set while the cluster serves, and too few of its nodes have keys that verifiers know.
   [[nodiscard]] const std::optional<api::LostProofs>& lost() const { return lost_; }
-  /// An operator wants proofs again. It has an effect only at a leader, and only if they are lost.
-  void WantRecovery() { recover_ = lost_.has_value() && core_.leader.has_value(); }
+  /// An operator has run `cairn key recover`. This has an effect only at a leader, and only if proofs are
+  /// lost or long.
+  void WantRecovery();
   [[nodiscard]] bool recovery_wanted() const { return recover_; }
+  [[nodiscard]] bool renewal_wanted() const { return renew_; }
+  /// Returns a warning if proofs contain many changes of keys (chain/recovery.h), or else an empty string.
+  [[nodiscard]] std::string LongProofsWarning() const;
+  [[nodiscard]] bool ProofsAreLong() const;
+  /// Returns whether the leader is to renew the keys now.
+  [[nodiscard]] bool IsRenewalDue() const;
+  [[nodiscard]] const Succession& succession() const { return succession_; }
 
   /// The size of the last kept head that is on the disk with all before it, for heartbeats; 0: none.
   [[nodiscard]] Slot stored() const { return stored_; }
@@ -174,6 +182,7 @@ class Heads {
   Micros short_since_ = 0;  // of known keys; 0: there are enough
   std::optional<api::LostProofs> lost_;
   bool recover_ = false;
+  bool renew_ = false;
   Slot stored_ = 0;
   bool unstored_ = false;
 };

@@ -53,6 +53,7 @@ struct KnownHeads {
   std::vector<SignerList> lists = {};  ///< After each kIdentify request that is applied.
   std::vector<std::string> kept = {};  ///< The notes of the kept heads, the smallest first.
   std::set<Slot> complete = {};  ///< The slots of recoveries that name all, and of the first list.
+  Slot renewed = 0;  ///< The slot of the last renewal (chain/recovery.h); 0: there is none.
   Slot missing = 0;  ///< A block that names signers and can't be read; then no list is known.
 };
 

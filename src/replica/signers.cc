@@ -83,6 +83,9 @@ void Replica::ProposeSigners() {
   if (!request && HaveSameNodes(who, core_.machine->incarnations())) {
     request = RequestToRegroup(core_, who);
   }
+  if (!request && heads_.IsRenewalDue()) {
+    request = IfAcceptable(core_, chain::MakeRenewalRequest(core_.machine->signers()));
+  }
   if (request && !IsNamingSigners(core_)) {  // one list at a time
     ExtendForCluster(*std::move(request));
   }

@@ -1,8 +1,6 @@
 #include "replica/succession.h"
 
 #include <algorithm>
-#include <map>
-#include <optional>
 #include <utility>
 
 #include "chain/head.h"
@@ -12,15 +10,19 @@
 namespace cairn::replica {
 namespace {
 
-const std::string& ListIn(const Block& block) {
+const Request& ListIn(const Block& block) {
   const auto request = std::ranges::find_if(block.requests, NamesSigners);
   CAIRN_CHECK(request != block.requests.end(), "the state knows which blocks name signers");
-  return request->value;
+  return *request;
 }
 
-/// Whether the request with this value, which has made the list `after`, is a recovery that names all.
-bool NamesAll(std::string_view value, const SignerList& after) {
-  const SignerList named = DecodeSigners(value).value();
+/// Returns whether the request, which has made the list `after`, is a recovery that names all members. A
+/// renewal does not count: nodes must keep the heads before it, because its own proof needs them.
+bool NamesAll(const Request& request, const SignerList& after) {
+  if (chain::IsRenewal(request)) {
+    return false;
+  }
+  const SignerList named = DecodeSigners(request.value).value();
   return after.regrouped ? named.recovery : named.signers.size() == after.signers.size();
 }
 
@@ -30,40 +32,10 @@ std::size_t KeysChanged(const SignerList& before, const SignerList& after) {
   }));
 }
 
-/// Checks the signatures of one note against many lists, each signature once.
-class SignatureCheck {
- public:
-  SignatureCheck(std::string_view note, std::string_view origin) : note_(note), origin_(origin) {}
-
-  /// How many of the list have signed. Nothing if the line of one is wrong, for which a verifier refuses
-  /// the head.
-  std::optional<std::size_t> Count(const SignerList& list) {
-    std::size_t count = 0;
-    for (const auto& [node, signer] : list.signers) {
-      const auto [known, is_new] = lines_.try_emplace({node, signer.key});
-      if (is_new) {
-        const Result<chain::SignedHead> head = chain::OpenHead(note_, origin_, {{node, signer}});
-        known->second = head.ok() ? std::optional(head->signed_at.size()) : std::nullopt;
-      }
-      const std::optional<std::size_t>& lines = known->second;
-      if (!lines) {
-        return std::nullopt;
-      }
-      count += *lines;
-    }
-    return count;
-  }
-
- private:
-  std::string_view note_;
-  std::string_view origin_;
-  std::map<std::pair<NodeId, SignerKey>, std::optional<std::size_t>> lines_;
-};
-
 }  // namespace
 
 KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read) {
-  std::vector<std::pair<Slot, std::string>> steps;
+  std::vector<std::pair<Slot, Request>> steps;
   KnownHeads known;
   for (Slot slot = last; slot != 0;) {
     const BlockPtr block = read(slot);
@@ -72,14 +44,15 @@ KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read) {
     }
     steps.emplace_back(slot, ListIn(*block));
     known.origin = chain::OriginOf(block->hash);
-    slot = DecodeSigners(steps.back().second).value().last;
+    slot = DecodeSigners(steps.back().second.value).value().last;
   }
   SignerList list;
   std::ranges::reverse(steps);
-  for (const auto& [slot, value] : steps) {
-    list = SignersAfter(list, slot, value).value();
+  for (const auto& [slot, request] : steps) {
+    list = SignersAfter(list, slot, request.value).value();
     known.lists.push_back(list);
-    if (NamesAll(value, list)) {
+    known.renewed = chain::IsRenewal(request) ? slot : known.renewed;
+    if (NamesAll(request, list)) {
       known.complete.insert(slot);
     }
   }
@@ -89,8 +62,10 @@ KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read) {
 Succession::Succession(KnownHeads known, Slot applied)
     : origin_(std::move(known.origin)),
       lists_(std::move(known.lists)),
+      renewed_(known.renewed),
       complete_(std::move(known.complete)) {
   for (std::size_t i = 0; i < lists_.size(); ++i) {
+    keys_.Add(origin_, lists_[i]);
     NoteRegrouping(i);
   }
   for (std::size_t i = 0; i < known.kept.size() && !lists_.empty(); ++i) {
@@ -103,10 +78,24 @@ void Succession::Add(const Block& block, const SignerList& list) {
     origin_ = chain::OriginOf(block.hash);
   }
   lists_.push_back(list);
+  keys_.Add(origin_, list);
   NoteRegrouping(lists_.size() - 1);
+  renewed_ = chain::IsRenewal(ListIn(block)) ? list.last : renewed_;
   if (NamesAll(ListIn(block), list)) {
     complete_.insert(list.last);
   }
+}
+
+std::size_t Succession::KeyChanges() const {
+  return static_cast<std::size_t>(
+      lists_.end() - std::ranges::upper_bound(lists_, renewed_, {}, &SignerList::last));
+}
+
+std::optional<chain::Head> Succession::HeadIfIntact(const std::string& note) const {
+  const Result<chain::CheckedHead> checked = keys_.Check(note);
+  return checked.ok() && checked->note == note && checked->IsSignedByAnyOf(lists_)
+             ? std::optional(checked->head)
+             : std::nullopt;
 }
 
 void Succession::NoteRegrouping(std::size_t place) {
@@ -168,15 +157,15 @@ bool Succession::Keep(const std::string& note, Slot applied) {
   if (size <= std::max(KeptSize(), lists_.front().last) || size > applied + 1) {
     return false;
   }
-  SignatureCheck check(note, origin_);
-  const auto has_signed = [&check](const SignerList& list) {
-    return check.Count(list).value_or(0) >= QuorumOf(list.signers.size());
+  const chain::CheckedHead checked = keys_.Check(note).value();
+  const auto has_signed = [&checked](const SignerList& list) {
+    return checked.IsSignedByMajority(list);
   };
   const auto vouches = [&has_signed](Way way) { return std::ranges::all_of(way, has_signed); };
-  if (!std::ranges::any_of(Vouchers(size), vouches) || !check.Count(ListAt(size))) {
+  if (!std::ranges::any_of(Vouchers(size), vouches)) {
     return false;
   }
-  kept_.push_back({size, note});
+  kept_.push_back({size, checked.note});
   return true;
 }
 

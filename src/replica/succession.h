@@ -9,11 +9,13 @@
 // nodes, that follows from the majority of the first of these lists.
 
 #include <functional>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "chain/key_history.h"
 #include "replica/options.h"
 
 namespace cairn::replica {
@@ -40,6 +42,11 @@ class Succession {
   /// The slot of the last list that has other nodes than the one before it; 0: there is none.
   [[nodiscard]] Slot regrouped_at() const { return regrouped_at_; }
 
+  /// Returns the number of lists since the last renewal. Each new proof contains them.
+  [[nodiscard]] std::size_t KeyChanges() const;
+  /// Returns the head of a note if all its signatures are valid, and include a majority of some list.
+  [[nodiscard]] std::optional<chain::Head> HeadIfIntact(const std::string& note) const;
+
   /// The block has made this list.
   void Add(const Block& block, const SignerList& list);
 
@@ -60,7 +67,8 @@ class Succession {
   /// A head of this size is vouched for in one of these ways. One begins with the last list that the kept
   /// heads vouch for, and one with a recovery after it, if there is one.
   [[nodiscard]] std::vector<Way> Vouchers(Slot size) const;
-  /// Keeps the head if a verifier takes it, and it is larger than the last one.
+  /// Keeps the head if a verifier takes it, and it is larger than the last one. Damaged signatures
+  /// are removed first.
   bool Keep(const std::string& note, Slot applied);
 
  private:
@@ -70,6 +78,8 @@ class Succession {
 
   std::string origin_;
   std::vector<SignerList> lists_;
+  chain::KeyHistory keys_;
+  Slot renewed_ = 0;
   std::set<Slot> complete_;  // see KnownHeads
   std::vector<HeadToKeep> kept_;
   Slot regrouped_at_ = 0;

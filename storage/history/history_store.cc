@@ -1,6 +1,7 @@
 #include "storage/history/history_store.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "chain/merkle_path.h"
@@ -150,17 +151,37 @@ Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
   return ReplaceFile(path_ + "/heads/" + HeadFileName(size), note);
 }
 
-Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
+Result<std::vector<Slot>> HistoryStore::KeptSizes() const {
   const Result<std::vector<std::string>> names = ListNames(path_ + "/heads");
   if (!names.ok()) {
     return names.status();
   }
-  std::vector<std::string> notes;
+  std::vector<Slot> sizes;
   for (const std::string& name : names.value()) {
-    if (name.size() != kNameDigits) {
-      continue;  // an interrupted write
+    // An interrupted write leaves a file with a longer name.
+    if (const Slot size = std::strtoull(name.c_str(), nullptr, 10); name == HeadFileName(size)) {
+      sizes.push_back(size);
     }
-    Result<std::string> note = ReadSmallFile(path_ + "/heads/" + name, kMaxHeadBytes);
+  }
+  return sizes;
+}
+
+Result<std::string> HistoryStore::ReadHead(Slot size) const {
+  return ReadSmallFile(path_ + "/heads/" + HeadFileName(size), kMaxHeadBytes);
+}
+
+Status HistoryStore::DeleteHead(Slot size) const {
+  return DeleteDurably(path_ + "/heads/" + HeadFileName(size));
+}
+
+Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
+  const Result<std::vector<Slot>> sizes = KeptSizes();
+  if (!sizes.ok()) {
+    return sizes.status();
+  }
+  std::vector<std::string> notes;
+  for (const Slot size : sizes.value()) {
+    Result<std::string> note = ReadHead(size);
     if (!note.ok()) {
       return note.status();
     }

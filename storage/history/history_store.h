@@ -71,6 +71,12 @@ class HistoryStore {
   [[nodiscard]] Status KeepHead(Slot size, const std::string& note) const;
   /// All notes that were kept, in the order of their sizes.
   [[nodiscard]] Result<std::vector<std::string>> KeptHeads() const;
+  /// Returns the sizes in the names of the files of kept heads, ascending.
+  [[nodiscard]] Result<std::vector<Slot>> KeptSizes() const;
+  /// Returns the content of one of these files.
+  [[nodiscard]] Result<std::string> ReadHead(Slot size) const;
+  /// Deletes one of these files durably.
+  [[nodiscard]] Status DeleteHead(Slot size) const;
 
  private:
   HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided, Say say,

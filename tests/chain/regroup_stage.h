@@ -40,6 +40,17 @@ class RegroupStage {
   void Rekey(const std::string& key) { Name(MakeIdentifyRequest(list_.last, Named({key}))); }
   void Regroup(const KeyNames& all) { Name(MakeRegroupRequest(list_.last, Named(all))); }
   void Recover(const KeyNames& all) { Name(MakeRecoveryRequest(list_, Named(all))); }
+  void Renew() { Name(MakeRenewalRequest(list_)); }
+  /// Gives the nodes 1, 2 and 3 new keys in turn, and keeps a head after each. Updates `keys`, which has
+  /// their current keys.
+  void RotateKeys(std::size_t changes, KeyNames* keys) {
+    for (std::size_t i = 0; i < changes; ++i) {
+      std::string& key = keys->at(i % 3);
+      key = key.front() + ("-" + std::to_string(size()));
+      Rekey(key);
+      Keep(*keys);
+    }
+  }
   /// Keeps the head of all blocks so far.
   void Keep(const KeyNames& keys) { archive_.heads.push_back(SignedBy(keys)); }
   /// Leaves "1b", "4" and "5", by six lists at the slots 3 to 8, and then a put.

@@ -105,5 +105,50 @@ TEST_F(RegroupTest, AProofForAnOlderClientEndsItsStepsBeforeTheFirstRegrouping) 
   EXPECT_EQ(ReceiptBy({"2", "4"}, older).status().code(), Code::kUnavailable);
 }
 
+TEST(RenewalTest, AProofWithMoreThanAThousandChangesOfKeysIsRead) {
+  RegroupStage stage;
+  RegroupStage::KeyNames keys = {"1", "2", "3"};
+  stage.RotateKeys(1020, &keys);
+  const Result<Proof> proof = ParseProof(FormatProof(stage.HeadProof(keys)));
+  ASSERT_TRUE(proof.ok()) << proof.status().message();
+  EXPECT_TRUE(CheckProof(proof.value(), stage.trusted()).ok());
+}
+
+TEST(RenewalTest, ProofsStartAtTheLastRenewalAndItsOwnProofAtTheOneBefore) {
+  for (const bool regrouped : {false, true}) {
+    RegroupStage stage;
+    RegroupStage::KeyNames keys = {"1", "2", "3"};
+    if (regrouped) {
+      stage.Regroup(keys);
+      stage.Keep(keys);
+    }
+    Trusted before = stage.trusted();
+    for (int round = 0; round < 3; ++round) {
+      stage.RotateKeys(7, &keys);
+      const Slot slot = stage.size();
+      stage.Renew();
+      stage.Keep(keys);
+      const Recovery renewal{slot, stage.At(slot)->hash};
+      EXPECT_EQ(stage.HeadProof(keys).legs.front().steps.size(), 2U);
+      stage.RotateKeys(4, &keys);
+
+      const Proof head = stage.HeadProof(keys);
+      const Trusted after{stage.origin(), {renewal}};
+      EXPECT_EQ(RenewalOf(head), renewal);
+      EXPECT_EQ(ClaimedBy(head).recoveries, after.recoveries);
+      EXPECT_TRUE(CheckProof(head, after).ok());
+      const std::string why = CheckProof(head, before).status().message();
+      EXPECT_TRUE(why.ends_with("--accept-recovery " + FormatRecovery(renewal))) << why;
+
+      const Proof voucher =
+          ProveRequest(stage.archive(), *stage.At(slot), 0, true, stage.SignedBy(keys)).value();
+      const Result<Proven> proven = CheckProof(voucher, before);
+      ASSERT_TRUE(proven.ok()) << proven.status().message();
+      EXPECT_EQ(proven->hash, renewal.second);
+      before = after;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace cairn::chain

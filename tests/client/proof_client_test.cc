@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/chain/proof_stage.h"
+#include "tests/chain/regroup_stage.h"
 #include "tests/client/fake_cluster.h"
 #include "tests/storage/temp_directory.h"
 
@@ -88,6 +89,56 @@ TEST_F(ProofClientTest, ARewrittenHistoryIsRefusedWithHeadsAndReceipts) {
 TEST_F(ProofClientTest, TheKeyInTheClusterFileCounts) {
   Show(Honest(), 30);
   fake_.cluster.cluster_key = chain::OriginOf(Honest().At(5).hash);
+  EXPECT_EQ(AskHead().status().code(), Code::kIntegrity);
+}
+
+/// A cluster that has renewed its keys twice.
+class RenewedClusterTest : public ProofClientTest {
+ protected:
+  RenewedClusterTest() {
+    for (int round = 0; round < 2; ++round) {
+      stage_.RotateKeys(5, &keys_);
+      stage_.Renew();
+      stage_.Keep(keys_);
+    }
+    fake_.cluster.cluster_key = stage_.origin();
+    fake_.SetAnswers([this](const api::CallBody& call) -> api::ReplyBody {
+      if (const auto* head = std::get_if<api::HeadCall>(&call)) {
+        return api::ProofFile{FormatProof(stage_.HeadProof(keys_, head->older))};
+      }
+      const Slot slot = std::min(std::get<api::ReceiptCall>(call).slot, newest_proven_);
+      return api::ProofFile{FormatProof(
+          ProveRequest(stage_.archive(), *stage_.At(slot), 0, true, stage_.SignedBy(keys_))
+              .value())};
+    });
+  }
+
+  chain::RegroupStage stage_;
+  chain::RegroupStage::KeyNames keys_ = {"1", "2", "3"};
+  Slot newest_proven_ = 100;  // The receipt of a later slot shows this one.
+};
+
+TEST_F(RenewedClusterTest, AClientConfirmsEachRenewalWithTheKeysBeforeIt) {
+  const std::string value =
+      chain::FormatRecovery({stage_.size() - 1, stage_.At(stage_.size() - 1)->hash});
+  for (int run = 0; run < 2; ++run) {
+    const auto head = AskHead();
+    ASSERT_TRUE(head.ok()) << head.status().message();
+    EXPECT_TRUE(head->news.ends_with("--accept-recovery " + value)) << head->news;
+  }
+}
+
+TEST_F(RenewedClusterTest, ARenewalThatTheEarlierKeysDidNotSignIsRefused) {
+  stage_.Recover({"1x", "2x", "3x"});
+  keys_ = {"1x", "2x", "3x"};
+  stage_.Keep(keys_);
+  stage_.Renew();
+  stage_.Keep(keys_);
+  EXPECT_EQ(AskHead().status().code(), Code::kIntegrity);
+}
+
+TEST_F(RenewedClusterTest, TheProofOfAnotherBlockConfirmsNothing) {
+  newest_proven_ = 8;  // the first renewal
   EXPECT_EQ(AskHead().status().code(), Code::kIntegrity);
 }
 

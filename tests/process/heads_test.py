@@ -1,10 +1,11 @@
 """A client remembers the newest head of a cluster, and notices when the history is another one."""
 
+import concurrent.futures
 import re
 import shutil
 
 from case import ProcessTest
-from cluster import clean_environment, run_cairn
+from cluster import COMMAND_TIMEOUT, clean_environment, run_cairn
 
 
 def size_of(proof):
@@ -23,6 +24,32 @@ class Heads(ProcessTest):
         head = cluster.cairn("head", "--node", asked, "--json")
         self.assertEqual(head.code, 0, head)
         self.assertGreater(size_of(head.json["proof"]), slot)
+
+    def test_backups_and_heads_of_one_user_run_side_by_side(self):
+        cluster = self.make_cluster(1).form()
+        user = clean_environment(CAIRN_CONFIG=cluster.config, CAIRN_TIMEOUT=COMMAND_TIMEOUT,
+                                 XDG_STATE_HOME=cluster.directory / "state")
+
+        def run(number):
+            cluster.put("key", str(number))
+            words = ("backup", cluster.directory / f"{number}.backup") if number % 2 else ("head",)
+            return run_cairn(*words, environment=user)
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            failed = [str(done) for done in pool.map(run, range(48)) if done.code != 0]
+        self.assertEqual(failed, [])
+
+    def test_a_head_that_can_not_be_stored_is_reported(self):
+        cluster = self.make_cluster(1).form()
+        file = cluster.directory / "a file"
+        file.touch()
+        for variables in ({"XDG_STATE_HOME": file}, {"XDG_STATE_HOME": "", "HOME": ""}):
+            user = clean_environment(CAIRN_CONFIG=cluster.config, **variables)
+            for words in (("head", "--json"), ("backup", "-")):
+                done = run_cairn(*words, environment=user)
+                self.assertEqual(done.code, 0, done)
+                self.assertRegex(done.err, "warning: .* the check for a rewritten history is off")
+        self.assertNotIn("warning", cluster.cairn("head").err, "/dev/null turns the check off")
 
     def test_a_client_notices_that_all_nodes_were_put_back_to_a_backup(self):
         cluster = self.make_cluster(3).form()

@@ -14,7 +14,7 @@ import ed25519
 
 PUT, TXN, IDENTIFY = 1, 3, 20
 RECEIPT, HEAD = 1, 3
-MOST_LEGS, MOST_BYTES = 1000, 8 << 20
+MOST_LEGS, MOST_BYTES = 20000, 8 << 20
 MOST_KEY, MOST_VALUE = 4096, 1 << 20
 # The y of all points whose order divides 8, in each encoding.
 SMALL_ORDER = {0, 1, ed25519.P - 1, ed25519.P, ed25519.P + 1} | {

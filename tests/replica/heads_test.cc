@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "chain/head.h"
+#include "chain/recovery.h"
+#include "chain/sha256.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {
@@ -226,6 +228,50 @@ TEST_F(HeadsTest, ARecoveryNeedsAnOperatorAndNoOldSigners) {
   EXPECT_EQ(node_.Tip(), 5U);
   EXPECT_EQ(node_->heads().lost(), std::nullopt);
   EXPECT_EQ(node_->heads().kept().size(), 2U);
+}
+
+/// Node 2 gets one new key after the other.
+class LongProofsTest : public HeadsTest {
+ protected:
+  void KeepTheNextList() {
+    node_.Pass(20'000);
+    AcceptAll(node_, ballot_);
+    node_.Pass(120'000);
+    node_.Forget();
+    SignOwn(Root(5));
+    node_.Hear(3, SignedBy(3, node_.Tip() + 1, Root(5)));
+  }
+  void ChangeKeysUpTo(std::size_t changes) {
+    for (std::size_t i = KeyChanges(); i < changes; ++i) {
+      node_.Peer(2).signer_key = chain::PublicHalf(chain::Sha256(std::to_string(i)).bytes);
+      KeepTheNextList();
+    }
+    ASSERT_EQ(KeyChanges(), changes);
+  }
+  std::size_t KeyChanges() { return node_->heads().succession().KeyChanges(); }
+};
+
+TEST_F(LongProofsTest, AnOperatorCanRenewTheKeysOnceTheNodeWarns) {
+  ChangeKeysUpTo(chain::kKeyChangesToWarn - 1);
+  EXPECT_EQ(node_->heads().LongProofsWarning(), "");
+  node_->heads().WantRecovery();
+  EXPECT_FALSE(node_->heads().IsRenewalDue());
+  ChangeKeysUpTo(chain::kKeyChangesToWarn);
+  EXPECT_NE(node_->heads().LongProofsWarning().find("cairn key recover"), std::string::npos);
+  EXPECT_FALSE(node_->heads().IsRenewalDue());
+  node_->heads().WantRecovery();
+  KeepTheNextList();
+  EXPECT_EQ(KeyChanges(), 0U);
+  EXPECT_EQ(node_->heads().LongProofsWarning(), "");
+}
+
+TEST_F(LongProofsTest, TheLeaderRenewsTheKeysAtTheLimit) {
+  ChangeKeysUpTo(chain::kMaxKeyChanges);
+  const Signers before = node_.machine().signers().signers;
+  KeepTheNextList();
+  EXPECT_EQ(KeyChanges(), 0U);
+  EXPECT_EQ(node_.machine().signers().signers, before);
+  EXPECT_FALSE(node_->heads().succession().MustKeep());
 }
 
 }  // namespace

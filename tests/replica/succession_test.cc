@@ -68,5 +68,37 @@ TEST_F(SuccessionTest, OnlyAFlaggedListNeedsNobodyToVouchForIt) {
   EXPECT_TRUE(Keeps(recovered, {"4", "5"}));
 }
 
+TEST_F(SuccessionTest, NoFlippedBitOfAHeadIsKept) {
+  stage_.Rekey("3b");
+  const std::string intact = stage_.SignedBy({"1", "2", "3b"});
+  const std::string without_third = stage_.SignedBy({"1", "2"});
+  ASSERT_TRUE(Started().HeadIfIntact(intact).has_value());
+  std::size_t repaired = 0;
+  for (std::size_t at = 0; at < intact.size(); ++at) {
+    std::string damaged = intact;
+    damaged[at] ^= 1;
+    const Succession succession = Started({damaged});
+    EXPECT_FALSE(succession.HeadIfIntact(damaged).has_value()) << at;
+    for (const HeadToKeep& head : succession.kept()) {
+      EXPECT_EQ(head.note, without_third) << at;
+      ++repaired;
+    }
+  }
+  EXPECT_GT(repaired, 0U);
+}
+
+// Otherwise the nodes would lose the heads that the proof of the renewal needs.
+TEST_F(SuccessionTest, ANewNodeKeepsTheHeadsBeforeARenewal) {
+  chain::RegroupStage::KeyNames keys = {"1", "2", "3"};
+  stage_.RotateKeys(3, &keys);
+  EXPECT_EQ(Started().KeyChanges(), 4U);
+  stage_.Renew();
+  Succession empty = Started();
+  EXPECT_EQ(empty.KeyChanges(), 0U);
+  EXPECT_FALSE(Keeps(empty, keys));
+  Succession complete = Started(stage_.archive().heads);
+  EXPECT_TRUE(Keeps(complete, keys));
+}
+
 }  // namespace
 }  // namespace cairn::replica

@@ -13,6 +13,10 @@ namespace {
 /// After this time the client asks another node.
 constexpr Micros kHeadPatience = 1 * kSecond;
 
+/// A proof must fit into one reply (codec/wire.h).
+constexpr std::size_t kMaxServedProofBytes =
+    2 * (kMaxKeyBytes + kMaxValueBytes) + std::size_t{60} * 1024;
+
 constexpr const char* kTooOldForProofs =
     "this client is too old for the cluster's proofs: it can't follow a change of members, and a "
     "majority of the keys before that change is gone. Use the program that the nodes run";
@@ -118,14 +122,42 @@ void Proofs::Serve(Micros now, const std::function<bool()>& time_is_up) {
   std::erase_if(waiting_, [&](Waiting& waiting) { return !time_is_up() && Answer(waiting, now); });
 }
 
+bool Proofs::AwaitsRenewal(Waiting& waiting) {
+  auto* const call = std::get_if<api::HeadCall>(&waiting.call);
+  if (call == nullptr || !call->recover) {
+    return false;
+  }
+  replica::Heads& heads = replica_->heads();
+  heads.WantRecovery();
+  if (!heads.lists().empty() && call->slot < heads.lists().back().last) {
+    call->slot =
+        heads.lists().back().last;  // The proof must show the list that the call has caused.
+    waiting.asked = false;
+  }
+  return heads.ProofsAreLong();
+}
+
+void Proofs::ReplyWith(const Waiting& waiting, Result<std::string> file) {
+  if (file.ok() && file->size() > kMaxServedProofBytes) {
+    file = Status(Code::kTooLarge,
+                  "the proof has " + std::to_string(file->size()) +
+                      " bytes, which is too much for one reply: use --hash-only, or shorten all "
+                      "proofs with `cairn key recover`");
+  }
+  if (file.ok()) {
+    door_->Reply(waiting.from, api::ProofFile{std::move(file).value()});
+  } else {
+    door_->Reply(waiting.from,
+                 api::Answer{file.status().code(), file.status().message(), 0, {}, 0});
+  }
+}
+
 bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (waiting.point) {
     return false;  // the replica always answers
   }
   replica::Heads& heads = replica_->heads();
-  if (const auto* head = std::get_if<api::HeadCall>(&waiting.call); head && head->recover) {
-    heads.WantRecovery();
-  }
+  const bool renews = AwaitsRenewal(waiting);
   const ClusterVersion speaks = waiting.from.speaks;
   if (!heads.CanConvince(speaks)) {
     door_->Reply(waiting.from, api::Answer{Code::kUsage, kTooOldForProofs, 0, {}, 0});
@@ -134,6 +166,13 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (heads.lost() && !heads.recovery_wanted()) {
     door_->Reply(waiting.from,
                  api::Answer{Code::kUnavailable, api::Describe(*heads.lost()), 0, {}, 0});
+    return true;
+  }
+  if (renews) {
+    if (heads.renewal_wanted() && now - waiting.since < kHeadPatience) {
+      return false;
+    }
+    ReplyWith(waiting, Status::Unavailable("the leader has not shortened the proofs yet"));
     return true;
   }
   const Slot slot = SlotOf(waiting.call);
@@ -157,12 +196,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   } else if (now - waiting.since < kHeadPatience) {
     return false;
   }
-  if (file.ok()) {
-    door_->Reply(waiting.from, api::ProofFile{std::move(file).value()});
-  } else {
-    door_->Reply(waiting.from,
-                 api::Answer{file.status().code(), file.status().message(), 0, {}, 0});
-  }
+  ReplyWith(waiting, std::move(file));
   return true;
 }
 

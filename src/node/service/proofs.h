@@ -46,6 +46,9 @@ class Proofs {
     bool asked = false;                        // for a head
   };
   std::size_t Begin(Waiting&& waiting);
+  /// Takes the next step of `cairn key recover`. Returns true while the call must wait for a renewal.
+  bool AwaitsRenewal(Waiting& waiting);
+  void ReplyWith(const Waiting& waiting, Result<std::string> file);
   /// True if the call was answered.
   bool Answer(Waiting& waiting, Micros now);
   [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const Waiting& waiting);

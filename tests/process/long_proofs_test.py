@@ -1,0 +1,64 @@
+"""Proofs and backups after a thousand changes of keys, which takes minutes to reach."""
+
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
+
+import oracle  # noqa: E402
+from case import ProcessTest  # noqa: E402
+from cluster import wait_until  # noqa: E402
+
+
+def newest_head(node):
+    return max((path.name for path in node.data.glob("history/heads/" + "?" * 20)), default="")
+
+
+def change_keys(cluster, times):
+    """Starts the followers in turn without their signing keys."""
+    leader = cluster.leader()
+    followers = [node for node in cluster.nodes.values() if node.id != leader]
+    for number in range(times):
+        node, before = followers[number % 2], newest_head(cluster[leader])
+        node.kill()
+        for path in node.data.glob("key*"):
+            path.unlink()
+        node.start()
+        wait_until("all nodes keep the next head",
+                   lambda before=before: min(map(newest_head, cluster.nodes.values())) > before)
+
+
+class LongProofsSoak(ProcessTest):
+    def assert_proves_from(self, cluster, key):
+        """Returns the value that offline verifiers need. Commands with a cluster need none."""
+        receipt, backup = cluster.directory / "receipt", cluster.directory / "backup"
+        for words in (("receipt", "--of", "k", "-o", receipt), ("head",), ("backup", backup)):
+            done = cluster.cairn(*words, "--cluster-key", key)
+            self.assertEqual(done.code, 0, done)
+        (value,) = cluster.cairn("key", "recover", "--json").json["recoveries"]
+        self.assertIn("--accept-recovery " + value, done.err)
+        for words in (("prove", "verify", receipt), ("backup", "verify", backup)):
+            refused = cluster.cairn(*words, "--cluster-key", key)
+            self.assertEqual((refused.code, value in refused.err), (6, True), refused)
+            done = cluster.cairn(*words, "--cluster-key", key, "--accept-recovery", value)
+            self.assertEqual(done.code, 0, done)
+        slot, block = value.split(":")
+        accepted = [(int(slot), bytes.fromhex(block))]
+        self.assertIsNone(oracle.judge(receipt.read_bytes(), key, accepted))
+        self.assertNotIn("changes of keys", cluster.cairn("status").text)
+        return value
+
+    def test_a_warning_comes_first_and_proofs_and_backups_never_stop(self):
+        cluster = self.make_cluster(3).form()
+        key, old = cluster.cairn("key").text.strip(), cluster.directory / "old"
+        self.assertEqual(cluster.cairn("put", "k", "v", "--receipt", old).code, 0)
+        change_keys(cluster, 500)
+        self.assertIn("cairn key recover", cluster.cairn("status").text)
+        cluster[cluster.leader()].says("proofs contain 500 changes of keys")
+        self.assertEqual(cluster.cairn("key", "recover").code, 0)
+        first = self.assert_proves_from(cluster, key)
+        change_keys(cluster, 1010)
+        self.assertNotEqual(self.assert_proves_from(cluster, key), first)
+        self.assertEqual(cluster.cairn("prove", "verify", old, "--cluster-key", key).code, 0)
+        cluster.stop()
+        cluster.verify_all()
