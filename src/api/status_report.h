@@ -66,6 +66,7 @@ struct ReplicaStatus {
 /// What a node last heard of a peer that it is connected with.
 struct PeerProgress {
   NodeId node = 0;
+  /// 0 while the chain gives it a vote of which it may not know yet, so that no client counts that vote.
   Incarnation incarnation = 0;
   Slot decided = 0;
   ClusterVersion speaks = kFirstVersion;

@@ -33,7 +33,8 @@ MemberState StateOfMember(const Member& member, const api::StatusReport* own,
   if (own != nullptr) {
     const std::string& role = own->replica.role;
     state.connected = true;
-    state.counts = member.votes() && role != "learner" && role != "removed" && role != "paused";
+    state.counts = member.votes() && role != "learner" && role != "removed" && role != "paused" &&
+                   (own->incarnation == 0 || member.VotesAs(own->incarnation));
     state.decided = own->replica.decided;
     state.speaks = own->replica.speaks;
   }
@@ -43,7 +44,9 @@ MemberState StateOfMember(const Member& member, const api::StatusReport* own,
   const std::vector<api::PeerProgress>& linked = leader->members.linked;
   const auto heard = std::ranges::find(linked, member.id, &api::PeerProgress::node);
   state.connected = heard != linked.end();
-  state.counts = state.connected && member.VotesAs(heard->incarnation);
+  // Until the leader can confirm a vote, only the member's own report shows that it counts.
+  state.counts = state.connected &&
+                 (heard->incarnation == 0 ? state.counts : member.VotesAs(heard->incarnation));
   // What answers this client may be the node that this one has replaced.
   if (state.connected && (own == nullptr || own->incarnation != heard->incarnation)) {
     state.decided = heard->decided;

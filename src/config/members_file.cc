@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -128,6 +129,26 @@ NodeAddress AddressOf(const Member& member) {
     node.key = keys::PublicKey{address.key};
   }
   return node;
+}
+
+std::vector<NodeId> FoundersOf(const Members& members) {
+  std::set<NodeId> ids;
+  for (const Member& member : members.all) {
+    if (member.admitted == 0) {
+      ids.insert(member.id);
+    }
+  }
+  for (const FormerMember& former : members.former) {
+    if (former.member.admitted == 0) {
+      ids.insert(former.member.id);
+    }
+  }
+  return {ids.begin(), ids.end()};
+}
+
+bool HasChanged(const Members& members) {
+  return std::ranges::any_of(members.former, &FormerMember::removed) ||
+         std::ranges::any_of(members.all, [](const Member& each) { return each.admitted != 0; });
 }
 
 const NodeAddress* OverridingEntry(const Members& members, NodeId node, const Cluster& file) {

@@ -15,6 +15,12 @@ namespace cairn::config {
 [[nodiscard]] std::vector<Member> TableEntriesOf(const Cluster& file);
 [[nodiscard]] NodeAddress AddressOf(const Member& member);
 
+/// The ids of the first table's members, ascending, as far as the table remembers them.
+[[nodiscard]] std::vector<NodeId> FoundersOf(const Members& members);
+/// Whether a member was ever added or removed. An empty directory then needs a file with the cluster key,
+/// because the file's nodes no longer give the genesis block.
+[[nodiscard]] bool HasChanged(const Members& members);
+
 /// The file's entry of the node, if that takes the place of the table's; else null. An untouched entry is
 /// only what the first leader's file said. Another file may name a proxy, a copy of the cluster, or a new key.
 [[nodiscard]] const NodeAddress* OverridingEntry(const Members& members, NodeId node,

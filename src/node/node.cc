@@ -445,7 +445,8 @@ void Node::SayWhatChanged() {
   news_.Look({.status = status,
               .leadership = replica_.leadership(),
               .fetched = replica_.fetched(),
-              .who = machine().incarnations()},
+              .who = machine().incarnations(),
+              .confirmed = replica_.ConfirmedVoters()},
              replica_now_);
   if (const auto complaint = clock_.Complaint(status.ahead, status.skew, last_turn_)) {
     spdlog::warn(*complaint);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 
 #include "config/members_file.h"
 
@@ -11,6 +12,10 @@ namespace cairn::node {
 namespace {
 
 using MaybeKey = std::optional<keys::PublicKey>;
+
+// The printed file has the cluster key. A file that is edited by hand may lack it.
+constexpr std::string_view kRenewFile =
+    "replace the file by what `cairn member list --toml` prints, and run `cairn keys reload`";
 
 MaybeKey LinkKeyOf(const Member& member) { return config::AddressOf(member).key; }
 
@@ -62,8 +67,7 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
   // Only a node's own entry is known to be true. An update from a stale file would undo a move.
   const std::string advice =
       id == self ? fmt::format("`cairn member update {}` with its file records that", id)
-                 : "if the file is out of date, replace it by what `cairn member list --toml` "
-                   "prints, and run `cairn keys reload`";
+                 : fmt::format("if the file is out of date, {}", kRenewFile);
   const std::string ours = PlaceText(listed.address);
   if (const std::string theirs = PlaceText(member.address); ours != theirs) {
     sentences->push_back(fmt::format("node {} {} {}, and the chain knows it at {}: {}", id,
@@ -86,6 +90,12 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
                 id)
           : fmt::format("the cluster file has another key of node {} than the chain{}: {}", id,
                         members.IsUntouched(id) ? "" : ", and both are admitted", advice));
+}
+
+/// Whether an empty directory with this file would get another genesis block than the cluster's.
+bool LacksClusterKey(const Members& members, const config::Cluster& file) {
+  return file.cluster_key.empty() && config::HasChanged(members) &&
+         config::ParametersOf(file).nodes != config::FoundersOf(members);
 }
 
 }  // namespace
@@ -174,18 +184,25 @@ std::vector<std::string> DifferencesOf(const Members& members, const config::Clu
       CompareEntry(members, *member, config::MemberOf(*listed), self, &sentences);
     } else if (member != nullptr) {
       sentences.push_back(fmt::format(
-          "node {} is a member, and the cluster file lacks it: `cairn member list --toml` prints a "
-          "file with all members",
+          "node {} is a member, and was not in the cluster file when this node read it: add it if "
+          "it is still missing (`cairn member list --toml` prints all members), and run `cairn "
+          "keys reload`",
           id));
     } else if (listed != nullptr && removal != nullptr) {
       sentences.push_back(fmt::format(
-          "node {} is in the cluster file, and was removed at slot {}: you can delete its entry",
-          id, removal->until));
+          "node {} was removed at slot {}, and was in the cluster file when this node read it: {}",
+          id, removal->until, kRenewFile));
     } else if (listed != nullptr) {
       sentences.push_back(fmt::format(
           "node {} is in the cluster file, but is not a member: `cairn member add {}` makes it one",
           id, id));
     }
+  }
+  if (LacksClusterKey(members, file)) {
+    sentences.push_back(fmt::format(
+        "the cluster file had no cluster key when this node read it, so the node can't rejoin if "
+        "it loses its data directory: {}",
+        kRenewFile));
   }
   return sentences;
 }

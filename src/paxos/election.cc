@@ -52,6 +52,9 @@ void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat
     return;
   }
   peer.beat_at = now;
+  if (heartbeat.sent != 0) {
+    peer.silence.HeardBeat(heartbeat.sent, now);
+  }
   // An echo from another life of this process, or from before an outage, means nothing.
   const Micros earliest = std::max(began_, peer.silence.back_at());
   if (heartbeat.echo != 0 && heartbeat.echo >= earliest && heartbeat.echo <= now &&
@@ -102,6 +105,11 @@ Micros Election::ToAndFrom(NodeId node) const {
 Micros Election::HeardAt(NodeId node) const {
   const Peer* const peer = known_.Find(node);
   return peer == nullptr ? 0 : peer->silence.last();
+}
+
+bool Election::BeatsAfter(NodeId node, Micros time) const {
+  const Peer* const peer = known_.Find(node);
+  return peer != nullptr && peer->beat_at > time;
 }
 
 bool Election::Heard(NodeId node, Micros now) const {

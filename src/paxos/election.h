@@ -62,6 +62,9 @@ class Election {
 
   /// When the node was last heard; 0: never.
   [[nodiscard]] Micros HeardAt(NodeId node) const;
+  /// Whether a new heartbeat of the node has come after that time. An earlier one may describe a process
+  /// that has ended.
+  [[nodiscard]] bool BeatsAfter(NodeId node, Micros time) const;
   /// Whether the node was heard lately.
   [[nodiscard]] bool Heard(NodeId node, Micros now) const;
   /// Whether the node was heard lately, says that it hears this node, and is not given up as

@@ -9,7 +9,7 @@
 namespace cairn::paxos {
 
 Log::Log(const std::vector<BlockPtr>& blocks, Slot decided, Members members)
-    : decided_(decided), members_(std::move(members)) {
+    : decided_(decided), members_(std::move(members)), decided_at_start_(decided) {
   CAIRN_CHECK(!blocks.empty() && blocks.front()->slot() <= decided,
               "a log holds its decided block");
   blocks_.push_back(blocks.front());
@@ -66,6 +66,11 @@ std::vector<BlockPtr> Log::Part(Slot slot, Slot last, std::size_t max_blocks,
   return blocks;
 }
 
+Slot Log::VoteSince(NodeId voter) const {
+  const auto found = vote_since_.find(voter);
+  return found == vote_since_.end() ? decided_at_start_ : found->second;
+}
+
 void Log::Append(BlockPtr block) {
   CAIRN_CHECK(block->slot() == tip() + 1 && block->header.parent == tip_hash(),
               "R4: a block is accepted only on top of its parent");
@@ -91,6 +96,11 @@ bool Log::Decide(Slot slot) {
   }
   const std::uint64_t before = changes_;
   while (!undecided_.empty() && undecided_.begin()->first <= decided_) {
+    for (const Member& member : undecided_.begin()->second.all) {
+      if (member.votes() && !members_.Votes(member.id, member.incarnation)) {
+        vote_since_[member.id] = undecided_.begin()->first;
+      }
+    }
     members_ = std::move(undecided_.begin()->second);
     undecided_.erase(undecided_.begin());
     ++changes_;

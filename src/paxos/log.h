@@ -62,6 +62,9 @@ class Log {
   [[nodiscard]] Incarnations IncarnationsAt(Slot slot) const {
     return MembersAt(slot).incarnations();
   }
+  /// A slot from which the voter has its vote in its present incarnation: that of the block that gave the
+  /// vote, or the decided slot at the start of this process if that is later.
+  [[nodiscard]] Slot VoteSince(NodeId voter) const;
   /// Whether an undecided block names members.
   [[nodiscard]] bool HasUndecidedChange() const { return !undecided_.empty(); }
   /// Whether the tables in these blocks keep the rules of common/members.h. True if the blocks do not
@@ -79,6 +82,8 @@ class Log {
   Members members_;
   std::map<Slot, Members> undecided_;  // after each undecided block that names members
   std::uint64_t changes_ = 0;
+  Slot decided_at_start_;
+  std::map<NodeId, Slot> vote_since_;  // for the votes that were decided since then
 };
 
 }  // namespace cairn::paxos

@@ -5,11 +5,13 @@
 // Silence: the longest time between two messages of a node in the last minute or so. The mean is of
 // no use: a lossy network or a busy machine is quick a hundred times and then slow, and each time
 // that this is taken for a failure costs an election. An outage is no sample: a long silence
-// of a peer that had been well tells nothing about the next one.
+// of a peer that had been well tells nothing about the next one. A stop of about a second is no sample either.
+// A slow network delivers a backlog of heartbeats after such a silence; a stopped peer has sent none.
 //
 // RoundTrip: mean and deviation, as in TCP (RFC 6298), for messages that are merely sent again.
 
 #include <algorithm>
+#include <optional>
 
 #include "common/types.h"
 
@@ -30,7 +32,29 @@ class Silence {
     heard_at_ = now;
   }
   /// The peer has a new life: the time in which it was absent does not count.
-  void BeginAnew() { heard_ = false; }
+  void BeginAnew() {
+    heard_ = false;
+    pause_.reset();
+  }
+  /// Call it after Heard if the message is a new heartbeat. `sent` is by the peer's clock. Takes back the
+  /// weight of the last pause if the heartbeats go on at their usual pace.
+  void HeardBeat(Micros sent, Micros now) {
+    if (!pause_) {
+      return;
+    }
+    if (pause_->first_beat_at == 0) {
+      pause_->first_beat_at = now;
+      pause_->first_sent = sent;
+    }
+    const Micros passed = now - pause_->first_beat_at;
+    if (sent > pause_->first_sent + passed + pause_->gap / 2) {
+      pause_.reset();  // The network has held these heartbeats back.
+    } else if (passed > floor_) {
+      longest_ = pause_->longest;
+      longest_at_ = pause_->longest_at;
+      pause_.reset();
+    }
+  }
 
   /// When the last message came; 0 if there was none.
   [[nodiscard]] Micros last() const { return heard_at_; }
@@ -54,7 +78,21 @@ class Silence {
   /// A peer that is not heard for this long between two outages is slow.
   static constexpr Micros kWell = 1'000'000;
 
+  /// A long silence that may turn out to be a stop, and the longest silence before it.
+  struct Pause {
+    Micros gap = 0;
+    Micros longest = 0;
+    Micros longest_at = 0;
+    Micros first_beat_at = 0;  // of the first heartbeat after it; 0: none has come
+    Micros first_sent = 0;
+  };
+
   void Weigh(Micros gap, Micros now) {
+    if (gap > 2 * floor_ && gap <= kLongestPause) {
+      pause_ = Pause{gap, longest_, longest_at_};
+    } else if (gap > floor_) {
+      pause_.reset();
+    }
     if (gap > kLongestPause) {
       const bool was_well = back_at_ == 0 || heard_at_ - back_at_ >= kWell;
       back_at_ = now;
@@ -87,6 +125,7 @@ class Silence {
   Micros back_at_ = 0;
   Micros longest_ = 0;
   Micros longest_at_ = 0;
+  std::optional<Pause> pause_;
 };
 
 /// Round trips to one peer.

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "config/members_file.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -54,6 +55,9 @@ struct Attendance {
       }
       const ReplicaStatus& status = *found;
       (status.role == "learner" ? learners : voters).push_back(member.id);
+      if (status.role == "learner" || status.role == "forming") {
+        without_vote.push_back(member.id);
+      }
       forming = forming || status.role == "forming";
       // A learner can't say why there is no leader.
       if (newest == nullptr || Rank(*newest) < Rank(status)) {
@@ -75,6 +79,7 @@ struct Attendance {
   std::vector<NodeId> silent;
   std::vector<NodeId> learners;  // those that have lost their vote
   std::vector<NodeId> voters;
+  std::vector<NodeId> without_vote;  // the learners, and those that have no block yet
   const ReplicaStatus* newest = nullptr;
   bool forming = false;
 };
@@ -154,6 +159,9 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   if (const std::vector<NodeId> old = NotHeeded(reports); !old.empty()) {
     words += "; from an old cluster or disk, and ignored by the others: " + text::NodesText(old);
   }
+  if (leader != 0 && !there.without_vote.empty()) {
+    words += "; no vote yet: " + text::NodesText(there.without_vote);
+  }
   return words + WithoutVoteText(reports, table);
 }
 
@@ -192,6 +200,28 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
           " has the block 1 " + first->report->formed->Hex() + ", what answers as node " +
           std::to_string(report.node) + " has " + report.report->formed->Hex() +
           ": compare the addresses in the cluster file.");
+    }
+  }
+}
+
+/// Reports a member that has lost its directory and tries to form a cluster of other nodes than the founders.
+/// It has another genesis block, so it never rejoins by itself.
+void CompareFounders(const std::vector<client::NodeReport>& reports, Summary* summary) {
+  const client::Roll& roll = summary->roll;
+  const std::vector<NodeId> founders = config::FoundersOf(roll.table);
+  for (const client::MemberState& state : roll.members) {
+    const api::StatusReport* const own = client::ReportOf(reports, state.member.id);
+    if (own == nullptr || own->replica.role != "forming" || state.connected ||
+        config::FoundersOf(own->members.table) == founders || !config::HasChanged(roll.table)) {
+      continue;
+    }
+    summary->warnings.push_back(
+        "CAN'T REJOIN: node " + std::to_string(state.member.id) +
+        " has no blocks, and tries to form a new cluster, because its cluster file has no `key`. "
+        "Stop it, give it the file that `cairn member list --toml` prints, move its data "
+        "directory away, and start it again.");
+    if (summary->problem.ok()) {
+      summary->problem = Status::Usage(summary->warnings.back());
     }
   }
 }
@@ -268,6 +298,7 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
                     : summary.quorum         ? Status::Ok()
                                              : Status::Unavailable(summary.words);
   CompareClusters(reports, &summary);
+  CompareFounders(reports, &summary);
   CompareEras(reports, &summary);
   CompareVersions(reports, &summary);
   for (const client::NodeReport& report : reports) {

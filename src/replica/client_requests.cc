@@ -91,8 +91,12 @@ void ClientRequests::Follow(NodeId leader, const Ballot& ballot) {
 }
 
 void ClientRequests::Forward(Token token) {
-  waiting_.HandTo(token, known_leader_);
   const WaitingRequest& waiting = *waiting_.Find(token);
+  if (waiting.manage &&
+      MayHaveNewBinary(core_, known_leader_, waiting.manage->needs(), waiting.since)) {
+    return;  // The call stays parked, and each tick tries again.
+  }
+  waiting_.HandTo(token, known_leader_);
   if (known_leader_ != core_.options.self) {
     // The leader knows the cluster version best, but an older one would drop the request.
     const paxos::Heartbeat* const last = core_.election.Last(known_leader_);

@@ -10,6 +10,19 @@
 #include "text/text.h"
 
 namespace cairn::replica {
+namespace {
+
+/// If only the leader knows that a vote is decided, the vote is lost with the leader. It is safe once the
+/// voter has stored the decision, as its heartbeat shows, or once a quorum has closed a later change.
+bool HasConfirmedVote(const Core& core, NodeId peer) {
+  const paxos::Heartbeat* const last = core.election.Last(peer);
+  const Members& table = core.members();
+  const Slot since = core.log().VoteSince(peer);
+  return last != nullptr && core.Votes(peer) &&
+         (last->decided >= since || (!table.open && table.voters_changed >= since));
+}
+
+}  // namespace
 
 api::Situation Replica::Assess() const {
   using Kind = api::Situation::Kind;
@@ -143,10 +156,20 @@ api::MembersStatus Replica::ReportMembers() const {
   for (const NodeId node : core_.election.peers()) {
     if (core_.election.Linked(node, core_.now)) {
       const paxos::Heartbeat& last = *core_.election.Last(node);
-      status.linked.push_back({node, core_.LifeOf(node), last.decided, last.speaks});
+      const bool is_unconfirmed = core_.Votes(node) && !HasConfirmedVote(core_, node);
+      status.linked.push_back(
+          {node, is_unconfirmed ? 0 : core_.LifeOf(node), last.decided, last.speaks});
     }
   }
   return status;
+}
+
+Incarnations Replica::ConfirmedVoters() const {
+  Incarnations voters = core_.members().incarnations();
+  std::erase_if(voters, [this](const auto& voter) {
+    return voter.first == core_.options.self ? !IsVoter() : !HasConfirmedVote(core_, voter.first);
+  });
+  return voters;
 }
 
 }  // namespace cairn::replica

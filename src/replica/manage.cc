@@ -1,6 +1,7 @@
 // What a leader does for the calls of admins (api/manage.h), and the replica's part in handing over
 // (handover.h).
 
+#include <algorithm>
 #include <utility>
 
 #include "replica/pruning.h"
@@ -34,6 +35,11 @@ std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
     return UpgradedAnswer(core_);
   }
   if ((lacks_table ? changes_.InFlight() : NextBlockHas(core_, version)) || handover_.active()) {
+    return std::nullopt;
+  }
+  if (std::ranges::any_of(core_.members().all, [&](const Member& member) {
+        return core_.IsThere(member.id) && MayHaveNewBinary(core_, member.id, version, call.since);
+      })) {
     return std::nullopt;
   }
   const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)

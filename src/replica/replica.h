@@ -204,6 +204,8 @@ class Replica {
   [[nodiscard]] api::ReplicaStatus Report() const;
   /// It copies the table: call it for a status, not in each turn.
   [[nodiscard]] api::MembersStatus ReportMembers() const;
+  /// The voters whose vote is known to survive the loss of any other node. Only these may be reported as voting.
+  [[nodiscard]] Incarnations ConfirmedVoters() const;
   [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return requests_.Queue(); }
   /// Whether this node has heard the other one lately.
   [[nodiscard]] bool Hears(NodeId node) const { return core_.election.Heard(node, core_.now); }

@@ -105,6 +105,11 @@ ClusterVersion SpokenByAll(const Core& core) {
   return version;
 }
 
+bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version, Micros since) {
+  const paxos::Heartbeat* const last = core.election.Last(node);
+  return last != nullptr && last->speaks < version && !core.election.BeatsAfter(node, since);
+}
+
 Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
   Status absent;
   for (const Member& member : core.members().all) {

@@ -31,6 +31,10 @@ namespace cairn::replica {
 
 /// The greatest version that all members speak; 0 unless all are linked.
 [[nodiscard]] ClusterVersion SpokenByAll(const Core& core);
+/// Whether the peer does not support that version, but only by a heartbeat from before `since`. It may have
+/// been restarted with a newer binary, so a call that arrived then must wait for its next heartbeat.
+[[nodiscard]] bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version,
+                                    Micros since);
 /// Whether the leader may seal the kVersion of the call. Usage if a program is too old, Unavailable if a
 /// node is not linked.
 [[nodiscard]] Status CheckUpgrade(const Core& core, const api::ManageCall& call);

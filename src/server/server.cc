@@ -19,6 +19,7 @@
 #include "config/cluster.h"
 #include "config/host.h"
 #include "config/listen.h"
+#include "config/members_file.h"
 #include "config/own_key.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/tcp.h"
@@ -217,6 +218,74 @@ std::uint16_t DevPort() {
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::atoi(port));
 }
 
+/// The cluster file, with the key and the address that the command gives its node.
+Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
+  const auto file = config::FindClusterFile(command.config);
+  if (!file.ok()) {
+    return file.status();
+  }
+  auto cluster = config::LoadCluster(file.value());
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (cluster->Find(command.id) == nullptr) {
+    std::vector<NodeId> known;
+    for (const config::NodeAddress& node : cluster->nodes) {
+      known.push_back(node.id);
+    }
+    return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
+                         ": choose one of its nodes, " + text::JoinWords(known, "or") +
+                         ", or name another file with --config");
+  }
+  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
+    return safe;
+  }
+  config::Cluster placed = std::move(cluster).value();
+  placed.listen = command.listen;
+  return placed;
+}
+
+/// Restarts a node that waits to join when its cluster file has changed in a way that matters for joining.
+class JoinFileWatch {
+ public:
+  /// None of the arguments is owned.
+  JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster,
+                const TerminalKeeper& keeper)
+      : command_(command), keeper_(keeper), used_(TextOf(cluster)), last_(used_) {}
+
+  void Poll() {
+    const Result<config::Cluster> file = ClusterToServe(command_);
+    const std::string text = file.ok() ? TextOf(file.value()) : file.status().message();
+    // A file that is being written may be incomplete, so two reads must agree.
+    const bool is_stable = std::exchange(last_, text) == text;
+    if (!is_stable || text == used_) {
+      return;
+    }
+    if (file.ok()) {
+      keeper_.Restore();
+      start::RestartAfterProgress("the cluster file " + file->path + " has changed");
+    }
+    if (std::exchange(logged_, text) != text) {
+      spdlog::warn("keeps the cluster file as it was at the start: {}", text);
+    }
+  }
+
+ private:
+  static std::string TextOf(const config::Cluster& file) {
+    return config::FormatCluster(file, {.all = config::TableEntriesOf(file)}, file.cluster_key);
+  }
+
+  const ServerCommand& command_;
+  const TerminalKeeper& keeper_;
+  const std::string used_;
+  std::string last_;
+  std::string logged_;
+};
+
 Result<node::DurableState> StartUpAloud(const ServerCommand& command,
                                         const config::Cluster& cluster,
                                         const TerminalKeeper& keeper, Signals& signals,
@@ -225,15 +294,17 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
   const std::string directory =
       command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
   ProgressBar bar;
-  return start::StartUp(directory, cluster, command.id,
-                        {[](const std::string& line) { spdlog::warn(line); },
-                         [&bar](Slot done, Slot all) { bar.Show(done, all); },
-                         [&keeper](const std::string& why) {
-                           keeper.Restore();
-                           start::RestartNow(why);
-                         },
-                         [](const std::string& line) { spdlog::info(line); },
-                         [manager](const std::string& line) { manager->Waiting(line); }});
+  JoinFileWatch watch(command, cluster, keeper);
+  return start::StartUp(
+      directory, cluster, command.id,
+      {[](const std::string& line) { spdlog::warn(line); },
+       [&bar](Slot done, Slot all) { bar.Show(done, all); },
+       [&keeper](const std::string& why) {
+         keeper.Restore();
+         start::RestartNow(why);
+       },
+       [](const std::string& line) { spdlog::info(line); },
+       [manager](const std::string& line) { manager->Waiting(line); }, [&watch] { watch.Poll(); }});
 }
 
 /// Who can change the cluster file can let anybody in.
@@ -315,37 +386,6 @@ void Depart(node::Node* node, Signals& signals) {
   }
 }
 
-/// The cluster file, with the key and the address that the command gives its node.
-Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
-  const auto file = config::FindClusterFile(command.config);
-  if (!file.ok()) {
-    return file.status();
-  }
-  auto cluster = config::LoadCluster(file.value());
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
-  if (cluster->Find(command.id) == nullptr) {
-    std::vector<NodeId> known;
-    for (const config::NodeAddress& node : cluster->nodes) {
-      known.push_back(node.id);
-    }
-    return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
-                         ": choose one of its nodes, " + text::JoinWords(known, "or") +
-                         ", or name another file with --config");
-  }
-  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
-  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
-    return safe;
-  }
-  config::Cluster placed = std::move(cluster).value();
-  placed.listen = command.listen;
-  return placed;
-}
-
 }  // namespace
 
 int RunServer(const ServerCommand& command) {
@@ -388,7 +428,7 @@ int RunServer(const ServerCommand& command) {
   if (const auto& why = node.value()->must_restart()) {
     keeper.Restore();
     if (node.value()->has_new_base()) {
-      start::RestartOnNewBase(*why);
+      start::RestartAfterProgress(*why);
     }
     start::RestartNow(*why);
   }

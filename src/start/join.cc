@@ -25,7 +25,8 @@ constexpr Micros kNewReasonAfter = kSecond;
 constexpr Micros kSameReasonAfter = 30 * kSecond;
 
 std::string HowToForm(const config::Cluster& cluster) {
-  return "To form a new, empty cluster instead, remove `key` from [cluster] in " + cluster.path;
+  return "Only if you want a new, empty cluster instead, remove `key` from [cluster] in " +
+         cluster.path;
 }
 
 /// Why this node is of no help.
@@ -44,10 +45,12 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
                        const config::Cluster& cluster, NodeId self) {
   std::string obstacles;
   bool is_denied = false;
+  bool has_other_key = false;
   for (const client::NodeReport& node : reports) {
     if (node.node != self) {
       obstacles += (obstacles.empty() ? "" : "; ") + ObstacleAt(node);
       is_denied = is_denied || node.refused == Code::kDenied;
+      has_other_key = has_other_key || (node.report && !node.report->cluster_key.empty());
     }
   }
   if (is_denied) {
@@ -57,8 +60,14 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
         "machine, `cairn member replace {0}` ({1})",
         self, obstacles));
   }
-  return Status::Unavailable(fmt::format("no node shows the cluster key of its file ({}). {}",
-                                         obstacles, HowToForm(cluster)));
+  return Status::Unavailable(fmt::format(
+      "no node shows the cluster key of its file ({}). {}; this node notices a change of the file. "
+      "{}",
+      obstacles,
+      has_other_key ? "If that is your cluster, write its key into the file as `key`, and "
+                      "otherwise correct the addresses"
+                    : "Start the other nodes, or correct their addresses",
+      HowToForm(cluster)));
 }
 
 /// One at a time, because a node that has pruned keeps these blocks outside its chain.
@@ -149,7 +158,8 @@ Result<Founding> AskForFounding(client::Client* client, NodeId self) {
 }
 
 Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
-                               const std::function<void(const std::string&)>& say) {
+                               const std::function<void(const std::string&)>& say,
+                               const std::function<void()>& between_tries) {
   config::Cluster others = cluster;
   std::erase_if(others.nodes, [self](const config::NodeAddress& node) { return node.id == self; });
   if (others.nodes.empty()) {
@@ -184,6 +194,9 @@ Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
         said_at = now;
       }
       std::this_thread::sleep_for(kJoinPause);
+      if (between_tries) {
+        between_tries();
+      }
     }
   }
 }

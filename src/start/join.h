@@ -29,8 +29,9 @@ struct Founding {
 [[nodiscard]] Result<Founding> AskForFounding(client::Client* client, NodeId self);
 
 /// Asks until it succeeds. Meanwhile `say` gets the reason now and then, and so do clients at the node's port.
-/// Usage if the file has no other node; else the errors of ClientDoor::Open.
+/// `between_tries` may be null. Usage if the file has no other node; else the errors of ClientDoor::Open.
 [[nodiscard]] Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
-                                             const std::function<void(const std::string&)>& say);
+                                             const std::function<void(const std::string&)>& say,
+                                             const std::function<void()>& between_tries);
 
 }  // namespace cairn::start

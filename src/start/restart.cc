@@ -75,7 +75,7 @@ void RestartNow(const std::string& sentence) {
   ExecuteAgain(arguments, why);
 }
 
-void RestartOnNewBase(const std::string& sentence) {
+void RestartAfterProgress(const std::string& sentence) {
   spdlog::info("{}. This node restarts.", sentence);
   ExecuteAgain(Arguments(), sentence);
 }

@@ -11,7 +11,7 @@ namespace cairn::start {
 /// several restarts within a minute, or if it can't restart, it ends with exit code 6 instead, so
 /// that a node does not crash in a loop.
 [[noreturn]] void RestartNow(const std::string& sentence);
-/// Like RestartNow, for a node that has taken a new base. That is progress, so it does not count as a crash.
-[[noreturn]] void RestartOnNewBase(const std::string& sentence);
+/// Like RestartNow, for a new base or a corrected cluster file. That is progress, so it does not count as a crash.
+[[noreturn]] void RestartAfterProgress(const std::string& sentence);
 
 }  // namespace cairn::start

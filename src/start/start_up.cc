@@ -442,12 +442,15 @@ Status MadeForOtherNodes(const node::DurableState& memory, const std::string& in
 
 Result<Founding> AwaitFoundingAloud(const config::Cluster& cluster, NodeId self,
                                     const StartUpTalk& talk) {
-  return AwaitFounding(cluster, self, [&talk](const std::string& line) {
-    talk.say(line);
-    if (talk.waits) {
-      talk.waits(line);
-    }
-  });
+  return AwaitFounding(
+      cluster, self,
+      [&talk](const std::string& line) {
+        talk.say(line);
+        if (talk.waits) {
+          talk.waits(line);
+        }
+      },
+      talk.between_tries);
 }
 
 Status Join(node::DurableState* memory, const Founding& founding, const StartUpTalk& talk) {

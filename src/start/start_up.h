@@ -24,6 +24,8 @@ struct StartUpTalk {
   std::function<void(const std::string& line)> inform = nullptr;
   /// Also receives each line that says why the node still waits to join. May be null.
   std::function<void(const std::string& line)> waits = nullptr;
+  /// Called after each failed try to join. It may restart the process. May be null.
+  std::function<void()> between_tries = nullptr;
 };
 
 /// Errors: those of the storage classes, and Integrity if the chain does not verify (the message

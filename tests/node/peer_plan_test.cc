@@ -128,14 +128,25 @@ TEST_F(PeerPlanTest, ANodeThatOnlyTheFileNamesIsAdmittedAndNotDialled) {
   EXPECT_EQ(Differences(), "node 3 is in the cluster file, but is not a member|");
 }
 
+TEST_F(PeerPlanTest, AFileWithOtherNodesThanTheFoundersNeedsTheClusterKey) {
+  RemoveNode3();
+  EXPECT_EQ(Differences().find("cluster key"), std::string::npos);
+  file_.nodes.pop_back();
+  EXPECT_TRUE(Differences().starts_with("the cluster file had no cluster key")) << Differences();
+  file_.cluster_key = "cairn/key";
+  EXPECT_EQ(Differences(), "");
+}
+
 TEST_F(PeerPlanTest, EachDifferenceIsASentence) {
   RemoveNode3();
+  file_.cluster_key = "cairn/key";
   file_.nodes[0].host = "new";
   file_.nodes.erase(file_.nodes.begin() + 1);
   EXPECT_EQ(Differences(),
             "node 1 runs at new (client_port 5000, peer_port 5100), and the chain knows it at old "
-            "(client_port 5000, peer_port 5100)|node 2 is a member, and the cluster file lacks it|"
-            "node 3 is in the cluster file, and was removed at slot 9|");
+            "(client_port 5000, peer_port 5100)|node 2 is a member, and was not in the cluster "
+            "file when this node read it|"
+            "node 3 was removed at slot 9, and was in the cluster file when this node read it|");
   table_.changed = 0;
   EXPECT_EQ(Differences(), "") << "the chain has no table";
 }

@@ -67,6 +67,23 @@ TEST(SilenceTest, ShortPausesDoNotMakeSamplesOfLongerOutages) {
   }
 }
 
+TEST(SilenceTest, APauseCountsOnlyIfABacklogOfHeartbeatsFollowsIt) {
+  for (const bool is_stop : {true, false}) {
+    Silence silence(kFloor, kCap);
+    Micros now = 1;
+    Micros sent = 1;
+    for (int beat = 1; beat < 500; ++beat) {
+      sent += 40'000;
+      now = is_stop ? now + 40'000 : std::max(now, sent);
+      now += beat % 100 == 0 ? kSecond : 0;
+      silence.Heard(now);
+      silence.HeardBeat(sent, now);
+    }
+    EXPECT_EQ(silence.Bound(now) == kFloor, is_stop);
+    EXPECT_EQ(silence.Bound(now) > kSecond, !is_stop);
+  }
+}
+
 TEST(SilenceTest, AfterQuietMinutesItIsAsQuickAsEver) {
   Silence silence(kFloor, kCap);
   Micros now = Speak(silence, 1, kSecond, kMinute);

@@ -72,15 +72,17 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
   }
   if (order.kind == MemberKind::kAdd) {
     advice.emplace_back(
-        "copy this file to the other nodes, too: if a node loses its directory while its file has "
-        "no `key` and names no other node, it forms a new cluster");
+        "copy this file to the other nodes, too, and run `cairn keys reload`: without the file's "
+        "`key`, a node that loses its directory may try to form a new cluster");
   }
   if (order.kind == MemberKind::kRemove && file.Find(order.node) != nullptr) {
     advice.push_back(
-        "a cluster file keeps working as long as it names at least one member; `cairn member list "
-        "--toml` "
-        "prints one without node " +
-        id);
+        "afterwards, give the nodes the file that `cairn member list --toml` prints, and run "
+        "`cairn keys reload`" +
+        (file.cluster_key.empty()
+             ? ". Do not just delete the entry of node " + id +
+                   ": a node that loses its directory also needs the cluster `key` to rejoin"
+             : ""));
   }
   return advice;
 }

@@ -160,9 +160,13 @@ class WaitRound {
 
   /// Requires: the node has answered.
   [[nodiscard]] std::string LackOfVote(NodeId id) const {
-    return HasItsVote(leader_->members.table, *client::ReportOf(all_, id))
+    const api::StatusReport& node = *client::ReportOf(all_, id);
+    if (!HasItsVote(leader_->members.table, node)) {
+      return NodeWords(id, "does not vote");
+    }
+    return node.replica.leader == leader_->replica.node
                ? ""
-               : NodeWords(id, "does not vote");
+               : NodeWords(id, "does not follow the leader");
   }
 
   [[nodiscard]] std::string LackOfTip(NodeId id) const {

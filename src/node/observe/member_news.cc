@@ -23,6 +23,11 @@ void MemberNews::Look(const Members& members) {
     Compare(member, before.Find(member.id));
   }
   if (!members.open && (before.open || members.voters_changed > before.changed)) {
+    for (const NodeId node : std::exchange(new_voters_, {})) {
+      if (members.HasVoter(node)) {
+        limiter_.Warn(fmt::format("node {} votes", node));
+      }
+    }
     const std::size_t voters = members.CountVoters();
     limiter_.Warn(fmt::format("the change of voters at slot {} is done: the cluster has {} {}",
                               members.voters_changed, voters, voters == 1 ? "voter" : "voters"));
@@ -43,7 +48,7 @@ void MemberNews::Compare(const Member& member, const Member* before) {
                               before->address.key == address.key ? "" : ", and has another key"));
   }
   if (member.votes() && (is_new || !before->votes())) {
-    limiter_.Warn(fmt::format("node {} votes", member.id));
+    new_voters_.push_back(member.id);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/members.h"
 #include "net/wire/warn_limiter.h"
@@ -23,6 +24,8 @@ class MemberNews {
 
   net::WarnLimiter limiter_;
   Members known_;
+  // Logged when the change is done. Until then their votes may be lost with the leader.
+  std::vector<NodeId> new_voters_;
 };
 
 }  // namespace cairn::node

@@ -194,17 +194,27 @@ void News::LookAtHoles(const Facts& facts) {
 }
 
 void News::LookAtWho(const Facts& facts) {
-  if (facts.who == who_) {
-    return;
-  }
-  const Incarnations before = std::exchange(who_, facts.who);
-  for (const auto& [node, incarnation] : who_) {
-    const auto known = before.find(node);
-    if (known != before.end() && known->second != incarnation) {
-      Tell(fmt::format("{} is readmitted as incarnation {}, and votes again",
-                       node == facts.status.node ? "this node" : fmt::format("node {}", node),
-                       FormatIncarnation(incarnation)));
+  const NodeId self = facts.status.node;
+  const auto votes = [&facts](NodeId node) {
+    return facts.who.contains(node) && facts.confirmed.contains(node) &&
+           facts.who.at(node) == facts.confirmed.at(node);
+  };
+  if (facts.who != who_) {
+    // A node that has lost its disk replays the readmissions of the past.
+    const bool replays = facts.who.contains(self) && !votes(self);
+    for (const auto& [node, incarnation] : std::exchange(who_, facts.who)) {
+      if (!who_.contains(node)) {
+        rejoining_.erase(node);
+      } else if (who_.at(node) != incarnation && (node == self || !replays)) {
+        rejoining_.insert(node);
+      }
     }
+  }
+  if (const auto node = std::ranges::find_if(rejoining_, votes); node != rejoining_.end()) {
+    Tell(fmt::format("{} is readmitted as incarnation {}, and votes again",
+                     *node == self ? "this node" : fmt::format("node {}", *node),
+                     FormatIncarnation(who_.at(*node))));
+    rejoining_.erase(node);
   }
 }
 

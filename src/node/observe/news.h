@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "api/status_report.h"
@@ -28,6 +29,7 @@ class News {
     const replica::Leadership& leadership;
     const std::map<NodeId, Slot>& fetched;  ///< Number of blocks that each other node has sent.
     const Incarnations& who;                ///< As the chain says, up to the applied slot.
+    Incarnations confirmed = {};            ///< See Replica::ConfirmedVoters.
   };
   /// Call it often. `now` is monotonic.
   void Look(const Facts& facts, Micros now);
@@ -62,6 +64,7 @@ class News {
   Slot installs_ = 0;           // the checkpoint of the last line about an install,
   Micros install_said_at_ = 0;  // and when that was said
   Incarnations who_;
+  std::set<NodeId> rejoining_;  // readmitted by the chain, and not yet logged
 };
 
 }  // namespace cairn::node

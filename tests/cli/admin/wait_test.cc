@@ -109,6 +109,8 @@ TEST_F(WaitVerbTest, AWipedNodeIsReadmittedWhenTheLeadersTableHasItsNewLife) {
   EXPECT_EQ(Wait({"--readmitted", "3"}), 3);
   reports_[1].members.table.all[2].incarnation = 33;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 0) << err_;
+  reports_[3].replica.leader = 0;
+  EXPECT_EQ(Wait({"--readmitted", "3"}), 3) << "it is cut off from the leader";
 }
 
 TEST_F(WaitVerbTest, WhatCanNeverHoldEndsAtOnce) {

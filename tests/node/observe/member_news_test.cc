@@ -21,9 +21,10 @@ TEST(MemberNewsTest, EachStepOfANodeIsALine) {
   members.all[1].role = MemberRole::kVoter;
   members.voters_changed = 7;
   members.open = true;
-  EXPECT_EQ(at(7), "node 2 votes|");
+  EXPECT_EQ(at(7), "") << "the vote may still be lost with the leader";
   members.open = false;
-  EXPECT_EQ(at(9), "the change of voters at slot 7 is done: the cluster has 2 voters|");
+  EXPECT_EQ(at(9),
+            "node 2 votes|the change of voters at slot 7 is done: the cluster has 2 voters|");
   members.former.push_back({members.all[1], 12, true});
   members.all.pop_back();
   members.voters_changed = 12;

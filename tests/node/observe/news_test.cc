@@ -12,13 +12,18 @@ class NewsTest : public ::testing::Test {
     status_.node = 2;
     status_.role = "follower";
     status_.heard = 3;
-    who_ = {{1, 11}, {2, 12}, {3, 13}};
+    who_ = confirmed_ = {{1, 11}, {2, 12}, {3, 13}};
   }
 
   /// The lines that are logged at this time, each ended by "|".
   std::string At(Micros now) {
     said_.clear();
-    news_.Look({.status = status_, .leadership = lead_, .fetched = fetched_, .who = who_}, now);
+    news_.Look({.status = status_,
+                .leadership = lead_,
+                .fetched = fetched_,
+                .who = who_,
+                .confirmed = confirmed_},
+               now);
     return said_;
   }
   /// Sets the tip of this node, the goal and the leader.
@@ -38,6 +43,7 @@ class NewsTest : public ::testing::Test {
   replica::Leadership lead_;
   std::map<NodeId, Slot> fetched_;
   Incarnations who_;
+  Incarnations confirmed_;
   std::string said_;
   News news_{[this](const std::string& line) { said_ += line + "|"; }};
 };
@@ -148,9 +154,25 @@ TEST_F(NewsTest, ADeposedLeaderNamesTheHigherBallot) {
 TEST_F(NewsTest, AReadmissionIsALineAndWhoIsWhoFromTheBeginningIsNone) {
   EXPECT_EQ(At(kSecond), "");
   who_[3] = 0x33;
+  confirmed_.erase(3);
+  EXPECT_EQ(At(kSecond + 10'000), "") << "node 3 may not know of its vote yet";
+  confirmed_[3] = 0x33;
   EXPECT_EQ(At(2 * kSecond),
             "node 3 is readmitted as incarnation 0000000000000033, and votes again|");
   EXPECT_EQ(At(3 * kSecond), "");
+}
+
+TEST_F(NewsTest, AWipedNodeDoesNotLogTheReadmissionsThatItReplays) {
+  confirmed_ = {{1, 11}, {3, 0x33}};
+  EXPECT_EQ(At(kSecond), "");
+  who_ = {{1, 11}, {2, 0x22}, {3, 0x33}};
+  EXPECT_EQ(At(2 * kSecond), "");
+  confirmed_[2] = 0x222;
+  EXPECT_EQ(At(3 * kSecond), "") << "the block is decided, and not yet stored and applied";
+  who_[2] = 0x222;
+  EXPECT_EQ(At(4 * kSecond),
+            "this node is readmitted as incarnation 0000000000000222, and votes again|");
+  EXPECT_EQ(At(5 * kSecond), "");
 }
 
 TEST_F(NewsTest, LostBlocksThatAreBackAreALine) {

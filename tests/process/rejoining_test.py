@@ -1,0 +1,115 @@
+"""A node that has lost its directory: what operators are told, and where that advice leads."""
+
+import re
+import shutil
+
+from case import ProcessTest, report_of, steady_leader
+from cluster import wait_until
+
+OTHER_KEY = "cairn/" + "a" * 64
+
+
+def wipe(node):
+    node.kill()
+    shutil.rmtree(node.data)
+    node.start()
+
+
+def incarnation_of(node):
+    return re.search(r"incarnation\W+(\w{16})", (node.data / "identity").read_text("utf-8"))[1]
+
+
+def differences(cluster):
+    return [line for node in cluster.nodes for line in report_of(cluster, node)["differences"]]
+
+
+class Rejoining(ProcessTest):
+    def ok(self, cluster, *words):
+        done = cluster.cairn(*map(str, words))
+        self.assertEqual(done.code, 0, done)
+        return done
+
+    def test_nobody_reports_a_vote_of_which_the_node_does_not_know(self):
+        cluster = self.make_cluster(3).form()
+        steady_leader(cluster)
+        cluster.lead(1)
+
+        def listing():
+            return cluster.member("list", "--json").json
+
+        old = listing()["members"][2]["incarnation"]
+        cluster[3].kill()
+        for node_id in (1, 2):  # On a busy machine the leader may change.
+            self.ok(cluster, "fault", "hold", node_id, "decided")
+        shutil.rmtree(cluster[3].data)
+        cluster.start(3)
+        wait_until("the leader readmits node 3",
+                   lambda: listing()["members"][2]["incarnation"] != old)
+
+        self.assertEqual(listing()["bears"], 0)
+        self.assertIn("no vote yet: node 3", cluster.cairn("status").text)
+        for node in cluster.nodes.values():
+            self.assertNotIn("votes again", node.log())
+        for node_id in (1, 2):
+            self.ok(cluster, "fault", "release", node_id)
+        cluster[1].says("node 3 is readmitted .* votes again")
+        cluster.kill(1)
+        cluster.put("color", "green")
+
+    def test_a_wiped_node_logs_only_its_own_readmission(self):
+        cluster = self.make_cluster(3).form()
+        node = cluster[3]
+        for _ in range(2):
+            wipe(node)
+            node.says("this node is readmitted")
+            self.ok(cluster, "wait", "--readmitted", 3)
+            self.assertEqual(re.findall(r"readmitted as incarnation (\w+)", node.log()),
+                             [incarnation_of(node)])
+
+    def test_the_advice_after_a_removal_lets_a_wiped_node_rejoin(self):
+        cluster = self.make_cluster(4).form()
+        self.assertIn("Do not just delete the entry", cluster.member("remove", 4).err)
+        status = cluster.cairn("status").text
+        self.assertRegex(status, "node 4 was removed.*replace the file by .*member list --toml")
+        self.assertNotIn("delete its entry", status)
+
+        cluster.delist(4)
+        self.ok(cluster, "keys", "reload")
+        self.assertIn("can't rejoin if it loses its data directory", cluster.cairn("status").text)
+        wipe(cluster[3])
+        wait_until("status fails", lambda: cluster.cairn("status").code == 2)
+        self.assertIn("CAN'T REJOIN: node 3", cluster.cairn("status").text)
+
+        cluster.config.write_text(cluster.member("list", "--toml").text, "utf-8")
+        wipe(cluster[3])
+        self.ok(cluster, "wait", "--readmitted", 3)
+        self.ok(cluster, "keys", "reload")
+        self.assertEqual(differences(cluster), [])
+
+    def test_the_advice_after_an_addition_ends_the_complaint_about_the_file(self):
+        cluster = self.make_cluster(1).form()
+        cluster.enlist(2).start()
+        self.assertIn("run `cairn keys reload`", cluster.member("add", 2).err)
+        self.assertRegex(cluster.cairn("status").text,
+                         "node 2 is a member, .* when this node read it.*`cairn keys reload`")
+        self.ok(cluster, "wait", "--same-tip")
+        self.ok(cluster, "keys", "reload")
+        self.assertEqual(differences(cluster), [])
+
+    def test_a_node_that_waits_with_a_wrong_key_follows_the_corrected_file(self):
+        cluster = self.make_cluster(3).form()
+        cluster.pin_key()
+        right = cluster.config.read_text("utf-8")
+        key = self.ok(cluster, "key").text.strip()
+        own = cluster.copy_of_file("own.toml")
+        own.write_text(right.replace(key, OTHER_KEY), "utf-8")
+        node = cluster[3]
+        node.kill()
+        shutil.rmtree(node.data)
+        node.start(config=own)
+        node.says(f"{re.escape(key)}.*If that is your cluster, write its key into the file")
+
+        own.write_text("[cluster", "utf-8")
+        node.says("keeps the cluster file as it was")
+        own.write_text(right, "utf-8")
+        node.says("this node is readmitted")
