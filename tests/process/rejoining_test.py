@@ -59,6 +59,9 @@ class Rejoining(ProcessTest):
     def test_a_wiped_node_logs_only_its_own_readmission(self):
         cluster = self.make_cluster(3).form()
         node = cluster[3]
+        for number in range(20):  # The replay must take several turns.
+            done = cluster.cairn("put", f"k{number}", "-", stdin=bytes(1 << 20))
+            self.assertEqual(done.code, 0, done)
         for _ in range(2):
             wipe(node)
             node.says("this node is readmitted")
