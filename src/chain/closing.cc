@@ -14,26 +14,22 @@ namespace {
 constexpr Micros kLatestSkip = Micros{1} << 52;
 /// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
 constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
-/// A clock that is less than this behind an earlier restore can be waited for.
-constexpr Micros kLongestClockWait = 600 * kSecond;
 
 }  // namespace
 
-Result<Revision> SkipTarget(Micros wall, Revision skipped) {
-  if (wall <= skipped && (skipped - wall < kLongestClockWait || wall <= kEarliestClock)) {
+Status CheckSkip(Micros wall, Revision skipped) {
+  if (wall <= skipped) {
     return Status::Usage(
         "the clock of this machine is " + std::to_string((skipped - wall) / kSecond + 1) +
         " s behind that of an earlier restore. The new revisions are taken from the clock, so they "
-        "could repeat old ones. Set the clock, or wait that long.");
+        "could repeat old ones. Set the clock. If the earlier clock was the wrong one, wait that "
+        "long, or run this command with a clock that is as far ahead as that one was.");
   }
-  // The lost history has made fewer revisions after `skipped` than microseconds have passed since 2020.
-  const Revision target = wall > skipped ? wall : skipped + (wall - kEarliestClock);
-  if (target >= kLatestSkip) {
-    return Status::Usage(
-        "the new revisions are taken from the clock, and would be too large for JSON: the clock of "
-        "this machine is past the year 2111, or that of an earlier restore was. Set the clock.");
-  }
-  return target;
+  return wall < kLatestSkip
+             ? Status::Ok()
+             : Status::Usage(
+                   "the clock of this machine is past the year 2111, and the new revisions are "
+                   "taken from it. Set the clock.");
 }
 
 Status CheckClock(Micros wall, Slot slot, Micros time) {
@@ -61,9 +57,8 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
   }
-  const Result<Revision> target = SkipTarget(wall, closing.skipped);
-  if (!target.ok()) {
-    return target.status();
+  if (Status skip = CheckSkip(wall, closing.skipped); !skip.ok()) {
+    return skip;
   }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
@@ -86,7 +81,7 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (closing.prune) {
     requests.push_back(*closing.prune);
   }
-  requests.push_back(SkipRequest(target.value(), closing.doubted));
+  requests.push_back(SkipRequest(wall, closing.doubted));
   return Seal(last.slot() + 1, last.hash, std::max(wall, last.header.time + 1),
               std::move(requests));
 }

@@ -26,10 +26,9 @@
 
 namespace cairn::chain {
 
-/// Returns the revision to which a restore skips at the time of day `wall`. `skipped` is the target of the
-/// last skip in the old chain, or 0. If that came from a clock far ahead of this one, the result still exceeds
-/// it and grows with `wall`. Usage if the clock is evidently wrong, or just behind `skipped`.
-[[nodiscard]] Result<Revision> SkipTarget(Micros wall, Revision skipped);
+/// Usage if the time of day `wall` can't give new revisions: it is not above `skipped`, the target of an
+/// earlier skip, or it is too large for JSON.
+[[nodiscard]] Status CheckSkip(Micros wall, Revision skipped);
 /// Usage if the clock is behind `time`, which is that of the block at `slot`, and evidently not set.
 [[nodiscard]] Status CheckClock(Micros wall, Slot slot, Micros time);
 
@@ -48,9 +47,9 @@ struct Closing {
   Signers keys = {};  ///< The new incarnation and key of each; only those of voters are named.
   Slot doubted = 0;   ///< See SkipRequest.
   std::optional<Request> prune = std::nullopt;
-  Revision skipped = 0;  ///< See SkipTarget.
+  Revision skipped = 0;  ///< The target of the last skip in the old chain, or 0.
 };
-/// The block above `last`. Errors: those of CheckClock and SkipTarget.
+/// The block above `last`. Errors: those of CheckClock and CheckSkip.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
 
 /// The revision to which a closing block skips; empty for any other block.

@@ -65,6 +65,10 @@ Result<HeadMemory::Met> ProofClient::ConfirmRenewal(const std::string& file, int
   const Result<HeadMemory::Met> voucher =
       Ask(api::ReceiptCall{.slot = renewal->first, .header = proof->legs.front().steps[1].header},
           depth + 1);
+  // A node that can't be reached says nothing about the proof.
+  if (voucher.status().code() == Code::kUnavailable) {
+    return voucher.status();
+  }
   if (!voucher.ok() || voucher->proven.hash != renewal->second) {
     return refusal;
   }

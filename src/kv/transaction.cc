@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "common/limits.h"
+#include "kv/compare.h"
 
 namespace cairn::kv {
 namespace {
@@ -18,33 +19,6 @@ using api::TxnGet;
 using api::TxnOperation;
 using api::TxnPart;
 using api::TxnPut;
-
-template <typename T>
-bool Holds(Compare::Relation relation, const T& found, const T& operand) {
-  switch (relation) {
-    case Compare::Relation::kEqual:
-      return found == operand;
-    case Compare::Relation::kNotEqual:
-      return found != operand;
-    case Compare::Relation::kLess:
-      return found < operand;
-    case Compare::Relation::kGreater:
-      return found > operand;
-  }
-  return false;
-}
-
-bool Holds(const Compare& compare, const Entry& entry) {
-  using Field = Compare::Field;
-  if (compare.field == Field::kValue) {
-    return Holds(compare.relation, entry.value, compare.value);
-  }
-  const std::uint64_t found = compare.field == Field::kVersion    ? entry.version
-                              : compare.field == Field::kCreated  ? entry.created
-                              : compare.field == Field::kRevision ? entry.revision
-                                                                  : entry.lease;
-  return Holds(compare.relation, found, compare.number);
-}
 
 }  // namespace
 
@@ -277,7 +251,7 @@ class TransactionRun::Run {
         return holds;
       });
       if (!any) {
-        holds = compare.field != Compare::Field::kValue && Holds(compare, Entry{});
+        holds = HoldsWithoutKey(compare);
       }
       if (too_many_ || !holds) {
         return too_many_ ? std::nullopt : std::optional(false);

@@ -81,7 +81,7 @@ class ImportRun {
 
   [[nodiscard]] Status CheckClockForSkip() const {
     return wall_ > made_.compacted
-               ? chain::SkipTarget(wall_, 0).status()
+               ? chain::CheckSkip(wall_, 0)
                : Status::Usage("the clock of this machine is behind revision " +
                                std::to_string(made_.compacted) +
                                ". --skip takes the new revisions from the clock, in microseconds, "

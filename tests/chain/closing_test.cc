@@ -98,12 +98,5 @@ TEST(Closing, AChainInTheFutureIsClosedWithRevisionsFromTheClock) {
   EXPECT_EQ(SkipIn(*block), wall);
 }
 
-TEST(Closing, RevisionsStillGrowAfterARestoreWhoseClockWasAhead) {
-  const Revision skipped = kLastKept + kOneYear;
-  const Revision first = SkipTarget(kLastKept, skipped).value();
-  EXPECT_GT(first, skipped + kOneYear);
-  EXPECT_EQ(SkipTarget(kLastKept + kSecond, skipped).value(), first + kSecond);
-}
-
 }  // namespace
 }  // namespace cairn::chain

@@ -35,8 +35,8 @@ class AllDisksFull : public Scenario {
     world.RunUntil([&] { return code->has_value(); }, 2 * kSecond);
     return code->value_or(Code::kUnknownOutcome);
   }
-  Code Transact(std::vector<api::TxnOperation> operations) {
-    return Send(Op::kTxn, "", api::EncodeTransaction({.then = std::move(operations)}));
+  Code Transact(std::vector<api::TxnOperation> then, std::vector<api::Compare> compares = {}) {
+    return Send(Op::kTxn, "", api::EncodeTransaction({std::move(compares), std::move(then)}));
   }
 
  private:
@@ -59,9 +59,10 @@ TEST(AllDisksFullTest, OnlyRequestsThatFreeSpaceUseTheReserve) {
   const api::TxnDelete range{.keys = {"b/", "b0"}};
   EXPECT_EQ(s.Send(Op::kPut, "d", "value"), Code::kFull);
   EXPECT_EQ(s.Transact({range, api::TxnPut{.key = "d"}}), Code::kFull);
+  EXPECT_EQ(s.Transact({range}, {api::ValueIs("c", "other")}), Code::kFull);
   for (const Code expected : {Code::kOk, Code::kFull}) {  // the second time, nothing is left
     EXPECT_EQ(s.Send(Op::kDel, "a"), expected);
-    EXPECT_EQ(s.Transact({range}), expected);
+    EXPECT_EQ(s.Transact({range}, {api::ValueIs("c", "value")}), expected);
     EXPECT_EQ(s.Send(Op::kRevoke, "", api::EncodeRevoke({7, 0})), expected);
   }
   EXPECT_EQ(s.Trouble(), "none");
