@@ -10,7 +10,6 @@
 #include "kv/compare.h"
 
 namespace cairn::kv {
-namespace {
 
 using api::Compare;
 using api::Transaction;
@@ -19,8 +18,6 @@ using api::TxnGet;
 using api::TxnOperation;
 using api::TxnPart;
 using api::TxnPut;
-
-}  // namespace
 
 /// How much may still be looked at.
 struct TxnBudget {

@@ -16,6 +16,7 @@
 #include "config/members_file.h"
 #include "node/http.h"
 #include "node/joined_key.h"
+#include "node/observe/traffic_metrics.h"
 #include "node/observe/unheeded.h"
 #include "node/service/shares.h"
 #include "replica/lane.h"
@@ -562,14 +563,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kLeases, machine().leases().all().size());
   set(Figure::kWatches, service_.watches());
   set(Figure::kWatchesBehind, service_.watches_behind());
-  const net::Traffic with_peers = peers_->traffic();
-  const net::Traffic with_clients = door_->traffic();
-  set(Figure::kReceivedFromPeers, with_peers.received);
-  set(Figure::kReceivedFromClients, with_clients.received);
-  set(Figure::kSentToPeers, with_peers.sent);
-  set(Figure::kSentToClients, with_clients.sent);
-  set(Figure::kPeerConnections, with_peers.connections);
-  set(Figure::kClientConnections, with_clients.connections);
+  SetTrafficMetrics(peers_->traffic(), door_->traffic(), metrics_.get());
   set(Figure::kDenied, service_.denied());
   set(Figure::kDroppedFromPeers, peers_->dropped());
   set(Figure::kDroppedFromClients, door_->dropped());
