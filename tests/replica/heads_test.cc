@@ -235,9 +235,9 @@ class LongProofsTest : public HeadsTest {
  protected:
   void KeepTheNextList() {
     node_.Pass(20'000);
+    node_.Forget();
     AcceptAll(node_, ballot_);
     node_.Pass(120'000);
-    node_.Forget();
     SignOwn(Root(5));
     node_.Hear(3, SignedBy(3, node_.Tip() + 1, Root(5)));
   }
@@ -247,6 +247,7 @@ class LongProofsTest : public HeadsTest {
       KeepTheNextList();
     }
     ASSERT_EQ(KeyChanges(), changes);
+    ASSERT_FALSE(node_->heads().succession().MustKeep());
   }
   std::size_t KeyChanges() { return node_->heads().succession().KeyChanges(); }
 };
