@@ -26,12 +26,21 @@ class HttpInput(SharedClusterTest):
         self.assertEqual(self.post("/put?key=a", b"old", absent)[0], 200)
         self.assertEqual(self.post("/put?key=a", headers=absent)[0], 412)
         self.assertEqual(self.post("/del?key=a", b"", absent)[0], 412)
-        for headers in ({"If-Match": '"7"'}, {"If-Unmodified-Since": "Sat, 1 Jan 2000"}):
+        for headers in ({"If-Match": '"7"'}, {"If-Non-Match": "*"}):
             status, text = self.post("/put?key=a", headers=headers)
             self.assertEqual(status, 400)
             self.assertIn("revision=N", text)
         self.assertEqual(self.cluster.get("a"), b"old")
         self.assertEqual(self.post("/put?key=a", headers=present)[0], 200)
+
+    def test_conditions_on_dates_and_ranges_are_ignored(self):
+        for name in ("If-Modified-Since", "If-Unmodified-Since", "If-Range"):
+            headers = {name: "Sat, 01 Jan 2000 00:00:00 GMT"}
+            self.assertEqual(self.post("/put?key=d", name.encode(), headers)[0], 200)
+            self.assertEqual(self.cluster.get("d"), name.encode())
+            absent = {**headers, "If-None-Match": "*"}
+            self.assertEqual(self.post("/put?key=d", headers=absent)[0], 412)
+            self.assertEqual(self.post("/del?key=d", b"", headers)[0], 200)
 
     def test_a_mistyped_parameter_is_refused_and_nothing_is_written(self):
         self.cluster.put("b", "old")

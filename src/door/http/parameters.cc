@@ -51,7 +51,10 @@ Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request
     compares.push_back(api::RevisionIs(key, revision.value()));
   }
   for (const auto& [name, value] : request.headers) {
-    if (!name.starts_with("if-")) {
+    // RFC 9110, 13.1: these apply only to a GET, or to a resource with a modification date.
+    const bool is_ignored =
+        name == "if-modified-since" || name == "if-unmodified-since" || name == "if-range";
+    if (!name.starts_with("if-") || is_ignored) {
       continue;
     }
     if (value != "*" || (name != "if-none-match" && name != "if-match")) {

@@ -22,7 +22,7 @@ namespace cairn::door {
                                              std::uint64_t standard);
 
 /// What must hold for a write of `key`, by `revision=N`, `If-None-Match: *` and `If-Match: *`. Usage for
-/// any other condition.
+/// any other condition, except those that RFC 9110 says to ignore.
 [[nodiscard]] Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request,
                                                              const std::string& key);
 
