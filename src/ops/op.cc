@@ -54,7 +54,9 @@ void Compound::Emit(std::vector<api::Entry> entries) {
 }
 
 void Compound::Fail(const Status& failure) {
-  const bool misleads = failure.code() == Code::kUnavailable && applied();
+  // All other codes promise that nothing was applied.
+  const bool misleads =
+      applied() && failure.code() != Code::kIntegrity && failure.code() != Code::kOther;
   End(misleads ? Status::Unknown(failure.message()) : failure);
 }
 

@@ -34,7 +34,7 @@ bool Write::Number(Micros now) {
 void Write::Sent(Micros now) {
   sent_.Sent();
   phase_ = Phase::kOpen;
-  now_ = now;
+  now_ = sent_at_ = now;
 }
 
 Step Write::Next(Micros now) {
@@ -51,6 +51,11 @@ Step Write::Next(Micros now) {
   if (phase_ == Phase::kRefused) {
     phase_ = Phase::kPausing;
     again_ = now + kPause;
+    // A transmission that the node has no time to refuse would make a certain outcome unknown.
+    const Micros refusal_time = now - std::min(now, sent_at_);
+    if (sent_.SurelyRefused() && again_ + refusal_time + refusal_time / 4 >= until_) {
+      again_ = until_;
+    }
   }
   if (std::max(now, again_) >= until_) {
     Cancel();

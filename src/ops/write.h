@@ -56,6 +56,7 @@ class Write final : public Op {
   Phase phase_ = Phase::kNew;
   Micros began_ = 0;
   Micros now_ = 0;
+  Micros sent_at_ = 0;
   Micros until_ = 0;
   Micros again_ = 0;
 };

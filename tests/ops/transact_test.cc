@@ -158,6 +158,22 @@ TEST(DeleteRange, TakesStepsIfItMust) {
   EXPECT_EQ(node.Present().size(), 1U);
 }
 
+TEST(DeleteRange, NeverSaysNotAppliedAfterAStep) {
+  for (const Code code : {Code::kFull, Code::kDenied, Code::kCompacted}) {
+    FakeNode node;
+    FillBeyondATransaction(&node);
+    const Revision before = node.revision();
+    node.before = [&](const api::CallBody&) {
+      return node.revision() > before ? std::optional(api::Answer{code, "refused", 0, {}})
+                                      : std::nullopt;
+    };
+    DeleteRange del(&node.session, {{"k", "l"}});
+    node.Drain(&del);
+    EXPECT_EQ(del.status().code(), Code::kUnknownOutcome);
+    EXPECT_EQ(del.status().message(), "refused");
+  }
+}
+
 TEST(DeleteRange, NeverSaysUnavailableAfterAStep) {
   FakeNode node;
   FillBeyondATransaction(&node);

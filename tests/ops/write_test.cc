@@ -80,6 +80,26 @@ TEST(Write, IsNeverSentAgainAfterCancelOrItsDeadline) {
   }
 }
 
+TEST(Write, IsNotSentAgainIfTheNodeHasNoTimeToRefuseIt) {
+  constexpr Micros kRefusalTakes = 700'000;
+  FakeNode node;
+  Write write(&node.session, PutOf("v"));
+  Transmit(&node, &write);
+  const Micros until = node.now + Terms().patience;
+  int refusals = 0;
+  for (; !write.ended(); ++refusals) {
+    node.now += kRefusalTakes;
+    ASSERT_LT(node.now, until);
+    write.Take(Unavailable());
+    if (const Step pause = write.Next(node.now); pause.kind == Kind::kWait) {
+      node.now = pause.until;
+      ASSERT_EQ(write.Next(node.now).kind, Kind::kCall);
+    }
+  }
+  EXPECT_EQ(refusals, 6);
+  EXPECT_EQ(write.status().code(), Code::kUnavailable);
+}
+
 TEST(Write, HasAnUnknownOutcomeWithoutAnAnswer) {
   FakeNode node;
   Write write(&node.session, PutOf("v"));
