@@ -74,7 +74,7 @@ target_link_libraries(cairn-state-test PRIVATE cairn_server GTest::gtest GTest::
 
 # A library that makes system calls fail. It is linked into the tests of a node's start, and
 # preloaded into a node by process/refusals.py.
-add_library(cairn-refuse SHARED refusals/refuse.cc)
+add_library(cairn-refuse SHARED refusals/names.cc refusals/refuse.cc)
 target_include_directories(cairn-refuse PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cairn-refuse PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-refuse PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "chain/block_format.h"
+#include "client/link/wait_times.h"
+#include "client/roll.h"
 
 namespace cairn::client {
 namespace {
@@ -29,25 +31,38 @@ Status CheckPart(const api::ChainPart& part, const BlockPtr& previous, Slot next
 }
 
 Result<NodeId> FirstThatAnswers(Client& client) {
-  const std::vector<NodeReport> reports = client.StatusOfAll();
-  const auto answers = [&reports](NodeId node) {
-    return std::any_of(reports.begin(), reports.end(), [node](const NodeReport& report) {
-      return report.node == node && report.report;
-    });
-  };
-  if (answers(client.preferred())) {
-    return client.preferred();
+  const auto reports = AwaitReports(client, [](const api::StatusReport&) { return true; });
+  if (!reports.ok()) {
+    return reports.status();
   }
-  for (const NodeReport& report : reports) {
-    if (report.report) {
-      return report.node;
-    }
-  }
-  return Status::Unavailable("no node of " + client.cluster().path +
-                             " answers; start them with `cairn server ID`");
+  return ReportOf(reports.value(), client.preferred()) != nullptr ? client.preferred()
+                                                                  : reports->front().node;
 }
 
 }  // namespace
+
+Result<std::vector<NodeReport>> AwaitReports(
+    Client& client, const std::function<bool(const api::StatusReport&)>& is_wanted) {
+  const Environment& environment = client.environment();
+  const Micros deadline = environment.now() + client.timeout();
+  for (Micros pause = NextPause(0);; pause = NextPause(pause)) {
+    std::vector<NodeReport> reports = client.StatusOfAll();
+    Status failure = Status::Unavailable("no node of " + client.cluster().path +
+                                         " answers; start them with `cairn server ID`");
+    bool all_refuse = true;
+    for (const NodeReport& node : reports) {
+      all_refuse = all_refuse && node.refused != Code::kOk;
+      failure = node.refused == Code::kOk ? failure : Status(node.refused, node.reason);
+    }
+    std::erase_if(reports, [](const NodeReport& node) { return !node.report; });
+    const bool found =
+        std::ranges::any_of(reports, [&](const auto& node) { return is_wanted(*node.report); });
+    if (found || all_refuse || environment.now() + pause >= deadline) {
+      return reports.empty() ? Result<std::vector<NodeReport>>(failure) : std::move(reports);
+    }
+    environment.sleep(pause);
+  }
+}
 
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block&, Slot)>& visit) {
@@ -72,8 +87,11 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
   const auto ask = [&] {
     Result<api::ReplyBody> reply = client.Ask(node, api::ChainCall{next, last}, true);
     const std::vector<config::NodeAddress> nodes = client.nodes();
-    for (auto other = nodes.begin(); any_node && IsNotReady(reply) && other != nodes.end();
-         ++other) {
+    for (auto other = nodes.begin();
+         any_node && (!reply.ok() || IsNotReady(reply)) && other != nodes.end(); ++other) {
+      if (other->id == node) {
+        continue;
+      }
       Result<api::ReplyBody> its = client.Ask(other->id, api::ChainCall{next, last}, true);
       const auto* part = its.ok() ? std::get_if<api::ChainPart>(&its.value()) : nullptr;
       if (part != nullptr && part->tip >= last) {

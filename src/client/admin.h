@@ -4,10 +4,16 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/client.h"
 
 namespace cairn::client {
+
+/// Polls the members until one has a wanted report or the timeout expires, and returns the reports of those
+/// that answered last. If none answered, returns a node's refusal of this client, or else Unavailable.
+Result<std::vector<NodeReport>> AwaitReports(
+    Client& client, const std::function<bool(const api::StatusReport&)>& is_wanted);
 
 /// Visits the blocks from..to of one node (0: the first that answers) in order; without `from`, from
 /// the node's base; without `to`, up to its tip. `decided` is the last slot that the node knows as decided. Each part must

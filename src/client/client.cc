@@ -237,6 +237,10 @@ Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool 
   Link& link = links_.at(node);
   link.LeaveFailedAddress();
   Result<api::ReplyBody> reply = AskAt(link, body, repeat);
+  if (repeat && link.was_dropped() && link.refusal().code() == Code::kIntegrity) {
+    LearnMembers();  // The other members may know the node's new key.
+    return AskAt(link, body, repeat);
+  }
   if (!reply.ok() && repeat && link.LeaveFailedAddress()) {
     return AskAt(link, body, repeat);
   }
@@ -327,9 +331,13 @@ std::vector<NodeReport> Client::StatusOfAll(bool with_others) {
 }
 
 void Client::CompleteStatus(std::map<NodeId, NodeReport>* reports) {
-  std::map<NodeId, std::string> asked_at;
+  // A node is asked again if the table has another address or key for it.
+  const auto way_to = [](const Link& link) {
+    return std::pair(config::NodeText(link.address()), link.address().key);
+  };
+  std::map<NodeId, std::pair<std::string, std::optional<keys::PublicKey>>> asked_at;
   for (const auto& [node, report] : *reports) {
-    asked_at[node] = config::NodeText(links_.at(node).address());
+    asked_at[node] = way_to(links_.at(node));
   }
   FollowMembers(&environment_, &view_, &links_);
   std::vector<NodeId> ids;
@@ -339,7 +347,7 @@ void Client::CompleteStatus(std::map<NodeId, NodeReport>* reports) {
     if (member == nullptr) {
       continue;
     }
-    if (asked_at[node] != config::NodeText(link.address())) {
+    if (asked_at[node] != way_to(link)) {
       ids.push_back(node);
     } else if (const std::optional<api::StatusReport>& first = reports->at(node).report;
                (!first || RunsElsewhere(*first, *member)) && link.TryOtherAddress()) {
@@ -525,7 +533,14 @@ OperationResult Client::AskLease(const api::LeaseCall& lease) {
 
 OperationResult Client::Manage(const api::ManageCall& call) {
   Exchange exchange("command", false, options_, &environment_, &links_, &view_);
-  return exchange.Run(call);
+  OperationResult result = exchange.Run(call);
+  // An upgrade can't be undone, and a leader that has not refused it may have proposed it.
+  if (call.kind == api::ManageCall::Kind::kUpgrade && result.code == Code::kUnavailable &&
+      view_.leader != 0 && result.message.find("nothing was changed") == std::string::npos) {
+    result.code = Code::kUnknownOutcome;
+    result.message = "the upgrade is not confirmed, but may still be applied: " + result.message;
+  }
+  return result;
 }
 
 OperationResult Client::Prove(const api::CallBody& call) {

@@ -142,8 +142,10 @@ Result<RetentionPolicy> AskPolicy(Client& client) {
   const Micros deadline = environment.now() + client.timeout();
   while (true) {
     const std::vector<NodeReport> reports = client.StatusOfAll();
+    const bool any_answers = std::ranges::any_of(
+        reports, [](const NodeReport& node) { return node.report.has_value(); });
     for (const NodeReport& node : reports) {
-      if (node.refused != Code::kOk) {
+      if (node.refused != Code::kOk && !any_answers) {
         return Status(node.refused, node.reason);
       }
     }

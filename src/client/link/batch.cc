@@ -54,7 +54,8 @@ std::vector<OperationResult> Batch::Run(const std::vector<Operation>& operations
   while (!Over() && Now() < Deadline() && AnyToSend() && !Hopeless()) {
     Link& link = links_->at(node);
     Ask(link);
-    if (!Over()) {
+    // A node that has failed may have a new key or address, which the members know.
+    if (!Over() || route_.asked().size() > 1) {
       link.AwaitMembers(std::min(Deadline(), Now() + HelloTime(options_)),
                         [&](const api::ClientReply& reply) { return Take(link, reply); });
       FollowMembers(environment_, view_, links_);
@@ -99,14 +100,14 @@ void Batch::Ask(Link& link) {
 bool Batch::Converse(Link& link) {
   Micros heard = Now();
   while (!Over() && Now() < Deadline()) {
+    if (!link.greeted()) {
+      return false;  // another node answers there now, or a key is refused
+    }
     if (!refuses_ && !Transmit(link)) {
       return false;
     }
     if (in_flight_.empty()) {
       break;  // it has refused all operations
-    }
-    if (!link.greeted()) {
-      return false;  // another node answers there now
     }
     if (const auto reply = link.Receive(std::min(heard + options_.try_timeout, Now() + kSlice))) {
       heard = Now();
@@ -204,8 +205,11 @@ bool Batch::Take(Link& link, const api::ClientReply& reply) {
     bytes_in_flight_ -= SizeOf(*items_[index].operation);
     waiting_.insert(index);
   }
-  if (!items_[index].settled) {
+  const Item& item = items_[index];
+  if (!item.settled && !link.was_dropped()) {
     TakeAnswer(link.node(), index, *answer);
+  } else if (item.write) {
+    item.write->Take(api::Answer{Code::kUnavailable, {}, 0, {}});
   }
   return Over();
 }

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <ctime>
 #include <deque>
+#include <map>
+#include <mutex>
 #include <utility>
 
 #include "codec/client_codec.h"
@@ -26,8 +28,8 @@ using Clock = std::chrono::steady_clock;
 // If a client without a key waits for its connection for so long, the link looks for the reason. With a
 // key it does so from the start.
 constexpr auto kDoubtAfter = std::chrono::milliseconds(600);
-// For a name server, before the first connection. A later answer is followed when it comes.
-constexpr auto kLookupTime = std::chrono::milliseconds(50);
+// How long a new link waits for the look-up of its host's name, and how often it polls for a later result.
+constexpr auto kLookupTime = std::chrono::milliseconds(5);
 // Two for each link. ZeroMQ takes memory for all of them at once.
 constexpr int kMostSockets = 4 * 1024;
 
@@ -74,7 +76,16 @@ Status Unreadable(const std::string& why) {
 
 struct ClientContext::Impl {
   Impl() { context.set(zmq::ctxopt::max_sockets, kMostSockets); }
+
+  /// Links share the look-up of a host, so a slow look-up outlasts the link that started it.
+  net::HostLookup* LookupOf(const std::string& host) {
+    const std::lock_guard lock(mutex);
+    return &lookups.try_emplace(host, host).first->second;
+  }
+
   zmq::context_t context;
+  std::mutex mutex;
+  std::map<std::string, net::HostLookup> lookups;
 };
 
 Result<std::shared_ptr<ClientContext>> ClientContext::Open() {
@@ -91,11 +102,14 @@ ClientContext::~ClientContext() = default;
 
 struct ClientLink::Impl {
   explicit Impl(net::ClientHeader of) : header(std::move(of)), open(header) {}
+  ~Impl() { StopWatching(); }
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
   std::shared_ptr<ClientContext> context;  // Before the socket, which it must outlive.
   std::string host;
-  std::optional<net::HostLookup> lookup;  // Of the host.
-  std::string dialed;
+  net::HostLookup* lookup = nullptr;  // The context owns it.
+  std::string dialed;                 // The host's address. While it is empty, there is no socket.
   std::uint16_t port = 0;
   std::optional<net::DialKeys> keys;
   zmq::socket_t socket;
@@ -103,7 +117,8 @@ struct ClientLink::Impl {
   // Set while the calls in `closed` wait for the connection.
   std::optional<Clock::time_point> waits_since;
   std::optional<net::RefusalWatch> refusals;
-  std::uint64_t first_open = 0;  // Id of the first call in the open frame.
+  std::deque<api::ClientReply> dropped;  // The answers to calls that a refusal has dropped.
+  bool was_dropped = false;              // The last reply was one of them.
   net::SocketReadiness bell;
   net::ReplyDecoder decoder;
   Status opened;  // Whether the last frame could be accepted.
@@ -111,85 +126,104 @@ struct ClientLink::Impl {
   // Calls in this queue were surely not sent: the socket accepts none before it is connected.
   struct Frame {
     zmq::message_t frame;
-    std::size_t calls = 0;
-    std::uint64_t first = 0;  // Id of the first call.
+    std::vector<std::uint64_t> ids;  // Of its calls.
   };
   net::ClientHeader header;
   std::deque<Frame> closed;  // Before the calls of the open frame.
   std::size_t closed_calls = 0;
   net::CallBatch open;
+  std::vector<std::uint64_t> open_ids;
 
   [[nodiscard]] std::size_t unsent() const { return closed_calls + open.size(); }
 
-  /// What to dial. ZeroMQ looks a name up for one family only, so it is told the address of a host that
-  /// has none of IPv4. Where there are both, a node listens at that of IPv4.
-  std::string Target(std::chrono::milliseconds patience) {
-    const Result<std::string> address = lookup->Address(patience);
-    return address.ok() && address->find(':') != std::string::npos ? address.value() : host;
+  /// Dials the host's address if that is known and new. ZeroMQ never gets a name: it would look the name up
+  /// on the one thread that serves all connections.
+  Status FollowAddress(std::chrono::milliseconds wait) {
+    const Result<std::string> address = lookup->Address(wait);
+    return address.ok() && address.value() != dialed
+               ? Dial(address.value(), keys.has_value() || refusals.has_value())
+               : Status::Ok();
   }
 
-  Status Dial(bool watched) {
-    dialed = Target(kLookupTime);
-    refusals.reset();
-    Result<zmq::socket_t> dealer = net::MakeDealer(context->impl_->context, kBounds, dialed, port,
+  /// Stops the socket's monitor before it closes the receiver. An event without a receiver would block the
+  /// thread that serves all connections, for good.
+  void StopWatching() {
+    if (refusals) {
+      zmq_socket_monitor(socket.handle(), nullptr, 0);
+      refusals.reset();
+    }
+  }
+
+  Status Dial(const std::string& address, bool watched) {
+    StopWatching();
+    Result<zmq::socket_t> dealer = net::MakeDealer(context->impl_->context, kBounds, address, port,
                                                    keys, watched ? &refusals : nullptr);
     if (!dealer.ok()) {
+      refusals.reset();
       return dealer.status();
     }
+    dialed = address;
     socket = std::move(dealer).value();
     descriptor = net::DescriptorOf(socket);
     bell.Disturbed();
     return Status::Ok();
   }
 
-  /// The answer to the first queued call if the node and this client refuse each other.
-  std::optional<api::ClientReply> Refused() {
+  /// While calls wait for the connection, checks whether the address has changed or a key is refused.
+  void CheckConnection() {
     if (closed.empty()) {
       waits_since.reset();
-      return std::nullopt;
+      return;
+    }
+    (void)FollowAddress({});
+    if (dialed.empty()) {
+      return;
     }
     const Clock::time_point now = Clock::now();
     waits_since = waits_since.value_or(now);
-    if (Target({}) != dialed) {
-      (void)Dial(refusals.has_value());
-    }
     if (!refusals) {
       if (now - *waits_since > kDoubtAfter) {
-        (void)Dial(true);
+        (void)Dial(dialed, true);
       }
-      return std::nullopt;
+    } else if (const auto refusal = refusals->Look();
+               refusal != net::RefusalWatch::Refusal::kNone) {
+      DropCalls(RefusalAnswer(refusal, net::Endpoint(host, port), keys));
+      (void)Dial(dialed, true);  // ZeroMQ gives up when it is refused.
     }
-    const net::RefusalWatch::Refusal refusal = refusals->Look();
-    if (refusal == net::RefusalWatch::Refusal::kNone) {
-      return std::nullopt;
+  }
+
+  /// Drops all queued calls, and gives each of them the answer.
+  void DropCalls(const api::Answer& answer) {
+    closed.emplace_back().ids = std::exchange(open_ids, {});
+    for (const Frame& frame : closed) {
+      for (const std::uint64_t id : frame.ids) {
+        api::ClientReply& reply = dropped.emplace_back();
+        reply.id = id;
+        reply.body = answer;
+      }
     }
-    api::ClientReply reply;
-    reply.id = closed.front().first;
-    reply.body = RefusalAnswer(refusal, net::Endpoint(host, port), keys);
     closed.clear();
     closed_calls = 0;
     open = net::CallBatch(header);
     waits_since.reset();
-    (void)Dial(true);  // ZeroMQ gives up when it is refused
-    return reply;
   }
 
   void SendClosed() {
-    if (!closed.empty()) {
-      bell.Disturbed();
+    if (closed.empty() || dialed.empty()) {
+      return;
     }
+    bell.Disturbed();
     while (!closed.empty() && net::TrySend(socket, closed.front().frame)) {
-      closed_calls -= closed.front().calls;
+      closed_calls -= closed.front().ids.size();
       closed.pop_front();
     }
   }
 
   void Close() {
     Frame frame;
-    frame.calls = open.size();
-    frame.first = first_open;
     if (open.Write(net::InFrame(frame.frame)).ok()) {
-      closed_calls += frame.calls;
+      frame.ids = std::exchange(open_ids, {});
+      closed_calls += frame.ids.size();
       closed.push_back(std::move(frame));
       SendClosed();
     }
@@ -204,6 +238,7 @@ struct ClientLink::Impl {
   }
 
   std::optional<api::ClientReply> Take() {
+    was_dropped = false;
     while (decoder.left() > 0 || Receive()) {
       if (!opened.ok()) {
         return StandInFor(opened);
@@ -215,11 +250,21 @@ struct ClientLink::Impl {
       return reply.ok() ? std::move(reply).value()
                         : StandInFor(Unreadable(reply.status().message()));
     }
-    return Refused();
+    CheckConnection();
+    if (dropped.empty()) {
+      return std::nullopt;
+    }
+    api::ClientReply reply = std::move(dropped.front());
+    dropped.pop_front();
+    was_dropped = true;
+    return reply;
   }
 
   // False if there is nothing to do before the descriptor becomes readable.
   bool HasWork() {
+    if (!dropped.empty() || dialed.empty()) {
+      return !dropped.empty();
+    }
     const bool has_calls = unsent() > 0;
     if (has_calls || !bell.tells()) {
       const net::SocketEvents now = net::EventsOf(socket);
@@ -234,7 +279,7 @@ struct ClientLink::Impl {
   // False if there is no message. An invalid frame leaves nothing in the decoder.
   bool Receive() {
     opened = Status::Ok();
-    if (bell.TakeSilence()) {
+    if (dialed.empty() || bell.TakeSilence()) {
       return false;
     }
     zmq::message_t frame;
@@ -270,10 +315,10 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
       net::ClientHeader{.cluster = {.genesis = cluster, .name = cluster_name}});
   impl->context = std::move(context);
   impl->host = host;
-  impl->lookup.emplace(host);
+  impl->lookup = impl->context->impl_->LookupOf(host);
   impl->port = port;
   impl->keys = keys;
-  if (Status status = impl->Dial(keys.has_value()); !status.ok()) {
+  if (Status status = impl->FollowAddress(kLookupTime); !status.ok()) {
     return status;
   }
   return std::unique_ptr<ClientLink>(new ClientLink(std::move(impl)));
@@ -283,6 +328,10 @@ ClientLink::ClientLink(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ClientLink::~ClientLink() = default;
 
 Status ClientLink::Send(std::uint64_t id, const api::CallBody& body) {
+  // The connection may be up, but lead to another machine that has taken over the host's old address.
+  if (std::holds_alternative<api::Hello>(body) || std::holds_alternative<api::StatusCall>(body)) {
+    (void)impl_->FollowAddress({});
+  }
   if (impl_->unsent() >= kMaxWaiting) {
     impl_->Flush();
   }
@@ -292,10 +341,11 @@ Status ClientLink::Send(std::uint64_t id, const api::CallBody& body) {
   if (!impl_->open.Fits(body)) {
     impl_->Close();
   }
-  if (impl_->open.size() == 0) {
-    impl_->first_open = id;
+  Status added = impl_->open.Add(id, body);
+  if (added.ok()) {
+    impl_->open_ids.push_back(id);
   }
-  return impl_->open.Add(id, body);
+  return added;
 }
 
 void ClientLink::MeantFor(const Hash& formed) {
@@ -328,7 +378,13 @@ std::optional<api::ClientReply> ClientLink::Receive(int timeout_ms) {
   return reply;
 }
 
+bool ClientLink::WasDropped() const { return impl_->was_dropped; }
+
 bool ClientLink::Connected() {
+  if (impl_->dialed.empty()) {
+    (void)impl_->FollowAddress({});
+    return false;
+  }
   impl_->Flush();
   const net::SocketEvents now = net::EventsOf(impl_->socket);
   impl_->bell.Looked(now.can_receive);
@@ -347,6 +403,9 @@ void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
   for (ClientLink* link : links) {
     if (link->impl_->HasWork()) {
       return;
+    }
+    if (link->impl_->dialed.empty() && link->unsent() > 0) {
+      longest = std::min<std::chrono::microseconds>(longest, kLookupTime);
     }
     items.push_back({link->impl_->descriptor, POLLIN, 0});
   }

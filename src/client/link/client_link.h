@@ -37,7 +37,7 @@ class ClientContext {
 
 class ClientLink {
  public:
-  /// Starts to connect to tcp://host:port in the background, and retries until it succeeds.
+  /// Starts to look the host up and to connect to it in the background, and retries until it succeeds.
   /// `cluster` is the hash of the genesis block; a node that has neither that nor the name answers with
   /// an Answer that names both clusters. Without a context the link creates its own. `keys`: nothing if the links of the
   /// cluster have none.
@@ -63,8 +63,10 @@ class ClientLink {
   /// Returns the next reply and waits at most `timeout_ms` for it; nothing if none came. For a
   /// frame or reply that can't be accepted, such as one of another version, returns an Answer with id 0 that
   /// says so. If the node and this client do not accept each other's keys, all queued calls are dropped,
-  /// and the first of them gets an Answer with the reason.
+  /// and each of them gets an Answer with the reason.
   std::optional<api::ClientReply> Receive(int timeout_ms);
+  /// True if the last reply of Receive is the answer to a dropped call, which was surely not sent.
+  [[nodiscard]] bool WasDropped() const;
   /// True while a connection to a ZeroMQ peer is up and accepts calls. Does not wait.
   [[nodiscard]] bool Connected();
 

@@ -32,7 +32,8 @@ OperationResult Exchange::Run(const api::CallBody& call, const std::function<voi
     const Micros began = Now();
     hint_ = 0;
     Try(link, call, prepare);
-    if (!settled_) {
+    // A node that has failed may have a new key or address, which the members know.
+    if (!settled_ || route_.asked().size() > 1) {
       link.AwaitMembers(std::min(deadline_, Now() + HelloTime(options_)),
                         [&](const api::ClientReply& reply) { return Take(link, reply); });
       FollowMembers(environment_, view_, links_);
@@ -107,7 +108,11 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (answer != nullptr && link.CheckSender(reply).ok() &&
       open_.erase({link.node(), reply.id}) > 0) {
-    TakeAnswer(link.node(), *answer);
+    if (link.was_dropped()) {
+      tracker_.Settles({Code::kUnavailable, {}, 0, {}});
+    } else {
+      TakeAnswer(link.node(), *answer);
+    }
   }
   if (const auto* part = std::get_if<api::RangePart>(&reply.body);
       part != nullptr && link.CheckSender(reply).ok() && open_.erase({link.node(), reply.id}) > 0) {
@@ -145,6 +150,7 @@ void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
   if (view_->Unlearn(answer)) {
     DropWaitingCalls(links_);
   }
+  refused_ = true;
   hint_ = answer.leader;
   if (!answer.message.empty()) {
     said_ = "node " + std::to_string(node) + " says: " + answer.message;
@@ -166,7 +172,7 @@ void Exchange::PassOldNode(NodeId node) {
 }
 
 bool Exchange::TooLateToSend() const {
-  return tracker_.SurelyRefused() && Now() + kRefusalTime > deadline_;
+  return refused_ && tracker_.SurelyRefused() && Now() + kRefusalTime > deadline_;
 }
 
 const Status* Exchange::Hopeless() const {

@@ -61,6 +61,7 @@ class Exchange {
   std::set<Transmission> open_;  // without an answer
   std::optional<OperationResult> settled_;
   Route route_;
+  bool refused_ = false;              // a node has received the request and refused it
   NodeId hint_ = 0;                   // the leader that the last answer named
   std::set<NodeId> silent_;           // nodes that did not answer when last asked
   std::string said_;                  // the last reason that a node gave

@@ -66,6 +66,7 @@ void Link::RefuseAsTooNew(std::uint64_t id, ClusterVersion needed) {
 }
 
 std::optional<api::ClientReply> Link::Receive(Micros until) {
+  was_dropped_ = false;
   if (!unsent_.empty()) {
     api::ClientReply refusal = std::move(unsent_.front());
     unsent_.pop_front();
@@ -79,7 +80,10 @@ std::optional<api::ClientReply> Link::Receive(Micros until) {
   }
   std::optional<api::ClientReply> reply =
       transport_->Receive(static_cast<int>((wait + 999) / 1000));
-  if (reply) {
+  was_dropped_ = reply && transport_->WasDropped();
+  if (was_dropped_) {
+    NoteDropped(*reply);
+  } else if (reply) {
     Note(*reply);
   }
   return reply;
@@ -87,6 +91,14 @@ std::optional<api::ClientReply> Link::Receive(Micros until) {
 
 Status Link::CheckSender(const api::ClientReply& reply) const {
   return client::CheckSender(address_, *view_, reply);
+}
+
+void Link::NoteDropped(const api::ClientReply& reply) {
+  // The answer to a call from before the last Hello may be out of date.
+  if (reply.id >= hello_.value_or(0)) {
+    greeted_ = false;
+    refusal_ = RefusalOf(std::get<api::Answer>(reply.body));
+  }
 }
 
 void Link::Note(const api::ClientReply& reply) {

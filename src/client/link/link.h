@@ -38,6 +38,9 @@ class Link {
   /// Returns the next reply, and waits for it until the time `until`. Replies to a Hello are also
   /// processed here.
   std::optional<api::ClientReply> Receive(Micros until);
+  /// True if the last reply answers a call that was not sent, because this node and the client do not accept
+  /// each other's keys. Another node may still execute the request.
+  [[nodiscard]] bool was_dropped() const { return was_dropped_; }
   /// Not ok if the reply is not from the node that was asked (outcome_tracker.h).
   [[nodiscard]] Status CheckSender(const api::ClientReply& reply) const;
   /// Passes replies to `take` until the time `until`, or until `take` returns true. Replies that
@@ -84,6 +87,7 @@ class Link {
  private:
   void MoveTo(const config::NodeAddress& address);
   void Note(const api::ClientReply& reply);
+  void NoteDropped(const api::ClientReply& reply);
   void RefuseAsTooNew(std::uint64_t id, ClusterVersion needed);
 
   config::NodeAddress address_;
@@ -93,6 +97,7 @@ class Link {
   bool told_ = false;  // the transport knows which cluster is meant
   std::uint64_t last_id_ = 0;
   std::optional<std::uint64_t> hello_;  // id of the last one
+  bool was_dropped_ = false;
   bool greeted_ = false;
   bool was_greeted_ = false;                // at any time since the transport was opened
   ClusterVersion speaks_ = kNewestVersion;  // the node, by its last Welcome

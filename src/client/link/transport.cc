@@ -22,6 +22,7 @@ class LinkTransport final : public Transport {
   std::optional<api::ClientReply> Receive(int timeout_ms) override {
     return link_->Receive(timeout_ms);
   }
+  [[nodiscard]] bool WasDropped() const override { return link_->WasDropped(); }
   bool Connected() override { return link_->Connected(); }
   void MeantFor(const Hash& formed) override { link_->MeantFor(formed); }
   [[nodiscard]] ClientLink* link() const { return link_.get(); }

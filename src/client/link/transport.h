@@ -26,6 +26,8 @@ class Transport {
   /// Not ok: surely not sent.
   virtual Status Send(std::uint64_t id, const api::CallBody& body) = 0;
   virtual std::optional<api::ClientReply> Receive(int timeout_ms) = 0;
+  /// True if the last reply answers a call that was not sent, because a key was refused.
+  [[nodiscard]] virtual bool WasDropped() const { return false; }
   [[nodiscard]] virtual bool Connected() = 0;
   /// Later calls name the cluster by the hash of its block 1.
   virtual void MeantFor(const Hash& formed) = 0;

@@ -84,6 +84,18 @@ TEST_F(ExchangeTest, ACommandJudgesANodeByTheProgramThatItRunsNow) {
   EXPECT_TRUE(client_.Manage({.node = 2}).ok());
 }
 
+TEST_F(ExchangeTest, AnUpgradeThatALeaderMayHaveProposedHasAnUnknownOutcome) {
+  const api::ManageCall upgrade{.kind = api::ManageCall::Kind::kUpgrade, .version = kNewestVersion};
+  fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
+  EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnavailable) << "no node has named a leader";
+  fake_.nodes[1].welcome.leader = 1;
+  EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnknownOutcome);
+  fake_.SetAnswers([](const api::CallBody&) {
+    return FakeCluster::Failed(Code::kUnavailable, "node 3 is down; nothing was changed");
+  });
+  EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnavailable);
+}
+
 TEST_F(ExchangeTest, ABadGreetingSettlesNothingThatIsUnderWay) {
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
   fake_.nodes[1].answer = [](const api::CallBody&) { return std::nullopt; };
