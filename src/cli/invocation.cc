@@ -33,6 +33,15 @@ int Finish(const Invocation& verb, const Asked& asked, const client::OperationRe
   return Written(verb.streams, result.code);
 }
 
+int AfterWrite(const Streams& streams, bool applied, int exit_code) {
+  constexpr int kExitApplied = 8;
+  if (!applied || exit_code == 0) {
+    return exit_code;
+  }
+  *streams.err << "cairn: the write was applied; do not repeat it\n";
+  return kExitApplied;
+}
+
 int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome) {
   if (verb.json) {
     text::Json json = OperationJson({name, {}, {}}, outcome.result, false);

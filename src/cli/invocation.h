@@ -25,6 +25,9 @@ int Finish(const Invocation& verb, const Asked& asked, const client::OperationRe
            const std::string& note);
 /// Prints the outcome as JSON; else its text, and its error. Returns the exit code.
 int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome);
+/// Returns the exit code of a command that writes. If the write was `applied` and the command has failed all
+/// the same, warns against a retry and returns 8, so that no script writes twice.
+[[nodiscard]] int AfterWrite(const Streams& streams, bool applied, int exit_code);
 /// Prints why the verb `op` can't be executed. Returns the exit code.
 inline int Reject(const Invocation& verb, const std::string& op, const Status& why) {
   return Refuse(verb.streams, verb.json, op, why);

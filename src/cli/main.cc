@@ -237,7 +237,8 @@ int main(int argc, char** argv) {
   app.footer(
       "A TIME is a number of seconds, or a duration such as 500ms, 5s, 10m or 1h30m.\n\n"
       "Exit codes: 0 ok, 1 other error, 2 usage, 3 not found or condition failed, 4 unavailable "
-      "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied.");
+      "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied, 8 applied, but a "
+      "later step failed.");
   int exit_code = 0;
   cairn::cli::ServerCommand server;
   VerifyWords verify;

@@ -76,12 +76,7 @@ int PutAlone(const Invocation& verb, const Words& words) {
 }
 
 int Put(const Invocation& verb, const Words& words) {
-  if (words.receipt.empty()) {
-    return PutAlone(verb, words);
-  }
-  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  const int done = trusted.ok() ? PutAlone(verb, words) : Reject(verb, "put", trusted.status());
-  return done != 0 ? done : SaveReceipt(verb, words.receipt, trusted.value());
+  return words.receipt.empty() ? PutAlone(verb, words) : PutWithReceipt(verb, words, PutAlone);
 }
 
 int Del(const Invocation& verb, const Words& words) {

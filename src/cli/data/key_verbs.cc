@@ -15,6 +15,11 @@
 namespace cairn::cli {
 namespace {
 
+int FinishWrite(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
+                const std::string& note) {
+  return AfterWrite(verb.streams, result.ok(), Finish(verb, asked, result, note));
+}
+
 std::string ChangeText(const api::Entry& change) {
   return "revision " + std::to_string(change.revision) + (change.deleted() ? "  del " : "  put ") +
          EntryText(change, !change.deleted());
@@ -72,7 +77,8 @@ int RunPut(const Invocation& verb, const std::string& key, const std::string& va
   const Result<std::string> bytes = value == "-" ? ReadInput(verb, "the value") : value;
   const client::OperationResult result =
       bytes.ok() ? verb.client->Put(key, bytes.value()) : client::ResultOf(bytes.status());
-  return Finish(verb, {"put", key, {}}, result, "decided at slot " + std::to_string(result.slot));
+  return FinishWrite(verb, {"put", key, {}}, result,
+                     "decided at slot " + std::to_string(result.slot));
 }
 
 int RunGet(const Invocation& verb, const std::string& key, bool raw, NodeId stale_node) {
@@ -142,7 +148,8 @@ int RunRange(const Invocation& verb, const api::RangeCall& range, NodeId stale_n
 
 int RunDel(const Invocation& verb, const std::string& key) {
   const client::OperationResult result = verb.client->Del(key);
-  return Finish(verb, {"del", key, {}}, result, "decided at slot " + std::to_string(result.slot));
+  return FinishWrite(verb, {"del", key, {}}, result,
+                     "decided at slot " + std::to_string(result.slot));
 }
 
 int RunGetAt(const Invocation& verb, const api::RangeCall& call, bool raw, NodeId stale_node) {
@@ -187,8 +194,8 @@ int RunCompact(const Invocation& verb, Revision first) {
       result.message = api::DescribeOutcome(result.code);
     }
   }
-  return Finish(verb, {"compact", {}, {}}, result,
-                "reads begin at revision " + std::to_string(first) + " from now on");
+  return FinishWrite(verb, {"compact", {}, {}}, result,
+                     "reads begin at revision " + std::to_string(first) + " from now on");
 }
 
 int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<Revision>& first,

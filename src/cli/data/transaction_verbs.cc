@@ -100,6 +100,10 @@ Done Transact(const Invocation& verb, const api::Transaction& transaction) {
   return done;
 }
 
+int ExitCodeOfWrite(const Invocation& verb, const client::OperationResult& result) {
+  return AfterWrite(verb.streams, result.ok(), Written(verb.streams, result.code));
+}
+
 /// The client names the request, which is a transaction. The user has typed `op`.
 void NameTheVerb(const std::string& op, std::string* message) {
   for (const std::string_view start : {"txn was not applied", "the outcome of this txn"}) {
@@ -152,7 +156,7 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
                       << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
                       << (done.lost ? kLost : "") << "\n";
   }
-  return Written(verb.streams, result.code);
+  return ExitCodeOfWrite(verb, result);
 }
 
 int SaySteps(const Invocation& verb, const std::string& from, const ops::DeleteRange& op,
@@ -168,7 +172,7 @@ int SaySteps(const Invocation& verb, const std::string& from, const ops::DeleteR
     *verb.streams.err << (result.ok() ? what : "cairn del: " + result.message + "; " + what)
                       << "\n";
   }
-  return Written(verb.streams, result.code);
+  return ExitCodeOfWrite(verb, result);
 }
 
 }  // namespace
@@ -242,10 +246,10 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
     return SaySteps(verb, from, op, result);
   }
   if (!result.ok() && op.applied()) {
-    return Reject(verb, "del",
-                  Status::Other("the keys were deleted, but their values can't be read now: " +
-                                result.message + "; `cairn get --at " +
-                                std::to_string(op.answer().revision - 1) + "` reads them"));
+    const Status unread = Status::Other(
+        "the keys were deleted, but their values can't be read now: " + result.message +
+        "; `cairn get --at " + std::to_string(op.answer().revision - 1) + "` reads them");
+    return AfterWrite(verb.streams, true, Reject(verb, "del", unread));
   }
   if (result.code == Code::kTooLarge) {
     return Reject(
@@ -275,7 +279,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
       json.update(json::ResultJson(done.returned));
     }
     *verb.streams.out << text::Dump(json) << "\n";
-    return Written(verb.streams, result.code);
+    return ExitCodeOfWrite(verb, result);
   }
   VisitParts(transaction.value(), done.returned, [&verb](const auto& operation, const auto& part) {
     *verb.streams.out << PartText(operation, part);
@@ -293,7 +297,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
                       << EffectText(transaction.value(), result.ok(), done.returned)
                       << DecidedText(result) << (done.lost ? kLost : "") << "\n";
   }
-  return Written(verb.streams, result.code);
+  return ExitCodeOfWrite(verb, result);
 }
 
 }  // namespace cairn::cli

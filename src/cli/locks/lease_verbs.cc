@@ -57,14 +57,17 @@ Status WrongId(const std::string& id) {
 int Grant(const Context& context, client::Client& client, const LeaseWords& words) {
   const api::LeaseGrant grant{client.NewLeaseId(), words.seconds};
   const client::OperationResult result = client.Do({Op::kLease, {}, api::EncodeGrant(grant)});
-  return Say(context, "lease grant", result, {{grant.id, grant.seconds, grant.seconds * kSecond}});
+  return AfterWrite(
+      context.streams, result.ok(),
+      Say(context, "lease grant", result, {{grant.id, grant.seconds, grant.seconds * kSecond}}));
 }
 
 int Revoke(const Context& context, client::Client& client, const LeaseWords& words) {
   const std::optional<api::LeaseId> id = json::ParseLease(words.id);
-  return id ? Say(context, "lease revoke",
-                  client.Do({Op::kRevoke, {}, api::EncodeRevoke({*id, 0})}), {})
-            : Refuse(context.streams, context.global->json, "lease revoke", WrongId(words.id));
+  const client::OperationResult result =
+      id ? client.Do({Op::kRevoke, {}, api::EncodeRevoke({*id, 0})})
+         : client::ResultOf(WrongId(words.id));
+  return AfterWrite(context.streams, result.ok(), Say(context, "lease revoke", result, {}));
 }
 
 int Ask(const Context& context, client::Client& client, const LeaseWords& words, bool renew) {

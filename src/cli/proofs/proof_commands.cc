@@ -1,14 +1,21 @@
 #include "cli/proofs/proof_commands.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <charconv>
+#include <filesystem>
 #include <ostream>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include "chain/head.h"
 #include "cli/proofs/archived_receipt.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
+#include "client/admin.h"
 #include "client/proof_client.h"
 #include "storage/files/files.h"
 #include "text/text.h"
@@ -75,6 +82,29 @@ int WriteProof(const Invocation& verb, const std::string& op,
                       << ", with a copy from a source that you trust\n";
   }
   return Written(verb.streams, Code::kOk);
+}
+
+/// Usage if WriteProof could not create the file.
+Status CheckReceiptPath(const std::string& file) {
+  const std::string path = storage::AbsolutePath(file);
+  const auto unusable = [&path](const std::string& why) {
+    return Status::Usage("can't save the receipt as " + path + ": " + why +
+                         "; name another file; nothing was sent");
+  };
+  std::error_code ignored;
+  if (const auto kind = std::filesystem::status(path, ignored);
+      std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind)) {
+    return unusable("it is not a regular file");
+  }
+  const std::string draft = storage::TemporaryName(path);
+  ::unlink(draft.c_str());
+  const storage::FileDescriptor probe(
+      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!probe.valid()) {
+    return unusable(storage::ErrnoText(errno));
+  }
+  ::unlink(draft.c_str());
+  return Status::Ok();
 }
 
 /// `words.what`: SLOT or SLOT:INDEX; empty: the last write of the key. `words.file`: empty: standard output.
@@ -161,12 +191,27 @@ int RecoverKeys(const Invocation& verb) {
 
 enum class KeyForm : std::uint8_t { kKey, kSigners, kPolicy };
 
+Status WhyNoClusterKey(const client::NodeReport& node) {
+  const api::ReplicaStatus& status = node.report->replica;
+  const bool may_be_old = status.quorum && status.version == kFirstVersion;
+  return Status::Unavailable(
+      "no node that answers knows the cluster key yet; node " + std::to_string(node.node) +
+      " reports: " + status.words +
+      (may_be_old ? "; all nodes must first run together with a release that supports proofs"
+                  : "; see `cairn status`, and try again"));
+}
+
 int PrintClusterKey(const Invocation& verb, KeyForm form) {
+  const auto reports = client::AwaitReports(
+      *verb.client, [](const api::StatusReport& report) { return !report.cluster_key.empty(); });
+  if (!reports.ok()) {
+    return Reject(verb, "key", reports.status());
+  }
   std::set<std::string> keys;
   Signers signers;
   Slot newest = 0;
-  for (const client::NodeReport& node : verb.client->StatusOfAll()) {
-    if (node.report && !node.report->cluster_key.empty()) {
+  for (const client::NodeReport& node : reports.value()) {
+    if (!node.report->cluster_key.empty()) {
       keys.insert(node.report->cluster_key);
       if (node.report->replica.applied >= newest) {
         newest = node.report->replica.applied;
@@ -176,9 +221,7 @@ int PrintClusterKey(const Invocation& verb, KeyForm form) {
   }
   if (keys.size() != 1) {
     return Reject(verb, "key",
-                  keys.empty() ? Status::Unavailable(
-                                     "no node that answers knows a cluster key: all nodes must "
-                                     "first run together with a program that supports proofs")
+                  keys.empty() ? WhyNoClusterKey(reports->front())
                                : Status::Integrity("the nodes report different cluster keys: " +
                                                    text::JoinWords(keys)));
   }
@@ -278,10 +321,24 @@ void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 }  // namespace
 
-int SaveReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted) {
-  return WriteProof(verb, "receipt",
-                    client::ProofClient(verb.client, trusted).Receipt(verb.client->last_write()),
-                    file);
+int PutWithReceipt(const Invocation& verb, const Words& words,
+                   int (*put)(const Invocation&, const Words&)) {
+  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
+  if (const Status usable = trusted.ok() ? CheckReceiptPath(words.receipt) : trusted.status();
+      !usable.ok()) {
+    return Reject(verb, "put", usable);
+  }
+  if (const int failed = put(verb, words); failed != 0) {
+    return failed;
+  }
+  const auto met =
+      client::ProofClient(verb.client, trusted.value()).Receipt(verb.client->last_write());
+  const int saved = AfterWrite(verb.streams, true, WriteProof(verb, "receipt", met, words.receipt));
+  if (saved != 0) {
+    *verb.streams.err << "to get the receipt later, run `cairn receipt --of "
+                      << text::Quote(words.key) << " -o FILE`\n";
+  }
+  return saved;
 }
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context) {

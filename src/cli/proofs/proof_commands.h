@@ -9,7 +9,8 @@
 namespace cairn::cli {
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
-/// Writes the receipt of the last write of this invocation into the file.
-int SaveReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted);
+/// Checks the path `words.receipt`, calls `put`, and saves the receipt of its write there. Returns the exit code.
+int PutWithReceipt(const Invocation& verb, const Words& words,
+                   int (*put)(const Invocation&, const Words&));
 
 }  // namespace cairn::cli
