@@ -1,7 +1,9 @@
 #include "chain/proof_maker.h"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -207,11 +209,27 @@ class LegMaker {
     return static_cast<std::uint32_t>(request - block.requests.begin());
   }
 
+  /// Computes each full subtree once, because the paths of all legs share most of them.
+  std::optional<Hash> RootOf(Slot begin, Slot end) {
+    if (!std::has_single_bit(end - begin)) {
+      const Slot middle = begin + LeftOf(end - begin);
+      const std::optional<Hash> left = RootOf(begin, middle);
+      const std::optional<Hash> right = RootOf(middle, end);
+      return left && right ? std::optional(NodeOver(*left, *right)) : std::nullopt;
+    }
+    const auto [known, is_new] = subtrees_.try_emplace({begin, end});
+    if (is_new) {
+      known->second = archive_.history(begin, end);
+    }
+    return known->second;
+  }
+
   Result<ProofLeg> LegTo(const KnownHead& next, std::vector<const Block*> steps) {
     const std::uint64_t size = next.head.size;
+    const SubtreeRoot roots = [this](Slot begin, Slot end) { return RootOf(begin, end); };
     ProofLeg leg{&next == &heads_.back() ? "" : FormatNote(next.note), {}, {}};
     if (size_ > 0) {
-      std::optional<MerklePath> path = ConsistencyPath(size_, size, archive_.history);
+      std::optional<MerklePath> path = ConsistencyPath(size_, size, roots);
       if (!path) {
         return Unreadable();
       }
@@ -224,7 +242,7 @@ class LegMaker {
       }
     }
     for (const Block* block : steps) {
-      std::optional<MerklePath> path = InclusionPath(block->slot(), size, archive_.history);
+      std::optional<MerklePath> path = InclusionPath(block->slot(), size, roots);
       if (!path) {
         return Unreadable();
       }
@@ -241,6 +259,7 @@ class LegMaker {
   std::uint64_t size_ = 0;  // of the last leg's head
   std::size_t known_ = 0;   // changes that list_ has behind it
   SignerList list_;
+  std::map<std::pair<Slot, Slot>, std::optional<Hash>> subtrees_;
 };
 
 /// A head of the size of a kept one takes that one's place in the proof, and so needs its signatures.
