@@ -63,6 +63,7 @@ TEST_F(PeerPlanTest, OnlyTheFileCountsForANodeThatNoCommandHasTouched) {
 }
 
 TEST_F(PeerPlanTest, TheAddressThatACommandHasRecordedComesBeforeTheFiles) {
+  file_.cluster_key = "cairn/key";
   table_.all[1].admitted = 1;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_EQ(Differences(), "");

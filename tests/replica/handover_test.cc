@@ -159,7 +159,7 @@ TEST_F(HandoverTest, AnOlderLeaderGetsNoCallOfAnAdminAndIsNotBelieved) {
   node_.Peer(3).speaks = kFirstVersion;
   node_.Pass(10'000);
   node_->Manage(2, {.node = 2});
-  node_.Pass(10'000);  // The next heartbeat shows that the leader was not restarted.
+  node_.Pass(20'000);  // The next heartbeat shows that the leader was not restarted.
   EXPECT_EQ(node_.Said<ForwardRead>().size(), 1U);
   ASSERT_EQ(node_.answers.size(), 2U);
   EXPECT_EQ(node_.answers[0].answer.code, Code::kUsage);

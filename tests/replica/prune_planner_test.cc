@@ -77,7 +77,7 @@ TEST_F(PrunePlannerTest, AnOlderLeaderGetsNoSuchCall) {
   node().Peer(2).speaks = kSecondVersion;
   node().Pass(10'000);
   node()->Manage(1, {.kind = api::ManageCall::Kind::kPrune});
-  node().Turns();
+  node().Pass(20'000);  // The next heartbeat shows that the leader was not restarted.
   EXPECT_TRUE(node().Said<ForwardRead>().empty());
   EXPECT_EQ(LastAnswer().code, Code::kUsage);
 }
