@@ -325,7 +325,8 @@ Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) co
 }
 
 bool ClientRequests::MayUseReserve(const Request& request) const {
-  return disks_.MayUseReserve() && FreesSpace(request, *core_.machine);
+  // Half a block can't be read. No block is sealed meanwhile, and the queue is checked again before that.
+  return disks_.MayUseReserve() && (core_.machine->paused() || FreesSpace(request, *core_.machine));
 }
 
 Status ClientRequests::FullDisks() const {
