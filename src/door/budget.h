@@ -40,7 +40,12 @@ class Budget {
   /// Requires: a client of that name has taken the amount.
   void Release(const api::Caller* client, std::size_t amount = 1) {
     used_ -= amount;
-    if (client != nullptr && amount > 0 && (by_client_.at(client->name) -= amount) == 0) {
+    if (client == nullptr || amount == 0) {
+      return;
+    }
+    std::size_t& own = by_client_.at(client->name);
+    own -= amount;
+    if (own == 0) {
       by_client_.erase(client->name);
     }
   }
