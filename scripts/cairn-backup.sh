@@ -59,21 +59,24 @@ begin_series() {
   sync "$root" 2>/dev/null || true
 }
 
-# Keeps the newest series, and the last series of each of the newest days. It counts and does not
-# compare times, so neither a wrong clock nor a long outage deletes more.
+# Keeps the newest series, and the last series of each of the newest days. It counts series instead
+# of measuring their age, so a long outage deletes no more. Series that are dated in the future stay
+# and do not count: otherwise they would displace the newer ones that a corrected clock names.
 rotate() {
   find -H "$root" -mindepth 1 -maxdepth 1 -type d -name '????-??-??T??????.???Z' -printf '%f\n' |
     sort -r |
-    awk -F T -v keep="$keep" '
-      { last_of_day = $1 != day; days += last_of_day; day = $1 }
-      NR > keep + 0 && !(last_of_day && days <= keep + 0)' |
+    awk -F T -v keep="$keep" -v now="$now" '
+      $0 > now { next }
+      { count++; last_of_day = $1 != day; days += last_of_day; day = $1 }
+      count > keep + 0 && !(last_of_day && days <= keep + 0)' |
     while read -r series; do
       rm -rf "${root:?}/$series"
       echo "deleted $root/$series"
     done
 }
 
-if [ "${began%%T*}" = "${now%%T*}" ]; then
+# The names give the order of a series, so a clock that has stepped back begins a new series.
+if [ "${began%%T*}" = "${now%%T*}" ] && expr "$now.cairn" \> "${last##*/}" >/dev/null; then
   result=0
   continue_series "$@" || result=$?
   case $result in

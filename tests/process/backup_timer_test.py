@@ -91,6 +91,8 @@ class BackupTimer(ProcessTest):
         cluster = self.cluster
         self.assertEqual(cluster.cairn("keys", "init").code, 0)
         cluster.form()
+        # Some editors leave out the last newline.
+        cluster.config.write_text(cluster.config.read_text("utf-8").rstrip(), "utf-8")
         self.follow("Scheduled backups", "/etc/cairn/keys")
         self.assertEqual(cluster.cairn("keys", "reload").code, 0)
 
@@ -139,6 +141,22 @@ class BackupTimer(ProcessTest):
         self.assertIn("is cut", self.service(6).err)
         self.service()
         self.assertEqual(list(self.series().values()), [1, 1, 3, 2])
+
+    def test_series_from_a_clock_that_was_ahead_do_not_displace_newer_ones(self):
+        self.cluster.form()
+        for day in ("2030-01-01", "2026-05-01", "2026-05-02"):
+            self.set_day(day)
+            self.service(CAIRN_BACKUP_KEEP=1)
+        self.assertEqual([name[:10] for name in self.series()],
+                         ["2026-05-01", "2030-01-01", "current"])
+
+    def test_a_clock_that_steps_back_begins_a_series(self):
+        self.cluster.form()
+        for time in ("100000", "090000"):
+            self.install("date", f"echo 2026-05-01T{time}.000Z")
+            self.cluster.put("time", time)
+            self.service()
+        self.assertEqual(self.series(), {"2026-05-01T100000.000Z": 1, "current": 1})
 
     def test_rotation_keeps_the_newest_series_and_days_and_needs_a_verified_backup(self):
         kept = ["2001-01-02T230000.000Z", "2001-01-03T220000.000Z", "2001-01-03T230000.000Z"]
