@@ -23,7 +23,7 @@ constexpr std::size_t kMatchedBytes = 200;
 std::string WithKeys(const std::string& text, const std::map<NodeId, keys::PublicKey>& keys) {
   static const std::regex table(R"(^\s*\[.*)");
   static const std::regex node_table(R"(^\s*\[\[\s*node\s*\]\].*)");
-  static const std::regex id_line(R"(^\s*id\s*=\s*(\d+)\s*(#.*)?$)");
+  static const std::regex id_line(R"(^\s*id\s*=\s*["']?\s*(\d+)\s*["']?\s*(#.*)?$)");
   text::LineReader reader(text);
   std::string result;
   std::size_t given = 0;

@@ -20,6 +20,15 @@ class ClusterFileForms(ProcessTest):
         done = cluster.form().cairn("keys", "reload")  # Only an admin may reload.
         self.assertEqual(done.code, 0, done)
 
+    def test_keys_init_finds_a_quoted_id(self):
+        cluster = self.make_cluster(2)
+        text = cluster.file_text().replace("id = 1", 'id = "1"').replace("id = 2", "id = '2'")
+        cluster.config.write_text(text, "utf-8")
+        done = cluster.cairn("keys", "init")
+        self.assertEqual(done.code, 0, done)
+        for line in ('id = "1"', "id = '2'"):
+            self.assertIn(line + "\nkey = ", cluster.config.read_text("utf-8"))
+
     def test_other_text_in_quotes_is_no_number(self):
         cluster = self.make_cluster(1)
         for given in ("", "1st", "1 2", "1.5", "-1", "10", "9" * 30):
