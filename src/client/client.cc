@@ -372,8 +372,14 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
   for (const NodeId node : ids) {
     reports.push_back({node, std::nullopt, "no answer"});
   }
-  const Micros until = environment_.now() + std::min(options_.timeout, kStatusTime);
-  const Micros connect_until = environment_.now() + kStatusConnectTime;
+  const Micros deadline = environment_.now() + options_.timeout;
+  Micros until = 0;
+  Micros connect_until = 0;
+  const auto start_waiting = [&] {
+    until = std::min(deadline, environment_.now() + kStatusTime);
+    connect_until = environment_.now() + kStatusConnectTime;
+  };
+  start_waiting();
   std::map<NodeId, std::uint64_t> sent;
   std::set<NodeId> answered;
   bool has_report = false;
@@ -390,6 +396,10 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
           sent[report.node] = id.value();
         }
       }
+      // A slow name server delays all nodes alike, so its time does not count until one has answered.
+      if (!has_report && link.IsResolving()) {
+        start_waiting();
+      }
       const std::optional<api::ClientReply> reply =
           link.Receive(std::min(until, environment_.now() + kStatusSlice));
       const auto id = sent.find(report.node);
@@ -401,6 +411,11 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
                  view_.members->table.Find(report.node) != nullptr) {
         worth_waiting = worth_waiting || link.Connected() || environment_.now() < connect_until;
       }
+    }
+  }
+  for (NodeReport& report : reports) {
+    if (!answered.contains(report.node) && links_.at(report.node).IsResolving()) {
+      report.reason = "no answer: its host name is not resolved yet";
     }
   }
   return reports;

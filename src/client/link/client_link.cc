@@ -391,6 +391,8 @@ bool ClientLink::Connected() {
   return now.can_send;
 }
 
+bool ClientLink::IsResolving() const { return impl_->lookup->IsPending(); }
+
 void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
                             std::chrono::microseconds longest) {
   // zmq_poll counts in milliseconds, which is too coarse for a caller that sends at a given

@@ -69,6 +69,8 @@ class ClientLink {
   [[nodiscard]] bool WasDropped() const;
   /// True while a connection to a ZeroMQ peer is up and accepts calls. Does not wait.
   [[nodiscard]] bool Connected();
+  /// True while the first look-up of the host's name is running.
+  [[nodiscard]] bool IsResolving() const;
 
   /// Waits until a reply may have come on one of the links, at most for `longest`; it may end
   /// early. If it saw that a link has no reply, the next Receive(0) of that link does not check

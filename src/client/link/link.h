@@ -49,6 +49,10 @@ class Link {
   /// Like Listen, but ends when the connection breaks: no reply can come then.
   void Await(Micros until, const Take& take);
   [[nodiscard]] bool Connected();
+  /// True while the first look-up of the host's name is running.
+  [[nodiscard]] bool IsResolving() const {
+    return transport_ != nullptr && transport_->IsResolving();
+  }
   /// Looks whether the node has answered on this link before, and its connection is gone now.
   [[nodiscard]] bool IsBroken();
   /// Closes the connection; the next Send opens a new one. Replies to earlier calls are lost.

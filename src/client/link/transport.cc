@@ -24,6 +24,7 @@ class LinkTransport final : public Transport {
   }
   [[nodiscard]] bool WasDropped() const override { return link_->WasDropped(); }
   bool Connected() override { return link_->Connected(); }
+  bool IsResolving() const override { return link_->IsResolving(); }
   void MeantFor(const Hash& formed) override { link_->MeantFor(formed); }
   [[nodiscard]] ClientLink* link() const { return link_.get(); }
 

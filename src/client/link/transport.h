@@ -29,6 +29,8 @@ class Transport {
   /// True if the last reply answers a call that was not sent, because a key was refused.
   [[nodiscard]] virtual bool WasDropped() const { return false; }
   [[nodiscard]] virtual bool Connected() = 0;
+  /// True while the first look-up of the host's name is running.
+  [[nodiscard]] virtual bool IsResolving() const { return false; }
   /// Later calls name the cluster by the hash of its block 1.
   virtual void MeantFor(const Hash& formed) = 0;
 };

@@ -28,6 +28,7 @@ struct HostLookup::Shared {
   std::mutex mutex;
   std::condition_variable done;
   bool busy = false;
+  bool has_ended = false;  // At least one attempt has.
   Result<std::string> found = Status::Unavailable("the address is being looked up");
 };
 
@@ -48,6 +49,11 @@ Result<std::string> HostLookup::Address(std::chrono::milliseconds patience) {
   return shared_->found;
 }
 
+bool HostLookup::IsPending() const {
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->busy && !shared_->has_ended;
+}
+
 bool HostLookup::Start() const {
   try {
     // It may outlive this object, and even the process need not wait for it.
@@ -55,6 +61,7 @@ bool HostLookup::Start() const {
       Result<std::string> found = ResolveAddress(host);
       const std::lock_guard lock(shared->mutex);
       shared->busy = false;
+      shared->has_ended = true;
       if (found.ok() || !shared->found.ok()) {
         shared->found = std::move(found);
       }

@@ -17,6 +17,8 @@ class HostLookup {
   /// The address that was found last; while none was, why. Starts another attempt if the last one is old,
   /// and waits for its end for `patience` at most.
   [[nodiscard]] Result<std::string> Address(std::chrono::milliseconds patience = {});
+  /// True until the first attempt has ended.
+  [[nodiscard]] bool IsPending() const;
 
  private:
   struct Shared;
