@@ -1,6 +1,7 @@
 """Exit codes and HTTP statuses show whether a write was applied, also if a later step fails."""
 
 import json
+import os
 import unittest
 
 from case import ProcessTest, SharedClusterTest
@@ -20,6 +21,16 @@ class AppliedWrites(SharedClusterTest):
             self.assertEqual(done.code, 2, done)
             self.assertIn("nothing was sent", done.err)
         self.assertIsNone(self.cluster.get("unwritten"))
+
+    def test_a_proof_does_not_replace_a_pipe(self):
+        self.cluster.put("proven", "v")
+        path = self.cluster.directory / "pipe"
+        os.mkfifo(path)
+        for words in (("head",), ("receipt", "--of", "proven")):
+            done = self.cluster.cairn(*words, "-o", path)
+            self.assertEqual(done.code, 2, done)
+            self.assertIn("not a regular file", done.err)
+        self.assertTrue(path.is_fifo())
 
     def test_a_write_without_its_receipt_has_an_exit_code_of_its_own(self):
         other_key = self.make_cluster(1).form().cairn("key").text.strip()
@@ -41,6 +52,11 @@ class AppliedWrites(SharedClusterTest):
                                       wrap=FULL_OUTPUT)
             self.assertEqual(done.code, 8, done)
         self.assertEqual(self.cluster.cairn("del", "a", "--json", wrap=FULL_OUTPUT).code, 1)
+
+    def test_the_other_branch_of_a_transaction_is_a_write_too(self):
+        text = b'value("absent") = "x"\n\n\nput other 1\n'
+        self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text).code, 3)
+        self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text, wrap=FULL_OUTPUT).code, 8)
 
 
 class RefusedWritesAlone(ProcessTest):

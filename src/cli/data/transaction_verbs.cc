@@ -104,6 +104,15 @@ int ExitCodeOfWrite(const Invocation& verb, const client::OperationResult& resul
   return AfterWrite(verb.streams, result.ok(), Written(verb.streams, result.code));
 }
 
+/// Like ExitCodeOfWrite, but a failed condition is no error of its own: the other branch has run.
+int ExitCodeOfTxn(const Invocation& verb, const api::Transaction& transaction,
+                  const client::OperationResult& result) {
+  const int code = ExitCodeOfWrite(verb, result);
+  const bool ran_other_branch =
+      result.code == Code::kConditionFailed && !transaction.otherwise.empty();
+  return AfterWrite(verb.streams, ran_other_branch && code != ExitCode(result.code), code);
+}
+
 /// The client names the request, which is a transaction. The user has typed `op`.
 void NameTheVerb(const std::string& op, std::string* message) {
   for (const std::string_view start : {"txn was not applied", "the outcome of this txn"}) {
@@ -279,7 +288,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
       json.update(json::ResultJson(done.returned));
     }
     *verb.streams.out << text::Dump(json) << "\n";
-    return ExitCodeOfWrite(verb, result);
+    return ExitCodeOfTxn(verb, transaction.value(), result);
   }
   VisitParts(transaction.value(), done.returned, [&verb](const auto& operation, const auto& part) {
     *verb.streams.out << PartText(operation, part);
@@ -297,7 +306,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
                       << EffectText(transaction.value(), result.ok(), done.returned)
                       << DecidedText(result) << (done.lost ? kLost : "") << "\n";
   }
-  return ExitCodeOfWrite(verb, result);
+  return ExitCodeOfTxn(verb, transaction.value(), result);
 }
 
 }  // namespace cairn::cli

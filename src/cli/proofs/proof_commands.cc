@@ -54,8 +54,20 @@ std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
          "\nquorum majority\n";
 }
 
+/// Returns true for a directory, a device or a pipe, which a proof must not replace.
+bool IsSpecialFile(const std::string& path) {
+  std::error_code ignored;
+  const auto kind = std::filesystem::status(path, ignored);
+  return std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind);
+}
+
 int WriteProof(const Invocation& verb, const std::string& op,
                const Result<client::HeadMemory::Met>& met, const std::string& file) {
+  if (met.ok() && !file.empty() && IsSpecialFile(storage::AbsolutePath(file))) {
+    return Reject(
+        verb, op,
+        Status::Usage(file + " is not a regular file; name a file, or omit -o to print the proof"));
+  }
   const std::string bytes = met.ok() ? chain::FormatProof(met->proof) : "";
   const Status written = met.ok() && !file.empty()
                              ? storage::ReplaceFile(storage::AbsolutePath(file), bytes)
@@ -91,9 +103,7 @@ Status CheckReceiptPath(const std::string& file) {
     return Status::Usage("can't save the receipt as " + path + ": " + why +
                          "; name another file; nothing was sent");
   };
-  std::error_code ignored;
-  if (const auto kind = std::filesystem::status(path, ignored);
-      std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind)) {
+  if (IsSpecialFile(path)) {
     return unusable("it is not a regular file");
   }
   const std::string draft = storage::TemporaryName(path);
