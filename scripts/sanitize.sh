@@ -7,19 +7,16 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
 
 background_build=
-asan_tests=()
-tsan_tests=(cairn-state-test cairn_node_test cairn_net_test cairn_door_test cairn_client_test)
 
 configure_sanitizers() {
   configure asan build/asan
   configure tsan build/tsan
-  mapfile -t asan_tests < <(unit_test_programs build/asan)
 }
 
 # Both take a prefix for the command. They call ninja itself, because `cmake --build` does not wait
 # for it after a signal.
-build_asan() { "$@" ninja -C build/asan -j "$jobs" cairn-sim "${asan_tests[@]}"; }
-build_tsan() { "$@" ninja -C build/tsan -j "$jobs" "${tsan_tests[@]}"; }
+build_asan() { "$@" ninja -C build/asan -j "$jobs" cairn-sim unit_tests; }
+build_tsan() { "$@" ninja -C build/tsan -j "$jobs" cairn_threads_suite; }
 
 # Builds the sanitizers' trees with idle processor time. Their own steps build the rest later, so a
 # compiler error is shown there.
@@ -57,7 +54,7 @@ slow_process_tests() {
 # Process tests would take half an hour here. A few seeds of the simulator replace them.
 run_asan() {
   build_asan
-  run_unit_tests build/asan "${asan_tests[@]}"
+  run_unit_tests build/asan
   build/asan/cairn-sim --from 1 --count 20
 }
 
@@ -66,7 +63,7 @@ run_asan() {
 run_tsan() {
   build_tsan
   export TSAN_OPTIONS="suppressions=$cairn_root/tests/tsan.supp ignore_noninstrumented_modules=1"
-  run_unit_tests build/tsan "${tsan_tests[@]}"
+  run_unit_tests build/tsan cairn_threads_suite
 }
 
 if (($# > 0)); then

@@ -24,10 +24,8 @@ check_lint() {
 }
 
 unit_tests() {
-  local programs
-  mapfile -t programs < <(unit_test_programs build)
-  cmake --build --preset release --parallel "$jobs" --target "${programs[@]}"
-  run_unit_tests build "${programs[@]}"
+  cmake --build --preset release --parallel "$jobs" --target unit_tests
+  run_unit_tests build
 }
 
 simulator() {

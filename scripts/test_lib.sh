@@ -39,31 +39,25 @@ run_ctest() {
   ctest --test-dir build --output-on-failure --parallel $((jobs + 1)) --no-tests=error "$@"
 }
 
-# unit_test_programs BUILD: prints the names of that build's unit test programs, except the
-# simulator's. Reverse order puts the slowest among the first.
-unit_test_programs() {
-  ninja -C "$1" -t targets all | sed -n 's/^\(cairn_[a-z]*_test\): phony$/\1/p' |
-    grep -v '^cairn_sim_test$' | sort -ru
-}
-
-# run_unit_tests BUILD PROGRAM...: runs each program in four shards, several at a time. A process for
-# each test would double the time, because sanitizers start slowly.
+# run_unit_tests BUILD [PROGRAM...]: runs the programs, by default those of the target unit_tests, in
+# eight shards each and several at a time. A process for each test would double the time, because
+# sanitizers start slowly.
 run_unit_tests() {
-  local build=$1 program shard
-  shift
-  (($# > 0)) || fail "$build has no test programs"
-  for program in "$@"; do
+  local build=$1 program shard programs=("${@:2}")
+  ((${#programs[@]} > 0)) || mapfile -t programs <"$build/tests/unit_tests.txt"
+  ((${#programs[@]} > 0)) || fail "$build has no test programs"
+  for program in "${programs[@]}"; do
     "$build/tests/$program" --gtest_list_tests | grep '^  ' >/dev/null || fail "$program has no tests"
   done
-  for program in "$@"; do
-    for shard in 0 1 2 3; do echo "$build/tests/$program" "$shard"; done
+  for program in "${programs[@]}"; do
+    for shard in {0..7}; do echo "$build/tests/$program" "$shard"; done
   done | xargs -P "$jobs" -n 2 bash -c 'run_shard "$@"' shard
 }
 
 run_shard() {
   local output
-  if ! output=$(GTEST_TOTAL_SHARDS=4 GTEST_SHARD_INDEX=$2 timeout 900 "$1" --gtest_brief=1 2>&1); then
-    printf '%s\n%s, shard %d of 4: failed\n' "$output" "$1" $(($2 + 1))
+  if ! output=$(GTEST_TOTAL_SHARDS=8 GTEST_SHARD_INDEX=$2 timeout 900 "$1" --gtest_brief=1 2>&1); then
+    printf '%s\n%s, shard %d of 8: failed\n' "$output" "$1" $(($2 + 1))
     return 1
   fi
   printf '%-24s %d: %s\n' "$(basename "$1")" $(($2 + 1)) "$(grep -o '[0-9]* tests\? from.*' <<<"$output")"

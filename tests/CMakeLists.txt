@@ -1,6 +1,11 @@
 # One test program for each folder: tests/net with its subfolders tests src/net and becomes
 # cairn_net_test.
 include(GoogleTest)
+# A whole suite in one unit takes up to 3 GB.
+set(large_unit_size ${CMAKE_UNITY_BUILD_BATCH_SIZE})
+if(megabytes_per_core LESS 4000)
+  set(large_unit_size 16)
+endif()
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
 # The simulator, for its program and its tests.
@@ -25,6 +30,7 @@ function(cairn_test name)
   add_executable(cairn_${name}_test ${sources})
   target_include_directories(cairn_${name}_test PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   target_link_libraries(cairn_${name}_test PRIVATE ${ARGN} GTest::gtest GTest::gtest_main)
+  set_property(GLOBAL APPEND PROPERTY test_folders ${name})
   if(NOT name MATCHES "^(sim|scenarios|crash)$")
     # The tested code is optimized. Without optimization, the tests compile in little more than half
     # the time.
@@ -49,6 +55,8 @@ cairn_test(bolt cairn_core)
 cairn_test(checkpoint cairn_core)
 cairn_test(replica cairn_core)
 cairn_test(sim cairn_simulator)
+set_target_properties(cairn_simulator cairn_sim_test PROPERTIES
+                      UNITY_BUILD_BATCH_SIZE ${large_unit_size})
 cairn_test(storage cairn_server)
 cairn_test(config cairn_config)
 cairn_test(codec cairn_net)
@@ -65,12 +73,6 @@ cairn_test(offline cairn_offline cairn_server)
 cairn_test(render cairn_server)
 cairn_test(server cairn_server)
 cairn_test(cli cairn_cli)
-
-# The tests of the state, which the thread sanitizer runs without the other tests of the storage.
-file(GLOB state_sources CONFIGURE_DEPENDS storage/state/*_test.cc)
-add_executable(cairn-state-test EXCLUDE_FROM_ALL ${state_sources} storage/forgetful_file_system.cc)
-target_include_directories(cairn-state-test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(cairn-state-test PRIVATE cairn_server GTest::gtest GTest::gtest_main)
 
 # A library that makes system calls fail. It is linked into the tests of a node's start, and
 # preloaded into a node by process/refusals.py.
@@ -117,6 +119,47 @@ add_executable(cairn-crash ${crash_sources} sim/history.cc)
 target_include_directories(cairn-crash PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cairn-crash PRIVATE cairn_client cairn_storage CLI11::CLI11 Threads::Threads)
 set_target_properties(cairn-crash PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+# cairn_suite(NAME FOLDERS folder... USES library...): the tests of several folders in one program,
+# cairn_NAME_suite, which the scripts run. Headers take most of the compile time, so a suite compiles
+# in a fraction of the time that its folders' programs take. Helpers in one namespace, and GoogleTest
+# fixtures, need distinct names throughout a suite.
+function(cairn_suite name)
+  cmake_parse_arguments(PARSE_ARGV 1 suite "" "" "FOLDERS;USES")
+  list(REMOVE_ITEM single_folders ${suite_FOLDERS})
+  set(single_folders ${single_folders} PARENT_SCOPE)
+  list(TRANSFORM suite_FOLDERS APPEND /*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${suite_FOLDERS})
+  list(FILTER sources EXCLUDE REGEX "main\\.cc$")
+  add_executable(cairn_${name}_suite EXCLUDE_FROM_ALL ${sources})
+  set_target_properties(cairn_${name}_suite PROPERTIES UNITY_BUILD_BATCH_SIZE ${large_unit_size})
+  target_include_directories(cairn_${name}_suite PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+  target_link_libraries(cairn_${name}_suite PRIVATE ${suite_USES} GTest::gtest GTest::gtest_main)
+  target_compile_options(cairn_${name}_suite PRIVATE -O0)
+endfunction()
+
+get_property(single_folders GLOBAL PROPERTY test_folders)
+cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup kv bolt checkpoint
+            replica config USES cairn_core cairn_config)
+cairn_suite(net FOLDERS codec net door client load USES cairn_door cairn_load)
+# Without start, whose tests fork: a child lacks the threads that RocksDB started in earlier tests.
+cairn_suite(node FOLDERS node attacks offline render server terminal cli fuzz USES cairn_cli)
+target_compile_definitions(cairn_node_suite PRIVATE
+                           CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
+# Separate, so that storage/leaks.cc hides no leak of other code.
+cairn_suite(storage FOLDERS storage USES cairn_server)
+# The code that uses threads, for the thread sanitizer.
+cairn_suite(threads FOLDERS storage/state node net door client USES cairn_server)
+target_sources(cairn_threads_suite PRIVATE storage/forgetful_file_system.cc)
+
+# All unit tests but the simulator's: the suites, slowest first, and the folders that are in none.
+list(REMOVE_ITEM single_folders sim)
+list(TRANSFORM single_folders REPLACE "^.+$" "cairn_\\0_test")
+set(programs cairn_storage_suite cairn_node_suite cairn_net_suite ${single_folders} cairn_core_suite)
+add_custom_target(unit_tests)
+add_dependencies(unit_tests ${programs})
+list(JOIN programs "\n" programs)
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/unit_tests.txt "${programs}\n")
 
 # A library that is preloaded into a node, so that a kill can act as a power loss
 # (process/power_loss.py).

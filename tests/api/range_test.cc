@@ -5,7 +5,7 @@
 namespace cairn::api {
 namespace {
 
-TEST(RangeTest, ThePrefixEndsWhereNoKeyBeginsWithIt) {
+TEST(RangeCallTest, ThePrefixEndsWhereNoKeyBeginsWithIt) {
   EXPECT_EQ(EndOfPrefix("app/"), "app0");
   EXPECT_EQ(EndOfPrefix("a\xff\xff"), "b");
   EXPECT_EQ(EndOfPrefix("\x7f"), "\x80");

@@ -8,7 +8,7 @@
 namespace cairn::api {
 namespace {
 
-TEST(TransactionTest, IsRefusedForWhatNoStoreCanDo) {
+TEST(TransactionCodecTest, IsRefusedForWhatNoStoreCanDo) {
   const auto code = [](const Transaction& txn) { return CheckTransaction(txn).code(); };
   EXPECT_EQ(code({}), Code::kOk);
   EXPECT_EQ(code({.then = {TxnPut{.key = "a"}, TxnPut{.key = "b"}}}), Code::kOk);
@@ -25,7 +25,7 @@ TEST(TransactionTest, IsRefusedForWhatNoStoreCanDo) {
   EXPECT_EQ(code({.then = many}), Code::kUsage);
 }
 
-TEST(TransactionTest, AKeyIsWrittenOnceInEachRun) {
+TEST(TransactionCodecTest, AKeyIsWrittenOnceInEachRun) {
   const TxnPut put{.key = "b"};
   const Transaction either{.then = {put}, .otherwise = {put}};
   EXPECT_FALSE(WritesTwice({either}, true));
@@ -38,7 +38,7 @@ TEST(TransactionTest, AKeyIsWrittenOnceInEachRun) {
   EXPECT_FALSE(WritesTwice({TxnDelete{.keys = {"a", ""}}, put}, true)) << "etcd takes it";
 }
 
-TEST(TransactionTest, WhatStandsWithinCountsAsOperations) {
+TEST(TransactionCodecTest, WhatStandsWithinCountsAsOperations) {
   const Transaction within{.compares = {RevisionIs("a", 0)},
                            .then = {TxnGet{.keys = {"a", {}}}},
                            .otherwise = {TxnGet{.keys = {"a", {}}}}};
@@ -51,7 +51,7 @@ TEST(TransactionTest, WhatStandsWithinCountsAsOperations) {
   EXPECT_FALSE(DecodeTransaction(EncodeTransaction(deep)).ok());
 }
 
-TEST(TransactionTest, ReadsAndRangesCountAsLoad) {
+TEST(TransactionCodecTest, ReadsAndRangesCountAsLoad) {
   EXPECT_EQ(LoadOf({.then = {TxnPut{.key = "a"}}}), 0U);
   const std::size_t read = LoadOf({.then = {TxnGet{.keys = {"a", {}}}}});
   EXPECT_GT(read, 0U);

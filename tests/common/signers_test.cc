@@ -16,7 +16,7 @@ Signer SignerWith(std::uint8_t first, Incarnation incarnation = 7) {
 const Signers kAll{{1, SignerWith(11)}, {2, SignerWith(12)}, {3, SignerWith(13)}};
 const Incarnations kWho{{1, 7}, {2, 7}, {3, 7}};
 
-TEST(SignersTest, TheFirstListNamesAllAndALaterOneWhoseKeyChanged) {
+TEST(SignerListTest, TheFirstListNamesAllAndALaterOneWhoseKeyChanged) {
   const SignerList first = SignersAfter({}, 2, EncodeSigners(0, kAll)).value();
   EXPECT_EQ(first, (SignerList{2, kAll}));
   const Signer lost = SignerWith(22, 8);
@@ -29,7 +29,7 @@ TEST(SignersTest, TheFirstListNamesAllAndALaterOneWhoseKeyChanged) {
       CheckIdentify(first, 9, EncodeSigners(2, {{2, lost}}), {{1, 7}, {2, 8}, {3, 7}}).ok());
 }
 
-TEST(SignersTest, AListIsRefusedThatLeavesOneOut) {
+TEST(SignerListTest, AListIsRefusedThatLeavesOneOut) {
   const SignerList first{2, kAll};
   EXPECT_FALSE(SignersAfter(first, 9, EncodeSigners(0, {{2, SignerWith(22)}})).ok());
   EXPECT_FALSE(SignersAfter(first, 9, EncodeSigners(3, {{2, SignerWith(22)}})).ok());
@@ -37,7 +37,7 @@ TEST(SignersTest, AListIsRefusedThatLeavesOneOut) {
   EXPECT_FALSE(SignersAfter({}, 9, EncodeSigners(0, {})).ok());
 }
 
-TEST(SignersTest, NobodyHasAnothersKeyOrAWeakOne) {
+TEST(SignerListTest, NobodyHasAnothersKeyOrAWeakOne) {
   const SignerList first{2, kAll};
   EXPECT_EQ(SignersAfter(first, 9, EncodeSigners(2, {{2, kAll.at(3)}})).status().message(),
             "node 3 has the key of another node");
@@ -48,17 +48,17 @@ TEST(SignersTest, NobodyHasAnothersKeyOrAWeakOne) {
   }
 }
 
-TEST(SignersTest, ANewMemberIsNoChangeOfKeys) {
+TEST(SignerListTest, ANewMemberIsNoChangeOfKeys) {
   EXPECT_FALSE(SignersAfter({2, kAll}, 9, EncodeSigners(2, {{4, SignerWith(14)}})).ok());
 }
 
-TEST(SignersTest, AnAcceptorTakesKeysOfTheIncarnationsInTheChainOnly) {
+TEST(SignerListTest, AnAcceptorTakesKeysOfTheIncarnationsInTheChainOnly) {
   EXPECT_FALSE(CheckIdentify({}, 2, EncodeSigners(0, kAll), {{1, 7}, {2, 8}, {3, 7}}).ok());
   EXPECT_FALSE(CheckIdentify({}, 2, EncodeSigners(0, kAll), {{1, 7}, {2, 7}}).ok());
   EXPECT_FALSE(CheckIdentify({}, 2, EncodeSigners(0, {{1, SignerWith(1)}}), kWho).ok());
 }
 
-TEST(SignersTest, AListOfVersion3ReplacesTheWholeList) {
+TEST(SignerListTest, AListOfVersion3ReplacesTheWholeList) {
   const Signers others{{2, kAll.at(2)}, {4, SignerWith(14)}};
   const Request request = MakeRegroupRequest(2, others);
   EXPECT_TRUE(RegroupsSigners(request));
@@ -76,14 +76,14 @@ TEST(SignersTest, AListOfVersion3ReplacesTheWholeList) {
   EXPECT_FALSE(DecodeSigners(flagged).ok());
 }
 
-TEST(SignersTest, ARecoveryHasVersion2WhileTheSignersHaveBeenTheSameNodes) {
+TEST(SignerListTest, ARecoveryHasVersion2WhileTheSignersHaveBeenTheSameNodes) {
   EXPECT_EQ(MakeRecoveryRequest({2, kAll}, kAll).value, EncodeSigners(2, kAll));
   EXPECT_TRUE(DecodeSigners(MakeRecoveryRequest({2, kAll, true}, kAll).value)->recovery);
   EXPECT_TRUE(DecodeSigners(MakeRecoveryRequest({2, kAll}, {{1, SignerWith(21)}}).value)->recovery);
 }
 
 // Addresses of members may follow the key one day.
-TEST(SignersTest, AReaderSkipsTheEndOfALongerEntryAndAnAcceptorRefusesIt) {
+TEST(SignerListTest, AReaderSkipsTheEndOfALongerEntryAndAnAcceptorRefusesIt) {
   Writer w;
   w.U8(2).U64(0).U32(1);
   w.String(Writer().U32(1).U64(7).Raw(std::string(32, 'k')).Raw("address").bytes());
@@ -93,7 +93,7 @@ TEST(SignersTest, AReaderSkipsTheEndOfALongerEntryAndAnAcceptorRefusesIt) {
   EXPECT_FALSE(CheckIdentify({}, 2, w.bytes(), {{1, 7}}).ok());
 }
 
-TEST(SignersTest, AListIsRefusedWhenCutLongerOrOutOfOrder) {
+TEST(SignerListTest, AListIsRefusedWhenCutLongerOrOutOfOrder) {
   const std::string value = EncodeSigners(0, kAll);
   for (std::size_t length = 0; length < value.size(); ++length) {
     EXPECT_FALSE(DecodeSigners(value.substr(0, length)).ok()) << length;

@@ -38,7 +38,7 @@ TEST(VersionIndexTest, KeysOfAnyBytesKeepTheirVersionsApart) {
 }
 
 TEST(VersionIndexTest, NeitherANewKeyNorADeletionIsSearchedFor) {
-  struct CountingTable : MemoryTable {
+  struct SeekCountingTable : MemoryTable {
     [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override {
       searches += key.starts_with('n') ? 1 : 0;
       return MemoryTable::Get(key);
@@ -47,7 +47,7 @@ TEST(VersionIndexTest, NeitherANewKeyNorADeletionIsSearchedFor) {
   };
   MemoryTable table;
   MemoryTable plain_table;
-  CountingTable filtered_table;
+  SeekCountingTable filtered_table;
   StateMachine machine(&table, 10);
   VersionIndex plain(&plain_table);
   VersionIndex filtered(&filtered_table, 1 << 20);

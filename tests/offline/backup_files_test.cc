@@ -45,9 +45,9 @@ TEST(BackupFilesTest, NotesOnlyArchivedBlocksThatNoLaterFileHas) {
   ASSERT_TRUE(storage::ReplaceFile(dir.Sub("short"), stage.File(11, 14)).ok());
   ASSERT_TRUE(storage::ReplaceFile(dir.Sub("long"), stage.File(11, 15)).ok());
   const auto note = [&dir](const std::string& later) {
-    testing::internal::CaptureStderr();
+    ::testing::internal::CaptureStderr();
     EXPECT_TRUE(OpenBackupFiles({dir.path(), dir.Sub("full"), dir.Sub(later)}).ok());
-    return testing::internal::GetCapturedStderr();
+    return ::testing::internal::GetCapturedStderr();
   };
   EXPECT_NE(note("short").find("are left out"), std::string::npos);
   EXPECT_EQ(note("long"), "");

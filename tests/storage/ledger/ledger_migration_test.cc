@@ -16,6 +16,9 @@
 namespace cairn::storage {
 namespace {
 
+using Bytes = ForgetfulFileSystem::Bytes;
+using Names = ForgetfulFileSystem::Names;
+
 class LedgerMigrationTest : public ::testing::Test {
  protected:
   static constexpr Slot kLastSlot = 30;
@@ -163,8 +166,6 @@ TEST_F(LedgerMigrationTest, AFailedWriteIsNoDamageAndDeletesNoFile) {
 }
 
 TEST_F(LedgerMigrationTest, APowerLossAtAnyStepLosesNothing) {
-  using Bytes = ForgetfulFileSystem::Bytes;
-  using Names = ForgetfulFileSystem::Names;
   ForgetfulFileSystem::Image before;
   for (const auto& entry : std::filesystem::directory_iterator(path_ + "/ledger")) {
     before[entry.path()] = ReadFile(entry.path());

@@ -7,7 +7,7 @@
 namespace cairn::storage {
 namespace {
 
-HeadRecord Sample() {
+HeadRecord SampleHead() {
   HeadRecord record;
   record.genesis = Genesis()->hash;
   record.node = 4;
@@ -29,7 +29,7 @@ TEST(SchemaTest, KeysSortLikeSlotsAndTheHeadBehindThem) {
 }
 
 TEST(SchemaTest, AHeadIsReadAsItWasWritten) {
-  EXPECT_EQ(DecodeHead(EncodeHead(Sample())).value(), Sample());
+  EXPECT_EQ(DecodeHead(EncodeHead(SampleHead())).value(), SampleHead());
 }
 
 TEST(SchemaTest, TheBytesOfAHeadNeverChange) {
@@ -44,7 +44,7 @@ TEST(SchemaTest, TheBytesOfAHeadNeverChange) {
 }
 
 TEST(SchemaTest, NoFlippedBitInAHeadIsTaken) {
-  const std::string bytes = EncodeHead(Sample());
+  const std::string bytes = EncodeHead(SampleHead());
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     for (int bit = 0; bit < 8; ++bit) {
       std::string flipped = bytes;
@@ -65,13 +65,13 @@ std::string OfVersion(std::string record, char version) {
 }
 
 TEST(SchemaTest, OtherVersionsAreRefusedWithBoth) {
-  const Status newer = DecodeHead(OfVersion(EncodeHead(Sample()), 9)).status();
+  const Status newer = DecodeHead(OfVersion(EncodeHead(SampleHead()), 9)).status();
   EXPECT_EQ(newer.message(),
             "the head record has format version 9, and this program knows versions up to 4");
   EXPECT_EQ(newer.code(), Code::kUsage);
-  EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(Sample()), 1)).status().message(),
+  EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(SampleHead()), 1)).status().message(),
             "the head record has format version 1, and this program knows only versions 2 to 4");
-  EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(Sample()), 2)).value(), Sample());
+  EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(SampleHead()), 2)).value(), SampleHead());
   EXPECT_EQ(DecodeHoles(OfVersion(EncodeHoles({}), 2)).status().code(), Code::kUsage);
   EXPECT_EQ(DecodeBlockRecord(std::string(1, 2) + Genesis()->encoded, 0).status().message(),
             "the block record has format version 2, and this program knows versions up to 1");

@@ -34,7 +34,7 @@ int WholeBlock(const State& state) {
 }
 
 /// The disk before one of its changes, and the range of blocks that it may hold.
-struct Wreck {
+struct CrashImage {
   std::string operation;
   ForgetfulFileSystem::Moment moment;
   int written = 0;  // The state was flushed up to this block.
@@ -42,8 +42,8 @@ struct Wreck {
 };
 
 /// Applies blocks with occasional flushes, enough for RocksDB to merge its files.
-std::vector<Wreck> RunAndWreck(const std::string& directory, std::size_t filler_bytes = 200) {
-  std::vector<Wreck> wrecks;
+std::vector<CrashImage> RunAndWreck(const std::string& directory, std::size_t filler_bytes = 200) {
+  std::vector<CrashImage> wrecks;
   std::mutex mutex;
   int written = 0;
   int applied = 0;
@@ -70,16 +70,16 @@ std::vector<Wreck> RunAndWreck(const std::string& directory, std::size_t filler_
   return wrecks;
 }
 
-int Count(const std::vector<Wreck>& wrecks, const std::string& operation) {
+int Count(const std::vector<CrashImage>& wrecks, const std::string& operation) {
   int count = 0;
-  for (const Wreck& wreck : wrecks) {
+  for (const CrashImage& wreck : wrecks) {
     count += wreck.operation.starts_with(operation) ? 1 : 0;
   }
   return count;
 }
 
 /// A power loss at any of these changes leaves a whole block, and all that was taken in.
-void LosePower(const TempDirectory& dir, const std::vector<Wreck>& wrecks) {
+void LosePower(const TempDirectory& dir, const std::vector<CrashImage>& wrecks) {
   const std::vector<std::pair<Bytes, Names>> ways = {
       {Bytes::kLost, Names::kLost}, {Bytes::kTorn, Names::kKept}, {Bytes::kKept, Names::kKept},
       {Bytes::kKept, Names::kLost}, {Bytes::kLost, Names::kKept}, {Bytes::kTorn, Names::kLost}};
@@ -102,7 +102,7 @@ void LosePower(const TempDirectory& dir, const std::vector<Wreck>& wrecks) {
 
 TEST(StateCrashTest, APowerLossAtAnyChangeLeavesAWholeBlockAndAllThatWasTakenIn) {
   const TempDirectory dir;
-  const std::vector<Wreck> wrecks = RunAndWreck(dir.path());
+  const std::vector<CrashImage> wrecks = RunAndWreck(dir.path());
   ASSERT_GT(Count(wrecks, "link "), 4);    // Files were ingested,
   ASSERT_GT(Count(wrecks, "delete "), 3);  // and merged.
   LosePower(dir, wrecks);
@@ -110,7 +110,7 @@ TEST(StateCrashTest, APowerLossAtAnyChangeLeavesAWholeBlockAndAllThatWasTakenIn)
 
 TEST(StateCrashTest, APowerLossAmongLargeValuesLeavesAWholeBlockAndAllThatWasTakenIn) {
   const TempDirectory dir;
-  const std::vector<Wreck> wrecks = RunAndWreck(dir.path(), 12 * kLargeValue);
+  const std::vector<CrashImage> wrecks = RunAndWreck(dir.path(), 12 * kLargeValue);
   ASSERT_EQ(Count(wrecks, "link "), 0);
   ASSERT_GT(Count(wrecks, "delete "), 3);
   LosePower(dir, wrecks);
@@ -118,7 +118,7 @@ TEST(StateCrashTest, APowerLossAmongLargeValuesLeavesAWholeBlockAndAllThatWasTak
 
 TEST(StateCrashTest, ZeroesInThePlaceOfLostBytesAreNeverBelieved) {
   const TempDirectory dir;
-  const std::vector<Wreck> wrecks = RunAndWreck(dir.path());
+  const std::vector<CrashImage> wrecks = RunAndWreck(dir.path());
   const std::vector<Bytes> ways = {Bytes::kZeroed, Bytes::kHead, Bytes::kTail};
   for (std::size_t i = 0; i < wrecks.size(); i += 3) {
     SCOPED_TRACE(wrecks[i].operation);
