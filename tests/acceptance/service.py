@@ -1,6 +1,6 @@
 """Nodes as services of a real systemd, which runs in namespaces of its own. data/systemd/cairn@.service
 starts a node without keys, and starts it again however it ends. It also runs a cluster with keys and
-certificates through reloads, a long start and a restore. Needs root.
+certificates through reloads, a long start and a restore, and the backup timer. Needs root.
 
 packages: systemd curl
 """
@@ -19,7 +19,8 @@ sys.path[0] = str(HERE.parent / "process")
 
 from cluster import PROGRAM  # noqa: E402
 
-UNIT = HERE.parents[1] / "data" / "systemd" / "cairn@.service"
+UNITS = HERE.parents[1] / "data" / "systemd"
+BACKUP_SCRIPT = HERE.parents[1] / "scripts" / "cairn-backup.sh"
 PATIENCE = 600  # seconds
 WATCHDOG = 8  # seconds, in the place of the unit's minute
 
@@ -69,10 +70,11 @@ for unit in lib/systemd/system/{sysinit,sockets,local-fs}.target.wants/*; do
 done
 : >etc/fstab
 : >etc/machine-id
-rm -rf etc/cairn var/lib/cairn var/lib/private/cairn
+rm -rf etc/cairn var/lib/{,private/}cairn{,-backup}
 mkdir -p out old
 mount --bind "$1/out" out
-[[ ! -e out/cairn ]] || cp out/cairn usr/local/bin/
+[[ ! -e out/cairn ]] || cp out/cairn out/cairn-backup usr/local/bin/
+[[ ! -e out/cairn-backup.timer ]] || cp out/cairn-backup.timer etc/systemd/system/
 cp -r out/*.service out/*.service.d etc/systemd/system/
 pivot_root . old
 umount -l /old
@@ -82,7 +84,7 @@ exec env -i container=other PATH="$PATH" /lib/systemd/systemd --unit=steps.servi
 """
 
 PRELUDE = r"""end() {
-  journalctl --unit 'cairn@*' --output cat >/out/log
+  journalctl --unit 'cairn*' --output cat >/out/log
   systemctl poweroff --force --force
 }
 trap end EXIT
@@ -189,6 +191,34 @@ systemctl restart cairn@1 || echo "no start without its key"
 await 'journalctl --unit cairn@1 --output cat | grep -om 1 "LoadCredential=[^,]*"'
 """
 
+# The steps of "Scheduled backups" in docs/operate/backup.md.
+BACKUP_KEY = r"""cairn init /etc/cairn --nodes 1 --keys >&2
+systemctl start cairn@1
+(echo; cairn keys new backup --role reader --out /etc/cairn/keys/backup.key) | tee -a $CAIRN_CONFIG >&2
+cairn keys reload >&2
+"""
+
+NO_BACKUP_KEY = r"""install -D -m 644 /out/cluster.toml /etc/cairn/cluster.toml
+systemctl start cairn@1
+"""
+
+BACKUPS = r"""cd /root
+cairn put key first
+systemctl enable --now cairn-backup.timer
+echo "timer: $(systemctl is-active cairn-backup.timer)"
+systemctl start cairn-backup.service
+cairn put key second
+systemctl start cairn-backup.service
+echo "backup: $(systemctl show cairn-backup.service --property Result --value)"
+key=$(cairn key)
+systemctl stop cairn@1
+cairn restore /var/lib/cairn-backup/current/*.cairn --out restored --cluster-key "$key" >&2
+rm -r /var/lib/cairn/node1
+cp -r restored/node1 /var/lib/cairn/
+systemctl start cairn@1
+echo "restored: $(cairn get key)"
+"""
+
 
 class Service(unittest.TestCase):
     maxDiff = None
@@ -229,6 +259,11 @@ class Service(unittest.TestCase):
             "LoadCredential=node.key:/etc/cairn/keys/node1.key",
         ])
 
+    def test_the_backup_service_makes_backups_that_restore(self):
+        for setup in (BACKUP_KEY, NO_BACKUP_KEY):
+            with self.subTest(keys=setup == BACKUP_KEY):
+                self.check(setup + BACKUPS, ["timer: active", "backup: success", "restored: second"])
+
     def check(self, steps, expected):
         """Boots a system that runs the steps, and compares what they print."""
         folder = pathlib.Path(tempfile.mkdtemp(prefix="cairn-service-"))
@@ -238,7 +273,9 @@ class Service(unittest.TestCase):
         (folder / "memory").mkdir()
         if not self.root:
             shutil.copy(PROGRAM, out / "cairn")
-            shutil.copy(UNIT, out)
+            shutil.copy(BACKUP_SCRIPT, out / "cairn-backup")
+            for unit in UNITS.glob("cairn*"):
+                shutil.copy(unit, out)
         for name, text in (("cluster.toml", CLUSTER), ("steps", f"WATCHDOG={WATCHDOG}\n{PRELUDE}{steps}"),
                            ("steps.service", STEPS_UNIT), ("boot", BOOT),
                            ("cairn@.service.d/quick.conf", f"[Service]\nWatchdogSec={WATCHDOG}\n")):
