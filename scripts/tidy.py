@@ -45,7 +45,7 @@ LAYERS = {
     "src/bolt": 2,
     "src/checkpoint": 2.5,
     "src/backup": 3,
-    "src/replica": 3,
+    "src/replica": 3,  # with transfer/ and fencing/, which share its Core
     "src/config": 3,
     "src/codec": 3,
     "storage/files": 4,

@@ -1,6 +1,6 @@
 #pragma once
 // The closing block ends the chain that `cairn restore` or `cairn recover` has kept, and begins a new era.
-// Its hash names the era (replica/era.h). Its requests, in order:
+// Its hash names the era (replica/fencing/era.h). Its requests, in order:
 //
 //   kVersion    the chain's cluster version, and at least the one that the other requests need
 //   kRecover    a new incarnation of each voter

@@ -62,7 +62,7 @@ struct PeerHeader {
   replica::Stamp stamp = {};
   replica::Seen seen = {};
   bool echoes = false;  ///< The sender answers an AskEcho (peer_codec.h).
-  Hash era = {};        ///< The sender's (replica/era.h).
+  Hash era = {};        ///< The sender's (replica/fencing/era.h).
 };
 
 /// The header of frames between client and node.

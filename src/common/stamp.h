@@ -1,6 +1,6 @@
 #pragma once
 // What each frame between nodes says about the memory of its sender and of its receiver.
-// replica/peer_memory.h has the rules.
+// replica/fencing/peer_memory.h has the rules.
 
 #include <cstdint>
 

@@ -103,7 +103,7 @@
 //     damaged message can cause this, and a vote that another node relied on is not taken back
 //     meanwhile.
 // Of two processes that share an incarnation, each peer heeds only one: the one that it hears
-// already. So a working quorum keeps the members that it works with (replica/peer_memory.h).
+// already. So a working quorum keeps the members that it works with (replica/fencing/peer_memory.h).
 //
 // What a false number can do. Every number that a node keeps from a message is bounded by what the
 // node knows. A round may leap by kMaxRoundLeap and no more, and is answered only then, so no

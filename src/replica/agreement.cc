@@ -6,8 +6,8 @@
 #include "chain/block_format.h"
 #include "common/check.h"
 #include "common/limits.h"
-#include "replica/install.h"
 #include "replica/replica.h"
+#include "replica/transfer/install.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/check.h"
-#include "replica/install.h"
-#include "replica/pruning.h"
 #include "replica/replica.h"
+#include "replica/transfer/install.h"
+#include "replica/transfer/pruning.h"
 
 namespace cairn::replica {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/limits.h"
-#include "replica/install.h"
-#include "replica/pruning.h"
 #include "replica/replica.h"
+#include "replica/transfer/install.h"
+#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 #include "text/text.h"
 

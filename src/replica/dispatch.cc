@@ -2,8 +2,8 @@
 
 #include <variant>
 
-#include "replica/install.h"
 #include "replica/replica.h"
+#include "replica/transfer/install.h"
 
 namespace cairn::replica {
 namespace {

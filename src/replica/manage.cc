@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/pruning.h"
 #include "replica/replica.h"
+#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {

@@ -1,7 +1,7 @@
 // Which senders this node heeds, and what others remember of it (R7; peer_memory.h explains why).
 
-#include "replica/install.h"
 #include "replica/replica.h"
+#include "replica/transfer/install.h"
 
 namespace cairn::replica {
 namespace {

@@ -19,9 +19,9 @@
 #include "chain/head.h"
 #include "common/block.h"
 #include "paxos/message.h"
-#include "replica/base_messages.h"
+#include "replica/fencing/peer_memory.h"
 #include "replica/lease_messages.h"
-#include "replica/peer_memory.h"
+#include "replica/transfer/base_messages.h"
 
 namespace cairn::replica {
 

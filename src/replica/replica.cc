@@ -6,8 +6,8 @@
 
 #include "common/check.h"
 #include "common/limits.h"
-#include "replica/install.h"
-#include "replica/pruning.h"
+#include "replica/transfer/install.h"
+#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {

@@ -42,16 +42,16 @@
 #include "replica/client_requests.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/doubts.h"
-#include "replica/era.h"
+#include "replica/fencing/doubts.h"
+#include "replica/fencing/era.h"
+#include "replica/fencing/strangers.h"
 #include "replica/handover.h"
 #include "replica/heads.h"
 #include "replica/leadership.h"
-#include "replica/learner.h"
 #include "replica/member_changes.h"
 #include "replica/repetition.h"
-#include "replica/strangers.h"
 #include "replica/thrifty_quorum.h"
+#include "replica/transfer/learner.h"
 
 namespace cairn::replica {
 

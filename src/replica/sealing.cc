@@ -6,8 +6,8 @@
 #include "chain/block_format.h"
 #include "common/check.h"
 #include "common/limits.h"
-#include "replica/pruning.h"
 #include "replica/replica.h"
+#include "replica/transfer/pruning.h"
 
 namespace cairn::replica {
 

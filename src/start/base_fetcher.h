@@ -1,6 +1,6 @@
 #pragma once
 // Gives a node that can't start a whole base: it repairs the file of its own, or takes a later one from
-// its peers. replica/install.h does the same for a running node.
+// its peers. replica/transfer/install.h does the same for a running node.
 
 #include <map>
 #include <memory>
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/base/part_store.h"
-#include "replica/file_fetch.h"
+#include "replica/transfer/file_fetch.h"
 #include "start/fetch_links.h"
 
 namespace cairn::start {

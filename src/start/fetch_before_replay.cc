@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "replica/repair.h"
+#include "replica/transfer/repair.h"
 #include "start/base_fetcher.h"
 #include "start/fetch_links.h"
 #include "storage/checkpoints/checkpoint_folder.h"

@@ -13,9 +13,9 @@
 #include "common/block.h"
 #include "common/coding.h"
 #include "replica/effects.h"
-#include "replica/file_fetch.h"
 #include "replica/heads.h"
 #include "replica/replica.h"
+#include "replica/transfer/file_fetch.h"
 #include "sim/checkpoint.h"
 
 namespace cairn::sim {

@@ -114,7 +114,7 @@ class PeerNetwork final : public Port {
   /// Block 1 is decided and has this hash. From now on every frame names it, and a sender that
   /// names another one is refused.
   void SetFormed(const Hash& block_1);
-  /// From now on every frame names this era (replica/era.h).
+  /// From now on every frame names this era (replica/fencing/era.h).
   void SetEra(const Hash& era);
 
   /// Cuts (or mends) the link to `peer`, here and, by a message, at the other end.

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "common/limits.h"
-#include "replica/file_fetch.h"
+#include "replica/transfer/file_fetch.h"
 
 namespace cairn::node {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 // The driver's work on checkpoint files: it serves the parts of this node's files to peers, stores those
-// that the replica fetches (replica/install.h), and has the replica fetch the parts of the base that any
+// that the replica fetches (replica/transfer/install.h), and has the replica fetch the parts of the base that any
 // reader has found damaged.
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 #pragma once
-// All that a running node does with checkpoints. The replica decides (replica/pruning.h), and these carry out:
+// All that a running node does with checkpoints. The replica decides (replica/transfer/pruning.h), and these carry out:
 //
 //   Checkpointer  takes a checkpoint              BaseKeeper   serves and stores the parts of files
 //   BaseMover     makes the agreed one the base   SpaceKeeper  gives back the space of the state

@@ -1,5 +1,5 @@
 #pragma once
-// Says why the replica does not heed a sender (replica/strangers.h): in the log, with the next step, and
+// Says why the replica does not heed a sender (replica/fencing/strangers.h): in the log, with the next step, and
 // to a replaced node itself.
 
 #include "net/peers/peer_network.h"

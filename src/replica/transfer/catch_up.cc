@@ -1,4 +1,4 @@
-#include "replica/catch_up.h"
+#include "replica/transfer/catch_up.h"
 
 #include <algorithm>
 #include <utility>

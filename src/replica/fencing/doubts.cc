@@ -1,4 +1,4 @@
-#include "replica/doubts.h"
+#include "replica/fencing/doubts.h"
 
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "replica/one_node.h"
-#include "replica/served_file.h"
+#include "replica/transfer/served_file.h"
 
 namespace cairn::replica {
 namespace {

@@ -1,8 +1,8 @@
 // When a leader seals kRetain, kCheckpoint and kPrune.
 
-#include "replica/prune_planner.h"
+#include "replica/transfer/prune_planner.h"
 
-#include "replica/pruning_stage.h"
+#include "replica/transfer/pruning_stage.h"
 
 namespace cairn::replica {
 namespace {

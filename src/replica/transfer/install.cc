@@ -1,4 +1,4 @@
-#include "replica/install.h"
+#include "replica/transfer/install.h"
 
 #include <algorithm>
 #include <iterator>

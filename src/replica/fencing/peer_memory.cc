@@ -1,4 +1,4 @@
-#include "replica/peer_memory.h"
+#include "replica/fencing/peer_memory.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "replica/checkpoint_votes.h"
+#include "replica/transfer/checkpoint_votes.h"
 
 #include <algorithm>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "replica/prune_planner.h"
+#include "replica/transfer/prune_planner.h"
 
 #include <algorithm>
 #include <utility>

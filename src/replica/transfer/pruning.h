@@ -18,8 +18,8 @@
 #include "api/status_report.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/install.h"
-#include "replica/prune_planner.h"
+#include "replica/transfer/install.h"
+#include "replica/transfer/prune_planner.h"
 
 namespace cairn::replica {
 

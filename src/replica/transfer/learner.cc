@@ -1,4 +1,4 @@
-#include "replica/learner.h"
+#include "replica/transfer/learner.h"
 
 #include <algorithm>
 #include <utility>

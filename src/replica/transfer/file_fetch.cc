@@ -1,4 +1,4 @@
-#include "replica/file_fetch.h"
+#include "replica/transfer/file_fetch.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "replica/repair.h"
+#include "replica/transfer/repair.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/file_fetch.h"
+#include "replica/transfer/file_fetch.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "paxos/chain_builder.h"
-#include "replica/served_file.h"
+#include "replica/transfer/served_file.h"
 
 namespace cairn::replica {
 namespace {

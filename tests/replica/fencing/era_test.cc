@@ -1,4 +1,4 @@
-#include "replica/era.h"
+#include "replica/fencing/era.h"
 
 #include <gtest/gtest.h>
 

@@ -15,9 +15,9 @@
 #include <optional>
 #include <string>
 
-#include "replica/checkpoint_votes.h"
 #include "replica/core.h"
 #include "replica/disks.h"
+#include "replica/transfer/checkpoint_votes.h"
 
 namespace cairn::replica {
 

@@ -1,4 +1,4 @@
-#include "replica/learner.h"
+#include "replica/transfer/learner.h"
 
 #include <gtest/gtest.h>
 

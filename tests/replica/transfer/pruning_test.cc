@@ -1,9 +1,9 @@
 // What a node does with its checkpoint files, whoever leads.
 
-#include "replica/pruning.h"
+#include "replica/transfer/pruning.h"
 
-#include "replica/pruning_stage.h"
-#include "replica/served_file.h"
+#include "replica/transfer/pruning_stage.h"
+#include "replica/transfer/served_file.h"
 
 namespace cairn::replica {
 namespace {

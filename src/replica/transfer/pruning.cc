@@ -1,4 +1,4 @@
-#include "replica/pruning.h"
+#include "replica/transfer/pruning.h"
 
 #include <utility>
 #include <vector>

@@ -23,8 +23,8 @@
 #include "api/status_report.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/file_fetch.h"
-#include "replica/learner.h"
+#include "replica/transfer/file_fetch.h"
+#include "replica/transfer/learner.h"
 
 namespace cairn::replica {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "paxos/message.h"
-#include "replica/catch_up.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/repair.h"
+#include "replica/transfer/catch_up.h"
+#include "replica/transfer/repair.h"
 
 namespace cairn::replica {
 

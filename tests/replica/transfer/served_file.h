@@ -6,7 +6,7 @@
 
 #include "checkpoint/file_writer.h"
 #include "common/block.h"
-#include "replica/file_fetch.h"
+#include "replica/transfer/file_fetch.h"
 
 namespace cairn::replica {
 

@@ -1,4 +1,4 @@
-#include "replica/strangers.h"
+#include "replica/fencing/strangers.h"
 
 #include <gtest/gtest.h>
 
