@@ -212,8 +212,9 @@ bool Node::RunOnce(const std::vector<int>& fds) {
       memory_watch_.OnNewBase();
       return called;  // The state may name blocks that are gone now, so nothing may read it.
     }
-    if (replica_.differs() != 0) {
-      memory_watch_.OnWrongState(replica_.differs());
+    if (const auto& reason = replica_.exit_reason();
+        reason && reason->kind == replica::ExitReason::Kind::kWrongState) {
+      memory_watch_.OnWrongState(reason->slot);
       return called;
     }
     settings_.FollowMembers();

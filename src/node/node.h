@@ -51,7 +51,10 @@ class Node {
     return memory_watch_.must_restart();
   }
   /// Whether the reason for that is a new base, and no damage.
-  [[nodiscard]] bool has_new_base() const { return replica_.installed(); }
+  [[nodiscard]] bool has_new_base() const {
+    const auto& reason = replica_.exit_reason();
+    return reason && reason->kind == replica::ExitReason::Kind::kInstalled;
+  }
 
   /// Begins to stop (departure.h). Call RunOnce until HasLeft.
   void Leave() { departure_.Begin(system::MonotonicNow()); }

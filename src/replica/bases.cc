@@ -56,7 +56,9 @@ std::optional<Base> Replica::BaseToMove() const {
 void Replica::RunPruning() {
   if (!Ended()) {
     pruning_->Run();
-    differs_ = pruning_->differs();
+    if (pruning_->differs() != 0) {
+      core_.Exit({ExitReason::Kind::kWrongState, pruning_->differs()});
+    }
   }
 }
 

@@ -246,6 +246,11 @@ void Core::Send(NodeId to, Message message) {
   effects.after_sync.push_back({to, std::move(message)});
 }
 
+void Core::Exit(ExitReason reason) {
+  CAIRN_CHECK(!exit_reason, "a replica that has stopped does nothing, so it stops only once");
+  exit_reason = std::move(reason);
+}
+
 void Core::SendEarly(NodeId to, Message message) {
   effects.before_sync.push_back({to, std::move(message)});
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "api/trace.h"
@@ -18,6 +19,23 @@
 #include "replica/options.h"
 
 namespace cairn::replica {
+
+/// Why a replica has stopped. It then sends and does nothing, and the node must restart.
+struct ExitReason {
+  enum class Kind {
+    /// P4: Effects::write has a new base. The driver commits it before the restart.
+    kInstalled,
+    /// P2: this node's digest at `slot` is not the quorum's. The driver moves the state, all else that is
+    /// derived, and then that file to quarantine/. The next run replays, and fetches the agreed file.
+    kWrongState,
+    /// R7: the data directory is an older copy, as a peer has confirmed on request. The node must begin
+    /// anew as another incarnation.
+    kStaleDisk,
+  };
+  Kind kind = Kind::kInstalled;
+  Slot slot = 0;             ///< For kWrongState.
+  std::string message = {};  ///< For kStaleDisk: a sentence for the log.
+};
 
 struct Core {
   /// `state` is not owned. Requires: `state` has applied exactly head.decided blocks; `given` and
@@ -102,6 +120,8 @@ struct Core {
   void Send(NodeId to, Message message);
   /// Sends a message that depends only on what is already durable: it leaves before the sync.
   void SendEarly(NodeId to, Message message);
+  /// Stops the replica. Requires: it has not stopped yet.
+  void Exit(ExitReason reason);
 
   const Options options;
   kv::StateMachine* const machine;
@@ -114,6 +134,7 @@ struct Core {
   Micros wall = 0;                             ///< The time of day.
   Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
   Base base;            ///< Of the ledger. The log may still have older blocks in memory.
+  std::optional<ExitReason> exit_reason;  ///< Set by Exit.
 
  private:
   void ListContacts();

@@ -84,7 +84,7 @@ bool Replica::Heeds(const Inbound& inbound) {
       strangers_.Note({Stranger::Kind::kSaysForked, node, incarnation, inbound.stamp.life, 0},
                       core_.now);
     }
-    return !forgotten_;
+    return true;
   }
   if (const auto* ask = std::get_if<AskMemory>(&inbound.message)) {
     const Seen seen = peer_memory_.About(node, incarnation, inbound.stamp);
@@ -179,21 +179,23 @@ void Replica::OnAskMemory(NodeId from, Incarnation /*incarnation*/, const AskMem
 void Replica::OnTellMemory(NodeId from, Incarnation /*incarnation*/, const TellMemory& told) {
   if (return_number_ != 0 && told.number == return_number_ &&
       told.seen == Seen{core_.options.incarnation, core_.options.life, 0, 0}) {
-    forgotten_ =
+    std::string message =
         "node " + std::to_string(from) +
         ", which leads, says that the chain has replaced this data directory by a later "
         "one, and that the later one is silent: this is an older copy of what the node had";
+    core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message)});
     return;
   }
   if (!doubts_.Settle(from, told.number) || told.seen.accused != core_.options.life ||
       !SpeaksAgainst(told.seen, core_.options.incarnation, began_)) {
     return;
   }
-  forgotten_ =
+  std::string message =
       "node " + std::to_string(from) + " remembers commit " + std::to_string(told.seen.commits) +
       " of this node, whose ledger started this run with " + std::to_string(began_.commits) +
       ", and said so again when it was asked: this is an older copy of what the node had, "
       "and promises made since are lost";
+  core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message)});
 }
 
 }  // namespace cairn::replica

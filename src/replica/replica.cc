@@ -121,9 +121,9 @@ Effects Replica::TakeEffects() {
   SealBlocks();
   StartProbe();
   TellWatched();
-  installed_ = install_->ready() && install_->LookAgain();
+  const bool installs = install_->ready() && install_->LookAgain();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
-  if (changes.any || learner_.has_repaired() || installed_ || pruning_->NeedsWrite()) {
+  if (changes.any || learner_.has_repaired() || installs || pruning_->NeedsWrite()) {
     core_.effects.write.needed = true;
     core_.effects.write.promise = changes.promise;
     core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
@@ -131,7 +131,8 @@ Effects Replica::TakeEffects() {
     core_.effects.write.blocks = std::move(changes.blocks);
     core_.effects.write.repaired = learner_.TakeRepaired();
   }
-  if (installed_) {
+  if (installs) {
+    core_.Exit({ExitReason::Kind::kInstalled});
     install_->AddBase(&core_.effects.write);
     core_.effects.after_sync.clear();  // they may describe blocks that are never written
     core_.effects.serve.clear();

@@ -165,10 +165,6 @@ class Replica {
   /// no member or backup holds it back. It stays the same until SetBase, but may be held back again. The
   /// driver still waits for the state's writer and the archive. Ask between two turns.
   [[nodiscard]] std::optional<Base> BaseToMove() const;
-  /// P2: the slot of a checkpoint at which this node's digest is not the quorum's; 0: there is none. From
-  /// then on the replica sends and does nothing. The driver moves the state, all else that is derived, and
-  /// then that file to quarantine/, and restarts. The next life replays, and fetches the agreed file.
-  [[nodiscard]] Slot differs() const { return differs_; }
   /// P3: the ledger has this base now. Requires: its slot is decided, and not below that of base().
   void SetBase(const Base& base);
   [[nodiscard]] const Base& base() const { return core_.base; }
@@ -181,12 +177,12 @@ class Replica {
   /// later checkpoint if no peer has them. The call may be repeated.
   void NoteDamagedBase(std::shared_ptr<const checkpoint::Index> index,
                        std::span<const std::size_t> parts);
-  /// Whether a write with a new base was given out. From then on the replica sends and does nothing.
-  [[nodiscard]] bool installed() const { return installed_; }
 
   [[nodiscard]] Effects TakeEffects();
   void OnDurable(Effects* effects);
   void Apply(Effects* effects);
+  /// Set once the replica has stopped. The driver must then act on it, and restart the node.
+  [[nodiscard]] const std::optional<ExitReason>& exit_reason() const { return core_.exit_reason; }
   /// Whether there is work that needs no further event: the driver must not sleep.
   [[nodiscard]] bool HasWork() const;
   /// Whether nothing is in progress and there was no election for a while: if nothing happens, the
@@ -243,10 +239,6 @@ class Replica {
   }
   /// The time in which the node mostly answers; 0 if that was not measured.
   [[nodiscard]] Micros ToAndFrom(NodeId node) const { return core_.election.ToAndFrom(node); }
-  /// Set once a peer remembers more of this node than its ledger does (R7), and has repeated that
-  /// when asked: a sentence for people. From then on the replica sends and does nothing: it must
-  /// begin anew as another incarnation.
-  [[nodiscard]] const std::optional<std::string>& forgotten() const { return forgotten_; }
 
  private:
   /// Longer than the time between two reports of a replaced incarnation (strangers.h).
@@ -257,7 +249,7 @@ class Replica {
   void HandOnRequests();
   void FollowMembers();
   /// Whether this life is over: the replica sends and does nothing.
-  [[nodiscard]] bool Ended() const { return forgotten_ || installed_ || differs_ != 0; }
+  [[nodiscard]] bool Ended() const { return core_.exit_reason.has_value(); }
 
   // Roles (replica.cc).
   void KeepLeading();
@@ -400,9 +392,6 @@ class Replica {
   Micros ask_to_return_at_ = 0;
   std::map<NodeId, std::uint64_t> forked_;  // the life that has shown another chain
   Stamp began_;                             // the stamp with which this life began
-  std::optional<std::string> forgotten_;
-  bool installed_ = false;
-  Slot differs_ = 0;
 };
 
 }  // namespace cairn::replica

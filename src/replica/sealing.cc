@@ -96,8 +96,10 @@ void Replica::ApplyDecided(Effects* effects) {
     heads_.OnApplied(*block);
     core_.effects.applied.push_back({block->slot(), block->hash});
     effects->take = pruning_->OnApplied(*block) ? block->slot() : 0;
-    differs_ = pruning_->differs();
-    if (effects->take != 0 || differs_ != 0) {
+    if (pruning_->differs() != 0) {
+      core_.Exit({ExitReason::Kind::kWrongState, pruning_->differs()});
+    }
+    if (effects->take != 0 || Ended()) {
       return;
     }
   }

@@ -36,7 +36,7 @@ TEST_F(MemoryTest, OneWordSuspendsTheVoteAndMovesNothing) {
   EXPECT_NE(Asked(), 0U);
   EXPECT_TRUE(node_.Said<paxos::Promise>().empty());
   EXPECT_FALSE(node_->IsVoter());
-  EXPECT_FALSE(node_->forgotten().has_value());
+  EXPECT_FALSE(node_->exit_reason().has_value());
   EXPECT_NE(node_->Report().words.find("node 2 says that it remembers more"), std::string::npos);
   node_.Hear(3, PrepareOf(10, 3));
   node_.Turns();
@@ -61,25 +61,26 @@ TEST_F(MemoryTest, AForgedWordOfADeadPeerSuspendsTheVoteForAWhileOnly) {
   HearWith(2, Against(kLife), PrepareOf(9, 2));
   node_.Pass(paxos::Timing{}.expire + 100'000);
   EXPECT_TRUE(node_->IsVoter());
-  EXPECT_FALSE(node_->forgotten().has_value());
+  EXPECT_FALSE(node_->exit_reason().has_value());
 }
 
 TEST_F(MemoryTest, AnAnswerThatWasNotAskedForIsNothing) {
   node_.Hear(2, TellMemory{0, Against(kLife)});
   node_.Hear(2, TellMemory{1234, Against(kLife)});
-  EXPECT_FALSE(node_->forgotten().has_value());
+  EXPECT_FALSE(node_->exit_reason().has_value());
   HearWith(2, Against(kLife), PrepareOf(9, 2));
   node_.Hear(2, TellMemory{Asked() + 1, Against(kLife)});
   node_.Hear(3, TellMemory{Asked(), Against(kLife)});
-  EXPECT_FALSE(node_->forgotten().has_value());
+  EXPECT_FALSE(node_->exit_reason().has_value());
 }
 
 // From then on the replica sends and writes nothing, whatever it receives.
 TEST_F(MemoryTest, AReplicaThatHasForgottenFallsSilent) {
   HearWith(2, Against(0), PrepareOf(9, 2));
   node_.Hear(2, TellMemory{Asked(), Against(kLife)});
-  ASSERT_TRUE(node_->forgotten().has_value());
-  EXPECT_NE(node_->forgotten()->find("node 2 remembers commit 5"), std::string::npos);
+  const auto reason = node_.Exited(ExitReason::Kind::kStaleDisk);
+  ASSERT_TRUE(reason.has_value());
+  EXPECT_NE(reason->message.find("node 2 remembers commit 5"), std::string::npos);
   node_.Turns();
   node_.Forget();
   node_.Hear(3, PrepareOf(10, 3));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -85,6 +86,16 @@ class OneNode {
   }
   [[nodiscard]] Micros now() const { return now_; }
   [[nodiscard]] const kv::StateMachine& machine() const { return machine_; }
+  /// The exit reason, if it is of this kind.
+  [[nodiscard]] std::optional<ExitReason> Exited(ExitReason::Kind kind) const {
+    const auto& reason = replica_.exit_reason();
+    return reason && reason->kind == kind ? reason : std::nullopt;
+  }
+  [[nodiscard]] bool installed() const { return Exited(ExitReason::Kind::kInstalled).has_value(); }
+  /// The slot at which the state was found wrong; 0: it was not.
+  [[nodiscard]] Slot differs() const {
+    return Exited(ExitReason::Kind::kWrongState).value_or(ExitReason{}).slot;
+  }
 
   // --- turns
 

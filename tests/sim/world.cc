@@ -225,16 +225,16 @@ void World::FinishTurn(NodeId id) {
     }
     Commit(id);
   }
-  if (node.replica->installed()) {
-    node.syncing.reset();
-    return IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
-  }
-  if (node.replica->differs() != 0) {
-    return Quarantine(id);
-  }
-  if (node.replica->forgotten()) {
-    BeginAnew(id);
-    return;
+  if (const auto& reason = node.replica->exit_reason()) {
+    switch (reason->kind) {
+      case replica::ExitReason::Kind::kInstalled:
+        node.syncing.reset();
+        return IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
+      case replica::ExitReason::Kind::kWrongState:
+        return Quarantine(id, reason->slot);
+      case replica::ExitReason::Kind::kStaleDisk:
+        return BeginAnew(id);
+    }
   }
   replica::Effects effects = *std::move(node.syncing);
   node.syncing.reset();

@@ -445,7 +445,7 @@ class World {
   void Discard(NodeId id, Slot slot);
   void MoveBase(NodeId id, const replica::Base& base);
   /// The node has found that its digest is not the quorum's.
-  void Quarantine(NodeId id);
+  void Quarantine(NodeId id, Slot slot);
   /// The node writes or sends this block.
   void CheckRecords(NodeId id, const Block& block);
   /// The file becomes the node's base, in any way.

@@ -208,9 +208,8 @@ void World::MoveBase(NodeId id, const replica::Base& base) {
   }
 }
 
-void World::Quarantine(NodeId id) {
+void World::Quarantine(NodeId id, Slot slot) {
   Node& node = nodes_.at(id);
-  const Slot slot = node.replica->differs();
   const CheckpointPtr file = node.disk.FileAt(slot);
   Trace("quarantine the state of " + std::to_string(id));
   Kill(id);

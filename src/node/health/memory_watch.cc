@@ -56,10 +56,11 @@ void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   if (memory_->reloads_at != 0 && memory_->ledger->base() >= memory_->reloads_at) {
     must_restart_ = "has the checkpoint of the quorum as its base, and loads its state from that";
   }
-  if (replica_->forgotten()) {
+  if (const auto& reason = replica_->exit_reason();
+      reason && reason->kind == replica::ExitReason::Kind::kStaleDisk) {
     const Status forgot =
-        storage::BeginAnew(&memory_->directory, memory_->ledger.get(), *replica_->forgotten(), say);
-    must_restart_ = forgot.ok() ? *replica_->forgotten() : forgot.message();
+        storage::BeginAnew(&memory_->directory, memory_->ledger.get(), reason->message, say);
+    must_restart_ = forgot.ok() ? reason->message : forgot.message();
   }
 }
 

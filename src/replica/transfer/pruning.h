@@ -39,7 +39,7 @@ class Pruning {
   /// Compares digests, chooses the target, and gives up the files that nobody needs. Call it once a tick,
   /// and after a change of the files or the base.
   void Run();
-  /// See Replica::differs.
+  /// The slot of a checkpoint at which this node's digest is not the quorum's; 0: there is none.
   [[nodiscard]] Slot differs() const { return differs_; }
 
   /// Whether the ledger must record the decided slot, even if there is no other reason to write.

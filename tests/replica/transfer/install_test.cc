@@ -115,7 +115,7 @@ TEST_F(InstallTest, OneWriteReplacesTheLogOnceTheFileIsDurable) {
   ASSERT_TRUE(write.base);
   EXPECT_EQ(write.base->block, chain_[10]);
   EXPECT_EQ(write.base->digest, file_.base.digest);
-  EXPECT_TRUE(node->installed());
+  EXPECT_TRUE(node.installed());
   node.Forget();
   node.Pass(kSecond);
   EXPECT_TRUE(node.said.empty() && node.writes.empty());
@@ -157,7 +157,7 @@ TEST_F(InstallTest, ItLooksAgainBeforeItWrites) {
     node.Hear(3, paxos::AcceptSync{BallotOf(6, 3), decided, 12, chain_[12]->hash,
                                    paxos::Part(chain_, 9, 12)});
     Store(node, 10);
-    EXPECT_FALSE(node->installed());
+    EXPECT_FALSE(node.installed());
     EXPECT_FALSE(node.writes.at(0).base);
     EXPECT_EQ(node.writes.at(0).head.tip, 12U);
     EXPECT_EQ(node.Decided(), std::max<Slot>(decided, 10));
@@ -184,7 +184,7 @@ TEST_F(InstallTest, ItStaysWithAFileWhileAPeerSendsIt) {
   Run(node, 3 * kSecond);
   EXPECT_EQ(Count(node, StepKind::kBegin), 1);
   Store(node, 10);
-  EXPECT_TRUE(node->installed());
+  EXPECT_TRUE(node.installed());
 }
 
 TEST_F(InstallTest, ItTurnsToTheLaterFileIfNoPeerKeepsTheFirst) {
@@ -207,11 +207,11 @@ TEST_F(InstallTest, AFileThatCantBeStoredIsFetchedAnew) {
     Run(node, 200'000);
     node->OnFileStored(10, block);
     Run(node, 200'000);
-    EXPECT_FALSE(node->installed());
+    EXPECT_FALSE(node.installed());
     EXPECT_EQ(node.steps.back().kind, StepKind::kDrop);
     Run(node, kSecond);
     Store(node, 10);
-    EXPECT_TRUE(node->installed());
+    EXPECT_TRUE(node.installed());
   }
 }
 

@@ -138,7 +138,7 @@ TEST_F(PrunePlannerTest, IfAllStatesDifferNothingIsPrunedOrTakenAgain) {
   Vote(3, {{3}});
   node().Pass(5 * kSecond);
   EXPECT_EQ(node().Tip(), 2U);
-  EXPECT_EQ(node()->differs(), 0U);
+  EXPECT_EQ(node().differs(), 0U);
   EXPECT_NE(Waits().find("the states of the nodes differ"), std::string::npos);
 }
 

@@ -180,7 +180,7 @@ TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
   EXPECT_TRUE(node().Said<FetchPart>().empty());
   node()->OnCheckpointTaken({slot, kWrong, 100});
   node().Turn();
-  EXPECT_EQ(node()->differs(), slot);
+  EXPECT_EQ(node().differs(), slot);
 }
 
 TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
@@ -196,7 +196,7 @@ TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
   node()->OnFileStored(slot, chain_[slot]);
   node().Turns();
   EXPECT_EQ(Movable(), slot);
-  EXPECT_FALSE(node()->installed());
+  EXPECT_FALSE(node().installed());
 }
 
 TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNotAskedFor) {
@@ -242,7 +242,7 @@ TEST_F(PruningTest, AnotherAgreedDigestEndsTheLife) {
   Decide(CheckpointRequest());
   node()->OnCheckpointTaken({2, kWrong, 100});
   Decide(PruneRequest({2, kRight, 1}));
-  EXPECT_EQ(node()->differs(), 2U);
+  EXPECT_EQ(node().differs(), 2U);
   EXPECT_EQ(Movable(), 0U);
   node().Forget();
   node()->Read(1, "key");
@@ -257,10 +257,10 @@ TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
   node()->OnCheckpointTaken({2, kWrong, 100});
   Vote(2, kRight);
   node().Pass(10'000);
-  EXPECT_EQ(node()->differs(), 0U);
+  EXPECT_EQ(node().differs(), 0U);
   Vote(3, kRight);
   node().Pass(10'000);
-  EXPECT_EQ(node()->differs(), 2U);
+  EXPECT_EQ(node().differs(), 2U);
 }
 
 TEST_F(PruningTest, AFullNodeFollowsItsPeersToTheirBase) {
