@@ -80,14 +80,14 @@ void Driver::Send(const std::vector<replica::Outbound>& messages) {
   if (messages.empty()) {
     return;
   }
-  const replica::Stamp stamp = replica_->StampOf(ledger_->commits());
+  const replica::Stamp stamp = replica_->fencing().StampOf(ledger_->commits());
   for (const replica::Outbound& message : messages) {
     const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
     if (beat != nullptr && !beat->behind_blocks) {
-      beats_[message.to] = {message.message, stamp, replica_->SeenOf(message.to)};
+      beats_[message.to] = {message.message, stamp, replica_->fencing().SeenOf(message.to)};
     }
   }
-  stops_.Send(messages, stamp, [this](NodeId node) { return replica_->SeenOf(node); });
+  stops_.Send(messages, stamp, [this](NodeId node) { return replica_->fencing().SeenOf(node); });
 }
 
 void Driver::RepeatBeats() {

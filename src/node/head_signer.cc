@@ -38,7 +38,7 @@ std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects)
     const replica::Cosigned cosigned{
         wanted.size, *root, chain::Cosign(head, memory_->seed, system::WallNow() / kSecond)};
     if (wanted.to == memory_->directory.identity().node) {
-      replica_->TakeSignature(cosigned, chain::LogLineOf(head, memory_->seed));
+      replica_->heads().TakeSignature(cosigned, chain::LogLineOf(head, memory_->seed));
     } else {
       signatures.push_back({wanted.to, cosigned});
     }

@@ -147,7 +147,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
   settings_.FollowMembers();
   key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
   memory->recovered.blocks.clear();
-  peers_->SetEra(replica_.era());
+  peers_->SetEra(replica_.fencing().era());
   LearnIdentity();
 }
 
@@ -197,7 +197,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     SayWhoIsSilent();
     LearnIdentity();
     TellOfStrangers(&replica_, peers_.get());
-    replica_.HoldBase(service_.backups().HoldsTheBase(last_turn_));
+    replica_.transfer().HoldBase(service_.backups().HoldsTheBase(last_turn_));
     pruner_.Look(last_turn_, service_.past().shrinks(), service_.past().HighestBase());
     memory_watch_.Look(last_turn_, driver_.stops().full_disk(), pruner_.RoomToKeep());
     if (must_restart()) {
@@ -284,7 +284,7 @@ api::StatusReport Node::Report() const {
   service_.backups().Describe(&report);
   report.incarnation = memory_->directory.identity().incarnation;
   report.formed = formed_;
-  report.era = replica_.era();
+  report.era = replica_.fencing().era();
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
   report.members = replica_.ReportMembers();
@@ -297,7 +297,8 @@ api::StatusReport Node::Report() const {
   for (const Member& peer : replica_.contacts().peers) {
     // A node without a vote also dials nodes of its file that are no members.
     if (replica_.members().Find(peer.id) != nullptr || replica_.Hears(peer.id)) {
-      report.links.push_back({peer.id, peers_->IsCut(peer.id) ? "cut" : replica_.LinkTo(peer.id)});
+      report.links.push_back(
+          {peer.id, peers_->IsCut(peer.id) ? "cut" : replica_.fencing().LinkTo(peer.id)});
     }
   }
   report.dropped = peers_->dropped() + door_->dropped();
@@ -414,7 +415,7 @@ void Node::SayWhoIsSilent() {
       spdlog::warn(*news);
     }
     // A node that is heard and not heeded has a line of its own.
-    if (!expected || (!hears && std::string_view(replica_.LinkTo(node)) != "silent")) {
+    if (!expected || (!hears && std::string_view(replica_.fencing().LinkTo(node)) != "silent")) {
       one_way_.Forget(node);
     } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, replica_now_)) {
       spdlog::warn(WordsOfOneWay(node));
@@ -432,7 +433,7 @@ std::string Node::WordsOfOneWay(NodeId node) const {
 
 void Node::SayWhatChanged() {
   if (peers_->TakeReplaced()) {
-    replica_.NoteReplaced();
+    replica_.fencing().NoteReplaced();
   }
   if (const Slot removed = peers_->TakeRemoved(); removed != 0) {
     replica_.NoteRemoved(removed);
@@ -446,7 +447,7 @@ void Node::SayWhatChanged() {
   }
   news_.Look({.status = status,
               .leadership = replica_.leadership(),
-              .fetched = replica_.fetched(),
+              .fetched = replica_.transfer().learner().fetched(),
               .who = machine().incarnations(),
               .confirmed = replica_.ConfirmedVoters()},
              replica_now_);
@@ -558,7 +559,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   const auto set = [this](Figure figure, auto value) {
     metrics_->Set(figure, static_cast<double>(value));
   };
-  set(Figure::kRestoredBlocks, replica_.restored());
+  set(Figure::kRestoredBlocks, replica_.transfer().learner().restored());
   set(Figure::kRevision, machine().revision());
   set(Figure::kOpenRequests, service_.open_requests());
   set(Figure::kLeases, machine().leases().all().size());
@@ -585,12 +586,12 @@ void Node::Measure(const api::ReplicaStatus& status) {
   for (const api::LinkStatus& link : report.links) {
     of_etcd_->Set(link.peer, peers_->TrafficWith(link.peer));
     const paxos::Heartbeat* const last = replica_.LastOf(link.peer);
-    const auto fetched = replica_.fetched().find(link.peer);
+    const auto& fetched = replica_.transfer().learner().fetched();
     metrics_->Set(link.peer,
                   {.up = link.state == "up",
                    .behind = status.decided - std::min(status.decided, last ? last->decided : 0),
                    .round_trip = replica_.ToAndFrom(link.peer),
-                   .fetched = fetched == replica_.fetched().end() ? 0 : fetched->second});
+                   .fetched = fetched.contains(link.peer) ? fetched.at(link.peer) : 0});
   }
 }
 

@@ -7,7 +7,6 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "replica/replica.h"
-#include "replica/transfer/install.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -125,7 +124,7 @@ void Replica::WeighPromises() {
       candidate_.reset();  // the log would not fit on this node's disk
     }
   } else if (decision.kind == Kind::kFetch) {
-    learner_.FetchForCandidate(decision.node);
+    transfer_.FetchForCandidate(decision.node);
     if (candidate_->promises().at(decision.node).base > core_.log().decided() + 1) {
       candidate_.reset();  // it must install first, which takes too long for an election
     }
@@ -334,6 +333,16 @@ void Replica::ProposeReadmission() {
   }
 }
 
+void Replica::ProposePruning() {
+  if (core_.acceptor.accepted() != core_.leader->ballot() || !core_.leader->Ready(core_.log()) ||
+      !disks_.MayUseReserve()) {
+    return;
+  }
+  if (std::optional<Request> record = transfer_.NextRecord()) {
+    ExtendForCluster(std::move(*record));
+  }
+}
+
 void Replica::ExtendForCluster(Request request) {
   core_.acceptor.Extend(Seal({std::move(request)}));
   AskAll();
@@ -386,15 +395,13 @@ void Replica::SpreadBlocks() {
 }
 
 void Replica::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
-  if (learner_.OnBlocks(from, blocks) && candidate_) {
+  if (transfer_.OnBlocks(from, blocks) && candidate_) {
     WeighPromises();
   }
 }
 
 void Replica::OnBase(NodeId from, const Base& base) {
-  // A piece that begins below the base would be asked for in vain, even after its first blocks are decided.
-  learner_.ForgetPieces();
-  install_->OnBase(from, base);
+  transfer_.OnBase(from, base);
   if (candidate_) {
     WeighPromises();
   }

@@ -133,6 +133,7 @@ struct Core {
   Micros now;                                  ///< Monotonic.
   Micros wall = 0;                             ///< The time of day.
   Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
+  Micros beat_at = 0;   ///< When the last heartbeats were sent; 0: send them at once.
   Base base;            ///< Of the ledger. The log may still have older blocks in memory.
   std::optional<ExitReason> exit_reason;  ///< Set by Exit.
 

@@ -4,8 +4,6 @@
 
 #include "common/limits.h"
 #include "replica/replica.h"
-#include "replica/transfer/install.h"
-#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 #include "text/text.h"
 
@@ -39,11 +37,10 @@ api::Situation Replica::Assess() const {
                                                     : api::FullDisks::Effect::kNoWrites};
   }
   const std::size_t quorum = paxos::QuorumSize(core_.members());
-  const NodeId doubter = doubts_.Peer(core_.now);
+  const NodeId doubter = fencing_.SuspectedBy();
   const NodeId leader = core_.LeaderHint();
-  const auto foreign = std::ranges::find_if(there.missing, [this](NodeId node) {
-    return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
-  });
+  const auto foreign = std::ranges::find_if(
+      there.missing, [this](NodeId node) { return fencing_.IsOfOtherEra(node); });
   if (foreign != there.missing.end() && there.connected < quorum && there.removed == 0) {
     there.kind = Kind::kOtherEra;
     there.other = *foreign;
@@ -57,10 +54,10 @@ api::Situation Replica::Assess() const {
                      (core_.options.joins && core_.MustNotForm());
   there.kind = there.removed != 0                                  ? Kind::kRemoved
                : there.needed != 0                                 ? Kind::kTooOld
-               : install_->replaces_log()                          ? Kind::kInstalling
+               : transfer_.install().replaces_log()                ? Kind::kInstalling
                : joins                                             ? Kind::kJoining
                : core_.MustNotForm()                               ? Kind::kLostChain
-               : core_.now < replaced_until_                       ? Kind::kNotHeeded
+               : fencing_.IsReportedReplaced()                     ? Kind::kNotHeeded
                : doubter != 0                                      ? Kind::kDoubted
                : own->votes() && !IsVoter()                        ? Kind::kReplaced
                : !core_.Formed() && core_.log().tip() > 0          ? Kind::kBlockOneOpen
@@ -75,19 +72,9 @@ api::Situation Replica::Assess() const {
 }
 
 bool Replica::StuckOnFullDisks() const {
-  const Micros since = std::max(leads_since_, learner_.decided_at());
+  const Micros since = std::max(leads_since_, transfer_.learner().decided_at());
   return core_.leader && !core_.leader->Ready(core_.log()) && !disks_.RoomForWrites() &&
          core_.now - since > core_.options.timing.election;
-}
-
-const char* Replica::LinkTo(NodeId node) const {
-  const auto as = [&](Stranger::Kind kind) { return strangers_.Hears(kind, node, core_.now); };
-  return as(Stranger::Kind::kSaysForked) ? "forked"
-         : Hears(node)                   ? "up"
-         : as(Stranger::Kind::kOtherEra) ? "other era"
-         : as(Stranger::Kind::kReplaced) ? "replaced"
-         : as(Stranger::Kind::kForked)   ? "forked"
-                                         : "silent";
 }
 
 std::uint32_t Replica::AcceptedBy(Slot slot) const {
@@ -107,12 +94,12 @@ api::ReplicaStatus Replica::Report() const {
   status.node = core_.options.self;
   status.removed = core_.RemovedAt();
   status.voters = core_.members().CountVoters();
-  status.role = status.removed != 0                                           ? "removed"
-                : !IsVoter() || (!core_.Formed() && install_->replaces_log()) ? "learner"
-                : !core_.Formed() && core_.log().tip() == 0                   ? "forming"
-                : core_.leader                                                ? "leader"
-                : candidate_                                                  ? "candidate"
-                                                                              : "follower";
+  status.role = status.removed != 0                                                     ? "removed"
+                : !IsVoter() || (!core_.Formed() && transfer_.install().replaces_log()) ? "learner"
+                : !core_.Formed() && core_.log().tip() == 0                             ? "forming"
+                : core_.leader                                                          ? "leader"
+                : candidate_ ? "candidate"
+                             : "follower";
   const NodeId leader = core_.LeaderHint();
   status.leader = leader;
   status.promised = core_.acceptor.promised();
@@ -130,9 +117,9 @@ api::ReplicaStatus Replica::Report() const {
   status.heard = core_.election.LinkedCount(core_.now);
   status.missing = core_.Missing();
   status.goal = std::max(status.decided, core_.GoalSlot());
-  status.lost = learner_.lost();
-  install_->Report(&status);
-  pruning_->Report(&status);
+  status.lost = transfer_.learner().lost();
+  transfer_.install().Report(&status);
+  transfer_.pruning().Report(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
   if (const Micros agreed = core_.QuorumTime(); agreed != 0 && core_.HasLinkedQuorum()) {

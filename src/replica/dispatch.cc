@@ -3,7 +3,6 @@
 #include <variant>
 
 #include "replica/replica.h"
-#include "replica/transfer/install.h"
 
 namespace cairn::replica {
 namespace {
@@ -23,8 +22,8 @@ void Replica::Dispatch(const Inbound& inbound) {
   const Incarnation incarnation = inbound.incarnation;
   std::visit(
       Overloaded{
-          [&](const AskMemory& message) { OnAskMemory(from, incarnation, message); },
-          [&](const TellMemory& message) { OnTellMemory(from, incarnation, message); },
+          [&](const AskMemory& message) { fencing_.OnAskMemory(from, message); },
+          [&](const TellMemory& message) { fencing_.OnTellMemory(from, message); },
           [&](const paxos::Heartbeat& message) { OnHeartbeat(from, incarnation, message); },
           [&](const paxos::Prepare& message) { OnPrepare(from, incarnation, message); },
           [&](const paxos::Promise& message) { OnPromise(from, incarnation, message); },
@@ -33,11 +32,11 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const paxos::Accept& message) { OnAccept(from, incarnation, message); },
           [&](const paxos::Accepted& message) { OnAccepted(from, incarnation, message); },
           [&](const paxos::Behind& message) { OnBehind(from, incarnation, message); },
-          [&](const paxos::Fetch& message) { learner_.OnFetch(from, message); },
+          [&](const paxos::Fetch& message) { transfer_.OnFetch(from, message); },
           [&](const paxos::Blocks& message) { OnBlocks(from, message); },
           [&](const Base& message) { OnBase(from, message); },
-          [&](const FetchPart& message) { install_->OnFetchPart(from, message); },
-          [&](const Part& message) { install_->OnPart(from, message); },
+          [&](const FetchPart& message) { transfer_.OnFetchPart(from, message); },
+          [&](const Part& message) { transfer_.OnPart(from, message); },
           [&](const paxos::Probe& message) { OnProbe(from, incarnation, message); },
           [&](const paxos::ProbeAck& message) { OnProbeAck(from, incarnation, message); },
           [&](const paxos::TakeOver& message) { OnTakeOver(from, incarnation, message); },

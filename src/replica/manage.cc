@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "replica/replica.h"
-#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -82,7 +81,7 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
                                 (wanted.policy.drop_hashes ? " --drop-hashes" : "")};
   }
   if (handover_.active() || AwaitsRetentionRecord(core_) ||
-      (prunes && pruning_->HasOrderFor(wanted.slot))) {
+      (prunes && transfer_.pruning().HasOrderFor(wanted.slot))) {
     return std::nullopt;
   }
   if (!disks_.MayUseReserve()) {
@@ -155,7 +154,7 @@ void Replica::OnTakeOver(NodeId from, Incarnation incarnation, const paxos::Take
 void Replica::Leave() {
   handover_.Leave();
   candidate_.reset();
-  beat_at_ = 0;  // heartbeats go out at once
+  core_.beat_at = 0;  // heartbeats go out at once
 }
 
 bool Replica::HasLeft() const {

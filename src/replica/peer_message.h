@@ -100,7 +100,7 @@ struct Inbound {
 };
 
 /// A message to a peer. The network adds sender, incarnation, cluster, era, version, the stamp of the
-/// ledger, and what Replica::SeenOf says of the receiver.
+/// ledger, and what Fencing::SeenOf says of the receiver.
 struct Outbound {
   NodeId to = 0;
   Message message;

@@ -6,8 +6,6 @@
 
 #include "common/check.h"
 #include "common/limits.h"
-#include "replica/transfer/install.h"
-#include "replica/transfer/pruning.h"
 #include "replica/upgrade.h"
 
 namespace cairn::replica {
@@ -28,24 +26,13 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
     : core_(std::move(options), recovered, machine, now),
       disks_(core_),
       requests_(core_, disks_, [this] { return Assess(); }),
-      learner_(core_, disks_, recovered,
-               [this] {
-                 if (core_.leader) {
-                   StopLeading();
-                 }
-                 candidate_.reset();
-               }),
-      install_(std::make_unique<Install>(core_, disks_, learner_)),
-      pruning_(std::make_unique<Pruning>(core_, disks_, *install_, recovered)),
+      transfer_(core_, disks_, recovered, [this] { StepDown(); }),
       heads_(core_, recovered.heads),
-      greatest_round_(core_.acceptor.promised().round),
-      era_(recovered.era, now),
-      peer_memory_(core_.options.timing.silence),
-      doubts_(core_.options.timing.expire, core_.options.timing.heartbeat),
-      strangers_(2 * core_.options.timing.silence),
-      began_{core_.options.life, recovered.commits, recovered.commits} {}
-
-Replica::~Replica() = default;
+      fencing_(core_, heads_, recovered,
+               [this]() -> std::optional<Micros> {
+                 return core_.leader && IsSatisfied() ? std::optional(leads_since_) : std::nullopt;
+               }),
+      greatest_round_(core_.acceptor.promised().round) {}
 
 // --- the turn
 
@@ -73,16 +60,14 @@ void Replica::Tick(Micros now, Micros wall) {
   if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
     SendPrepares();
   }
-  if (core_.now >= beat_at_ + core_.options.timing.heartbeat || IsSatisfied() != was_satisfied_) {
+  if (core_.now >= core_.beat_at + core_.options.timing.heartbeat ||
+      IsSatisfied() != was_satisfied_) {
     SendHeartbeats();
     requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
   }
   requests_.GiveUpWaiting();
-  AskToReturn();
-  learner_.Run(false);
-  learner_.AskForRepair();
-  RunPruning();
-  install_->Run();
+  fencing_.Tick();
+  transfer_.Tick();
   heads_.Tick();
   FollowMembers();
 }
@@ -95,7 +80,7 @@ void Replica::Step(const Inbound& inbound) {
   if (VersionToRead(inbound.message) > core_.options.speaks) {
     return;  // like a message that this program can't decode
   }
-  if (!Admits(inbound) || !Heeds(inbound)) {
+  if (!Accepts(inbound)) {
     core_.refusal = api::Refusal::kReplaced;
     return;
   }
@@ -114,6 +99,20 @@ void Replica::Step(const Inbound& inbound) {
   }
 }
 
+bool Replica::Accepts(const Inbound& inbound) {
+  const Fencing::Verdict verdict = fencing_.Judge(inbound);
+  if (verdict.era_changed) {
+    // What peers have sent so far is of a lost history, which may continue the restored blocks.
+    transfer_.Forget();
+    candidate_.reset();
+  }
+  if (verdict.step_down) {
+    StepDown();
+    ack_to_ = 0;
+  }
+  return verdict.accept;
+}
+
 Effects Replica::TakeEffects() {
   if (Ended()) {
     return {};
@@ -121,21 +120,15 @@ Effects Replica::TakeEffects() {
   SealBlocks();
   StartProbe();
   TellWatched();
-  const bool installs = install_->ready() && install_->LookAgain();
+  const bool must_write = transfer_.PrepareWrite();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
-  if (changes.any || learner_.has_repaired() || installs || pruning_->NeedsWrite()) {
+  if (changes.any || must_write) {
     core_.effects.write.needed = true;
     core_.effects.write.promise = changes.promise;
     core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
                                 core_.log().tip(), core_.log().decided()};
     core_.effects.write.blocks = std::move(changes.blocks);
-    core_.effects.write.repaired = learner_.TakeRepaired();
-  }
-  if (installs) {
-    core_.Exit({ExitReason::Kind::kInstalled});
-    install_->AddBase(&core_.effects.write);
-    core_.effects.after_sync.clear();  // they may describe blocks that are never written
-    core_.effects.serve.clear();
+    transfer_.CompleteWrite();
   }
   return std::exchange(core_.effects, {});
 }
@@ -146,7 +139,7 @@ void Replica::OnDurable(Effects* effects) {
   }
   CAIRN_CHECK(!core_.acceptor.changed(), "a turn ends before the next one thinks");
   if (effects->write.needed) {
-    pruning_->OnDurable(effects->write.head.decided);
+    transfer_.OnDurable(effects->write.head.decided);
   }
   if (core_.leader) {
     core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, core_.log().tip());
@@ -178,7 +171,7 @@ void Replica::Apply(Effects* effects) {
   if (Ended()) {
     return;
   }
-  learner_.OnApplied();
+  transfer_.AfterApply();
   requests_.ServeReads();
   requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
   RunHandover();
@@ -218,8 +211,7 @@ bool Replica::HasWork() const {
          !core_.effects.after_sync.empty() || !core_.effects.answers.empty() ||
          !core_.effects.serve.empty() || !core_.effects.sign.empty() ||
          !core_.effects.keep.empty() || !core_.effects.serve_parts.empty() ||
-         !core_.effects.file.empty() || !core_.effects.discard.empty() || install_->ready() ||
-         pruning_->NeedsWrite();
+         !core_.effects.file.empty() || !core_.effects.discard.empty() || transfer_.HasWork();
 }
 
 bool Replica::IsIdle() const {
@@ -236,7 +228,7 @@ bool Replica::IsIdle() const {
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
          core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
-         requests_.empty() && !learner_.busy() && !install_->busy() && has_its_role && !HasWork();
+         requests_.empty() && !transfer_.busy() && has_its_role && !HasWork();
 }
 
 bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
@@ -270,7 +262,7 @@ void Replica::FollowMembers() {
 
 void Replica::SetRoom(Room room) {
   if (disks_.SetRoom(room)) {
-    beat_at_ = 0;  // heartbeats go out at once: the leader must know
+    core_.beat_at = 0;  // heartbeats go out at once: the leader must know
   }
 }
 
@@ -407,6 +399,13 @@ void Replica::StopLeading() {
   requests_.OnStopLeading();
 }
 
+void Replica::StepDown() {
+  if (core_.leader) {
+    StopLeading();
+  }
+  candidate_.reset();
+}
+
 paxos::Heartbeat Replica::Beat() const {
   const paxos::Log& log = core_.log();
   // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
@@ -430,14 +429,14 @@ paxos::Heartbeat Replica::Beat() const {
                         .reserve = !disks_.HasRoom() && !disks_.HasNone(),
                         .kept = heads_.stored(),
                         .wall = core_.wall};
-  pruning_->Tell(&beat);
+  transfer_.pruning().Tell(&beat);
   return beat;
 }
 
 void Replica::SendHeartbeats() {
   was_satisfied_ = IsSatisfied();
   paxos::Heartbeat beat = Beat();
-  beat_at_ = core_.now;
+  core_.beat_at = core_.now;
   beat_decided_ = beat.decided;
   // A follower that gets this one behind the blocks, and lacks some, says so.
   const Repetition::Word tip = {beat.promised, beat.tip};
@@ -448,7 +447,7 @@ void Replica::SendHeartbeats() {
   }
   for (const NodeId node : core_.election.peers()) {
     core_.election.Echo(node, core_.now, &beat.echo, &beat.held);
-    beat.forked = forked_.contains(node) ? forked_.at(node) : 0;
+    beat.forked = fencing_.ForkedRunOf(node);
     core_.Send(node, beat);
     if (also_behind_blocks) {
       beat.behind_blocks = true;

@@ -16,20 +16,17 @@
 //     send effects.after_apply, effects.answers, serve effects.serve        speak
 //     note effects.applied, sign effects.sign, keep effects.keep            prove
 //     serve effects.serve_parts, store effects.file                         checkpoint files
-//     effects.discard, effects.take, BaseToMove()                           prune
+//     effects.discard, effects.take, transfer().BaseToMove()                prune
 //
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
-// leader's blocks and probe rounds), signers.cc (who signs heads), memory.cc (which senders are
-// heeded), describe.cc (what people are told), manage.cc (calls of admins), bases.cc (checkpoints).
-// Seven objects do the rest:
-// ClientRequests takes a client's request to its answer, Learner fetches decided blocks from peers,
-// Install fetches a checkpoint in place of pruned ones, Pruning takes and agrees on checkpoints, Heads gathers
-// signatures of the history, Handover finds a successor, MemberChanges adds and removes members.
-// They share Core and Disks (which disks are full).
+// leader's blocks and probe rounds), signers.cc (who signs heads), describe.cc (what people are told),
+// manage.cc (calls of admins). Six objects do the rest:
+// ClientRequests takes a client's request to its answer, StateTransfer fetches blocks and checkpoints from
+// peers and prunes, Fencing decides which senders count, Heads gathers signatures of the history, Handover
+// finds a successor, MemberChanges adds and removes members. They share Core and Disks (which disks are full).
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -42,27 +39,21 @@
 #include "replica/client_requests.h"
 #include "replica/core.h"
 #include "replica/disks.h"
-#include "replica/fencing/doubts.h"
-#include "replica/fencing/era.h"
-#include "replica/fencing/strangers.h"
+#include "replica/fencing/fencing.h"
 #include "replica/handover.h"
 #include "replica/heads.h"
 #include "replica/leadership.h"
 #include "replica/member_changes.h"
 #include "replica/repetition.h"
 #include "replica/thrifty_quorum.h"
-#include "replica/transfer/learner.h"
+#include "replica/transfer/state_transfer.h"
 
 namespace cairn::replica {
-
-class Install;
-class Pruning;
 
 class Replica {
  public:
   /// `machine` has applied exactly head.decided blocks; it is not owned.
   Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now);
-  ~Replica();
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
 
@@ -117,10 +108,6 @@ class Replica {
   /// and serves reads, but takes no new block, unless too few others have room (MayTake).
   void SetRoom(Room room);
 
-  /// A peer says that the chain has replaced this node's incarnation, and no longer heeds it. That
-  /// may be wrong, so for a while the node only tells people, and asks back.
-  void NoteReplaced() { replaced_until_ = core_.now + kToldReplaced; }
-
   /// A peer says that this node was removed at that slot. This is advice: it changes no durable state, and
   /// counts only while the node hears no leader and no quorum.
   void NoteRemoved(Slot slot) { core_.NoteRemoved(slot); }
@@ -139,44 +126,20 @@ class Replica {
   /// Clients of this node wait for changes. For a second the leader tells it at once what is decided.
   void NoteWatched() { watched_until_ = core_.now + kSecond; }
 
-  /// A client wants a signed head of all that is applied now (heads.h).
-  void WantHead(ClusterVersion speaks = kNewestVersion) { heads_.Want(speaks); }
-  /// This node's own signature, for which Effects::sign has asked.
-  void TakeSignature(const Cosigned& own, chain::NoteSignature log) {
-    heads_.TakeSignature(own, std::move(log));
-  }
+  /// Signed heads: clients ask for them, and the driver passes on this node's signatures.
   [[nodiscard]] const Heads& heads() const { return heads_; }
   [[nodiscard]] Heads& heads() { return heads_; }
+  /// Fetching and pruning: the driver reports its work on checkpoint files here.
+  [[nodiscard]] const StateTransfer& transfer() const { return transfer_; }
+  [[nodiscard]] StateTransfer& transfer() { return transfer_; }
+  /// Which senders count, and the stamps and era that each message must carry (R7).
+  [[nodiscard]] const Fencing& fencing() const { return fencing_; }
+  [[nodiscard]] Fencing& fencing() { return fencing_; }
 
   /// Sets how many bytes of answers the network can take for the node now. Without room, the leader
   /// answers no more reads of that node until there is room again; other nodes do not wait for
   /// that. If this is never called for a node, there is no limit.
   void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
-
-  /// Ends Effects::take with the durable file. An empty digest reports that there is none.
-  void OnCheckpointTaken(const HeldFile& file);
-  /// A file above the base has turned out to be damaged, and the driver has removed it.
-  void OnFileLost(Slot slot);
-  /// Sets about how large a checkpoint of the present state would be.
-  void SetLiveBytes(std::uint64_t bytes);
-  /// Sets whether a backup reads from this node, and so holds the base back.
-  void HoldBase(bool held);
-  /// P3: the checkpoint that may become the base now. Its kPrune is durably decided, its file is here, and
-  /// no member or backup holds it back. It stays the same until SetBase, but may be held back again. The
-  /// driver still waits for the state's writer and the archive. Ask between two turns.
-  [[nodiscard]] std::optional<Base> BaseToMove() const;
-  /// P3: the ledger has this base now. Requires: its slot is decided, and not below that of base().
-  void SetBase(const Base& base);
-  [[nodiscard]] const Base& base() const { return core_.base; }
-  /// Ends FileStep::Kind::kFinish: the file of this slot is durable, and `block` is the one that it has for
-  /// that slot. Null reports that this or an earlier step has failed: the replica begins anew after a pause.
-  void OnFileStored(Slot slot, BlockPtr block);
-  /// Bytes of Effects::file that the driver has not stored yet. While they are many, no part is asked for.
-  void SetFileBacklog(std::size_t bytes);
-  /// These parts of the base's file are damaged. The replica fetches them (FileStep::Kind::kMend), or a
-  /// later checkpoint if no peer has them. The call may be repeated.
-  void NoteDamagedBase(std::shared_ptr<const checkpoint::Index> index,
-                       std::span<const std::size_t> parts);
 
   [[nodiscard]] Effects TakeEffects();
   void OnDurable(Effects* effects);
@@ -192,7 +155,7 @@ class Replica {
   /// usual time between heartbeats is over. So each idle node answers the first heartbeat that wakes
   /// it, and all of them soon wake at the same time.
   [[nodiscard]] Micros NextHeartbeat() const {
-    return beat_at_ + 5 * core_.options.timing.heartbeat / 2;
+    return core_.beat_at + 5 * core_.options.timing.heartbeat / 2;
   }
   /// Whether the leader waits for more requests: it will have work within a millisecond.
   [[nodiscard]] bool IsBatching() const;
@@ -212,27 +175,13 @@ class Replica {
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
   [[nodiscard]] const paxos::Acceptor& acceptor() const { return core_.acceptor; }
-  /// This node's stamp, and what it remembers of another: each message to that node has both (R7).
-  [[nodiscard]] Stamp StampOf(std::uint64_t commits) const {
-    return {core_.options.life, commits, began_.began};
-  }
-  [[nodiscard]] Seen SeenOf(NodeId node) const { return peer_memory_.Of(node); }
-  /// Each message names it, too.
-  [[nodiscard]] const Hash& era() const { return era_.hash(); }
-  /// What this node hears of the other one, in the words of api::LinkStatus.
-  [[nodiscard]] const char* LinkTo(NodeId node) const;
-  /// Senders that claim to be a node and are not heeded, since the last call.
-  [[nodiscard]] std::vector<Stranger> TakeStrangers() { return strangers_.Take(); }
+  [[nodiscard]] const Base& base() const { return core_.base; }
   /// Why the last message given to Step was refused, if it was.
   [[nodiscard]] api::Refusal refusal() const { return core_.refusal; }
   /// How this node last became leader.
   [[nodiscard]] const Leadership& leadership() const { return leadership_; }
   /// Nodes that, as this leader knows, have durably accepted the block; bit i: node i.
   [[nodiscard]] std::uint32_t AcceptedBy(Slot slot) const;
-  /// Number of useful blocks that each other node has sent in this life.
-  [[nodiscard]] const std::map<NodeId, Slot>& fetched() const { return learner_.fetched(); }
-  /// Number of blocks that the disk had lost and that were fetched again in this life.
-  [[nodiscard]] Slot restored() const { return learner_.restored(); }
   /// The last heartbeat of the node; null if there was none.
   [[nodiscard]] const paxos::Heartbeat* LastOf(NodeId node) const {
     return core_.election.Last(node);
@@ -241,9 +190,8 @@ class Replica {
   [[nodiscard]] Micros ToAndFrom(NodeId node) const { return core_.election.ToAndFrom(node); }
 
  private:
-  /// Longer than the time between two reports of a replaced incarnation (strangers.h).
-  static constexpr Micros kToldReplaced = 2 * Strangers::kTellAgain;
-
+  /// Acts on the verdict of Fencing, and returns whether the message is accepted.
+  [[nodiscard]] bool Accepts(const Inbound& inbound);
   void Dispatch(const Inbound& inbound);
   void HandOver(Effects* effects, std::vector<Outbound>* messages);
   void HandOnRequests();
@@ -257,22 +205,12 @@ class Replica {
   void BeginElection();
   void SendPrepares();
   void StopLeading();
+  /// Stops leading, and stops standing for election.
+  void StepDown();
   void SendHeartbeats();
   [[nodiscard]] paxos::Heartbeat Beat() const;
   [[nodiscard]] bool IsSatisfied() const;
-
-  // Memory (memory.cc).
-  /// Whether the sender is a peer, or may become one as a guest (contacts.h).
-  [[nodiscard]] bool Admits(const Inbound& inbound);
-  [[nodiscard]] bool Heeds(const Inbound& inbound);
-  [[nodiscard]] bool SharesEra(const Inbound& inbound);
-  [[nodiscard]] bool IsForked(const Inbound& inbound);
-  [[nodiscard]] bool MayReturn(NodeId node, Incarnation incarnation) const;
-  void AskToReturn();
-  void HearMemory(NodeId from, const Seen& seen);
-  void OnAskMemory(NodeId from, Incarnation incarnation, const AskMemory& ask);
-  void OnTellMemory(NodeId from, Incarnation incarnation, const TellMemory& told);
-  [[nodiscard]] bool Doubted() const { return doubts_.open(core_.now); }
+  [[nodiscard]] bool Doubted() const { return fencing_.SuspectedBy() != 0; }
 
   // Agreement (agreement.cc).
   void OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Heartbeat& heartbeat);
@@ -303,6 +241,7 @@ class Replica {
   void SpreadProbe();
   void ProposeForming();
   void ProposeReadmission();
+  void ProposePruning();
   void ExtendForCluster(Request request);
   bool NoteRound(const Ballot& ballot);
   void CountVotes();
@@ -317,10 +256,6 @@ class Replica {
   void ProposeMembers();
   void RunHandover();
   void OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer);
-
-  // Checkpoints (bases.cc).
-  void ProposePruning();
-  void RunPruning();
 
   // Who signs heads (signers.cc).
   void ProposeSigners();
@@ -349,10 +284,9 @@ class Replica {
   Core core_;
   Disks disks_;
   ClientRequests requests_;
-  Learner learner_;
-  std::unique_ptr<Install> install_;
-  std::unique_ptr<Pruning> pruning_;
+  StateTransfer transfer_;
   Heads heads_;
+  Fencing fencing_;
   Handover handover_{core_, disks_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
@@ -366,8 +300,7 @@ class Replica {
   Leadership leadership_;
   std::uint64_t contacts_number_ = core_.contacts().number;  // that `sent_` follows
   Micros leads_since_ = 0;
-  Micros beat_at_ = 0;     // when the last heartbeats were sent
-  Slot beat_decided_ = 0;  // the decided slot that they named
+  Slot beat_decided_ = 0;  // the decided slot that the last heartbeats named
   Slot told_decided_ = 0;  // the one that watched followers know, as a leader
   Micros watched_until_ = 0;
   Ballot followed_;  // the leader's ballot at the last tick
@@ -383,15 +316,6 @@ class Replica {
   Repetition accepted_;
   Repetition tip_said_;  // behind the blocks, as a leader
   bool was_satisfied_ = false;
-  Era era_;
-  PeerMemory peer_memory_;
-  Doubts doubts_;
-  Strangers strangers_;
-  Micros replaced_until_ = 0;
-  std::uint64_t return_number_ = 0;  // of the last question of AskToReturn; 0: none
-  Micros ask_to_return_at_ = 0;
-  std::map<NodeId, std::uint64_t> forked_;  // the life that has shown another chain
-  Stamp began_;                             // the stamp with which this life began
 };
 
 }  // namespace cairn::replica

@@ -7,7 +7,6 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "replica/replica.h"
-#include "replica/transfer/pruning.h"
 
 namespace cairn::replica {
 
@@ -95,10 +94,7 @@ void Replica::ApplyDecided(Effects* effects) {
     requests_.OnApplied(*block, *outcomes);
     heads_.OnApplied(*block);
     core_.effects.applied.push_back({block->slot(), block->hash});
-    effects->take = pruning_->OnApplied(*block) ? block->slot() : 0;
-    if (pruning_->differs() != 0) {
-      core_.Exit({ExitReason::Kind::kWrongState, pruning_->differs()});
-    }
+    effects->take = transfer_.OnApplied(*block) ? block->slot() : 0;
     if (effects->take != 0 || Ended()) {
       return;
     }

@@ -60,7 +60,7 @@ class HeadsOfMembersTest : public ::testing::Test {
     for (const NodeId id : nodes) {
       const Cosigned cosigned{head.size, head.root, chain::Cosign(head, SecretOf(id), 100)};
       if (id == 1) {
-        (*node_)->TakeSignature(cosigned, chain::LogLineOf(head, SecretOf(id)));
+        (*node_)->heads().TakeSignature(cosigned, chain::LogLineOf(head, SecretOf(id)));
       } else {
         node_->Hear(id, cosigned);
       }
@@ -196,7 +196,7 @@ TEST_F(HeadsOfMembersTest, AnOlderClientWaitsForAMajorityOfTheLastListThatItKnow
   Sign({1, 2, 3});
   Decide();
   ASSERT_TRUE(heads().CanConvince(kThirdVersion));
-  (*node_)->WantHead(kThirdVersion);
+  (*node_)->heads().Want(kThirdVersion);
   node_->Pass(20'000);
   Sign({1, 2});
   EXPECT_EQ(heads().newest().size, 5U);

@@ -51,7 +51,7 @@ class HeadsTest : public ::testing::Test {
   void SignOwn(const Hash& root) {
     for (const SignHead& wanted : std::exchange(node_.signs, {})) {
       if (wanted.to == 1) {
-        node_->TakeSignature(
+        node_->heads().TakeSignature(
             SignedBy(1, wanted.size, root),
             chain::LogLineOf({node_->heads().origin(), wanted.size, root}, SeedOf(1)));
       }
@@ -76,7 +76,7 @@ TEST_F(HeadsTest, ANodeSignsNothingThatItHasNotDecided) {
 }
 
 TEST_F(HeadsTest, AHeadIsWholeOnceAMajorityHasSigned) {
-  node_->WantHead();
+  node_->heads().Want();
   node_.Pass(20'000);
   const auto asked = node_.Said<AskHead>(2);
   ASSERT_FALSE(asked.empty());
@@ -98,7 +98,7 @@ TEST_F(HeadsTest, AHeadIsWholeOnceAMajorityHasSigned) {
 }
 
 TEST_F(HeadsTest, AnotherHistoryIsNamedAndNeverGathered) {
-  node_->WantHead();
+  node_->heads().Want();
   node_.Pass(20'000);
   SignOwn(Root(5));
   node_.Hear(2, SignedBy(2, 3, Root(6)));
@@ -137,7 +137,7 @@ TEST_F(HeadsTest, AKeptHeadEndsWithTheBlockOfItsListAndAClientGetsTheNewest) {
   AcceptAll(node_, ballot_);
   ASSERT_EQ(node_.machine().signers().last, 3U);
   ASSERT_EQ(node_.machine().applied(), 4U);
-  node_->WantHead();
+  node_->heads().Want();
   for (const Slot size : {4, 5}) {
     node_.Pass(20'000);
     SignOwn(Root(5));
@@ -160,7 +160,7 @@ TEST_F(HeadsTest, AKeptHeadIsTakenAndNothingIsAskedWithoutAPause) {
   }
   node_.Hear(3, KeptHead{chain::FormatNote(note)});
   EXPECT_EQ(node_->heads().kept().size(), 2U);
-  node_->WantHead();
+  node_->heads().Want();
   node_.Forget();
   node_.Pass(1'000'000);
   EXPECT_LE(node_.Said<AskHead>(2).size(), 5U);

@@ -200,7 +200,7 @@ TEST_F(MemberChangesTest, ARemovalIsAnsweredWhenTheRestKnowsItAsDecided) {
   node().Forget();
   node().Pass(kSecond);
   EXPECT_TRUE(node().Said<paxos::Heartbeat>(3).empty());
-  const std::vector<Stranger> strangers = node()->TakeStrangers();
+  const std::vector<Stranger> strangers = node()->fencing().TakeStrangers();
   ASSERT_EQ(strangers.size(), 1U);
   EXPECT_EQ(strangers[0].kind, Stranger::Kind::kRemoved);
   EXPECT_EQ(strangers[0].removed, 2U);

@@ -25,7 +25,8 @@ void Stage::FinishFile(NodeId id) {
   Tell("node " + std::to_string(id) + " has the checkpoint of slot " +
        std::to_string(file->base.slot));
   node.disk.StoreFile(file);
-  Happen(id, [file](replica::Replica& replica) { replica.OnCheckpointTaken(file->held); });
+  Happen(id,
+         [file](replica::Replica& replica) { replica.transfer().OnCheckpointTaken(file->held); });
 }
 
 void Stage::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
@@ -43,10 +44,10 @@ void Stage::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
                            : "BROKEN " + made.status().message());
     node.taking = made.ok() ? made.value() : nullptr;
   }
-  if (const std::optional<replica::Base> base = node.replica->BaseToMove()) {
+  if (const std::optional<replica::Base> base = node.replica->transfer().BaseToMove()) {
     TellTurn(id, "base    moves to slot " + std::to_string(base->slot));
     node.disk.MoveBase(node.disk.FileAt(base->slot));
-    node.replica->SetBase(*base);
+    node.replica->transfer().SetBase(*base);
   }
 }
 

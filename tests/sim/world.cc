@@ -134,7 +134,7 @@ void World::Start(NodeId id) {
   node.replica = std::make_unique<replica::Replica>(
       options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
       node.machine.get(), now_);
-  node.replica->SetLiveBytes(options_.live_bytes);
+  node.replica->transfer().SetLiveBytes(options_.live_bytes);
   node.room = replica::Room::kFree;
   TellRoom(id);
   ScheduleTick(id);

@@ -52,10 +52,10 @@ std::vector<Era> World::Eras() const {
 void World::Step(NodeId id, const replica::Inbound& inbound) {
   Node& node = nodes_.at(id);
   replica::Replica& replica = *node.replica;
-  const bool has_era = !replica.era().IsZero() || replica.acceptor().log().tip() > 0;
+  const bool has_era = !replica.fencing().era().IsZero() || replica.acceptor().log().tip() > 0;
   const bool has_ended = replica.exit_reason().has_value();
   const bool is_read = replica::VersionToRead(inbound.message) <= node.speaks;
-  const bool crosses = has_era && inbound.era != replica.era() && !has_ended && is_read;
+  const bool crosses = has_era && inbound.era != replica.fencing().era() && !has_ended && is_read;
   replica.Step(inbound);
   if (crosses && replica.refusal() != api::Refusal::kReplaced) {
     Fail("D3: node " + std::to_string(IdOf(id)) + " heeds node " + std::to_string(inbound.from) +

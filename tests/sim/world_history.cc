@@ -12,7 +12,7 @@ constexpr double kWantedInATick = 0.0004;
 
 void World::WantHeads(replica::Replica* replica) {
   if (random_.Chance(kWantedInATick)) {
-    replica->WantHead();
+    replica->heads().Want();
   }
 }
 
@@ -24,7 +24,7 @@ void World::WantHead(NodeId id, bool recover) {
     if (recover) {
       replica.heads().WantRecovery();
     }
-    replica.WantHead();
+    replica.heads().Want();
   });
 }
 
@@ -59,7 +59,7 @@ void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
     const replica::Cosigned cosigned{wanted.size, *root,
                                      chain::Cosign(head, node.disk.seed(), now_ / kSecond)};
     if (wanted.to == IdOf(id)) {
-      node.replica->TakeSignature(cosigned, chain::LogLineOf(head, node.disk.seed()));
+      node.replica->heads().TakeSignature(cosigned, chain::LogLineOf(head, node.disk.seed()));
     } else {
       SayAll(id, {{wanted.to, cosigned}});
     }

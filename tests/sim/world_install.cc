@@ -17,7 +17,7 @@ void World::Scrub(NodeId id) {
     if (Up(id)) {
       Happen(id, [this, id](replica::Replica& replica) {
         if (const std::optional<std::size_t> part = disk(id).rotten_part()) {
-          replica.NoteDamagedBase(disk(id).base()->reader.index(), {&*part, 1});
+          replica.transfer().NoteDamagedBase(disk(id).base()->reader.index(), {&*part, 1});
         }
       });
     }
@@ -88,7 +88,7 @@ void World::FinishFile(NodeId id, const CheckpointPtr& file) {
       if (!fails && machine(id).applied() > file->base.slot) {
         situations_.Note(Situation::kAgreedFileFetched);
       }
-      replica.OnFileStored(file->base.slot, fails ? nullptr : file->kept.back());
+      replica.transfer().OnFileStored(file->base.slot, fails ? nullptr : file->kept.back());
     });
   });
 }

@@ -69,7 +69,7 @@ void World::RepeatBeats(NodeId id, Micros sync) {
 }
 
 void World::TellReplaced(NodeId id) {
-  for (const replica::Stranger& stranger : nodes_.at(id).replica->TakeStrangers()) {
+  for (const replica::Stranger& stranger : nodes_.at(id).replica->fencing().TakeStrangers()) {
     if (stranger.kind == replica::Stranger::Kind::kRemoved) {
       TellRemoved(PlaceOf(id, stranger.node), stranger.incarnation, stranger.removed);
     }
@@ -78,7 +78,7 @@ void World::TellReplaced(NodeId id) {
     }
     At(now_, [this, stranger, to = PlaceOf(id, stranger.node)] {
       if (Up(to) && disk(to).incarnation() == stranger.incarnation) {
-        Happen(to, [](replica::Replica& replica) { replica.NoteReplaced(); });
+        Happen(to, [](replica::Replica& replica) { replica.fencing().NoteReplaced(); });
       }
     });
   }
@@ -141,8 +141,8 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
   replica::Inbound inbound{IdOf(from),
                            sender.disk.incarnation(),
                            message.message,
-                           sender.replica->StampOf(sender.disk.commits()),
-                           sender.replica->SeenOf(message.to),
+                           sender.replica->fencing().StampOf(sender.disk.commits()),
+                           sender.replica->fencing().SeenOf(message.to),
                            sender.disk.era()};
   if (!PassCodecOf(sender.speaks, &inbound.message)) {
     return;
@@ -151,7 +151,8 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
     Random dice(*std::exchange(lie_, std::nullopt));
     const Node& told = nodes_.at(place);
     situations_.Note(Situation::kFalseWord);
-    if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->StampOf(0).life, dice)) {
+    if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->fencing().StampOf(0).life,
+                    dice)) {
       return;
     }
     // A digest is a vote. The word of the only voter is that of a quorum, so nobody can tell it from the truth.

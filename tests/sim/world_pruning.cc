@@ -82,8 +82,8 @@ void World::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
   if (effects.take != 0) {
     TakeCheckpoint(id, effects.take);
   }
-  node.replica->HoldBase(now_ < node.backup_until);
-  if (const std::optional<replica::Base> base = node.replica->BaseToMove()) {
+  node.replica->transfer().HoldBase(now_ < node.backup_until);
+  if (const std::optional<replica::Base> base = node.replica->transfer().BaseToMove()) {
     if (!node.move_at) {
       node.move_at = now_ + (pruning_.random.Chance(0.5) ? 0 : WorkTime(pruning_.random));
     }
@@ -123,7 +123,7 @@ void World::TakeCheckpoint(NodeId id, Slot slot) {
       if (nodes_.at(id).taking == taking) {
         nodes_.at(id).taking.reset();
         const bool is_there = is_stored && disk(id).FileAt(slot) == file;
-        replica.OnCheckpointTaken(is_there ? file->held : replica::HeldFile{slot});
+        replica.transfer().OnCheckpointTaken(is_there ? file->held : replica::HeldFile{slot});
       }
     });
   });
@@ -144,7 +144,7 @@ void World::StoreFile(NodeId id, const CheckpointPtr& file) {
       Trace("the checkpoint of slot " + std::to_string(slot) + " rots at " + std::to_string(id));
       situations_.Note(Situation::kCheckpointLost);
       nodes_.at(id).disk.RemoveFile(slot);
-      replica.OnFileLost(slot);
+      replica.transfer().OnFileLost(slot);
     }
   };
   At(now_ + 1 + WorkTime(pruning_.random), [this, id, lose] {
@@ -202,7 +202,7 @@ void World::MoveBase(NodeId id, const replica::Base& base) {
   if (!healed_ && !IsCopy(id) && pruning_.random.Chance(0.03)) {
     return KillFor(id, 50'000);
   }
-  node.replica->SetBase(base);
+  node.replica->transfer().SetBase(base);
   for (kv::EffectsSweep sweep(node.table.get()); !sweep.HasReached(base.slot);) {
     sweep.Step(base.slot);
   }

@@ -47,7 +47,7 @@ std::vector<replica::Outbound> BaseKeeper::Work(replica::Effects* effects) {
   for (replica::FileStep& step : std::exchange(effects->file, {})) {
     writer_.Add(std::move(step), durable_->base->get());
   }
-  replica_->SetFileBacklog(writer_.backlog());
+  replica_->transfer().SetFileBacklog(writer_.backlog());
   for (const replica::ServePart& serve : std::exchange(effects->serve_parts, {})) {
     if (asked_.size() < kMostAskedParts) {
       asked_.push_back(serve);
@@ -75,7 +75,7 @@ void BaseKeeper::Look(Micros now) {
       files_->Add(outcome.file);
     }
     if (!outcome.of_mend) {
-      replica_->OnFileStored(outcome.slot, outcome.block);
+      replica_->transfer().OnFileStored(outcome.slot, outcome.block);
     }
   }
   if (now >= next_look_ && !writer_.mends()) {
@@ -92,7 +92,7 @@ void BaseKeeper::LookForDamage(Micros now) {
   const std::vector<std::size_t> parts = file->damaged();
   const bool was_damaged = std::exchange(is_damaged_, !parts.empty());
   if (is_damaged_) {
-    replica_->NoteDamagedBase(file->index(), parts);
+    replica_->transfer().NoteDamagedBase(file->index(), parts);
   }
   if (is_damaged_ && !was_damaged) {
     spdlog::warn("part {} of {} is damaged{}", parts.front(), file->path(),

@@ -37,7 +37,7 @@ void BaseMover::Look(Micros now, Slot highest) {
   if (const std::optional<Prepared> prepared = TakeIfDone(&preparing_)) {
     OnPrepared(*prepared, now);
   }
-  const std::optional<replica::Base> base = replica_->BaseToMove();
+  const std::optional<replica::Base> base = replica_->transfer().BaseToMove();
   // After a start the replica also counts as decided what only the state's files know as such.
   if (!base || base->slot > durable_->ledger->head().decided || busy() || now < next_try_) {
     return;
@@ -102,7 +102,7 @@ void BaseMover::Move(const replica::Base& base, Micros now) {
     OnUnusableFile(moved, now);
     return;
   }
-  replica_->SetBase(base);
+  replica_->transfer().SetBase(base);
   files_->OnBaseMoved(std::move(before));
   spdlog::info("has moved its base to slot {}: a checkpoint of {} replaces the blocks below it{}",
                slot_, text::SizeText(file->index()->file_bytes()),
@@ -118,7 +118,7 @@ void BaseMover::OnUnusableFile(const Status& why, Micros now) {
                why.message());
   trouble_.clear();
   files_->Discard(slot_);
-  replica_->OnFileLost(slot_);
+  replica_->transfer().OnFileLost(slot_);
 }
 
 void BaseMover::TryLater(std::string waits_for, Micros now) {

@@ -67,7 +67,7 @@ void Checkpointer::End(const storage::CheckpointTaker::Taken& taken, Micros now)
                            taken.status().message());
     spdlog::error(*failure_);
     metrics_->Add(Figure::kCheckpointFailures);
-    replica_->OnCheckpointTaken({.slot = slot_});
+    replica_->transfer().OnCheckpointTaken({.slot = slot_});
     return;
   }
   const checkpoint::Index& index = *taken.value()->index();
@@ -78,7 +78,7 @@ void Checkpointer::End(const storage::CheckpointTaker::Taken& taken, Micros now)
   metrics_->Add(Figure::kCheckpoints);
   metrics_->Set(Figure::kCheckpointSeconds, seconds);
   files_->Add(taken.value(), now);
-  replica_->OnCheckpointTaken({slot_, index.digest(), index.file_bytes()});
+  replica_->transfer().OnCheckpointTaken({slot_, index.digest(), index.file_bytes()});
 }
 
 std::optional<std::string> Checkpointer::failure() const {

@@ -49,7 +49,7 @@ void Pruner::Look(Micros now, bool index_shrinks, Slot highest_base) {
   mover_.Look(now, highest_base);
   erasure_.NoteOrder();
   meter_.Look(now);
-  replica_->SetLiveBytes(meter_.use().live);
+  replica_->transfer().SetLiveBytes(meter_.use().live);
   LookAtWait(now);
 }
 

@@ -15,7 +15,7 @@ std::string EraText(const Hash& era) { return era.IsZero() ? "the first era" : "
 
 void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
   using Kind = replica::Stranger::Kind;
-  for (const replica::Stranger& stranger : replica->TakeStrangers()) {
+  for (const replica::Stranger& stranger : replica->fencing().TakeStrangers()) {
     const std::string at = peers->AddressOf(stranger.node, stranger.life);
     const std::string incarnation = FormatIncarnation(stranger.incarnation);
     switch (stranger.kind) {
@@ -40,7 +40,7 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
             "that runs on a data directory from before the last `cairn restore` or `cairn "
             "recover`, move that directory away, and start the node with the one that the command "
             "made, or with an empty one",
-            stranger.node, at, EraText(stranger.era), EraText(replica->era()));
+            stranger.node, at, EraText(stranger.era), EraText(replica->fencing().era()));
         break;
       case Kind::kForked:
       case Kind::kSaysForked:

@@ -178,7 +178,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   const Slot slot = SlotOf(waiting.call);
   const Slot applied = durable_->machine->applied();
   if (!waiting.asked && applied >= slot) {
-    replica_->WantHead(speaks);
+    replica_->heads().Want(speaks);
     waiting.asked = true;
   }
   Result<std::string> file = Status::Unavailable(

@@ -48,7 +48,7 @@ class Install {
     return (fetch_ && fetch_->base().slot == slot) || (copy_ && copy_->base().slot == slot);
   }
 
-  // These do what the functions of Replica with the same names say. The first returns a file that is whole.
+  // These do what the functions of StateTransfer with the same names say. The first returns a file that is whole.
   [[nodiscard]] std::optional<HeldFile> OnFileStored(Slot slot, BlockPtr block);
   void SetFileBacklog(std::size_t bytes) { backlog_ = bytes; }
   void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);

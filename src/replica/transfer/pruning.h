@@ -45,7 +45,7 @@ class Pruning {
   /// Whether the ledger must record the decided slot, even if there is no other reason to write.
   [[nodiscard]] bool NeedsWrite() const { return target_ && target_->agreed_at > durable_; }
   void OnDurable(Slot decided) { durable_ = decided; }
-  /// See Replica::BaseToMove.
+  /// See StateTransfer::BaseToMove.
   [[nodiscard]] std::optional<Base> BaseToMove() const;
 
   /// The record that a leader should seal now, if any.

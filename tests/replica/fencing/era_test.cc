@@ -60,14 +60,14 @@ TEST(Era, WithoutALeaderAnEmptyNodeWaitsAndThenPrefersARestoredPeer) {
 TEST(Era, AReplicaHasItRecordedOnceAndThenRefusesTheOldOne) {
   OneNode node({.chain = {paxos::Genesis()}, .decided = 0, .ballot = {}});
   node->Step(BeatOfEra(kRestored, 9, true));
-  EXPECT_EQ(node->era(), kRestored);
+  EXPECT_EQ(node->fencing().era(), kRestored);
   Effects effects = node.TakeEffects();
   EXPECT_EQ(effects.era, kRestored);
   node.Remember(effects);
   Inbound old = BeatOfEra({}, 20, true);
   old.from = 3;
   node->Step(old);
-  EXPECT_STREQ(node->LinkTo(3), "other era");
+  EXPECT_STREQ(node->fencing().LinkTo(3), "other era");
   EXPECT_EQ(node->Report().goal, 9U);
   EXPECT_EQ(node.TakeEffects().era, std::nullopt);
 }

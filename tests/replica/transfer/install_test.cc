@@ -54,7 +54,7 @@ class InstallTest : public testing::Test {
   void Store(OneNode& node, Slot slot) {
     ASSERT_FALSE(node.steps.empty());
     ASSERT_EQ(node.steps.back().kind, StepKind::kFinish);
-    node->OnFileStored(slot, chain_[slot]);
+    node->transfer().OnFileStored(slot, chain_[slot]);
     node.Turns();
   }
 
@@ -86,7 +86,7 @@ TEST_F(InstallTest, AFetchBelowTheBaseIsAnsweredWithTheBase) {
 
 TEST_F(InstallTest, HeartbeatsAndPromisesNameTheBase) {
   OneNode node(UpTo(30, 30));
-  node->SetBase(file_.base);
+  node->transfer().SetBase(file_.base);
   node.Hear(2, paxos::Prepare{BallotOf(9, 2), 3, BallotOf(5, 3), 3});
   node.Pass(50'000);
   EXPECT_EQ(node.Said<paxos::Promise>(2).at(0).base, 10U);
@@ -194,7 +194,7 @@ TEST_F(InstallTest, ItTurnsToTheLaterFileIfNoPeerKeepsTheFirst) {
   PruneBoth(node, later_);
   Run(node, 3 * kSecond);
   EXPECT_EQ(Count(node, StepKind::kDrop), 1);
-  node->OnFileStored(10, chain_[10]);
+  node->transfer().OnFileStored(10, chain_[10]);
   Store(node, 20);
   EXPECT_EQ(node.writes.at(0).head.tip, 20U);
 }
@@ -205,7 +205,7 @@ TEST_F(InstallTest, AFileThatCantBeStoredIsFetchedAnew) {
     answered_ = 0;
     PruneBoth(node, file_);
     Run(node, 200'000);
-    node->OnFileStored(10, block);
+    node->transfer().OnFileStored(10, block);
     Run(node, 200'000);
     EXPECT_FALSE(node.installed());
     EXPECT_EQ(node.steps.back().kind, StepKind::kDrop);
@@ -218,9 +218,9 @@ TEST_F(InstallTest, AFileThatCantBeStoredIsFetchedAnew) {
 TEST_F(InstallTest, ItAsksForNothingWhileTheDiskIsBehindOrFull) {
   OneNode node(UpTo(3, 3));
   PruneBoth(node, file_);
-  node->SetFileBacklog(100 << 20);
+  node->transfer().SetFileBacklog(100 << 20);
   Run(node, kSecond);
-  node->SetFileBacklog(0);
+  node->transfer().SetFileBacklog(0);
   node->SetRoom(Room::kNone);
   Run(node, kSecond);
   EXPECT_TRUE(node.Said<FetchPart>().empty());
@@ -254,7 +254,7 @@ TEST_F(InstallTest, MovingTheBaseStrikesOutTheHolesBelowIt) {
   OneNode::Made made = UpTo(30, 30);
   made.holes = {{4, 6, chain_[6]->hash}, {15, 15, chain_[15]->hash}};
   OneNode node(made);
-  node->SetBase(file_.base);
+  node->transfer().SetBase(file_.base);
   EXPECT_EQ(node->Report().lost, 1U);
 }
 
@@ -264,7 +264,7 @@ TEST_F(InstallTest, ADamagedPartComesFromAPeerWithTheSameBase) {
   OneNode node(made);
   Prune(node, 2, later_);
   Prune(node, 3, file_);
-  node->NoteDamagedBase(file_.index, std::vector<std::size_t>{7});
+  node->transfer().NoteDamagedBase(file_.index, std::vector<std::size_t>{7});
   EXPECT_EQ(node->Report().lost_parts, 1U);
   Run(node, 2 * kSecond);
   ASSERT_EQ(node.steps.size(), 1U);
@@ -278,7 +278,7 @@ TEST_F(InstallTest, ADamagedPartThatNoPeerHasIsReplacedByTheirBase) {
   made.base = file_.base;
   OneNode node(made);
   PruneBoth(node, later_);
-  node->NoteDamagedBase(file_.index, std::vector<std::size_t>{7});
+  node->transfer().NoteDamagedBase(file_.index, std::vector<std::size_t>{7});
   Run(node, 2 * kSecond);
   Store(node, 20);
   ASSERT_TRUE(node.writes.back().base);
@@ -295,7 +295,7 @@ TEST_F(InstallTest, ACandidateGivesWayIfItMustInstall) {
 TEST_F(InstallTest, ABaseOnAnotherChainShowsAFork) {
   OneNode node(UpTo(10, 10));
   node.Hear(2, Base{10, chain_[9]->hash, file_.base.digest, kSecondVersion});
-  EXPECT_STREQ(node->LinkTo(2), "forked");
+  EXPECT_STREQ(node->fencing().LinkTo(2), "forked");
 }
 
 }  // namespace

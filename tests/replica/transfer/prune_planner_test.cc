@@ -85,7 +85,7 @@ TEST_F(PrunePlannerTest, AnOlderLeaderGetsNoSuchCall) {
 TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   LeadWithAnOrder();
   Order(1);
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   Vote(3, kWrong);
   Settle();
   EXPECT_EQ(node().Tip(), 2U);
@@ -125,7 +125,7 @@ TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
 TEST_F(PrunePlannerTest, ANodeWithoutAVoteDoesNotCount) {
   LeadWithAnOrder();
   node().lives[2] = 999;
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   Vote(2, kRight);
   node().Pass(50'000);
   EXPECT_EQ(node().Tip(), 2U);
@@ -133,7 +133,7 @@ TEST_F(PrunePlannerTest, ANodeWithoutAVoteDoesNotCount) {
 
 TEST_F(PrunePlannerTest, IfAllStatesDifferNothingIsPrunedOrTakenAgain) {
   LeadWithAnOrder();
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   Vote(2, kWrong);
   Vote(3, {{3}});
   node().Pass(5 * kSecond);
@@ -147,7 +147,7 @@ TEST_F(PrunePlannerTest, ALaterLeaderReplacesALostCheckpointAfterGrowingPauses) 
   Lead();
   std::vector<Micros> pauses;
   for (Slot slot = 2; slot < 4; ++slot) {
-    node()->OnCheckpointTaken({.slot = slot});
+    node()->transfer().OnCheckpointTaken({.slot = slot});
     Vote(2, {});
     const Micros since = node().now();
     while (node().Tip() == slot && node().now() < since + 60 * kSecond) {
@@ -191,11 +191,11 @@ TEST_F(PrunePlannerTest, AStoreThatHasShrunkGetsOneCheckpointForEachCompaction) 
   Append(PruneRequest({3, kRight, 1}));
   Append(PutOf(9, 1));
   Lead({.files = {{3, kRight, 100'000}}, .checkpoint_bytes = 5000});
-  node()->SetLiveBytes(48'000);
+  node()->transfer().SetLiveBytes(48'000);
   Compact(2);
   Settle();
   EXPECT_TRUE(node().takes.empty());
-  node()->SetLiveBytes(100);
+  node()->transfer().SetLiveBytes(100);
   Settle();
   ASSERT_EQ(node().takes, std::vector<Slot>{7});
   TwoAgree(100'000);
@@ -235,7 +235,7 @@ TEST_F(PrunePlannerTest, AnAbsentVoterHasThePeriodToReturn) {
   Append(RetainRequest({RetentionPolicy::Kind::kPeriod, 10}));
   Lead();
   Settle();
-  node()->OnCheckpointTaken({3, kRight, 100});
+  node()->transfer().OnCheckpointTaken({3, kRight, 100});
   Vote(2, {});
   node().Lose(3);
   node().Pass(9 * kSecond);
@@ -259,7 +259,7 @@ TEST_F(PrunePlannerTest, FullDisksStillCompactAndPrune) {
   Settle();
   ASSERT_EQ(node().takes, std::vector<Slot>{5});
   TwoAgree();
-  ASSERT_TRUE(node()->BaseToMove());
+  ASSERT_TRUE(node()->transfer().BaseToMove());
   node().Pass(kSecond);
   EXPECT_EQ(node().Tip(), 6U);
 }

@@ -78,7 +78,7 @@ class PruningStage : public ::testing::Test {
   }
   /// The node and node 2 have written the pending checkpoint.
   void TwoAgree(std::uint64_t bytes = 100) {
-    node()->OnCheckpointTaken({retention().pending.slot, kRight, bytes});
+    node()->transfer().OnCheckpointTaken({retention().pending.slot, kRight, bytes});
     Vote(2, kRight);
     Settle();
   }

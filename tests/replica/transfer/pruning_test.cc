@@ -13,11 +13,11 @@ class PruningTest : public PruningStage {
   /// A checkpoint is taken and agreed. Returns its slot.
   Slot TakeAndAgree() {
     const Slot slot = Decide(CheckpointRequest());
-    node()->OnCheckpointTaken({slot, kRight, 100});
+    node()->transfer().OnCheckpointTaken({slot, kRight, 100});
     Decide(PruneRequest({slot, kRight, 1}));
     return slot;
   }
-  Slot Movable() { return node()->BaseToMove().value_or(Base{}).slot; }
+  Slot Movable() { return node()->transfer().BaseToMove().value_or(Base{}).slot; }
   paxos::Heartbeat NextBeat() {
     node().Pass(50'000);
     return node().Said<paxos::Heartbeat>(2).back();
@@ -57,18 +57,18 @@ TEST_F(PruningTest, HeartbeatsNameADigestOnlyOnceTheFileIsDurable) {
   Decide(CheckpointRequest());
   paxos::Heartbeat beat = NextBeat();
   EXPECT_EQ(std::tuple(beat.checkpoint, beat.taking, beat.digest), std::tuple(2U, true, Hash{}));
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   beat = NextBeat();
   EXPECT_EQ(std::tuple(beat.checkpoint, beat.taking, beat.digest), std::tuple(2U, false, kRight));
   EXPECT_EQ(node()->Report().pending_bytes, 100U);
-  node()->OnFileLost(2);
+  node()->transfer().OnFileLost(2);
   EXPECT_TRUE(NextBeat().digest.IsZero());
 }
 
 TEST_F(PruningTest, TheBaseMovesOnlyOnADurablyDecidedPrune) {
   Follow();
   Decide(CheckpointRequest());
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   Append(PruneRequest({2, kRight, 1}));
   node().Hear(2, paxos::Accept{ballot_, 2, chain_[3]});
   node().Pass(50'000);
@@ -81,8 +81,8 @@ TEST_F(PruningTest, TheBaseMovesOnlyOnADurablyDecidedPrune) {
   EXPECT_EQ(Movable(), 0U);
   node().Turns();
   EXPECT_EQ(node().writes.back().head.decided, 3U);
-  ASSERT_EQ(node()->BaseToMove(), (Base{2, chain_[2]->hash, kRight, kThirdVersion}));
-  node()->SetBase(node()->BaseToMove().value());
+  ASSERT_EQ(node()->transfer().BaseToMove(), (Base{2, chain_[2]->hash, kRight, kThirdVersion}));
+  node()->transfer().SetBase(node()->transfer().BaseToMove().value());
   EXPECT_EQ(Movable(), 0U);
   EXPECT_EQ(node()->Report().base_bytes, 100U);
   EXPECT_TRUE(node().discards.empty());
@@ -92,7 +92,7 @@ TEST_F(PruningTest, MembersAndBackupsHoldTheBaseBackForALimitedTime) {
   Follow({.base_patience = 2 * kSecond});
   TakeAndAgree();
   node().Peer(3).decided = 1;
-  node()->HoldBase(true);
+  node()->transfer().HoldBase(true);
   node().Pass(10'000);
   EXPECT_EQ(Movable(), 0U);
   EXPECT_EQ(Waits(), "node 3 to reach slot 2");
@@ -123,7 +123,7 @@ TEST_F(PruningTest, AMemberThatCanNotCatchUpHoldsNothingBack) {
 TEST_F(PruningTest, AMemberIsWaitedForWhileItRestartsFromAnInstalledBase) {
   Follow({.base_patience = 20 * kSecond});
   const Slot first = TakeAndAgree();
-  node()->SetBase(node()->BaseToMove().value());
+  node()->transfer().SetBase(node()->transfer().BaseToMove().value());
   const Slot second = TakeAndAgree();
   node().Peer(3).decided = 1;
   node().Pass(10'000);
@@ -143,7 +143,7 @@ TEST_F(PruningTest, TheTargetStaysAndFilesBetweenAreDiscarded) {
   const Slot third = TakeAndAgree();
   EXPECT_EQ(node().discards, std::vector{second});
   ASSERT_EQ(Movable(), first);
-  node()->SetBase(node()->BaseToMove().value());
+  node()->transfer().SetBase(node()->transfer().BaseToMove().value());
   node().Turns();
   EXPECT_EQ(Movable(), third);
 }
@@ -152,7 +152,7 @@ TEST_F(PruningTest, AReplacedOrWithdrawnCheckpointIsGivenUp) {
   Follow();
   Decide(CheckpointRequest());
   Decide(CheckpointRequest());
-  node()->OnCheckpointTaken({3, kRight, 100});
+  node()->transfer().OnCheckpointTaken({3, kRight, 100});
   Decide(RetainRequest({}));
   node().Pass(10'000);
   EXPECT_EQ(node().takes, (std::vector<Slot>{2, 3}));
@@ -167,7 +167,7 @@ TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
   EXPECT_EQ(node().takes, std::vector<Slot>{2});
   EXPECT_TRUE(node().Said<FetchPart>().empty());
   EXPECT_EQ(Movable(), 0U);
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   EXPECT_EQ(Movable(), 2U);
 }
 
@@ -178,7 +178,7 @@ TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
   Decide(PruneRequest({slot, kRight, 1}));
   EXPECT_TRUE(node().discards.empty());
   EXPECT_TRUE(node().Said<FetchPart>().empty());
-  node()->OnCheckpointTaken({slot, kWrong, 100});
+  node()->transfer().OnCheckpointTaken({slot, kWrong, 100});
   node().Turn();
   EXPECT_EQ(node().differs(), slot);
 }
@@ -190,10 +190,10 @@ TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
   Follow();
   EXPECT_EQ(Waits(), "this node to fetch the checkpoint of slot 2");
   Serve(file);
-  node()->OnFileStored(slot, nullptr);
+  node()->transfer().OnFileStored(slot, nullptr);
   Serve(file);
   EXPECT_EQ(Movable(), 0U);
-  node()->OnFileStored(slot, chain_[slot]);
+  node()->transfer().OnFileStored(slot, chain_[slot]);
   node().Turns();
   EXPECT_EQ(Movable(), slot);
   EXPECT_FALSE(node().installed());
@@ -240,7 +240,7 @@ TEST_F(PruningTest, FilesOfAnEarlierLifeAreUsedOrDiscarded) {
 TEST_F(PruningTest, AnotherAgreedDigestEndsTheLife) {
   Follow();
   Decide(CheckpointRequest());
-  node()->OnCheckpointTaken({2, kWrong, 100});
+  node()->transfer().OnCheckpointTaken({2, kWrong, 100});
   Decide(PruneRequest({2, kRight, 1}));
   EXPECT_EQ(node().differs(), 2U);
   EXPECT_EQ(Movable(), 0U);
@@ -254,7 +254,7 @@ TEST_F(PruningTest, AnotherAgreedDigestEndsTheLife) {
 TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
   Follow();
   Decide(CheckpointRequest());
-  node()->OnCheckpointTaken({2, kWrong, 100});
+  node()->transfer().OnCheckpointTaken({2, kWrong, 100});
   Vote(2, kRight);
   node().Pass(10'000);
   EXPECT_EQ(node().differs(), 0U);
@@ -266,7 +266,7 @@ TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
 TEST_F(PruningTest, AFullNodeFollowsItsPeersToTheirBase) {
   Follow();
   Decide(CheckpointRequest());
-  node()->OnCheckpointTaken({2, kRight, 100});
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
   node()->SetRoom(Room::kReserve);
   Decide(PruneRequest({2, kRight, 1}));
   ASSERT_EQ(node().Tip(), 2U);

@@ -1,7 +1,11 @@
-// Which senders this node heeds, and what others remember of it (R7; peer_memory.h explains why).
+#include "replica/fencing/fencing.h"
 
-#include "replica/replica.h"
-#include "replica/transfer/install.h"
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "common/limits.h"
 
 namespace cairn::replica {
 namespace {
@@ -32,7 +36,36 @@ bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Inca
 
 }  // namespace
 
-bool Replica::Admits(const Inbound& inbound) {
+Fencing::Fencing(Core& core, const Heads& heads, const Recovered& recovered,
+                 std::function<std::optional<Micros>()> leads_since)
+    : core_(core),
+      heads_(heads),
+      leads_since_(std::move(leads_since)),
+      era_(recovered.era, core.now),
+      peer_memory_(core.options.timing.silence),
+      doubts_(core.options.timing.expire, core.options.timing.heartbeat),
+      strangers_(2 * core.options.timing.silence),
+      began_{core.options.life, recovered.commits, recovered.commits} {}
+
+Fencing::Verdict Fencing::Judge(const Inbound& inbound) {
+  if (!Admits(inbound)) {
+    return {};
+  }
+  const paxos::Heartbeat* const last = core_.election.Last(inbound.from);
+  const Era::Verdict of_era =
+      era_.Judge(inbound, core_.log().tip() == 0, last != nullptr && last->satisfied, core_.now);
+  Verdict verdict{.era_changed = of_era == Era::Verdict::kTaken};
+  if (verdict.era_changed) {
+    core_.effects.era = era_.hash();
+  } else if (of_era == Era::Verdict::kOther) {
+    Report(inbound, {.kind = Stranger::Kind::kOtherEra, .era = inbound.era});
+  }
+  verdict.accept = (of_era == Era::Verdict::kHeed || verdict.era_changed) && IsCurrent(inbound);
+  verdict.step_down = verdict.accept && CheckSuspicion(inbound.from, inbound.seen);
+  return verdict;
+}
+
+bool Fencing::Admits(const Inbound& inbound) {
   const Members& table = core_.members();
   const FormerMember* removal = table.RemovalOf(inbound.from, inbound.incarnation);
   if (removal == nullptr || removal == table.Leaving()) {
@@ -46,76 +79,51 @@ bool Replica::Admits(const Inbound& inbound) {
     removal = table.RemovalOf(inbound.from);
   }
   if (removal != nullptr) {
-    strangers_.Note({.kind = Stranger::Kind::kRemoved,
-                     .node = inbound.from,
-                     .incarnation = inbound.incarnation,
-                     .life = inbound.stamp.life,
-                     .removed = removal->until},
-                    core_.now);
+    Report(inbound, {.kind = Stranger::Kind::kRemoved, .removed = removal->until});
   }
   return false;
 }
 
-bool Replica::Heeds(const Inbound& inbound) {
+bool Fencing::IsCurrent(const Inbound& inbound) {
   const auto [node, incarnation] = std::pair(inbound.from, inbound.incarnation);
-  if (!SharesEra(inbound)) {
-    return false;
-  }
+  const auto* ask = std::get_if<AskMemory>(&inbound.message);
   if (core_.machine->IsReplaced(node, incarnation)) {
     // After a recovery that began no era, that node may know another chain as decided.
-    strangers_.Note({Stranger::Kind::kReplaced, node, incarnation, inbound.stamp.life, 0},
-                    core_.now);
-    const auto* ask = std::get_if<AskMemory>(&inbound.message);
+    Report(inbound, {.kind = Stranger::Kind::kReplaced});
     if (ask != nullptr && MayReturn(node, incarnation)) {
       core_.Send(node, TellMemory{ask->number, {incarnation, inbound.stamp.life, 0, 0}});
     }
     return false;
   }
   if (IsForked(inbound)) {
-    strangers_.Note({Stranger::Kind::kForked, node, incarnation, inbound.stamp.life, 0}, core_.now);
+    Report(inbound, {.kind = Stranger::Kind::kForked});
     return false;
   }
-  const PeerMemory::Hearing hearing =
-      peer_memory_.Hear(node, incarnation, inbound.stamp, core_.now);
-  if (hearing == PeerMemory::Hearing::kHeeded) {
-    HearMemory(node, inbound.seen);
+  if (peer_memory_.Hear(node, incarnation, inbound.stamp, core_.now) ==
+      PeerMemory::Hearing::kHeeded) {
     const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
     if (beat != nullptr && beat->forked == core_.options.life) {
-      strangers_.Note({Stranger::Kind::kSaysForked, node, incarnation, inbound.stamp.life, 0},
-                      core_.now);
+      Report(inbound, {.kind = Stranger::Kind::kSaysForked});
     }
     return true;
   }
-  if (const auto* ask = std::get_if<AskMemory>(&inbound.message)) {
-    const Seen seen = peer_memory_.About(node, incarnation, inbound.stamp);
-    core_.Send(node, TellMemory{ask->number, seen});
+  if (ask != nullptr) {
+    core_.Send(node, TellMemory{ask->number, peer_memory_.About(node, incarnation, inbound.stamp)});
   }
   const std::uint64_t heard = peer_memory_.LifeHeard(node, incarnation, core_.now);
-  strangers_.Note({heard == 0 ? Stranger::Kind::kOlderMemory : Stranger::Kind::kSecondLife, node,
-                   incarnation, inbound.stamp.life, heard},
-                  core_.now);
+  Report(inbound, {.kind = heard == 0 ? Stranger::Kind::kOlderMemory : Stranger::Kind::kSecondLife,
+                   .heard = heard});
   return false;
 }
 
-bool Replica::SharesEra(const Inbound& inbound) {
-  const paxos::Heartbeat* const last = core_.election.Last(inbound.from);
-  const Era::Verdict verdict =
-      era_.Judge(inbound, core_.log().tip() == 0, last != nullptr && last->satisfied, core_.now);
-  if (verdict == Era::Verdict::kTaken) {
-    core_.effects.era = era_.hash();
-    // What peers have sent so far is of a lost history, which may continue the restored blocks.
-    learner_.ForgetPieces();
-    install_->Forget();
-    candidate_.reset();
-  } else if (verdict == Era::Verdict::kOther) {
-    strangers_.Note({Stranger::Kind::kOtherEra, inbound.from, inbound.incarnation,
-                     inbound.stamp.life, 0, inbound.era},
-                    core_.now);
-  }
-  return verdict == Era::Verdict::kHeed || verdict == Era::Verdict::kTaken;
+void Fencing::Report(const Inbound& inbound, Stranger stranger) {
+  stranger.node = inbound.from;
+  stranger.incarnation = inbound.incarnation;
+  stranger.life = inbound.stamp.life;
+  strangers_.Note(stranger, core_.now);
 }
 
-bool Replica::IsForked(const Inbound& inbound) {
+bool Fencing::IsForked(const Inbound& inbound) {
   const auto* blocks = std::get_if<paxos::Blocks>(&inbound.message);
   const auto* promise = std::get_if<paxos::Promise>(&inbound.message);
   const auto* base = std::get_if<Base>(&inbound.message);
@@ -133,20 +141,20 @@ bool Replica::IsForked(const Inbound& inbound) {
 /// Only a leader says so, and only if no node that it hears has heard the successor lately. A node
 /// of this node's era is not from before a recovery. Without an era only the chain can tell, because older
 /// programs recovered a cluster without beginning one.
-bool Replica::MayReturn(NodeId node, Incarnation incarnation) const {
+bool Fencing::MayReturn(NodeId node, Incarnation incarnation) const {
   const paxos::Election& election = core_.election;
   const auto hears_it = [&](NodeId other) {
     return election.Linked(other, core_.now) && (election.Last(other)->heard >> node & 1U) != 0;
   };
-  return core_.leader && IsSatisfied() &&
-         core_.now - std::max(leads_since_, election.HeardAt(node)) >= kSuccessorSilent &&
+  const std::optional<Micros> since = leads_since_();
+  return since && core_.now - std::max(*since, election.HeardAt(node)) >= kSuccessorSilent &&
          std::ranges::none_of(election.peers(), hears_it) &&
          (!era().IsZero() || !core_.machine->IsFromBeforeARecovery(node, incarnation) ||
           LeadsByReadmissions(heads_.lists(), node, incarnation, core_.machine->incarnations()));
 }
 
-void Replica::AskToReturn() {
-  if (core_.now >= replaced_until_ || core_.now < ask_to_return_at_) {
+void Fencing::Tick() {
+  if (!IsReportedReplaced() || core_.now < ask_to_return_at_) {
     return;
   }
   ask_to_return_at_ = core_.now + core_.AtLeast(kAskToReturnEvery);
@@ -156,27 +164,23 @@ void Replica::AskToReturn() {
   }
 }
 
-void Replica::HearMemory(NodeId from, const Seen& seen) {
+bool Fencing::CheckSuspicion(NodeId from, const Seen& seen) {
   if (!SpeaksAgainst(seen, core_.options.incarnation, began_) ||
       (seen.accused == 0 && doubts_.KnowsThisLife(from))) {
-    return;
+    return false;
   }
   if (const auto number = doubts_.Raise(from, core_.Random(0), core_.now)) {
     core_.Send(from, AskMemory{*number});
   }
-  if (core_.leader) {
-    StopLeading();
-  }
-  candidate_.reset();
-  ack_to_ = 0;
+  return true;
 }
 
-void Replica::OnAskMemory(NodeId from, Incarnation /*incarnation*/, const AskMemory& ask) {
+void Fencing::OnAskMemory(NodeId from, const AskMemory& ask) {
   // This node heeds the asker's life, so it remembers nothing against it.
   core_.Send(from, TellMemory{ask.number, {}});
 }
 
-void Replica::OnTellMemory(NodeId from, Incarnation /*incarnation*/, const TellMemory& told) {
+void Fencing::OnTellMemory(NodeId from, const TellMemory& told) {
   if (return_number_ != 0 && told.number == return_number_ &&
       told.seen == Seen{core_.options.incarnation, core_.options.life, 0, 0}) {
     std::string message =
@@ -196,6 +200,16 @@ void Replica::OnTellMemory(NodeId from, Incarnation /*incarnation*/, const TellM
       ", and said so again when it was asked: this is an older copy of what the node had, "
       "and promises made since are lost";
   core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message)});
+}
+
+const char* Fencing::LinkTo(NodeId node) const {
+  const auto as = [&](Stranger::Kind kind) { return strangers_.Hears(kind, node, core_.now); };
+  return as(Stranger::Kind::kSaysForked)         ? "forked"
+         : core_.election.Heard(node, core_.now) ? "up"
+         : as(Stranger::Kind::kOtherEra)         ? "other era"
+         : as(Stranger::Kind::kReplaced)         ? "replaced"
+         : as(Stranger::Kind::kForked)           ? "forked"
+                                                 : "silent";
 }
 
 }  // namespace cairn::replica

@@ -1,5 +1,7 @@
 // Whose messages a node accepts, and the effect of one message and of a repeated one (R7).
 
+#include "replica/fencing/fencing.h"
+
 #include <gtest/gtest.h>
 
 #include "replica/one_node.h"
@@ -139,7 +141,7 @@ TEST(ReplacedTest, AnIncarnationThatTheChainHasReplacedIsNoSourceNoLinkAndNoVoic
   EXPECT_EQ(node->Report().goal, 2U);
   EXPECT_TRUE(node.Said<paxos::Promise>(2).empty());
   EXPECT_TRUE(node.Said<paxos::Fetch>().empty());
-  const auto strangers = node->TakeStrangers();
+  const auto strangers = node->fencing().TakeStrangers();
   ASSERT_EQ(strangers.size(), 1U);
   EXPECT_EQ(strangers[0].kind, Stranger::Kind::kReplaced);
   EXPECT_EQ(strangers[0].node, 2U);
