@@ -125,7 +125,7 @@ cairn_messages(etcd_proto proto/etcd)
 
 # The libraries, from the bottom up. scripts/tidy.py checks the order of the folders within them.
 cairn_library(base FOLDERS src/common src/api src/ops src/text src/system src/keys src/json src/chain
-              USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto)
+              USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto Threads::Threads)
 cairn_library(core FOLDERS src/paxos src/kv src/bolt src/checkpoint src/backup src/replica
               USES cairn_base PkgConfig::XXHASH)
 cairn_library(storage FOLDERS storage USES cairn_core cairn_rocksdb Threads::Threads)

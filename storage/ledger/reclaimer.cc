@@ -1,8 +1,10 @@
 #include "storage/ledger/reclaimer.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "common/check.h"
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/convenience.h"
 #include "storage/ledger/schema.h"
@@ -57,53 +59,27 @@ std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::Filter(
   return std::make_shared<PrunedBlockFilters>(std::move(base));
 }
 
-Reclaimer::Reclaimer(rocksdb::DB* db, Report report)
-    : db_(db), report_(std::move(report)), thread_([this] { Work(); }) {}
-
-Reclaimer::~Reclaimer() {
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    stop_ = true;
-  }
-  changed_.notify_all();
-  thread_.join();
-}
+Reclaimer::Reclaimer(rocksdb::DB* db, Report report) : db_(db), report_(std::move(report)) {}
 
 void Reclaimer::Begin(Slot base) {
-  const std::lock_guard<std::mutex> lock(mutex_);
+  CAIRN_CHECK(base > 0, "only a ledger with a base has pruned blocks");
   waiting_ = base;
-  changed_.notify_all();
+  worker_.Post([this] { Work(); });
 }
 
 Status Reclaimer::Await() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  changed_.wait(lock, [this] { return !waiting_ && !working_; });
+  worker_.Await();
   return result_;
 }
 
-bool Reclaimer::IsBusy() {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return waiting_ || working_;
-}
-
 void Reclaimer::Work() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  for (;;) {
-    changed_.wait(lock, [this] { return stop_ || waiting_; });
-    if (stop_) {
-      return;
-    }
-    const Slot base = std::exchange(waiting_, std::nullopt).value_or(0);
-    working_ = true;
-    lock.unlock();
-    rocksdb::Status status = DropTables(base);
-    status = status.ok() ? Compact(base) : status;
-    Status result = stop_ ? Status::Ok() : report_(status);
-    lock.lock();
-    result_ = std::move(result);
-    working_ = false;
-    changed_.notify_all();
+  const Slot base = waiting_.exchange(0);  // 0 if an earlier job has taken this round.
+  if (base == 0 || stop_) {
+    return;
   }
+  rocksdb::Status status = DropTables(base);
+  status = status.ok() ? Compact(base) : status;
+  result_ = stop_ ? Status::Ok() : report_(status);
 }
 
 rocksdb::Status Reclaimer::DropTables(Slot base) {

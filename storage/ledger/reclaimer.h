@@ -10,16 +10,13 @@
 // (log_scan.h), and its table would overlap all others (schema.h).
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
-#include <optional>
-#include <thread>
 
 #include "common/status.h"
 #include "common/types.h"
 #include "rocksdb/db.h"
+#include "system/worker.h"
 
 namespace cairn::storage {
 
@@ -38,7 +35,7 @@ class Reclaimer {
   /// `db` is not owned, and must outlive this object.
   Reclaimer(rocksdb::DB* db, Report report);
   /// Cancels the round in progress and waits for the thread.
-  ~Reclaimer();
+  ~Reclaimer() { stop_ = true; }
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
@@ -46,7 +43,7 @@ class Reclaimer {
   void Begin(Slot base);
   /// Waits until no round is left, and returns the result of the last one.
   Status Await();
-  [[nodiscard]] bool IsBusy();
+  [[nodiscard]] bool IsBusy() { return worker_.IsBusy(); }
 
  private:
   void Work();
@@ -56,12 +53,9 @@ class Reclaimer {
   rocksdb::DB* db_;
   Report report_;
   std::atomic<bool> stop_ = false;
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::optional<Slot> waiting_;  // The base of the next round.
-  bool working_ = false;
-  Status result_;
-  std::thread thread_;  // Declared last: it uses the other members.
+  std::atomic<Slot> waiting_ = 0;  // The base of the next round, or 0.
+  Status result_;                  // Belongs to the worker while it is busy.
+  system::Worker worker_;          // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::storage

@@ -18,17 +18,12 @@ CheckpointTaker::CheckpointTaker(std::string directory, Slot slot, State* state,
       frozen_(state->Capture()),
       generation_(frozen_->generation()) {}
 
-CheckpointTaker::~CheckpointTaker() {
-  gives_up_ = true;
-  if (thread_.joinable()) {
-    thread_.join();
-  }
-}
+CheckpointTaker::~CheckpointTaker() { gives_up_ = true; }
 
 std::optional<CheckpointTaker::Taken> CheckpointTaker::Poll() {
   const bool is_durable = state_->WriteUpTo(generation_);
-  if (!thread_.joinable() && state_->generation() >= generation_ && !levels_(0, slot_, 1).empty()) {
-    thread_ = std::thread([this] { Run(); });
+  if (!worker_.started() && state_->generation() >= generation_ && !levels_(0, slot_, 1).empty()) {
+    worker_.Post([this] { Run(); });
   }
   return is_durable && is_done_ ? taken_ : std::nullopt;
 }

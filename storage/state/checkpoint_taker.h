@@ -13,13 +13,13 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "chain/history_tree.h"
 #include "common/status.h"
 #include "storage/checkpoints/checkpoint_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
+#include "system/worker.h"
 
 namespace cairn::storage {
 
@@ -58,7 +58,7 @@ class CheckpointTaker {
   std::atomic<bool> gives_up_ = false;
   std::atomic<bool> is_done_ = false;
   std::optional<Taken> taken_;  // the thread's until is_done_
-  std::thread thread_;
+  system::Worker worker_;       // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::storage

@@ -23,16 +23,9 @@ StateShrinker::StateShrinker(State* state, std::uint64_t live_bytes)
   is_done_ = BytesOfTables(db) + LargeValuesIn(db).all <= live_bytes / 4 * 5 + kHarmlessBytes;
 }
 
-StateShrinker::~StateShrinker() {
-  stop_ = true;
-  if (thread_.joinable()) {
-    thread_.join();
-  }
-}
-
 bool StateShrinker::Poll() {
-  if (!is_done_ && !thread_.joinable() && state_->WriteUpTo(generation_)) {
-    thread_ = std::thread([this] { Run(); });
+  if (!is_done_ && !worker_.started() && state_->WriteUpTo(generation_)) {
+    worker_.Post([this] { Run(); });
   }
   return is_done_;
 }

@@ -10,9 +10,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <thread>
 
 #include "storage/state/state.h"
+#include "system/worker.h"
 
 namespace cairn::storage {
 
@@ -21,7 +21,7 @@ class StateShrinker {
   /// The state must outlive this object. It does nothing if the files are hardly larger than `live_bytes`.
   StateShrinker(State* state, std::uint64_t live_bytes);
   /// Cancels the merge, and waits for the thread.
-  ~StateShrinker();
+  ~StateShrinker() { stop_ = true; }
   StateShrinker(const StateShrinker&) = delete;
   StateShrinker& operator=(const StateShrinker&) = delete;
 
@@ -35,7 +35,7 @@ class StateShrinker {
   const std::uint64_t generation_;
   std::atomic<bool> stop_ = false;
   std::atomic<bool> is_done_ = false;
-  std::thread thread_;
+  system::Worker worker_;  // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::storage

@@ -11,13 +11,13 @@
 
 #include "common/members.h"
 #include "door/etcd/call_counts.h"
-#include "door/etcd/disk_thread.h"
 #include "door/etcd/open_streams.h"
 #include "door/etcd/places.h"
 #include "door/etcd/waiters.h"
 #include "door/etcd/watches.h"
 #include "door/task.h"
 #include "proto/etcd/etcd.pb.h"
+#include "system/worker.h"
 
 namespace cairn::door::etcd {
 
@@ -61,7 +61,7 @@ struct Port {
   OpenStreams streams = OpenStreams(10'000);  ///< The door sets the number of its connections.
   /// For snapshots. Each has a scratch file with all keys and values.
   Places snapshots = Places(2);
-  DiskThread disk = DiskThread();
+  system::Worker disk = system::Worker();  ///< For jobs that wait for the disk.
   CallCounts calls = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
