@@ -12,7 +12,7 @@
 #include "config/own_key.h"
 #include "render/entry_text.h"
 #include "render/render.h"
-#include "system/read_all.h"
+#include "system/file.h"
 #include "text/duration.h"
 #include "text/text.h"
 

@@ -6,14 +6,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "chain/head.h"
-#include "system/read_all.h"
+#include "system/clock.h"
+#include "system/file.h"
 
 namespace cairn::client {
 namespace {
@@ -23,24 +22,6 @@ namespace fs = std::filesystem;
 /// Older programs of the same user go on with the file `head`, and fail if they can't read that.
 constexpr const char* kRegroupedHead = "/head-v4";
 
-class File {
- public:
-  File(const std::string& path, int flags)
-      : number_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-  ~File() {
-    if (number_ >= 0) {
-      ::close(number_);
-    }
-  }
-  [[nodiscard]] int number() const { return number_; }
-  [[nodiscard]] bool ok() const { return number_ >= 0; }
-
- private:
-  int number_;
-};
-
 Status Unusable(const std::string& path, const std::string& why) {
   return Status::Other("can't use " + path +
                        ", which stores the last verified head of this cluster: " + why +
@@ -49,13 +30,13 @@ Status Unusable(const std::string& path, const std::string& why) {
 
 /// Empty if there is no such file.
 Result<std::string> Read(const std::string& path) {
-  const File file(path, O_RDONLY);
-  if (!file.ok()) {
+  const system::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) {
     return errno == ENOENT || errno == ENOTDIR
                ? Result<std::string>("")
                : Unusable(path, std::generic_category().message(errno));
   }
-  Result<std::string> bytes = system::ReadAll(file.number(), chain::kMaxProofBytes);
+  Result<std::string> bytes = system::ReadAll(file.get(), chain::kMaxProofBytes);
   return !bytes.ok()             ? Unusable(path, bytes.status().message())
          : bytes.value().empty() ? Unusable(path, "it is empty")
                                  : std::move(bytes);
@@ -65,20 +46,13 @@ Result<std::string> Read(const std::string& path) {
 std::error_code Write(const std::string& path, std::string_view bytes) {
   std::error_code failed;
   fs::create_directories(fs::path(path).parent_path(), failed);
-  std::string draft = path + ".XXXXXX";
-  const int file = failed ? -1 : ::mkostemp(draft.data(), O_CLOEXEC);
-  if (file < 0) {
-    return failed ? failed : std::error_code(errno, std::generic_category());
-  }
-  for (ssize_t written = 0;
-       !bytes.empty() && (written = ::write(file, bytes.data(), bytes.size())) > 0;) {
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  if (!bytes.empty() || ::fsync(file) != 0 || ::rename(draft.c_str(), path.c_str()) != 0) {
-    failed.assign(errno, std::generic_category());
+  // Several clients may write at once, so each uses a temporary name of its own.
+  const std::string draft = path + "." + std::to_string(system::RandomBits());
+  const auto error = failed ? system::FileError() : system::ReplaceFile(path, draft, bytes);
+  if (error.path == draft || error.path == path) {  // A failed sync of the directory is ignored.
+    failed.assign(error.number, std::generic_category());
     ::unlink(draft.c_str());
   }
-  ::close(file);
   return failed;
 }
 

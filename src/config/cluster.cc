@@ -20,7 +20,7 @@
 #include "config/http_settings.h"
 #include "config/table_reader.h"
 #include "config/toml.h"
-#include "system/read_all.h"
+#include "system/file.h"
 
 namespace cairn::config {
 namespace {
@@ -400,12 +400,9 @@ class FileReader : private TableReader {
 };
 
 Result<std::string> ReadFile(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  Result<std::string> text = Status::Other(std::strerror(errno));
-  if (file >= 0) {
-    text = system::ReadAll(file, kMaxFileBytes + 1);
-    ::close(file);
-  }
+  const system::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  Result<std::string> text = file.valid() ? system::ReadAll(file.get(), kMaxFileBytes + 1)
+                                          : Status::Other(std::strerror(errno));
   if (!text.ok()) {
     return Status::Usage("can't read the cluster file " + path + ": " + text.status().message() +
                          "; name another one with --config FILE");

@@ -12,7 +12,7 @@
 #include <tuple>
 
 #include "config/cluster.h"
-#include "system/read_all.h"
+#include "system/file.h"
 
 namespace cairn::config {
 namespace {
@@ -29,6 +29,14 @@ std::string WithEndsOf(const std::string& original, const std::string& text) {
   return result;
 }
 
+/// Deletes the file, unless the error is that it could not be created.
+Status DiscardUnwritten(const system::FileError& error) {
+  if (error.action != "make") {
+    ::unlink(error.path.c_str());
+  }
+  return Status::Other("can't write " + error.path + ": " + std::strerror(error.number));
+}
+
 /// Writes a draft beside the file, and puts it in the file's place if `approve` agrees.
 Status ReplaceByDraft(
     const std::string& path, const std::string& text,
@@ -41,13 +49,18 @@ Status ReplaceByDraft(
   }
   const std::string draft = target + ".new";
   ::unlink(draft.c_str());  // of a run that was killed
-  if (Status status = CreateText(draft, text, info.st_mode & 0777); !status.ok()) {
-    return status;
+  Status status;
+  const auto failure = system::ReplaceFile(target, draft, text, info.st_mode & 0777, [&] {
+    std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // as far as this user may
+    status = approve(target, draft);
+    return status.ok();
+  });
+  if (failure.path == draft) {
+    return DiscardUnwritten(failure);
   }
-  std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // as far as this user may
-  Status status = approve(target, draft);
-  if (status.ok() && ::rename(draft.c_str(), target.c_str()) != 0) {
-    status = Status::Other("can't replace " + path + ": " + std::strerror(errno));
+  // A failed sync of the directory is ignored: after an error, callers delete files that the new text names.
+  if (failure.path == target) {
+    status = Status::Other("can't replace " + path + ": " + std::strerror(failure.number));
   }
   if (!status.ok()) {
     ::unlink(draft.c_str());
@@ -58,31 +71,17 @@ Status ReplaceByDraft(
 }  // namespace
 
 Result<std::string> ReadText(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (file < 0) {
+  const system::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file.valid()) {
     return Status::Usage("can't read " + path + ": " + std::strerror(errno));
   }
-  Result<std::string> text = system::ReadAll(file, kMostEditedBytes);
-  ::close(file);
+  Result<std::string> text = system::ReadAll(file.get(), kMostEditedBytes);
   return text.ok() ? text : Status::Usage("can't read " + path + ": " + text.status().message());
 }
 
 Status CreateText(const std::string& path, const std::string& text, mode_t mode) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (file < 0) {
-    return Status::Other("can't write " + path + ": " + std::strerror(errno));
-  }
-  (void)::fchmod(file, mode);
-  errno = ENOSPC;  // the reason of a short write
-  const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                     ::fsync(file) == 0;
-  const int error = errno;
-  ::close(file);
-  if (!whole) {
-    ::unlink(path.c_str());
-    return Status::Other("can't write " + path + ": " + std::strerror(error));
-  }
-  return Status::Ok();
+  const system::FileError error = system::CreateFile(path, text, mode);
+  return error.number == 0 ? Status::Ok() : DiscardUnwritten(error);
 }
 
 Status ReplaceText(const std::string& path, const std::string& text) {

@@ -19,6 +19,7 @@
 #include "keys/authority.h"
 #include "keys/node_name.h"
 #include "system/clock.h"
+#include "system/file.h"
 #include "text/lines.h"
 #include "text/text.h"
 
@@ -337,15 +338,11 @@ Result<GivenCertificates> GiveCertificates(const std::string& cluster_file,
   }
   // Two runs at once would lose each other's tables.
   const std::string folder = std::filesystem::path(cluster_file).parent_path() / ".";
-  const int lock = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (lock >= 0) {
-    (void)::flock(lock, LOCK_EX);
+  const system::FileDescriptor lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (lock.valid()) {
+    (void)::flock(lock.get(), LOCK_EX);
   }
-  Result<GivenCertificates> given = GiveAlone(cluster_file, order);
-  if (lock >= 0) {
-    ::close(lock);
-  }
-  return given;
+  return GiveAlone(cluster_file, order);
 }
 
 }  // namespace cairn::config

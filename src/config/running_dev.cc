@@ -14,9 +14,9 @@
 #include <utility>
 
 #include "system/clock.h"
+#include "system/file.h"
 #include "system/home.h"
 #include "system/ownership.h"
-#include "system/read_all.h"
 
 namespace cairn::config {
 namespace {
@@ -38,15 +38,15 @@ struct flock WholeFileLock(int type) {
 }
 
 std::optional<RunningDev> DevRunningIn(const std::string& folder) {
-  const int file = ::open(DevLockIn(folder).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  if (file < 0) {
+  const system::FileDescriptor file(
+      ::open(DevLockIn(folder).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file.valid()) {
     return std::nullopt;
   }
   struct flock lock = WholeFileLock(F_RDLCK);
-  const bool is_held = ::fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  const bool is_held = ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
   const Result<std::string> text =
-      is_held ? system::ReadAll(file, kMostDevLockBytes) : Status::NotFound("it has ended");
-  ::close(file);
+      is_held ? system::ReadAll(file.get(), kMostDevLockBytes) : Status::NotFound("it has ended");
   if (!text.ok()) {
     return std::nullopt;
   }

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "system/read_all.h"
+#include "system/file.h"
 #include "text/lines.h"
 #include "text/text.h"
 

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "system/read_all.h"
+#include "system/file.h"
 #include "text/text.h"
 
 namespace cairn::keys {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/status.h"
+#include "system/file.h"
 
 namespace cairn::system {
 
@@ -18,9 +19,6 @@ class ScratchFile {
   /// `spared`: bytes that stay free on the disk of `folder`.
   ScratchFile(std::string folder, std::uint64_t spared)
       : folder_(std::move(folder)), spared_(spared) {}
-  ~ScratchFile();
-  ScratchFile(const ScratchFile&) = delete;
-  ScratchFile& operator=(const ScratchFile&) = delete;
 
   /// Full if the disk lacks room. Other if the file can't be made or written.
   [[nodiscard]] Status Append(std::string_view bytes);
@@ -35,7 +33,7 @@ class ScratchFile {
 
   const std::string folder_;
   const std::uint64_t spared_;
-  int fd_ = -1;
+  FileDescriptor file_;
   std::uint64_t written_ = 0;
   std::string pending_;  // the bytes behind those in the file
 };

@@ -56,8 +56,7 @@ bool LockDraft(const FileDescriptor& file, const std::string& path) {
          DraftHasName(file, path);
 }
 
-Status DraftFailure(std::string_view what, const std::string& path) {
-  const int error = errno;
+Status DraftFailure(std::string_view what, const std::string& path, int error = errno) {
   return Status::Other("could not " + std::string(what) + " " + path + ": " + ErrnoText(error) +
                        ". " +
                        (error == ENOSPC || error == EDQUOT ? "Make room, or name another place."
@@ -109,15 +108,10 @@ DraftFile::~DraftFile() {
 }
 
 Status DraftFile::Append(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file_.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR) {
-      return DraftFailure("write", draft_);
-    }
-    const std::size_t count = written < 0 ? 0 : static_cast<std::size_t>(written);
-    bytes.remove_prefix(count);
-    size_ += count;
+  if (const int error = system::WriteAt(file_.get(), bytes, size_); error != 0) {
+    return DraftFailure("write", draft_, error);
   }
+  size_ += bytes.size();
   if (size_ - on_its_way_ >= kWriteBehindBytes) {
     // This does not wait, so the errors of these writes are left for the sync.
     (void)::sync_file_range(file_.get(), static_cast<off_t>(on_its_way_),

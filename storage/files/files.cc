@@ -12,17 +12,14 @@
 #include <system_error>
 
 namespace cairn::storage {
+namespace {
 
-FileDescriptor& FileDescriptor::operator=(FileDescriptor&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  return *this;
+Status StatusOfFileError(const system::FileError& error) {
+  return error.number == 0 ? Status::Ok()
+                           : SystemError(error.action, error.path, error.number, error.advice);
 }
 
-FileDescriptor::~FileDescriptor() {
-  if (fd_ >= 0) {
-    (void)::close(fd_);
-  }
-}
+}  // namespace
 
 std::string ErrnoText(int error) { return std::generic_category().message(error); }
 
@@ -264,15 +261,7 @@ Status DeleteTree(const std::string& path) {
 }
 
 Status SyncDirectory(const std::string& path) {
-  const FileDescriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory.valid()) {
-    return SystemError("open the directory", path, errno);
-  }
-  if (::fsync(directory.get()) != 0 && errno != EINVAL && errno != ENOTSUP) {
-    return SystemError("sync the directory", path, errno,
-                       "Check the disk; what was last written there may be lost.");
-  }
-  return Status::Ok();
+  return StatusOfFileError(system::SyncDirectory(path));
 }
 
 Result<std::string> ReadSmallFile(const std::string& path, std::size_t max_bytes) {
@@ -311,19 +300,8 @@ bool WritesDirectly(const std::string& directory) {
 
 Status WriteAt(const FileDescriptor& file, const std::string& path, std::string_view bytes,
                std::size_t offset) {
-  while (!bytes.empty()) {
-    const ssize_t wrote =
-        ::pwrite(file.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (wrote < 0 && errno == EINTR) {
-      continue;
-    }
-    if (wrote <= 0) {
-      return SystemError("write", path, wrote < 0 ? errno : EIO);
-    }
-    bytes.remove_prefix(static_cast<std::size_t>(wrote));
-    offset += static_cast<std::size_t>(wrote);
-  }
-  return Status::Ok();
+  const int error = system::WriteAt(file.get(), bytes, offset);
+  return error == 0 ? Status::Ok() : SystemError("write", path, error);
 }
 
 std::string TemporaryName(const std::string& path) { return path + ".tmp"; }
@@ -333,21 +311,7 @@ Status ReplaceFile(const std::string& path, std::string_view content) {
   if (::unlink(temporary.c_str()) != 0 && errno != ENOENT) {
     return SystemError("delete", temporary, errno);
   }
-  const FileDescriptor file(
-      ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!file.valid()) {
-    return SystemError("make", temporary, errno);
-  }
-  if (Status written = WriteAt(file, temporary, content, 0); !written.ok()) {
-    return written;
-  }
-  if (::fsync(file.get()) != 0) {
-    return SystemError("sync", temporary, errno);
-  }
-  if (::rename(temporary.c_str(), path.c_str()) != 0) {
-    return SystemError("rename " + temporary + " to", path, errno);
-  }
-  return SyncDirectory(std::filesystem::path(path).parent_path().string());
+  return StatusOfFileError(system::ReplaceFile(path, temporary, content));
 }
 
 }  // namespace cairn::storage

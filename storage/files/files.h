@@ -15,29 +15,14 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "common/status.h"
+#include "system/file.h"
 
 namespace cairn::storage {
 
-/// Owns a file descriptor and closes it. Closing does not make written data durable: a caller that
-/// needs durability must sync first.
-class FileDescriptor {
- public:
-  FileDescriptor() = default;
-  explicit FileDescriptor(int fd) : fd_(fd) {}
-  FileDescriptor(FileDescriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  FileDescriptor& operator=(FileDescriptor&& other) noexcept;
-  ~FileDescriptor();
-
-  [[nodiscard]] int get() const { return fd_; }
-  [[nodiscard]] bool valid() const { return fd_ >= 0; }
-
- private:
-  int fd_ = -1;
-};
+using system::FileDescriptor;
 
 /// "Permission denied".
 [[nodiscard]] std::string ErrnoText(int error);
@@ -67,9 +52,8 @@ Result<std::uint64_t> FileBytes(const std::string& path);
 Result<std::vector<std::string>> ListNames(const std::string& path);
 /// The names of the files that end with `ending`. Empty if there is no such directory.
 Result<std::vector<std::string>> ListFiles(const std::string& path, std::string_view ending);
-/// Makes the names in a directory durable, after files were created, renamed or deleted there.
-/// Succeeds on file systems that have no such operation, such as some network shares. RocksDB does not
-/// open a database there, so this never weakens a ledger.
+/// Calls system::SyncDirectory. RocksDB opens no database on a file system that can't sync a directory, so
+/// succeeding there never weakens a ledger.
 Status SyncDirectory(const std::string& path);
 /// Makes the files of a directory and their names durable.
 Status SyncFiles(const std::string& path);
@@ -89,8 +73,7 @@ Result<std::string> ReadSmallFile(const std::string& path, std::size_t max_bytes
 /// Writes all of the bytes at the offset and continues after short writes. Does not sync.
 Status WriteAt(const FileDescriptor& file, const std::string& path, std::string_view bytes,
                std::size_t offset);
-/// Replaces the file atomically and durably: writes a temporary file, syncs it, renames it and
-/// syncs the directory. Mode 0600. A leftover temporary file is replaced.
+/// Calls system::ReplaceFile, with mode 0600. A leftover temporary file is replaced.
 Status ReplaceFile(const std::string& path, std::string_view content);
 
 /// The name that ReplaceFile gives the file until it is complete.

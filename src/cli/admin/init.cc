@@ -1,11 +1,9 @@
 #include "cli/admin/init.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -21,6 +19,7 @@
 #include "config/members_file.h"
 #include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
+#include "system/file.h"
 #include "text/json.h"
 #include "text/text.h"
 
@@ -172,21 +171,17 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
     return status;
   }
   const std::string& path = plan.cluster.path;
-  const storage::FileDescriptor file(
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!file.valid()) {
-    return storage::SystemError("create", path, errno);
-  }
-  made->push_back(path);
-  (void)::fchmod(file.get(), 0644);  // It has no secret, and a service runs as another user.
   const std::string text =
       std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +
       config::FormatCluster(plan.cluster, {.all = config::TableEntriesOf(plan.cluster)}, "");
-  status = storage::WriteAt(file, path, text, 0);
-  if (status.ok() && ::fsync(file.get()) != 0) {
-    status = storage::SystemError("sync", path, errno);
+  // It has no secret, and a service runs as another user.
+  const system::FileError error = system::CreateFile(path, text, mode_t{0644});
+  if (error.action == "make") {
+    return storage::SystemError("create", path, error.number);
   }
-  status = status.ok() ? storage::SyncDirectory(plan.folder) : status;
+  made->push_back(path);
+  status = error.number == 0 ? storage::SyncDirectory(plan.folder)
+                             : storage::SystemError(error.action, path, error.number);
   return status.ok() ? config::LoadCluster(path).status() : status;
 }
 

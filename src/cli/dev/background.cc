@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "storage/files/files.h"
-#include "system/read_all.h"
+#include "system/file.h"
 
 namespace cairn::cli {
 namespace {

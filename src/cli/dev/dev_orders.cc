@@ -29,24 +29,18 @@ constexpr std::chrono::milliseconds kPauseAfterFailedAccept{100};
 /// address of a socket has 108 bytes at most, so it names the folder by a descriptor.
 storage::FileDescriptor AttachDevSocket(const std::string& folder,
                                         int (*attach)(int, const sockaddr*, socklen_t)) {
-  const int directory = ::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-  if (directory < 0) {
+  const storage::FileDescriptor directory(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.valid()) {
     return {};
   }
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  const std::string path = "/proc/self/fd/" + std::to_string(directory) + kDevSocket;
+  const std::string path = "/proc/self/fd/" + std::to_string(directory.get()) + kDevSocket;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
-  int line = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-  const bool works =
-      line >= 0 && attach(line, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  const int error = errno;
-  ::close(directory);
-  if (!works) {
-    ::close(std::exchange(line, -1));
-  }
-  errno = error;
-  return storage::FileDescriptor(line);
+  storage::FileDescriptor line(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  const bool works = line.valid() && attach(line.get(), reinterpret_cast<const sockaddr*>(&address),
+                                            sizeof address) == 0;
+  return works ? std::move(line) : storage::FileDescriptor();  // Closing leaves errno unchanged.
 }
 
 /// Empty: the other end has closed. Nothing: no message came in time.

@@ -8,7 +8,7 @@
 
 #include "chain/block_format.h"
 #include "chain/sha256.h"
-#include "system/read_all.h"
+#include "system/file.h"
 
 namespace cairn::client {
 namespace {
@@ -20,12 +20,11 @@ constexpr std::size_t kNameDigits = 32;
 constexpr std::size_t kHashDigits = 64;
 
 std::optional<Hash> HashKeptIn(const std::string& path) {
-  const int file = path.empty() ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) {
+  const system::FileDescriptor file(path.empty() ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) {
     return std::nullopt;
   }
-  const Result<std::string> text = system::ReadAll(file, kMostBytes);
-  ::close(file);
+  const Result<std::string> text = system::ReadAll(file.get(), kMostBytes);
   return text.ok() ? ParseHash(text->substr(0, kHashDigits)) : std::nullopt;
 }
 
