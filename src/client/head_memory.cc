@@ -49,7 +49,7 @@ std::error_code Write(const std::string& path, std::string_view bytes) {
   // Several clients may write at once, so each uses a temporary name of its own.
   const std::string draft = path + "." + std::to_string(system::RandomBits());
   const auto error = failed ? system::FileError() : system::ReplaceFile(path, draft, bytes);
-  if (error.path == draft || error.path == path) {  // A failed sync of the directory is ignored.
+  if (error.number != 0 && error.step != system::FileError::Step::kSyncDirectory) {
     failed.assign(error.number, std::generic_category());
     ::unlink(draft.c_str());
   }

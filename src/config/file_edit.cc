@@ -17,6 +17,8 @@
 namespace cairn::config {
 namespace {
 
+using FileStep = system::FileError::Step;
+
 constexpr std::size_t kMostEditedBytes = 1024 * 1024;
 
 /// Ends the lines of the text with CR LF if those of the original end so.
@@ -31,7 +33,7 @@ std::string WithEndsOf(const std::string& original, const std::string& text) {
 
 /// Deletes the file, unless the error is that it could not be created.
 Status DiscardUnwritten(const system::FileError& error) {
-  if (error.action != "make") {
+  if (error.step != FileStep::kCreate) {
     ::unlink(error.path.c_str());
   }
   return Status::Other("can't write " + error.path + ": " + std::strerror(error.number));
@@ -55,11 +57,11 @@ Status ReplaceByDraft(
     status = approve(target, draft);
     return status.ok();
   });
-  if (failure.path == draft) {
+  if (failure.step == FileStep::kCreate || failure.step == FileStep::kWrite) {
     return DiscardUnwritten(failure);
   }
   // A failed sync of the directory is ignored: after an error, callers delete files that the new text names.
-  if (failure.path == target) {
+  if (failure.step == FileStep::kRename) {
     status = Status::Other("can't replace " + path + ": " + std::strerror(failure.number));
   }
   if (!status.ok()) {

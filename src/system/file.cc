@@ -15,6 +15,8 @@
 namespace cairn::system {
 namespace {
 
+using Step = FileError::Step;
+
 /// Time for the writer of a pipe to fill it again.
 constexpr Micros kGatherTime = 20'000;
 
@@ -81,10 +83,10 @@ int WriteAt(int descriptor, std::string_view bytes, std::size_t offset) {
 FileError SyncDirectory(const std::string& path) {
   const FileDescriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory.valid()) {
-    return {errno, "open the directory", path};
+    return {Step::kSyncDirectory, errno, "open the directory", path};
   }
   if (::fsync(directory.get()) != 0 && errno != EINVAL && errno != ENOTSUP) {
-    return {errno, "sync the directory", path,
+    return {Step::kSyncDirectory, errno, "sync the directory", path,
             "Check the disk; what was last written there may be lost."};
   }
   return {};
@@ -95,15 +97,15 @@ FileError CreateFile(const std::string& path, std::string_view content,
   const FileDescriptor file(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode.value_or(0600)));
   if (!file.valid()) {
-    return {errno, "make", path};
+    return {Step::kCreate, errno, "make", path};
   }
   if (mode) {
     (void)::fchmod(file.get(), *mode);
   }
   if (const int error = WriteAt(file.get(), content, 0); error != 0) {
-    return {error, "write", path};
+    return {Step::kWrite, error, "write", path};
   }
-  return ::fsync(file.get()) == 0 ? FileError() : FileError{errno, "sync", path};
+  return ::fsync(file.get()) == 0 ? FileError() : FileError{Step::kWrite, errno, "sync", path};
 }
 
 FileError ReplaceFile(const std::string& path, const std::string& temporary,
@@ -114,7 +116,7 @@ FileError ReplaceFile(const std::string& path, const std::string& temporary,
     return error;
   }
   if (::rename(temporary.c_str(), path.c_str()) != 0) {
-    return {errno, "rename " + temporary + " to", path};
+    return {Step::kRename, errno, "rename " + temporary + " to", path};
   }
   return SyncDirectory(std::filesystem::path(path).parent_path().string());
 }

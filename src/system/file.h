@@ -39,9 +39,11 @@ class FileDescriptor {
 
 /// A failed system call. Each caller builds its own message from it.
 struct FileError {
-  int number = 0;  ///< The errno, or 0 if nothing failed.
-  std::string action =
-      {};  ///< Fits "could not <action> <path>". "make" means that no file was created.
+  enum class Step { kNone, kCreate, kWrite, kRename, kSyncDirectory };
+
+  Step step = Step::kNone;  ///< The step that failed. After kCreate, no file was created.
+  int number = 0;           ///< The errno, or 0 if nothing failed.
+  std::string action = {};  ///< Fits "could not <action> <path>".
   std::string path = {};
   std::string_view advice = {};
 };
@@ -54,7 +56,7 @@ struct FileError {
 [[nodiscard]] FileError CreateFile(const std::string& path, std::string_view content,
                                    std::optional<mode_t> mode);
 /// Replaces `path` atomically and durably: creates `temporary`, renames it unless `approve` returns false,
-/// and syncs the directory. If an error names the directory, the file has been replaced. Deletes nothing.
+/// and syncs the directory. After an error in that last step, the file has been replaced. Deletes nothing.
 [[nodiscard]] FileError ReplaceFile(const std::string& path, const std::string& temporary,
                                     std::string_view content, std::optional<mode_t> mode = {},
                                     const std::function<bool()>& approve = {});

@@ -74,7 +74,7 @@ TEST(ReplaceFileTest, AnErrorNamesTheStepThatFailed) {
 
   const FileError creating = ReplaceFile(path, temporary, "second");
   EXPECT_EQ(creating.number, EEXIST);
-  EXPECT_EQ(creating.action, "make");
+  EXPECT_EQ(creating.step, FileError::Step::kCreate);
   EXPECT_EQ(creating.path, temporary);
   EXPECT_EQ(storage::ReadFile(temporary), "first");
 }

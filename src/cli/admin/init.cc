@@ -176,7 +176,7 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
       config::FormatCluster(plan.cluster, {.all = config::TableEntriesOf(plan.cluster)}, "");
   // It has no secret, and a service runs as another user.
   const system::FileError error = system::CreateFile(path, text, mode_t{0644});
-  if (error.action == "make") {
+  if (error.step == system::FileError::Step::kCreate) {
     return storage::SystemError("create", path, error.number);
   }
   made->push_back(path);
