@@ -5,7 +5,7 @@
 //
 // Why the new cluster is consistent: its nodes begin with equal logs, promises and accepted
 // ballots, as if they had all taken part in the decision, and no node of another era counts
-// among them (replica/era.h). Why it is not the old cluster: it does not ask the old nodes, so what
+// among them (replica/fencing/era.h). Why it is not the old cluster: it does not ask the old nodes, so what
 // only they had accepted is gone. The operator accepts that loss.
 
 #include <functional>

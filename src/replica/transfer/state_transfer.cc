@@ -92,7 +92,7 @@ void StateTransfer::RunPruning() {
 }
 
 void StateTransfer::ExitIfStateIsWrong() {
-  if (pruning_.differs() != 0) {
+  if (pruning_.differs() != 0 && !core_.exit_reason) {
     core_.Exit({ExitReason::Kind::kWrongState, pruning_.differs()});
   }
 }
