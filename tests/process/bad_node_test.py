@@ -43,7 +43,8 @@ class SlowNames(ProcessTest):
     def test_a_name_that_resolves_slowly_is_waited_for(self):
         cluster = self.make_cluster(1).form()
         names = file_with_hosts(cluster, "slow.test")
-        for words in (("put", "k", "v"), ("key",), ("chain",), ("status",), ("verify", "--cluster")):
+        for words in (("put", "k", "v"), ("key",), ("chain",), ("status",),
+                      ("verify", "--cluster")):
             done = cluster.cairn(*words, *names, wrap=MOCK_NAMES)
             self.assertEqual(done.code, 0, done)
 
