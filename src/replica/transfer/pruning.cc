@@ -40,6 +40,8 @@ void Pruning::OnTaken(const HeldFile& file) {
   }
   if (!file.digest.IsZero()) {
     files_[file.slot] = file;
+    // The file may have been finished just after it was given up. Run decides anew whether it is needed.
+    std::erase(core_.effects.discard, file.slot);
   }
 }
 

@@ -171,6 +171,22 @@ TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
   EXPECT_EQ(Movable(), 2U);
 }
 
+// Found by seed 34748.
+TEST_F(PruningTest, AnAgreedFileThatIsFinishedBeforeItsDiscardIsKept) {
+  Follow();
+  TakeAndAgree();
+  const Slot slot = Decide(CheckpointRequest());
+  Decide(PruneRequest({slot, kRight, 1}));
+  const Slot next = Append(CheckpointRequest());
+  node().Hear(2, paxos::Accept{ballot_, next, chain_.back()});
+  node().Turn();
+  ASSERT_EQ(retention().pending.slot, next);
+  ASSERT_TRUE(node().discards.empty());
+  node()->transfer().OnCheckpointTaken({slot, kRight, 100});
+  node().Turns();
+  EXPECT_TRUE(node().discards.empty());
+}
+
 TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
   Follow();
   TakeAndAgree();
