@@ -174,14 +174,15 @@ TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
 // Found by seed 34748.
 TEST_F(PruningTest, AnAgreedFileThatIsFinishedBeforeItsDiscardIsKept) {
   Follow();
-  TakeAndAgree();
   const Slot slot = Decide(CheckpointRequest());
   Decide(PruneRequest({slot, kRight, 1}));
-  const Slot next = Append(CheckpointRequest());
-  node().Hear(2, paxos::Accept{ballot_, next, chain_.back()});
-  node().Turn();
-  ASSERT_EQ(retention().pending.slot, next);
-  ASSERT_TRUE(node().discards.empty());
+  Decide(CheckpointRequest());
+  const Slot skip = Append(SkipRequest(1000));
+  node().Hear(2, paxos::Accept{ballot_, skip, chain_.back()});
+  node().Turns();
+  ASSERT_EQ(node().machine().applied(), skip);
+  // After a restore the file is no target any more, so this tick gives it up for the pending one.
+  node()->Tick(node().now(), node().now());
   node()->transfer().OnCheckpointTaken({slot, kRight, 100});
   node().Turns();
   EXPECT_TRUE(node().discards.empty());
