@@ -176,7 +176,7 @@ bool Fencing::CheckSuspicion(NodeId from, const Seen& seen) {
 }
 
 void Fencing::OnAskMemory(NodeId from, const AskMemory& ask) {
-  // This node heeds the asker's life, so it remembers nothing against it.
+  // This node accepts the asker's process run, so it has no evidence of a stale disk.
   core_.Send(from, TellMemory{ask.number, {}});
 }
 
