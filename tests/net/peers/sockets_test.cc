@@ -95,8 +95,11 @@ class PeerSocketsTest : public PeerPair, public ::testing::WithParamInterface<bo
     dealer.connect(Endpoint("127.0.0.1", nodes()[2].options.peer_port));
     nodes()[2].messages.clear();
     return nodes().RunUntil([&] {
-      zmq::message_t frame(nodes()[2].messages.empty() ? small : large);
-      (void)TrySend(dealer, frame);
+      // Small frames continue: a late frame of the real node 1 makes node 2 lower its limit again.
+      if (zmq::message_t frame(small); TrySend(dealer, frame) && !nodes()[2].messages.empty()) {
+        frame = zmq::message_t(large);
+        (void)TrySend(dealer, frame);
+      }
       return std::ranges::any_of(nodes()[2].messages, [](const replica::Inbound& got) {
         return std::holds_alternative<paxos::Blocks>(got.message);
       });
