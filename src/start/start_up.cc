@@ -16,13 +16,11 @@
 #include "start/replay.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
+#include "storage/directory/damage.h"
 #include "storage/directory/membership.h"
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
-#include "storage/directory/wrong_state.h"
 #include "storage/files/files.h"
-#include "storage/files/quarantine.h"
-#include "storage/ledger/salvage_mark.h"
 #include "text/text.h"
 
 namespace cairn::start {
@@ -37,10 +35,12 @@ Status SalvageNext(const std::string& directory, const Status& damage, const Sta
   if (damage.code() != Code::kIntegrity) {
     return damage;
   }
-  if (Status marked = storage::MarkForSalvage(directory, damage.message()); !marked.ok()) {
-    return marked;
+  const auto marked =
+      storage::HandleDamage(directory, storage::DamagedPart::kLedger, damage.message());
+  if (!marked.status.ok()) {
+    return marked.status;
   }
-  talk.restart(damage.message());
+  talk.restart(marked.message);
   return damage;
 }
 
@@ -50,10 +50,8 @@ storage::State::Options StateOptions(const node::DurableState& memory, const Sta
   storage::State::Options options;
   options.writes_tallies = true;
   options.on_damage = [directory, restart = talk.restart](const Status& damage) {
-    const auto moved = storage::MoveToQuarantine(directory, "state");
-    restart(damage.message() +
-            (moved.ok() ? " It was moved to " + moved.value() + " and is rebuilt from the chain"
-                        : " " + moved.status().message()));
+    restart(
+        storage::HandleDamage(directory, storage::DamagedPart::kState, damage.message()).message);
   };
   return options;
 }
@@ -62,11 +60,12 @@ storage::State::Options StateOptions(const node::DurableState& memory, const Sta
 Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& memory,
                                                    const std::string& why,
                                                    const StartUpTalk& talk) {
-  const auto moved = storage::MoveToQuarantine(memory.directory.path(), "state");
-  if (!moved.ok()) {
-    return moved.status();
+  const auto moved =
+      storage::HandleDamage(memory.directory.path(), storage::DamagedPart::kState, why);
+  if (!moved.status.ok()) {
+    return moved.status;
   }
-  talk.say(why + " It was moved to " + moved.value() + " and is rebuilt from the chain");
+  talk.say(moved.message);
   return storage::State::Open(memory.directory.path(), StateOptions(memory, talk));
 }
 

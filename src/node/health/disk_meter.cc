@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/directory/wrong_state.h"
+#include "storage/directory/damage.h"
 #include "storage/files/files.h"
 #include "system/clock.h"
 

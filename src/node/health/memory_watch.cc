@@ -4,17 +4,14 @@
 
 #include <utility>
 
-#include "common/fatal.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
-#include "storage/directory/wrong_state.h"
-#include "storage/files/files.h"
-#include "storage/files/quarantine.h"
-#include "storage/ledger/salvage_mark.h"
 
 namespace cairn::node {
 namespace {
+
+using storage::DamagedPart;
 
 /// A failed read stays in the status for this long after it last occurred.
 constexpr Micros kUnreadableFor = 60'000'000;
@@ -38,15 +35,8 @@ void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   }
   scrub_.SetTop(replica_->acceptor().log());
   if (const auto damage = scrub_.TakeDamage()) {
-    if (damage->of_state) {
-      const auto moved = storage::MoveToQuarantine(memory_->directory.path(), "state");
-      must_restart_ =
-          damage->problem.message() +
-          (moved.ok() ? " It was moved to " + moved.value() + " and is rebuilt from the chain"
-                      : " " + moved.status().message());
-    } else {
-      Salvage(damage->problem);
-    }
+    OnDamage(damage->of_state ? DamagedPart::kState : DamagedPart::kLedger,
+             damage->problem.message());
   }
   if (const auto trouble = scrub_.trouble()) {
     OnBadRead(*trouble, now);
@@ -54,19 +44,18 @@ void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
     unreadable_.reset();
   }
   if (memory_->reloads_at != 0 && memory_->ledger->base() >= memory_->reloads_at) {
-    must_restart_ = "has the checkpoint of the quorum as its base, and loads its state from that";
+    RequestRestart("has the checkpoint of the quorum as its base, and loads its state from that");
   }
   if (const auto& reason = replica_->exit_reason();
       reason && reason->kind == replica::ExitReason::Kind::kStaleDisk) {
-    const Status forgot =
-        storage::BeginAnew(&memory_->directory, memory_->ledger.get(), reason->message, say);
-    must_restart_ = forgot.ok() ? reason->message : forgot.message();
+    RequestRestart(reason->message, storage::BeginAnew(&memory_->directory, memory_->ledger.get(),
+                                                       reason->message, say));
   }
 }
 
 void MemoryWatch::OnBadRead(const Status& problem, Micros now) {
   if (problem.code() == Code::kIntegrity) {
-    Salvage(problem);
+    OnDamage(DamagedPart::kLedger, problem.message());
     return;
   }
   unreadable_at_ = now;
@@ -76,17 +65,17 @@ void MemoryWatch::OnBadRead(const Status& problem, Micros now) {
   }
 }
 
-void MemoryWatch::Salvage(const Status& damage) {
-  if (damage.code() != Code::kIntegrity) {
-    StopNow(damage);
-  }
-  const Status marked = storage::MarkForSalvage(memory_->directory.path(), damage.message());
-  must_restart_ = marked.ok() ? damage.message() : marked.message();
+void MemoryWatch::OnDamage(DamagedPart part, const std::string& reason, Slot slot) {
+  RequestRestart(storage::HandleDamage(memory_->directory.path(), part, reason, slot).message);
+}
+
+void MemoryWatch::RequestRestart(const std::string& why, const Status& prepared) {
+  must_restart_ = prepared.ok() ? why : prepared.message();
 }
 
 void MemoryWatch::OnNewBase() {
-  must_restart_ = "has installed the checkpoint of slot " +
-                  std::to_string(memory_->ledger->base()) + " as its base";
+  RequestRestart("has installed the checkpoint of slot " + std::to_string(memory_->ledger->base()) +
+                 " as its base");
 }
 
 void MemoryWatch::OnWrongState(Slot slot) {
@@ -95,9 +84,7 @@ void MemoryWatch::OnWrongState(Slot slot) {
   const auto file = storage::CheckpointFile::Open(path, slot, {});
   if (const Status read = file.ok() ? file.value()->Verify() : file.status();
       read.code() == Code::kIntegrity) {
-    const Status deleted = storage::DeleteDurably(storage::CheckpointPath(path, slot));
-    must_restart_ =
-        deleted.ok() ? read.message() + " It is not the base, so it is deleted" : deleted.message();
+    OnDamage(DamagedPart::kCheckpoint, read.message(), slot);
     return;
   }
   spdlog::error(
@@ -106,9 +93,8 @@ void MemoryWatch::OnWrongState(Slot slot) {
       "earlier answers may have been wrong. It keeps state and checkpoint in {}/quarantine, and "
       "rebuilds. Check this machine's memory and disk",
       slot, path);
-  const Status set_aside = storage::SetAsideWrongState(path, slot);
-  must_restart_ = set_aside.ok() ? "its state differs from that of the quorum, and is rebuilt"
-                                 : set_aside.message();
+  OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
+           slot);
 }
 
 void MemoryWatch::Wipe() {
@@ -118,9 +104,9 @@ void MemoryWatch::Wipe() {
   if (wiped.ok()) {
     // If the process dies before this, the next start finds a state that belongs to no chain, and
     // moves it away as well.
-    wiped = storage::MoveToQuarantine(memory_->directory.path(), "state").status();
+    wiped = storage::HandleDamage(memory_->directory.path(), DamagedPart::kState, why).status;
   }
-  must_restart_ = wiped.ok() ? why : wiped.message();
+  RequestRestart(why, wiped);
 }
 
 }  // namespace cairn::node

@@ -8,6 +8,7 @@
 #include "node/health/disk_watch.h"
 #include "node/health/scrub.h"
 #include "replica/replica.h"
+#include "storage/directory/damage.h"
 
 namespace cairn::node {
 
@@ -42,7 +43,9 @@ class MemoryWatch {
   [[nodiscard]] const std::optional<std::string>& unreadable() const { return unreadable_; }
 
  private:
-  void Salvage(const Status& damage);
+  void OnDamage(storage::DamagedPart part, const std::string& reason, Slot slot = 0);
+  /// If preparing the directory for the restart has failed, that error replaces `why`.
+  void RequestRestart(const std::string& why, const Status& prepared = Status::Ok());
 
   replica::Replica* replica_;
   DurableState* memory_;

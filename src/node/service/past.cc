@@ -11,8 +11,8 @@
 #include "node/background.h"
 #include "node/service/access.h"
 #include "storage/directory/base.h"
+#include "storage/directory/damage.h"
 #include "storage/files/files.h"
-#include "storage/files/quarantine.h"
 #include "system/clock.h"
 #include "text/text.h"
 
@@ -51,10 +51,10 @@ storage::State::Options TableOptions(const DurableState* durable) {
           .is_scanned = true,
           .name = kName,
           .on_damage = [durable](const Status& damage) {
-            const auto moved = storage::MoveToQuarantine(durable->directory.path(), kName);
             const std::string why =
-                damage.message() + " " +
-                (moved.ok() ? "It was moved to " + moved.value() : moved.status().message());
+                storage::HandleDamage(durable->directory.path(), storage::DamagedPart::kVersions,
+                                      damage.message())
+                    .message;
             if (durable->restart) {
               durable->restart(why);
             }
@@ -146,8 +146,9 @@ Status Past::Open() {
     }
     // Damaged, of another format, of another chain or of a higher base: it is made anew.
     table = Status::Other("closed");
-    if (const auto moved = storage::MoveToQuarantine(directory, kName); !moved.ok()) {
-      return moved.status();
+    if (const auto moved = storage::HandleDamage(directory, storage::DamagedPart::kVersions, {});
+        !moved.status.ok()) {
+      return moved.status;
     }
   }
 }

@@ -1,4 +1,4 @@
-#include "storage/directory/wrong_state.h"
+#include "storage/directory/damage.h"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,48 @@
 
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "tests/storage/base_stage.h"
+#include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
 namespace {
+
+TEST(HandleDamageTest, MarksTheLedgerWithTheReason) {
+  const TempDirectory dir;
+  EXPECT_EQ(HandleDamage(dir.path(), DamagedPart::kLedger, "Bad.").message, "Bad.");
+  EXPECT_EQ(ReadFile(dir.Sub("salvage")), "Bad.");
+}
+
+TEST(HandleDamageTest, MovesTheStateAndTheVersionsToQuarantine) {
+  const TempDirectory dir;
+  std::filesystem::create_directory(dir.Sub("state"));
+  std::filesystem::create_directory(dir.Sub("versions"));
+  EXPECT_EQ(
+      HandleDamage(dir.path(), DamagedPart::kState, "Bad.").message,
+      "Bad. It was moved to " + dir.Sub("quarantine/state-1") + " and is rebuilt from the chain");
+  EXPECT_EQ(HandleDamage(dir.path(), DamagedPart::kVersions, "Bad.").message,
+            "Bad. It was moved to " + dir.Sub("quarantine/versions-1"));
+  EXPECT_EQ(ListNames(dir.path()).value(), std::vector<std::string>{"quarantine"});
+}
+
+TEST(HandleDamageTest, DeletesOnlyTheDamagedCheckpoint) {
+  const TempDirectory dir;
+  std::filesystem::create_directory(dir.Sub("checkpoints"));
+  WriteFile(CheckpointPath(dir.path(), 7), "sound");
+  WriteFile(CheckpointPath(dir.path(), 9), "damaged");
+  EXPECT_EQ(HandleDamage(dir.path(), DamagedPart::kCheckpoint, "Bad.", 9).message,
+            "Bad. It is not the base, so it is deleted");
+  EXPECT_EQ(ListCheckpoints(dir.path()).value(), std::vector<Slot>{7});
+}
+
+TEST(HandleDamageTest, ReportsAFailureToChangeTheDirectory) {
+  const TempDirectory dir;
+  const DamageReport state = HandleDamage(dir.path(), DamagedPart::kState, "Bad.");
+  EXPECT_EQ(state.status.code(), Code::kOther);
+  EXPECT_EQ(state.message, "Bad. " + state.status.message());
+  const DamageReport ledger = HandleDamage(dir.Sub("missing"), DamagedPart::kLedger, "Bad.");
+  EXPECT_EQ(ledger.status.code(), Code::kOther);
+  EXPECT_EQ(ledger.message, ledger.status.message());
+}
 
 class WrongStateTest : public BaseStage {
  protected:
@@ -36,7 +75,7 @@ TEST_F(WrongStateTest, AStartReportsACheckpointAboveTheBaseAndDeletesADamagedOne
 
 TEST_F(WrongStateTest, TheStateIsReplayedAtOnceAndLoadedWhenTheBaseHasMoved) {
   EXPECT_EQ(LastWrongCheckpoint(path_), 0);
-  ASSERT_TRUE(SetAsideWrongState(path_, kBase).ok());
+  ASSERT_TRUE(HandleDamage(path_, DamagedPart::kWrongState, "It differs.", kBase).status.ok());
   EXPECT_EQ(ListNames(path_ + "/quarantine").value(),
             (std::vector<std::string>{"state-1", "wrong-checkpoint-300-1"}));
   EXPECT_EQ(ListNames(path_ + "/history").value(), std::vector<std::string>{"heads"});

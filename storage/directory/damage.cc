@@ -1,13 +1,16 @@
-#include "storage/directory/wrong_state.h"
+#include "storage/directory/damage.h"
 
 #include <algorithm>
 #include <charconv>
 #include <string_view>
 #include <vector>
 
+#include "common/check.h"
+#include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
+#include "storage/ledger/salvage_mark.h"
 
 namespace cairn::storage {
 namespace {
@@ -43,8 +46,6 @@ Status DeleteHistoryTree(const std::string& directory) {
   return status;
 }
 
-}  // namespace
-
 Status SetAsideWrongState(const std::string& directory, Slot slot) {
   Status status = ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n");
   status = status.ok() ? QuarantineIfThere(directory, "versions") : status;
@@ -54,6 +55,37 @@ Status SetAsideWrongState(const std::string& directory, Slot slot) {
                                         std::string(kWrongCheckpoint) + std::to_string(slot))
                            .status()
                      : status;
+}
+
+}  // namespace
+
+DamageReport HandleDamage(const std::string& directory, DamagedPart part, const std::string& reason,
+                          Slot slot) {
+  CAIRN_CHECK(slot == 0 || part == DamagedPart::kCheckpoint || part == DamagedPart::kWrongState,
+              "only a checkpoint has a slot");
+  const auto report = [&](const Status& done, const char* outcome = "") {
+    return DamageReport{done, done.ok() ? reason + outcome : done.message()};
+  };
+  const auto quarantine = [&](const char* name, const char* outcome = "") {
+    const Result<std::string> moved = MoveToQuarantine(directory, name);
+    return DamageReport{moved.status(),
+                        reason + (moved.ok() ? " It was moved to " + moved.value() + outcome
+                                             : " " + moved.status().message())};
+  };
+  switch (part) {
+    case DamagedPart::kLedger:
+      return report(MarkForSalvage(directory, reason));
+    case DamagedPart::kState:
+      return quarantine("state", " and is rebuilt from the chain");
+    case DamagedPart::kVersions:
+      return quarantine("versions");
+    case DamagedPart::kCheckpoint:
+      return report(DeleteDurably(CheckpointPath(directory, slot)),
+                    " It is not the base, so it is deleted");
+    case DamagedPart::kWrongState:
+      break;
+  }
+  return report(SetAsideWrongState(directory, slot));
 }
 
 Result<Slot> FinishWrongState(const std::string& directory, Slot base) {
