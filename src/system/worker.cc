@@ -43,7 +43,7 @@ void Worker::Await() {
   changed_.wait(lock, [this] { return jobs_.empty(); });
 }
 
-bool Worker::IsBusy() {
+bool Worker::IsBusy() const {
   const std::lock_guard lock(mutex_);
   return !jobs_.empty();
 }

@@ -25,13 +25,14 @@ class Worker {
   void Post(std::function<void()> job);
   /// Waits until every job has finished.
   void Await();
-  [[nodiscard]] bool IsBusy();
+  /// After it has returned false, the caller may read what the jobs have written.
+  [[nodiscard]] bool IsBusy() const;
   [[nodiscard]] bool started() const { return thread_.joinable(); }
 
  private:
   void Run();
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::function<void()>> jobs_;  // A running job leaves an empty entry at the front.
   bool stops_ = false;

@@ -9,7 +9,6 @@
 #include <system_error>
 #include <utility>
 
-#include "node/background.h"
 #include "system/clock.h"
 
 namespace cairn::node {
@@ -79,7 +78,7 @@ Status CertificateWatch::Reload(const keys::TlsFiles& files) {
     return loaded.status();
   }
   files_ = files;
-  poll_is_stale_ = poll_.valid();
+  poll_is_stale_ = true;
   Apply({std::move(stamp), loaded.value()});
   return Status::Ok();
 }
@@ -110,8 +109,9 @@ void CertificateWatch::StartPoll() {
     return loaded.ok() ? Finding{seen, loaded.value()}
                        : Finding{seen, nullptr, loaded.status().message()};
   };
+  poll_is_stale_ = false;
   try {
-    poll_ = InBackground(poll);
+    poller_.Post([this, poll] { finding_ = poll(); });
   } catch (const std::system_error& error) {
     spdlog::debug("can't start a thread to poll the certificate: {}", error.what());
   }
@@ -121,15 +121,15 @@ void CertificateWatch::Poll(Metrics* metrics) {
   if (!has_tls()) {
     return;
   }
-  if (auto finding = TakeIfDone(&poll_); finding && !std::exchange(poll_is_stale_, false)) {
-    if (finding->identity != nullptr) {
-      spdlog::info("loaded the changed TLS files; the certificate {} is valid until {}",
-                   files_.certificate,
-                   net::http::MomentText(net::http::FactsOf(finding->identity).node.time));
+  if (!poller_.IsBusy()) {
+    if (auto finding = std::exchange(finding_, std::nullopt); finding && !poll_is_stale_) {
+      if (finding->identity != nullptr) {
+        spdlog::info("loaded the changed TLS files; the certificate {} is valid until {}",
+                     files_.certificate,
+                     net::http::MomentText(net::http::FactsOf(finding->identity).node.time));
+      }
+      Apply(*std::move(finding));
     }
-    Apply(*std::move(finding));
-  }
-  if (!poll_.valid()) {
     StartPoll();
   }
   std::vector<std::string> notes = Notes();

@@ -5,8 +5,8 @@
 // The files are polled on another thread, so a slow file system does not delay the loop. A change
 // counts once two polls in a row have seen it, which keeps a half-copied set of files out of use.
 
-#include <future>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +15,7 @@
 #include "keys/tls_files.h"
 #include "net/http/tls.h"
 #include "node/observe/metrics.h"
+#include "system/worker.h"
 
 namespace cairn::node {
 
@@ -54,8 +55,9 @@ class CertificateWatch {
   std::string seen_;     // the stamp at the last poll
   std::string problem_;  // why the files on the disk are not in use
   std::vector<std::string> logged_;
-  bool poll_is_stale_ = false;  // A reload has overtaken the running poll.
-  std::future<Finding> poll_;
+  bool poll_is_stale_ = false;      // A reload has overtaken the running poll.
+  std::optional<Finding> finding_;  // Belongs to the poller while that is busy.
+  system::Worker poller_;           // Declared last: it writes finding_.
 };
 
 }  // namespace cairn::node

@@ -8,7 +8,6 @@
 #include "common/check.h"
 #include "common/fatal.h"
 #include "common/limits.h"
-#include "node/background.h"
 #include "node/service/access.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
@@ -111,7 +110,7 @@ std::size_t Past::ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes
 }
 
 Status Past::Open() {
-  if (deleting_.valid()) {
+  if (deleter_.IsBusy()) {
     return Status::Unavailable(
         "this node is deleting its old index of versions: ask again in a moment");
   }
@@ -174,7 +173,7 @@ bool Past::sweeps() const {
 bool Past::seeds() const { return sweeps() && index_->slot() < history_->base().slot; }
 
 bool Past::shrinks() const {
-  return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleting_.valid();
+  return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleter_.IsBusy();
 }
 
 Slot Past::HighestBase() const {
@@ -212,17 +211,16 @@ void Past::PruneIndex(const TimeIsUp& time_is_up) {
 }
 
 void Past::DeleteUnusedIndex() {
-  if (const std::optional<Status> deleted = TakeIfDone(&deleting_); deleted && !deleted->ok()) {
-    spdlog::warn("the old index of versions stays: {}", deleted->message());
-  }
-  if (deleting_.valid() || shrunk_ == durable_->base->slot()) {
+  if (shrunk_ == durable_->base->slot() || deleter_.IsBusy()) {
     return;
   }
   shrunk_ = durable_->base->slot();
   if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kName));
       exists.ok() && exists.value()) {
-    deleting_ = InBackground([directory = durable_->directory.path()] {
-      return storage::DeleteDerived(directory, kName);
+    deleter_.Post([directory = durable_->directory.path()] {
+      if (const Status deleted = storage::DeleteDerived(directory, kName); !deleted.ok()) {
+        spdlog::warn("the old index of versions stays: {}", deleted.message());
+      }
     });
   }
 }

@@ -12,7 +12,6 @@
 // from the revision that it has reached, here or at another node.
 
 #include <functional>
-#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -26,6 +25,7 @@
 #include "kv/history.h"
 #include "node/durable_state.h"
 #include "storage/state/state_shrinker.h"
+#include "system/worker.h"
 
 namespace cairn::node {
 
@@ -118,9 +118,9 @@ class Past {
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
   std::unique_ptr<storage::StateShrinker> shrinker_;
-  Slot shrunk_;               // the base for which the index was last shrunk or deleted
-  Revision swept_up_to_ = 0;  // the sweep has kept pace with the index up to this revision
-  std::future<Status> deleting_;
+  Slot shrunk_;                 // the base for which the index was last shrunk or deleted
+  Revision swept_up_to_ = 0;    // the sweep has kept pace with the index up to this revision
+  system::Worker deleter_;      // Deletes the unused index.
   door::Budget open_calls_;     // Counts waiting_ and watches_.
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
