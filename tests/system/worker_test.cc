@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <future>
 #include <memory>
 #include <thread>
@@ -55,15 +54,18 @@ TEST(SystemWorkerTest, DestroysAJobOnItsThreadWithoutTheLock) {
 
 TEST(SystemWorkerTest, TheDestructorWaitsForTheRunningJob) {
   std::promise<void> begun;
+  std::promise<void> leaving;
+  const std::future<void> released = leaving.get_future();
   bool finished = false;
   {
     Worker worker;
     worker.Post([&] {
       begun.set_value();
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+      released.wait();
       finished = true;
     });
     begun.get_future().wait();
+    leaving.set_value();
   }
   EXPECT_TRUE(finished);
 }
