@@ -130,8 +130,9 @@ OperationResult Client::Execute(api::CallBody* call, NodeId node) {
     return ReadPart(std::get<api::RangeCall>(*call), node);
   }
   Request& request = write->request;
-  Exchange exchange(api::NameOf(request.op), true, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run(*call, [&] { session_.Stamp(&request, view_.decided); });
+  Exchange exchange(options_, &environment_, &links_, &view_);
+  OperationResult result = exchange.RunCall(api::NameOf(request.op), *call,
+                                            [&] { session_.Stamp(&request, view_.decided); });
   if (result.ok()) {
     last_write_ = {.slot = result.slot,
                    .key = request.key,
@@ -167,14 +168,14 @@ OperationResult Client::Get(const std::string& key) {
   if (std::optional<OperationResult> wrong = Unsent(Check(get))) {
     return *std::move(wrong);
   }
-  Exchange exchange(NameOf(get), false, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run(api::Read{key});
+  Exchange exchange(options_, &environment_, &links_, &view_);
+  OperationResult result = exchange.RunCall(NameOf(get), api::Read{key});
   Explain(get, &result);
   return result;
 }
 
 std::vector<OperationResult> Client::Run(const std::vector<Operation>& operations) {
-  return Batch(options_, &environment_, &links_, &view_, FreshSession()).Run(operations);
+  return Exchange(options_, &environment_, &links_, &view_).RunBatch(operations, FreshSession());
 }
 
 OperationResult Client::GetStale(NodeId node, const std::string& key) {
@@ -430,8 +431,8 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
       // leader, which has more to do.
       options.preferred = view_.good;
     }
-    Exchange exchange("get", false, options, &environment_, &links_, &view_);
-    return exchange.Run(range);
+    Exchange exchange(options, &environment_, &links_, &view_);
+    return exchange.RunCall("get", range);
   }
   const bool reads_blocks = range.view == api::View::kAt || range.view == api::View::kVersions;
   if (reads_blocks && (!CheckNode(node).ok() || !link(node).Connected())) {
@@ -542,13 +543,13 @@ OperationResult Client::ReadRevision(const std::string& key) {
 }
 
 OperationResult Client::AskLease(const api::LeaseCall& lease) {
-  Exchange exchange("lease request", false, options_, &environment_, &links_, &view_);
-  return exchange.Run(lease);
+  Exchange exchange(options_, &environment_, &links_, &view_);
+  return exchange.RunCall("lease request", lease);
 }
 
 OperationResult Client::Manage(const api::ManageCall& call) {
-  Exchange exchange("command", false, options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.Run(call);
+  Exchange exchange(options_, &environment_, &links_, &view_);
+  OperationResult result = exchange.RunCall("command", call);
   // An upgrade can't be undone, and a leader that has not refused it may have proposed it.
   if (call.kind == api::ManageCall::Kind::kUpgrade && result.code == Code::kUnavailable &&
       view_.leader != 0 && result.message.find("nothing was changed") == std::string::npos) {
@@ -559,8 +560,8 @@ OperationResult Client::Manage(const api::ManageCall& call) {
 }
 
 OperationResult Client::Prove(const api::CallBody& call) {
-  Exchange exchange("proof request", false, options_, &environment_, &links_, &view_);
-  return exchange.Run(call);
+  Exchange exchange(options_, &environment_, &links_, &view_);
+  return exchange.RunCall("proof request", call);
 }
 
 OperationResult Client::GetEntry(const std::string& key, NodeId node) {

@@ -3,7 +3,7 @@
 // single nodes.
 //
 // It is a blocking driver of the ops (ops/op.h): they decide what is asked, and the client decides which
-// node is asked (link/exchange.h, link/batch.h). All calls are synchronous, and one thread makes them.
+// node is asked (link/exchange.h). All calls are synchronous, and one thread makes them.
 
 #include <cstdint>
 #include <functional>
@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "api/lease_id.h"
-#include "client/link/batch.h"
 #include "client/link/exchange.h"
 #include "ops/session.h"
 #include "ops/watch.h"

@@ -2,159 +2,278 @@
 
 #include <algorithm>
 
+#include "api/transaction_format.h"
 #include "client/link/wait_times.h"
+#include "common/check.h"
 #include "text/text.h"
 
 namespace cairn::client {
+namespace {
 
-Exchange::Exchange(std::string verb, bool write, Options options, const Environment* environment,
-                   Links* links, ClusterView* view)
-    : verb_(std::move(verb)),
-      write_(write),
-      options_(options),
+constexpr std::size_t kMostInFlight = 512;
+constexpr std::size_t kMostBytesInFlight = std::size_t{4} << 20;
+
+std::size_t SizeOf(const Operation& operation) {
+  return operation.key.size() + operation.value.size();
+}
+
+}  // namespace
+
+Exchange::Exchange(Options options, const Environment* environment, Links* links, ClusterView* view)
+    : options_(options),
       environment_(environment),
       links_(links),
       view_(view),
-      tracker_(write),
       route_(options, links, view) {}
 
-OperationResult Exchange::Run(const api::CallBody& call, const std::function<void()>& prepare) {
-  began_ = Now();
-  deadline_ = began_ + options_.timeout;
+OperationResult Exchange::RunCall(const std::string& name, const api::CallBody& call,
+                                  std::function<void()> prepare) {
+  call_ = &call;
+  prepare_ = std::move(prepare);
   const auto* const command = std::get_if<api::ManageCall>(&call);
   command_needs_ = command == nullptr ? 0 : command->needs();
-  Micros pause = 0;
+  Item item{.is_write = std::holds_alternative<api::Write>(call)};
+  Run({&item, 1});
+  if (item.settled) {
+    return std::move(item.result);
+  }
+  const Micros began = deadline_ - options_.timeout;
+  const std::string nodes = silent_.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
+                                            : text::NodesText(silent_) + " did not answer within ";
+  return GiveUp(item, name, nodes + text::SecondsText(Now() - began));
+}
+
+std::vector<OperationResult> Exchange::RunBatch(const std::vector<Operation>& operations,
+                                                ops::Session* session) {
+  session_ = session;
+  std::vector<Item> items;
+  items.reserve(operations.size() + 1);
+  // An abandoned write keeps an old session from being renewed until a later one is decided.
+  fences_ =
+      session_->NeedsFence(Now()) &&
+      std::ranges::any_of(operations, [](const Operation& one) { return one.write.has_value(); });
+  const Operation fence{Op::kTxn, {}, fences_ ? api::EncodeTransaction({}) : ""};
+  if (fences_) {
+    items.push_back({&fence, true});
+    waiting_.insert(0);
+  }
+  for (const Operation& operation : operations) {
+    items.push_back({&operation, operation.write.has_value()});
+    if (auto wrong = Unsent(Check(operation))) {
+      items.back().settled = true;
+      items.back().result = *std::move(wrong);
+    } else {
+      waiting_.insert(items.size() - 1);
+    }
+  }
+  Run(items);
+  for (const std::size_t index : waiting_) {
+    Item& item = items[index];
+    item.result = GiveUp(item, NameOf(*item.operation),
+                         "no operation finished within " + text::SecondsText(options_.timeout));
+    item.write.reset();
+  }
+  std::vector<OperationResult> results;
+  results.reserve(items.size());
+  for (std::size_t i = fences_ ? 1 : 0; i < items.size(); ++i) {
+    results.push_back(std::move(items[i].result));
+  }
+  return results;
+}
+
+void Exchange::Run(std::span<Item> items) {
+  CAIRN_CHECK(items_.empty(), "an exchange runs only once");
+  items_ = items;
+  unsettled_ = static_cast<std::size_t>(std::ranges::count(items, false, &Item::settled));
+  deadline_ = Now() + options_.timeout;
   FollowMembers(environment_, view_, links_);
   NodeId node = route_.First();
   links_->at(node).AskForMembers();
-  while (!settled_ && Now() < deadline_ && !TooLateToSend() && Hopeless() == nullptr) {
+  while (!Over() && Now() < deadline_ && WorthAsking()) {
     Link& link = links_->at(node);
     const Micros began = Now();
-    hint_ = 0;
-    Try(link, call, prepare);
+    Ask(link);
     // A node that has failed may have a new key or address, which the members know.
-    if (!settled_ || route_.asked().size() > 1) {
-      link.AwaitMembers(std::min(deadline_, Now() + HelloTime(options_)),
-                        [&](const api::ClientReply& reply) { return Take(link, reply); });
+    if (!Over() || route_.asked().size() > 1) {
+      link.AwaitMembers(std::min(deadline_, Now() + HelloTime(options_)), Receiver(link));
       FollowMembers(environment_, view_, links_);
     }
     const bool follow = route_.Usable(hint_);
     node = route_.Next(node, hint_);
     // A broken connection says nothing about the other nodes, so the next one is asked at once.
-    if (!settled_ && !follow && !(route_.Usable(node) && link.IsBroken())) {
-      pause = NextPause(pause);
-      Listen(link, std::min(deadline_, began + pause));
+    if (!Over() && !follow && !(route_.Usable(node) && link.IsBroken())) {
+      pause_ = NextPause(pause_);
+      // For a single call, the time spent on this node counts toward the pause.
+      link.Listen(std::min(deadline_, (IsBatch() ? Now() : began) + pause_), Receiver(link));
     }
   }
   for (auto& [id, link] : *links_) {
-    Listen(link, Now());  // An answer may have come while another node was being asked.
+    if (!Over()) {
+      link.Listen(Now(), Receiver(link));  // An answer may have come while another node was asked.
+    }
   }
-  if (settled_) {
-    return *std::move(settled_);
-  }
-  const Status* reason = Hopeless();
-  return reason != nullptr ? ResultOf(*reason) : GiveUp();
 }
 
-void Exchange::Try(Link& link, const api::CallBody& call, const std::function<void()>& prepare) {
+/// Sends the unsettled requests to one node. Requests without an answer go to the next node.
+void Exchange::Ask(Link& link) {
   route_.Asked(link.node());
+  hint_ = 0;
+  refuses_ = false;
   if (command_needs_ != 0) {
-    link.GreetAgain();  // The Welcome says which program the node runs now.
+    link.GreetAgain();  // The Welcome reports which release the node runs now.
   }
   if (!link.greeted()) {
-    link.Greet(options_, deadline_,
-               [&](const api::ClientReply& reply) { return Take(link, reply); });
+    link.Greet(options_, deadline_, Receiver(link));
   }
-  if (!settled_ && link.greeted() && too_old_.contains(link.node())) {
+  if (Over()) {
+    return;
+  }
+  if (link.greeted() && too_old_.contains(link.node())) {
     return PassOldNode(link.node());
   }
-  if (prepare && link.greeted()) {
-    prepare();
-  }
-  if (!settled_ && !(link.greeted() && Ask(link, call))) {
+  if (!(link.greeted() && (IsBatch() ? SendBatch(link) : SendCall(link)))) {
     link.Silent();
     if (link.refusal().ok()) {
       silent_.insert(link.node());
     }
   }
+  waiting_.merge(in_flight_);
+  CAIRN_CHECK(in_flight_.empty(), "no operation is both waiting and in flight");
+  bytes_in_flight_ = 0;
 }
 
-/// False if there is no answer.
-bool Exchange::Ask(Link& link, const api::CallBody& body) {
-  const Micros until = std::min(deadline_, Now() + options_.try_timeout);
-  const Result<std::uint64_t> id = link.Send(body);
-  if (!id.ok()) {
-    return false;
-  }
-  const Transmission sent{link.node(), id.value()};
-  tracker_.Sent();
-  open_.insert(sent);
-  link.Await(until, [&](const api::ClientReply& reply) {
-    return Take(link, reply) || open_.count(sent) == 0 || !link.greeted();
-  });
-  return settled_ || open_.count(sent) == 0;
-}
-
-/// An earlier transmission may be answered while another node is asked.
-void Exchange::Listen(Link& link, Micros until) {
-  if (!settled_) {
-    link.Listen(until, [&](const api::ClientReply& reply) { return Take(link, reply); });
-  }
-}
-
-/// True if the request is settled.
+/// Returns true if all requests are settled.
 bool Exchange::Take(Link& link, const api::ClientReply& reply) {
-  silent_.erase(link.node());
-  const auto* answer = std::get_if<api::Answer>(&reply.body);
-  if (answer != nullptr && link.CheckSender(reply).ok() &&
-      open_.erase({link.node(), reply.id}) > 0) {
-    if (link.was_dropped()) {
-      tracker_.Settles({Code::kUnavailable, {}, 0, {}});
-    } else {
-      TakeAnswer(link.node(), *answer);
-    }
-  }
-  if (const auto* part = std::get_if<api::RangePart>(&reply.body);
-      part != nullptr && link.CheckSender(reply).ok() && open_.erase({link.node(), reply.id}) > 0) {
-    settled_.emplace();
-    settled_->slot = part->slot;
-    settled_->revision = part->revision;
-    settled_->node = link.node();
-    settled_->range = *part;
-  }
-  if (const auto* proof = std::get_if<api::ProofFile>(&reply.body);
-      proof != nullptr && link.CheckSender(reply).ok() &&
-      open_.erase({link.node(), reply.id}) > 0) {
-    settled_.emplace();
-    settled_->node = link.node();
-    settled_->value = proof->text;
-  }
+  const NodeId node = link.node();
+  silent_.erase(node);
   if (const auto* welcome = std::get_if<api::Welcome>(&reply.body);
       welcome != nullptr && command_needs_ != 0 && link.greeted()) {
     if (welcome->speaks < command_needs_) {
-      too_old_.insert(link.node());
+      too_old_.insert(node);
     } else {
-      too_old_.erase(link.node());
+      too_old_.erase(node);
     }
   }
-  return settled_.has_value();
+  const auto* answer = std::get_if<api::Answer>(&reply.body);
+  const auto* part = std::get_if<api::RangePart>(&reply.body);
+  const auto* proof = std::get_if<api::ProofFile>(&reply.body);
+  const bool expected = answer != nullptr || (!IsBatch() && (part != nullptr || proof != nullptr));
+  const auto sent = transmissions_.find({node, reply.id});
+  if (!expected || sent == transmissions_.end() || !link.CheckSender(reply).ok()) {
+    return Over();
+  }
+  const std::size_t index = sent->second;
+  transmissions_.erase(sent);
+  Item& item = items_[index];
+  if (item.settled) {
+    return Over();
+  }
+  if (in_flight_.erase(index) > 0) {
+    bytes_in_flight_ -= SizeOf(*item.operation);
+    waiting_.insert(index);
+  }
+  if (answer == nullptr) {
+    OperationResult result;
+    if (part != nullptr) {
+      result.slot = part->slot;
+      result.revision = part->revision;
+      result.range = *part;
+    } else {
+      result.value = proof->text;
+    }
+    Settle(node, index, std::move(result));
+  } else if (link.was_dropped()) {
+    item.Settles({Code::kUnavailable, {}, 0, {}});
+  } else {
+    TakeAnswer(node, index, *answer);
+  }
+  return Over();
 }
 
-void Exchange::TakeAnswer(NodeId node, const api::Answer& answer) {
-  if (tracker_.Settles(answer)) {
+bool Exchange::Item::Settles(const api::Answer& answer) {
+  if (!write) {
+    return tracker.Settles(answer);
+  }
+  write->Take(answer);
+  return write->ended();
+}
+
+void Exchange::TakeAnswer(NodeId node, std::size_t index, const api::Answer& answer) {
+  Item& item = items_[index];
+  if (item.Settles(answer)) {
     view_->Learn(node, answer);
-    settled_ = ResultOf(answer);
-    settled_->node = node;
-    return;
+    return Settle(node, index, ResultOf(answer));
   }
   if (view_->Unlearn(answer)) {
     DropWaitingCalls(links_);
   }
+  refuses_ = true;
   refused_ = true;
-  hint_ = answer.leader;
-  if (!answer.message.empty()) {
-    said_ = "node " + std::to_string(node) + " says: " + answer.message;
+  // A batch gets many refusals from one node, and follows the last one that names a leader.
+  hint_ = IsBatch() && answer.leader == 0 ? hint_ : answer.leader;
+  if (IsBatch()) {
+    item.reason = answer.message;
+  } else if (!answer.message.empty()) {
+    item.reason = "node " + std::to_string(node) + " says: " + answer.message;
   }
+}
+
+void Exchange::Settle(NodeId node, std::size_t index, OperationResult result) {
+  Item& item = items_[index];
+  CAIRN_CHECK(!item.settled, "a request is settled only once");
+  item.settled = true;
+  --unsettled_;
+  item.result = std::move(result);
+  item.result.node = node;
+  if (IsBatch()) {
+    item.write.reset();
+    Explain(*item.operation, &item.result);
+    waiting_.erase(index);
+    deadline_ = Now() + options_.timeout;
+    pause_ = 0;
+    refused_ = false;
+  }
+}
+
+/// Returns the result of a request that no node has settled. `why` ends the list of reasons.
+OperationResult Exchange::GiveUp(const Item& item, const std::string& name,
+                                 const std::string& why) const {
+  if (const Status* hopeless = route_.Hopeless(); hopeless != nullptr && !item.sent().Doubtful()) {
+    return ResultOf(*hopeless);
+  }
+  return TimedOut(item.sent(), item.is_write, name,
+                  (item.reason.empty() ? "" : item.reason + "; ") + route_.Refusals() + why);
+}
+
+bool Exchange::TooLateToSend(const Item& item) const {
+  return refused_ && item.is_write && !item.sent().Doubtful() && Now() + kRefusalTime > deadline_;
+}
+
+/// Returns true if some request can still be executed, or is a write with an unknown outcome.
+bool Exchange::WorthAsking() const {
+  const bool hopeless = route_.Hopeless() != nullptr;
+  return std::ranges::any_of(items_, [&](const Item& item) {
+    return !item.settled && (hopeless ? item.sent().Doubtful() : !TooLateToSend(item));
+  });
+}
+
+/// Sends the single call and waits for the answer. Returns false if the node does not answer.
+bool Exchange::SendCall(Link& link) {
+  if (prepare_) {
+    prepare_();
+  }
+  const Micros until = std::min(deadline_, Now() + options_.try_timeout);
+  const Result<std::uint64_t> id = link.Send(*call_);
+  if (!id.ok()) {
+    return false;
+  }
+  const Transmission sent{link.node(), id.value()};
+  items_[0].tracker.Sent();
+  transmissions_[sent] = 0;
+  link.Await(until, [&](const api::ClientReply& reply) {
+    return Take(link, reply) || !transmissions_.contains(sent) || !link.greeted();
+  });
+  return Over() || !transmissions_.contains(sent);
 }
 
 /// Only the leader must know a command, and any other node can forward it.
@@ -164,27 +283,83 @@ void Exchange::PassOldNode(NodeId node) {
       " runs a program that is too old for this command: restart it with the new program first";
   hint_ = view_->leader;
   if (node == hint_ || too_old_.size() == links_->size() || options_.only_preferred) {
-    settled_ = ResultOf(Status::Usage(why));
-    settled_->node = node;
-  } else if (said_.empty()) {
-    said_ = why;
+    Settle(node, 0, ResultOf(Status::Usage(why)));
+  } else if (items_[0].reason.empty()) {
+    items_[0].reason = why;
   }
 }
 
-bool Exchange::TooLateToSend() const {
-  return refused_ && tracker_.SurelyRefused() && Now() + kRefusalTime > deadline_;
+/// Sends operations for as long as the node settles them. Returns false if it stops answering.
+bool Exchange::SendBatch(Link& link) {
+  Micros heard = Now();
+  while (!Over() && Now() < deadline_) {
+    if (!link.greeted()) {
+      return false;  // another node answers there now, or a key is refused
+    }
+    if (!refuses_ && !Transmit(link)) {
+      return false;
+    }
+    if (in_flight_.empty()) {
+      break;  // it has refused all operations
+    }
+    if (const auto reply = link.Receive(std::min(heard + options_.try_timeout, Now() + kSlice))) {
+      heard = Now();
+      Take(link, *reply);
+    } else if (Now() - heard >= options_.try_timeout || link.IsBroken()) {
+      return false;
+    }
+  }
+  return true;
 }
 
-const Status* Exchange::Hopeless() const {
-  return tracker_.Doubtful() ? nullptr : route_.Hopeless();
+/// Sends waiting operations within the bounds. False: the connection accepts nothing.
+bool Exchange::Transmit(Link& link) {
+  for (auto next = waiting_.begin(); next != waiting_.end() && in_flight_.size() < kMostInFlight;) {
+    const std::size_t index = *next;
+    Item& item = items_[index];
+    if (TooLateToSend(item)) {
+      ++next;
+      continue;
+    }
+    const std::size_t bytes = SizeOf(*item.operation);
+    const bool room = in_flight_.empty() || bytes_in_flight_ + bytes <= kMostBytesInFlight;
+    if (!room || !Number(index)) {
+      return true;
+    }
+    const Result<std::uint64_t> id = Send(link, item);
+    if (!id.ok()) {
+      return !in_flight_.empty();  // if the queue is full, answers make room
+    }
+    bytes_in_flight_ += bytes;
+    transmissions_[{link.node(), id.value()}] = index;
+    in_flight_.insert(index);
+    next = waiting_.erase(next);
+  }
+  return true;
 }
 
-OperationResult Exchange::GiveUp() const {
-  std::string why = (said_.empty() ? "" : said_ + "; ") + route_.Refusals();
-  why += silent_.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
-                         : text::NodesText(silent_) + " did not answer within ";
-  why += text::SecondsText(Now() - began_);
-  return TimedOut(tracker_, write_, verb_, why);
+/// False: the item is a write that must wait until others are settled.
+bool Exchange::Number(std::size_t index) {
+  Item& item = items_[index];
+  if (!item.operation->write) {
+    return true;
+  }
+  if (!item.write) {
+    item.write = std::make_unique<ops::Write>(session_, RequestOf(*item.operation));
+  }
+  return (!fences_ || index == 0 || items_[0].settled) && item.write->Number(Now());
+}
+
+Result<std::uint64_t> Exchange::Send(Link& link, Item& item) {
+  if (!item.write) {
+    return link.Send(api::Read{item.operation->key});
+  }
+  session_->Stamp(&item.write->request(), view_->decided);
+  Result<std::uint64_t> id = link.Send(item.write->call());
+  if (id.ok()) {
+    item.write->Sent(Now());
+  }
+  return id;
 }
 
 }  // namespace cairn::client

@@ -1,5 +1,3 @@
-#include "client/link/batch.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
