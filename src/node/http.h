@@ -29,7 +29,7 @@ struct Surroundings {
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
-  std::string archive = {};  ///< The folder for pruned blocks (base/archive.h); empty: none.
+  std::string archive = {};  ///< The folder for pruned blocks (checkpoints/archive.h); empty: none.
 };
 
 /// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.

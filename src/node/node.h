@@ -12,7 +12,7 @@
 #include "config/cluster.h"
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
-#include "node/base/pruner.h"
+#include "node/checkpoints/pruner.h"
 #include "node/departure.h"
 #include "node/driver.h"
 #include "node/durable_state.h"

@@ -23,7 +23,7 @@
 #include "config/own_key.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/tcp.h"
-#include "node/base/archive.h"
+#include "node/checkpoints/archive.h"
 #include "node/connections.h"
 #include "node/node.h"
 #include "server/console_channel.h"

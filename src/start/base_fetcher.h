@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/base/part_store.h"
+#include "node/checkpoints/part_store.h"
 #include "replica/transfer/file_fetch.h"
 #include "start/fetch_links.h"
 

@@ -7,7 +7,7 @@
 #include "common/limits.h"
 #include "config/members_file.h"
 #include "door/native/client_door.h"
-#include "node/base/base_keeper.h"
+#include "node/checkpoints/base_keeper.h"
 #include "node/peer_plan.h"
 #include "node/settings.h"
 #include "system/clock.h"

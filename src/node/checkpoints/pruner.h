@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "api/status_report.h"
-#include "node/base/base_keeper.h"
-#include "node/base/base_mover.h"
-#include "node/base/checkpointer.h"
-#include "node/base/erasure.h"
-#include "node/base/held_files.h"
-#include "node/base/space_keeper.h"
+#include "node/checkpoints/base_keeper.h"
+#include "node/checkpoints/base_mover.h"
+#include "node/checkpoints/checkpointer.h"
+#include "node/checkpoints/erasure.h"
+#include "node/checkpoints/held_files.h"
+#include "node/checkpoints/space_keeper.h"
 #include "node/health/disk_meter.h"
 #include "node/observe/metrics.h"
 

@@ -1,4 +1,4 @@
-#include "node/base/part_writer.h"
+#include "node/checkpoints/part_writer.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "node/base/base_keeper.h"
+#include "node/checkpoints/base_keeper.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/node/fixture.h"

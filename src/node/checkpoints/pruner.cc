@@ -1,4 +1,4 @@
-#include "node/base/pruner.h"
+#include "node/checkpoints/pruner.h"
 
 #include <fmt/core.h>
 #include <spdlog/spdlog.h>

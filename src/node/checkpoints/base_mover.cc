@@ -1,11 +1,11 @@
-#include "node/base/base_mover.h"
+#include "node/checkpoints/base_mover.h"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 
 #include "node/background.h"
-#include "node/base/archive.h"
+#include "node/checkpoints/archive.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
 #include "text/text.h"

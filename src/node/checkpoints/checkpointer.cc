@@ -1,4 +1,4 @@
-#include "node/base/checkpointer.h"
+#include "node/checkpoints/checkpointer.h"
 
 #include <fmt/core.h>
 #include <spdlog/spdlog.h>

@@ -17,7 +17,7 @@
 #include <string>
 #include <utility>
 
-#include "node/base/held_files.h"
+#include "node/checkpoints/held_files.h"
 #include "node/durable_state.h"
 #include "replica/replica.h"
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/base/part_store.h"
+#include "node/checkpoints/part_store.h"
 
 namespace cairn::node {
 

@@ -1,4 +1,4 @@
-#include "node/base/erasure.h"
+#include "node/checkpoints/erasure.h"
 
 #include <spdlog/spdlog.h>
 

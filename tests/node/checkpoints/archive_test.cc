@@ -1,4 +1,4 @@
-#include "node/base/archive.h"
+#include "node/checkpoints/archive.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/base/part_store.h"
+#include "node/checkpoints/part_store.h"
 
 #include "checkpoint/contents.h"
 

@@ -1,4 +1,4 @@
-#include "node/base/space_keeper.h"
+#include "node/checkpoints/space_keeper.h"
 
 #include <spdlog/spdlog.h>
 

@@ -1,4 +1,4 @@
-#include "node/base/held_files.h"
+#include "node/checkpoints/held_files.h"
 
 #include <spdlog/spdlog.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "node/base/base_keeper.h"
+#include "node/checkpoints/base_keeper.h"
 
 #include <fmt/core.h>
 #include <spdlog/spdlog.h>

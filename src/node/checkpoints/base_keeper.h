@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "net/wire/warn_limiter.h"
-#include "node/base/held_files.h"
-#include "node/base/part_writer.h"
+#include "node/checkpoints/held_files.h"
+#include "node/checkpoints/part_writer.h"
 #include "node/durable_state.h"
 #include "replica/replica.h"
 

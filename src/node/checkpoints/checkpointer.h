@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/base/held_files.h"
+#include "node/checkpoints/held_files.h"
 #include "node/durable_state.h"
 #include "node/observe/metrics.h"
 #include "replica/replica.h"

@@ -1,4 +1,4 @@
-#include "node/base/part_writer.h"
+#include "node/checkpoints/part_writer.h"
 
 namespace cairn::node {
 

@@ -1,4 +1,4 @@
-#include "node/base/pruner.h"
+#include "node/checkpoints/pruner.h"
 
 #include <gtest/gtest.h>
 
