@@ -149,7 +149,7 @@ target_compile_definitions(cairn_node_suite PRIVATE
 # Separate, so that storage/leaks.cc hides no leak of other code.
 cairn_suite(storage FOLDERS storage USES cairn_server)
 # The code that uses threads, for the thread sanitizer.
-cairn_suite(threads FOLDERS storage/state node net door client USES cairn_server)
+cairn_suite(threads FOLDERS storage/checkpoints storage/state node net door client USES cairn_server)
 target_sources(cairn_threads_suite PRIVATE storage/forgetful_file_system.cc system/worker_test.cc)
 
 # All unit tests but the simulator's: the suites, slowest first, and the folders that are in none.

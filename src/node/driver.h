@@ -30,7 +30,7 @@ class Driver {
     /// Does what a turn asks for the history (head_signer.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(const replica::Effects&)> on_history =
         [](const auto&) { return std::vector<replica::Outbound>(); };
-    /// Does what a turn asks for checkpoint files (base/pruner.h), and returns what is to be sent.
+    /// Does what a turn asks for checkpoint files (checkpoints/checkpointer.h), and returns what is to be sent.
     std::function<std::vector<replica::Outbound>(replica::Effects*)> on_files = [](const auto*) {
       return std::vector<replica::Outbound>();
     };

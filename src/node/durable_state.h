@@ -5,13 +5,13 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "chain/block_format.h"
 #include "chain/ed25519.h"
 #include "kv/state_machine.h"
 #include "replica/replica.h"
 #include "storage/checkpoints/base_file.h"
+#include "storage/checkpoints/checkpoint_store.h"
 #include "storage/directory/data_directory.h"
 #include "storage/history/history_store.h"
 #include "storage/ledger/ledger.h"
@@ -32,8 +32,8 @@ struct DurableState {
   std::function<void(const std::string& why)> restart = nullptr;
   /// The file of the ledger's base. Never null.
   std::shared_ptr<storage::BaseFile> base = std::make_shared<storage::BaseFile>();
-  /// The whole checkpoint files above the base that the start has found.
-  std::vector<std::shared_ptr<storage::CheckpointFile>> above_base = {};
+  /// The checkpoint files above the base. The node's Checkpointer takes the store over.
+  std::unique_ptr<storage::CheckpointStore> checkpoints = nullptr;
   /// Once the base reaches this slot, the node restarts to load its state from it
   /// (storage/directory/wrong_state.h). 0: it need not.
   Slot reloads_at = 0;

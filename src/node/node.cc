@@ -115,8 +115,9 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       settings_(cluster, memory, peers_.get(), door_.get(), &replica_, certificates_.get()),
       memory_watch_(&replica_, memory),
       signer_(&replica_, memory),
-      pruner_(&replica_, memory, metrics_.get(), surroundings.archive,
-              [this](const std::function<void()>& wait) { driver_.WhileBeating(wait); }),
+      checkpointer_(&replica_.transfer(), memory, metrics_.get(),
+                    {surroundings.archive, [this](const auto& wait) { driver_.WhileBeating(wait); },
+                     [this] { return replica_.Report().full; }}),
       service_(door_.get(), &replica_, memory, cluster.name,
                {.report = [this] { return Report(); },
                 .fault = [this](const api::FaultCall& call) { return DoFault(call); },
@@ -139,7 +140,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                  }
                },
            .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
-           .on_files = [this](replica::Effects* effects) { return pruner_.Work(effects); },
+           .on_files = [this](auto* effects) { return checkpointer_.Work(effects); },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
            .on_apply = [this] { CheckClusterKey(); },
@@ -152,14 +153,14 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
 }
 
 int Node::WaitMs() const {
-  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || pruner_.HasWork()) {
+  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || checkpointer_.HasWork()) {
     return 0;
   }
-  if (replica_.IsBatching() || pruner_.sweeps() || service_.past().sweeps()) {
+  if (replica_.IsBatching() || checkpointer_.sweeps() || service_.past().sweeps()) {
     return kShortWaitMs;
   }
-  if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() || pruner_.AwaitsTicks() ||
-      driver_.stops().late()) {
+  if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
+      checkpointer_.AwaitsTicks() || driver_.stops().late()) {
     return kWaitMs;
   }
   const Micros due = replica_.NextHeartbeat();
@@ -198,8 +199,8 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     LearnIdentity();
     TellOfStrangers(&replica_, peers_.get());
     replica_.transfer().HoldBase(service_.backups().HoldsTheBase(last_turn_));
-    pruner_.Look(last_turn_, service_.past().shrinks(), service_.past().HighestBase());
-    memory_watch_.Look(last_turn_, driver_.stops().full_disk(), pruner_.RoomToKeep());
+    checkpointer_.Poll(last_turn_, service_.past().shrinks(), service_.past().HighestBase());
+    memory_watch_.Look(last_turn_, driver_.stops().full_disk(), checkpointer_.RoomToKeep());
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
     }
@@ -306,7 +307,7 @@ api::StatusReport Node::Report() const {
   report.sessions = machine().session_count();
   report.longest_turn = longest_turn_;
   report.notes = Notes();
-  pruner_.Describe(&report);
+  checkpointer_.Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
     report.replica.role = "paused";
@@ -552,7 +553,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   metrics_->Set(report);
   of_etcd_->Set(report, {.open_writes = service_.CountOpenWrites(),
                          .free = memory_watch_.disk().free_bytes(),
-                         .kept = pruner_.RoomToKeep(),
+                         .kept = checkpointer_.RoomToKeep(),
                          .revision = machine().revision(),
                          .compacted = machine().compacted(),
                          .pruned = machine().retention().agreed.revision});

@@ -12,7 +12,7 @@
 #include "config/cluster.h"
 #include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
-#include "node/checkpoints/pruner.h"
+#include "node/checkpoints/checkpointer.h"
 #include "node/departure.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
@@ -143,7 +143,7 @@ class Node {
   Settings settings_;
   MemoryWatch memory_watch_;
   HeadSigner signer_;
-  Pruner pruner_;
+  Checkpointer checkpointer_;
   Service service_;
   Driver driver_;
   Departure departure_{&replica_, &service_};

@@ -126,7 +126,7 @@ Status BaseFetcher::Store(const replica::FileStep& step) {
     done_ = own_->damaged().empty();
     return replaced;
   }
-  const Result<BlockPtr> block = store_.Do(step);
+  const Result<BlockPtr> block = store_.Store(step);
   if (block.ok() && block.value() != nullptr) {
     done_ = block.value()->slot() == ledger_->base();
     fetched_ = done_ ? nullptr : block.value();

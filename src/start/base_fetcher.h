@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "node/checkpoints/part_store.h"
 #include "replica/transfer/file_fetch.h"
 #include "start/fetch_links.h"
+#include "storage/checkpoints/checkpoint_store.h"
 
 namespace cairn::start {
 
@@ -48,7 +48,7 @@ class BaseFetcher {
   FetchLinks* links_;
   const storage::DataDirectory* directory_;
   storage::Ledger* ledger_;
-  node::PartStore store_;
+  storage::CheckpointStore store_;
   std::shared_ptr<storage::CheckpointFile> own_;
   bool lacks_index_ = false;  // the file of the base is there, and its index is damaged
   std::map<NodeId, replica::Base> offers_;

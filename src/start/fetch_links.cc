@@ -7,9 +7,9 @@
 #include "common/limits.h"
 #include "config/members_file.h"
 #include "door/native/client_door.h"
-#include "node/checkpoints/base_keeper.h"
 #include "node/peer_plan.h"
 #include "node/settings.h"
+#include "storage/checkpoints/checkpoint_store.h"
 #include "system/clock.h"
 
 namespace cairn::start {
@@ -93,7 +93,7 @@ void FetchLinks::Turn(const std::function<void(const replica::Inbound&)>& take) 
     if (const auto* fetch = std::get_if<paxos::Fetch>(&message->message)) {
       Serve(message->from, *fetch);
     } else if (const auto* ask = std::get_if<replica::FetchPart>(&message->message)) {
-      Send({message->from, node::PartFor(*ask, file_.get())});
+      Send({message->from, storage::PartFor(*ask, file_.get())});
     } else if (const auto* beat = std::get_if<paxos::Heartbeat>(&message->message)) {
       Hear(*beat);
     } else {

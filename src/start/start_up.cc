@@ -362,41 +362,6 @@ Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
   return Status::Ok();
 }
 
-/// Opens the checkpoint files above the base, and tells the replica of all files. A damaged one is deleted: a
-/// node fetches the file again if it needs it.
-Status RecallCheckpoints(node::DurableState* memory, const StartUpTalk& talk) {
-  const std::string& path = memory->directory.path();
-  const Result<std::vector<Slot>> slots = storage::ListCheckpoints(path);
-  if (!slots.ok()) {
-    return slots.status();
-  }
-  for (const Slot slot : slots.value()) {
-    const bool is_base = slot == memory->base->slot();
-    if (slot <= memory->base->slot() && (!is_base || slot == 0)) {
-      continue;
-    }
-    const Result<std::shared_ptr<storage::CheckpointFile>> file =
-        is_base ? memory->base->get() : storage::CheckpointFile::Open(path, slot, {});
-    if (file.status().code() == Code::kIntegrity) {
-      talk.say(file.status().message() + " It is not the base, so it is deleted");
-      if (Status deleted = storage::DeleteDurably(storage::CheckpointPath(path, slot));
-          !deleted.ok()) {
-        return deleted;
-      }
-      continue;
-    }
-    if (!file.ok()) {
-      return file.status();
-    }
-    const checkpoint::Index& index = *file.value()->index();
-    memory->recovered.files.push_back({slot, index.digest(), index.file_bytes()});
-    if (!is_base) {
-      memory->above_base.push_back(file.value());
-    }
-  }
-  return Status::Ok();
-}
-
 Status RecallLedger(node::DurableState* memory, const StartUpTalk& talk) {
   memory->recovered.holes = memory->ledger->holes();
   memory->recovered.commits = memory->ledger->commits();
@@ -405,7 +370,14 @@ Status RecallLedger(node::DurableState* memory, const StartUpTalk& talk) {
     memory->recovered.base = {file->index()->slot(), memory->base->blocks().back()->hash,
                               file->index()->digest(), file->index()->version()};
   }
-  return RecallCheckpoints(memory, talk);
+  memory->checkpoints =
+      std::make_unique<storage::CheckpointStore>(memory->directory.path(), memory->base);
+  Result<std::vector<replica::HeldFile>> files = memory->checkpoints->Load(talk.say);
+  if (!files.ok()) {
+    return files.status();
+  }
+  memory->recovered.files = std::move(files).value();
+  return Status::Ok();
 }
 
 /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.

@@ -18,7 +18,7 @@ CheckpointTaker::CheckpointTaker(std::string directory, Slot slot, State* state,
       frozen_(state->Capture()),
       generation_(frozen_->generation()) {}
 
-CheckpointTaker::~CheckpointTaker() { gives_up_ = true; }
+CheckpointTaker::~CheckpointTaker() { Cancel(); }
 
 std::optional<CheckpointTaker::Taken> CheckpointTaker::Poll() {
   const bool is_durable = state_->WriteUpTo(generation_);

@@ -41,6 +41,8 @@ class CheckpointTaker {
   /// and the state is durable up to the slot; or an error, and there is no new file. Integrity: what the
   /// file is made from is damaged.
   [[nodiscard]] std::optional<Taken> Poll();
+  /// Makes the thread give up an unfinished file, without waiting for it.
+  void Cancel() { gives_up_ = true; }
   /// The bytes that were written and read back so far.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 

@@ -3,8 +3,9 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
-#include "node/background.h"
 #include "node/checkpoints/archive.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
@@ -17,6 +18,8 @@ namespace {
 constexpr Micros kReadBackHolds = 60 * kSecond;
 constexpr Micros kFirstPauseOfAMove = kSecond;
 constexpr Micros kLongestPauseOfAMove = 60 * kSecond;
+/// The log says why the base stays when that has lasted so long.
+constexpr Micros kWaitIsToldAfter = 10 * kSecond;
 
 Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
                        const storage::CheckpointProgress& goes_on) {
@@ -32,81 +35,101 @@ Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
 
 }  // namespace
 
-void BaseMover::Look(Micros now, Slot highest) {
-  waits_for_index_ = false;
-  if (const std::optional<Prepared> prepared = TakeIfDone(&preparing_)) {
-    OnPrepared(*prepared, now);
+BaseMover::BaseMover(replica::StateTransfer* transfer, const DurableState* durable,
+                     storage::CheckpointStore* store, Options options)
+    : transfer_(transfer),
+      durable_(durable),
+      store_(store),
+      options_(std::move(options)),
+      erasure_(durable, options_.archive),
+      sweep_(durable->state.get()),
+      freed_(durable->base->slot()) {}
+
+void BaseMover::Work() {
+  if (sweeps() && !durable_->machine->paused() && !durable_->state->MayWait()) {
+    sweep_.Step(durable_->base->slot());
   }
-  const std::optional<replica::Base> base = replica_->transfer().BaseToMove();
+  erasure_.NoteOrder();
+}
+
+void BaseMover::Poll(Micros now, Slot highest) {
+  waits_for_index_ = false;
+  if (step_ == Step::kPreparing && !preparer_.IsBusy()) {
+    OnPrepared(now);
+  }
+  const std::optional<replica::Base> base = transfer_->BaseToMove();
   // After a start the replica also counts as decided what only the state's files know as such.
-  if (!base || base->slot > durable_->ledger->head().decided || busy() || now < next_try_) {
+  if (!base || base->slot > durable_->ledger->head().decided || step_ == Step::kPreparing ||
+      now < next_try_) {
     return;
   }
-  if (base->slot != slot_ || !is_prepared_) {
+  if (base->slot != slot_ || step_ != Step::kPrepared) {
     Prepare(base->slot, now);
   } else if (slot_ > highest && MayWaitForIndex(now)) {
     waits_for_index_ = true;
   } else if (durable_->state->WriteUpTo(generation_) &&
              storage::HoleAt(durable_->ledger->holes(), slot_) == nullptr) {
     Move(*base, now);
+    erasure_.NoteOrder();
   }
 }
 
 bool BaseMover::MayWaitForIndex(Micros now) const {
-  return now - prepared_at_ < replica::Options().base_patience && !replica_->Report().full;
+  return now - prepared_at_ < replica::Options().base_patience && !options_.is_disk_full();
 }
 
 void BaseMover::Prepare(Slot slot, Micros now) {
-  HeldFiles::File file = files_->Find(slot);
+  storage::CheckpointStore::File file = store_->Find(slot);
   CAIRN_CHECK(file != nullptr, "the replica knows which files the node has");
-  const Micros taken_at = files_->TakenAt(slot);
+  const Micros taken_at = store_->TakenAt(slot);
   slot_ = slot;
-  is_prepared_ = false;
+  step_ = Step::kPreparing;
   generation_ = taken_at != 0 ? 0 : durable_->state->GenerationOfPresent();
   const bool reads_it =
       taken_at == 0 || now > taken_at + kReadBackHolds || !file->damaged().empty();
-  preparing_ = InBackground([this, slot, reads_it, file = std::move(file)]() mutable {
+  preparer_.Post([this, slot, reads_it, file = std::move(file)]() mutable {
     const storage::CheckpointProgress goes_on = [this](std::size_t) { return !stop_; };
-    Prepared prepared{.file = CheckBeforeMove(*std::exchange(file, nullptr), reads_it, goes_on)};
-    if (prepared.file.ok() && !archive_.empty()) {
-      prepared.archive = WriteArchive(archive_, *durable_->ledger, slot, goes_on);
+    prepared_ = {.file = CheckBeforeMove(*std::exchange(file, nullptr), reads_it, goes_on)};
+    if (prepared_.file.ok() && !options_.archive.empty()) {
+      prepared_.archive = WriteArchive(options_.archive, *durable_->ledger, slot, goes_on);
     }
-    return prepared;
   });
 }
 
-void BaseMover::OnPrepared(const Prepared& prepared, Micros now) {
-  if (files_->Find(slot_) == nullptr) {
+void BaseMover::OnPrepared(Micros now) {
+  step_ = Step::kIdle;
+  if (store_->Find(slot_) == nullptr) {
     trouble_.clear();  // A newer checkpoint has taken its place.
-  } else if (!prepared.file.ok()) {
-    OnUnusableFile(prepared.file, now);
-  } else if (!prepared.archive.ok()) {
-    TryLater("its archive: " + prepared.archive.message(), now);
+  } else if (!prepared_.file.ok()) {
+    OnUnusableFile(prepared_.file, now);
+  } else if (!prepared_.archive.ok()) {
+    TryLater("its archive: " + prepared_.archive.message(), now);
   } else {
     trouble_.clear();
     pause_ = 0;
-    is_prepared_ = true;
+    step_ = Step::kPrepared;
     prepared_at_ = now;
   }
 }
 
 void BaseMover::Move(const replica::Base& base, Micros now) {
-  const HeldFiles::File file = files_->Find(slot_);
+  const storage::CheckpointStore::File file = store_->Find(slot_);
   CAIRN_CHECK(file != nullptr && file->index()->digest() == base.digest,
               "the base is the checkpoint that the chain records");
-  HeldFiles::File before = durable_->base->get();
+  storage::CheckpointStore::File before = durable_->base->get();
   Status moved;
-  wait_([&] { moved = storage::MoveBase(file, durable_->ledger.get(), durable_->base.get()); });
-  is_prepared_ = false;
+  options_.wait(
+      [&] { moved = storage::MoveBase(file, durable_->ledger.get(), durable_->base.get()); });
+  step_ = Step::kIdle;
   if (!moved.ok()) {
     OnUnusableFile(moved, now);
     return;
   }
-  replica_->transfer().SetBase(base);
-  files_->OnBaseMoved(std::move(before));
+  transfer_->SetBase(base);
+  store_->OnBaseMoved(std::move(before));
   spdlog::info("has moved its base to slot {}: a checkpoint of {} replaces the blocks below it{}",
                slot_, text::SizeText(file->index()->file_bytes()),
-               archive_.empty() ? "" : ", which are in " + archive_);
+               options_.archive.empty() ? "" : ", which are in " + options_.archive);
 }
 
 void BaseMover::OnUnusableFile(const Status& why, Micros now) {
@@ -117,8 +140,10 @@ void BaseMover::OnUnusableFile(const Status& why, Micros now) {
   spdlog::warn("the checkpoint of slot {} does not become the base, and is deleted: {}", slot_,
                why.message());
   trouble_.clear();
-  files_->Discard(slot_);
-  replica_->transfer().OnFileLost(slot_);
+  if (const Status deleted = store_->Discard(slot_); !deleted.ok()) {
+    spdlog::warn(deleted.message());
+  }
+  transfer_->OnFileLost(slot_);
 }
 
 void BaseMover::TryLater(std::string waits_for, Micros now) {
@@ -130,14 +155,73 @@ void BaseMover::TryLater(std::string waits_for, Micros now) {
   next_try_ = now + pause_;
 }
 
+void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
+  if (const Status deleted = store_->PollDeletion(durable_->ledger->base()); !deleted.ok()) {
+    spdlog::warn("an old checkpoint stays until the base moves again: {}", deleted.message());
+  }
+  erasure_.Poll(now, !sweeps() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
+  // An erasure leaves nothing to shrink.
+  if (erasure_.busy() || (shrinker_ != nullptr && !shrinker_->Poll())) {
+    return;
+  }
+  shrinker_.reset();
+  const Slot base = durable_->base->slot();
+  if ((shrunk_ == base && freed_ == base) || sweeps() || durable_->ledger->IsReclaiming()) {
+    return;
+  }
+  if (std::exchange(shrunk_, base) != base) {
+    shrinker_ = std::make_unique<storage::StateShrinker>(
+        durable_->state.get(), durable_->base->get()->index()->file_bytes());
+  } else if (!index_shrinks && !store_->is_deleting()) {
+    freed_ = base;
+    // The ledger has logged its failure.
+    if (durable_->ledger->AwaitReclaim().ok()) {
+      spdlog::info("has freed the space of the blocks below slot {}", base);
+    }
+  }
+}
+
+Micros BaseMover::TrackWait(Micros now) {
+  const Slot base = durable_->base->slot();
+  const kv::Retention& retention = durable_->machine->retention();
+  const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
+  // After a restore or recovery, no node may have the agreed file.
+  const bool is_gone = !skips.empty() && skips.back().slot >= retention.agreed_at &&
+                       store_->Find(retention.agreed.slot) == nullptr;
+  if (retention.agreed.slot <= base || is_gone) {
+    waits_since_ = 0;
+  } else if (std::exchange(waits_at_, base) != base || waits_since_ == 0) {
+    waits_since_ = now;
+    has_said_wait_ = false;
+  }
+  const Micros waited = waits_since_ == 0 ? 0 : now - waits_since_;
+  // TryLater logs the failures.
+  if (waited >= kWaitIsToldAfter && !std::exchange(has_said_wait_, true)) {
+    api::ReplicaStatus status;
+    transfer_->pruning().Report(&status);
+    const std::string why = waits_for_index_ ? waits_for() : status.pruning_waits;
+    if (!why.empty()) {
+      spdlog::info("the base stays at slot {}: it waits for {}", base, why);
+    }
+  }
+  return waited;
+}
+
+void BaseMover::Describe(api::StatusReport* report) const {
+  if (std::string why = waits_for(); !why.empty()) {
+    report->replica.pruning_waits = std::move(why);
+  }
+  erasure_.Describe(&report->notes);
+}
+
 std::string BaseMover::waits_for() const {
   if (waits_for_index_) {
     return "its index of versions to reach slot " + std::to_string(slot_);
   }
-  if (!trouble_.empty() || !busy()) {
+  if (!trouble_.empty() || step_ != Step::kPreparing) {
     return trouble_;
   }
-  return archive_.empty() ? "the check of its checkpoint" : "its archive to be written";
+  return options_.archive.empty() ? "the check of its checkpoint" : "its archive to be written";
 }
 
 }  // namespace cairn::node

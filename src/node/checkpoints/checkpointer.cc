@@ -3,9 +3,11 @@
 #include <fmt/core.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
-#include "node/background.h"
+#include "common/limits.h"
+#include "replica/transfer/file_fetch.h"
 #include "system/clock.h"
 #include "text/text.h"
 
@@ -13,61 +15,97 @@ namespace cairn::node {
 namespace {
 
 constexpr Micros kTakingIsToldEvery = 10 * kSecond;
+/// A turn stops reading and hashing parts for peers when it has reached so many bytes.
+constexpr std::size_t kServedBytesATurn = std::size_t{256} << 10;
+/// Further questions for parts are dropped, and their senders ask again.
+constexpr std::size_t kMostAskedParts = 2 * kMaxNodes * replica::FileFetch::kPartsAPeer;
+constexpr Micros kLookForDamageEvery = kSecond / 4;
 
 }  // namespace
 
-void Checkpointer::Work(const replica::Effects& effects) {
-  for (const Slot slot : effects.discard) {
+Checkpointer::Checkpointer(replica::StateTransfer* transfer, DurableState* durable,
+                           Metrics* metrics, BaseMover::Options options)
+    : transfer_(transfer),
+      durable_(durable),
+      metrics_(metrics),
+      store_(std::move(durable->checkpoints)),
+      warnings_([](const std::string& line) { spdlog::warn(line); }),
+      mover_(transfer, durable, store_.get(), std::move(options)),
+      meter_(durable) {
+  CAIRN_CHECK(store_ != nullptr, "the start has listed the checkpoint files");
+}
+
+std::vector<replica::Outbound> Checkpointer::Work(replica::Effects* effects) {
+  for (const Slot slot : effects->discard) {
     if (slot == slot_) {
-      GiveUp();
+      Abandon();
     }
-    files_->Discard(slot);
+    if (const Status deleted = store_->Discard(slot); !deleted.ok()) {
+      spdlog::warn(deleted.message());
+    }
   }
-  if (effects.take == 0) {
-    return;
+  if (effects->take != 0) {
+    Take(effects->take);
   }
-  GiveUp();
-  slot_ = effects.take;
-  began_ = said_at_ = system::MonotonicNow();
+  mover_.Work();
+  for (replica::FileStep& step : std::exchange(effects->file, {})) {
+    store_->Post(std::move(step));
+  }
+  transfer_->SetFileBacklog(store_->backlog());
+  return Serve(std::exchange(effects->serve_parts, {}));
+}
+
+void Checkpointer::Poll(Micros now, bool index_shrinks, Slot highest_base) {
+  mover_.FreeSpace(now, index_shrinks);
+  PollFetched();
+  if (now >= next_damage_poll_ && !store_->is_repairing()) {
+    PollDamage(now);
+  }
+  if (taker_ != nullptr) {
+    PollTaker(now);
+  }
+  mover_.Poll(now, highest_base);
+  meter_.Look(now);
+  transfer_->SetLiveBytes(meter_.use().live);
+  metrics_->Set(Figure::kPruningWaits, static_cast<double>(mover_.TrackWait(now)) / kSecond);
+}
+
+void Checkpointer::Take(Slot slot) {
+  Abandon();
+  slot_ = slot;
+  began_ = logged_at_ = system::MonotonicNow();
   spdlog::info("takes the checkpoint of slot {}", slot_);
-  taker_ = std::make_unique<storage::CheckpointTaker>(durable_->directory.path(), slot_,
+  taker_ = std::make_shared<storage::CheckpointTaker>(durable_->directory.path(), slot_,
                                                       durable_->state.get(), durable_->ledger.get(),
                                                       durable_->history->Levels());
 }
 
-void Checkpointer::GiveUp() {
-  if (busy()) {
+void Checkpointer::Abandon() {
+  if (taker_ != nullptr) {
     spdlog::info("abandons the checkpoint of slot {}, which is no longer needed", slot_);
-    // Its destructor waits for the disk.
-    ending_.push_back(InBackground([taker = std::move(taker_)]() mutable {
-      taker.reset();
-      return true;
-    }));
+    taker_->Cancel();
+    disposer_.Post([taker = std::move(taker_)] {});
   }
 }
 
-void Checkpointer::Look(Micros now) {
-  std::erase_if(ending_, [](std::future<bool>& one) { return TakeIfDone(&one).has_value(); });
-  if (!busy()) {
-    return;
-  }
+void Checkpointer::PollTaker(Micros now) {
   if (const std::optional<storage::CheckpointTaker::Taken> taken = taker_->Poll()) {
     taker_.reset();
-    End(*taken, now);
-  } else if (now >= said_at_ + kTakingIsToldEvery) {
-    said_at_ = now;
+    OnTaken(*taken, now);
+  } else if (now >= logged_at_ + kTakingIsToldEvery) {
+    logged_at_ = now;
     spdlog::info("is still taking the checkpoint of slot {}: {} written and read back", slot_,
                  text::SizeText(taker_->bytes()));
   }
 }
 
-void Checkpointer::End(const storage::CheckpointTaker::Taken& taken, Micros now) {
+void Checkpointer::OnTaken(const storage::CheckpointTaker::Taken& taken, Micros now) {
   if (!taken.ok()) {
     failure_ = fmt::format("could not take the checkpoint of slot {}: {}", slot_,
                            taken.status().message());
     spdlog::error(*failure_);
     metrics_->Add(Figure::kCheckpointFailures);
-    replica_->transfer().OnCheckpointTaken({.slot = slot_});
+    transfer_->OnCheckpointTaken({.slot = slot_});
     return;
   }
   const checkpoint::Index& index = *taken.value()->index();
@@ -77,12 +115,86 @@ void Checkpointer::End(const storage::CheckpointTaker::Taken& taken, Micros now)
   failure_.reset();
   metrics_->Add(Figure::kCheckpoints);
   metrics_->Set(Figure::kCheckpointSeconds, seconds);
-  files_->Add(taken.value(), now);
-  replica_->transfer().OnCheckpointTaken({slot_, index.digest(), index.file_bytes()});
+  store_->Add(taken.value(), now);
+  transfer_->OnCheckpointTaken({slot_, index.digest(), index.file_bytes()});
 }
 
-std::optional<std::string> Checkpointer::failure() const {
-  return durable_->base->slot() < slot_ ? failure_ : std::nullopt;
+std::vector<replica::Outbound> Checkpointer::Serve(const std::vector<replica::ServePart>& asks) {
+  for (const replica::ServePart& serve : asks) {
+    if (asked_.size() < kMostAskedParts) {
+      asked_.push_back(serve);
+    }
+  }
+  std::vector<replica::Outbound> answers;
+  for (std::size_t bytes = 0; !asked_.empty() && bytes < kServedBytesATurn; asked_.pop_front()) {
+    replica::Part part =
+        storage::PartFor(asked_.front().ask, store_->Find(asked_.front().ask.slot).get());
+    // A damaged part was read, too.
+    bytes += part.bytes.empty() ? kServedBytesATurn / 4 : part.bytes.size();
+    answers.push_back({asked_.front().to, std::move(part)});
+  }
+  return answers;
+}
+
+void Checkpointer::PollFetched() {
+  for (const storage::CheckpointStore::Outcome& outcome : store_->TakeOutcomes()) {
+    if (!outcome.status.ok()) {
+      warnings_.Warn(
+          fmt::format("what peers sent of the checkpoint of slot {} is not stored, and "
+                      "will be fetched again: {}",
+                      outcome.slot, outcome.status.message()));
+    }
+    if (!outcome.is_repair) {
+      transfer_->OnFileStored(outcome.slot, outcome.block);
+    }
+  }
+}
+
+void Checkpointer::PollDamage(Micros now) {
+  next_damage_poll_ = now + kLookForDamageEvery;
+  const std::shared_ptr<storage::CheckpointFile> file = durable_->base->get();
+  if (file == nullptr) {
+    return;
+  }
+  const std::vector<std::size_t> parts = file->damaged();
+  const bool was_damaged = std::exchange(is_damaged_, !parts.empty());
+  if (is_damaged_) {
+    transfer_->NoteDamagedBase(file->index(), parts);
+  }
+  if (is_damaged_ && !was_damaged) {
+    spdlog::warn("part {} of {} is damaged{}", parts.front(), file->path(),
+                 durable_->machine->incarnations().size() > 1
+                     ? ": it is fetched from the other nodes"
+                     : ", and there is no other node that could have it: put back a copy of the "
+                       "file, or save the keys now with `cairn export`");
+  } else if (was_damaged && !is_damaged_) {
+    spdlog::info("the damaged parts of {} are back, verified by their hashes", file->path());
+  }
+}
+
+std::uint64_t Checkpointer::RoomToKeep() const {
+  const kv::StateMachine& machine = *durable_->machine;
+  const api::DiskUse use = meter_.use();
+  // If the blocks are mostly live data, a checkpoint would take about the space that it frees.
+  const bool prune_would_help = machine.version() >= kThirdVersion && use.ledger > 2 * use.live;
+  if (machine.retention().policy.kind == RetentionPolicy::Kind::kAll && !prune_would_help) {
+    return 0;
+  }
+  return use.live - std::min(use.live, store_->bytes() + (taker_ != nullptr ? taker_->bytes() : 0));
+}
+
+void Checkpointer::Describe(api::StatusReport* report) const {
+  report->disk = meter_.use();
+  report->differed = meter_.differed();
+  mover_.Describe(report);
+  if (failure_ && durable_->base->slot() < slot_) {
+    report->notes.push_back(fmt::format("{} A checkpoint takes about {}.", *failure_,
+                                        text::SizeText(report->disk.live)));
+  }
+  if (const std::uint64_t kept = RoomToKeep(); report->replica.full && kept > 0) {
+    report->notes.push_back(fmt::format("keeps {} free beside its reserve, for its next checkpoint",
+                                        text::SizeText(kept)));
+  }
 }
 
 }  // namespace cairn::node

@@ -1,53 +1,79 @@
 #pragma once
-// P1: takes the checkpoints that the replica orders, and tells it what came of each.
+// Does a running node's work on checkpoints, as the replica decides (replica/transfer/pruning.h, install.h).
+// It takes checkpoints (P1), serves their parts to peers, passes fetched parts to the store, has damaged
+// parts of the base fetched again, and reports on all that. BaseMover moves the base and frees the space.
 
 #include <cstdint>
-#include <future>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "node/checkpoints/held_files.h"
-#include "node/durable_state.h"
+#include "api/status_report.h"
+#include "net/wire/warn_limiter.h"
+#include "node/checkpoints/base_mover.h"
+#include "node/health/disk_meter.h"
 #include "node/observe/metrics.h"
-#include "replica/replica.h"
 #include "storage/state/checkpoint_taker.h"
 
 namespace cairn::node {
 
 class Checkpointer {
  public:
-  /// Nothing is owned.
-  Checkpointer(replica::Replica* replica, const DurableState* durable, HeldFiles* files,
-               Metrics* metrics)
-      : replica_(replica), durable_(durable), files_(files), metrics_(metrics) {}
+  /// Takes over `durable->checkpoints`, so that work on the files ends with this object. It does not own
+  /// the three pointers.
+  Checkpointer(replica::StateTransfer* transfer, DurableState* durable, Metrics* metrics,
+               BaseMover::Options options);
 
-  /// Carries out `discard` and `take`. Call it before the state applies another block.
-  void Work(const replica::Effects& effects);
-  /// Once a tick. `now` is monotonic.
-  void Look(Micros now);
+  /// Call it once a turn, right after Replica::Apply. Takes `serve_parts` and `file` out of the effects,
+  /// and returns the parts to send now.
+  [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
+  /// Call it once a tick, between two turns. `now` is monotonic. `index_shrinks`: Past::shrinks.
+  /// `highest_base`: Past::HighestBase.
+  void Poll(Micros now, bool index_shrinks, Slot highest_base);
 
-  [[nodiscard]] bool busy() const { return taker_ != nullptr; }
-  /// At least the bytes that the unfinished file has.
-  [[nodiscard]] std::uint64_t bytes() const { return busy() ? taker_->bytes() : 0; }
-  /// A sentence, if the last checkpoint has failed and the base has not passed it.
-  [[nodiscard]] std::optional<std::string> failure() const;
+  /// Whether peers wait for parts.
+  [[nodiscard]] bool HasWork() const { return !asked_.empty(); }
+  /// Whether each turn erases some rows, so that the loop should turn often.
+  [[nodiscard]] bool sweeps() const { return mover_.sweeps(); }
+  /// Whether the next ticks bring the end of a step.
+  [[nodiscard]] bool AwaitsTicks() const { return taker_ != nullptr || mover_.busy(); }
+  /// The free bytes that the node keeps beside its reserve, so that it can still write a checkpoint when
+  /// its disk counts as full. Under the policy "all" it keeps them only if its blocks take more than twice
+  /// its live data.
+  [[nodiscard]] std::uint64_t RoomToKeep() const;
+  /// Adds sizes, notes, and what the driver waits for. Requires: the report has the replica's part.
+  void Describe(api::StatusReport* report) const;
 
  private:
-  void GiveUp();
-  void End(const storage::CheckpointTaker::Taken& taken, Micros now);
+  void Take(Slot slot);
+  void Abandon();
+  void PollTaker(Micros now);
+  void OnTaken(const storage::CheckpointTaker::Taken& taken, Micros now);
+  [[nodiscard]] std::vector<replica::Outbound> Serve(const std::vector<replica::ServePart>& asks);
+  void PollFetched();
+  void PollDamage(Micros now);
 
-  replica::Replica* replica_;
+  replica::StateTransfer* transfer_;
   const DurableState* durable_;
-  HeldFiles* files_;
   Metrics* metrics_;
-  Slot slot_ = 0;  // of the last one that was begun
+  const std::unique_ptr<storage::CheckpointStore> store_;
+
+  Slot slot_ = 0;  // Of the last checkpoint that was begun.
   Micros began_ = 0;
-  Micros said_at_ = 0;
-  std::optional<std::string> failure_;
-  std::unique_ptr<storage::CheckpointTaker> taker_;
-  std::vector<std::future<bool>> ending_;  // takers that were given up
+  Micros logged_at_ = 0;
+  std::optional<std::string> failure_;  // Why the last checkpoint failed.
+  std::shared_ptr<storage::CheckpointTaker> taker_;
+  system::Worker disposer_;  // Destroys abandoned takers, which waits for the disk.
+
+  std::deque<replica::ServePart> asked_;
+  net::WarnLimiter warnings_;
+  Micros next_damage_poll_ = 0;
+  bool is_damaged_ = false;  // Whether the last poll found the base damaged.
+
+  BaseMover mover_;
+  DiskMeter meter_;
 };
 
 }  // namespace cairn::node

@@ -30,7 +30,7 @@ TEST_F(WrongStateTest, AStartReportsACheckpointAboveTheBaseAndDeletesADamagedOne
   WriteFile(CheckpointPath(path_, kBase + 1), "no checkpoint");
   const node::DurableState node = StartAt(kTip);
   ASSERT_EQ(node.recovered.files.size(), 1);
-  EXPECT_EQ(node.recovered.files.front().digest, node.above_base.at(0)->index()->digest());
+  EXPECT_EQ(node.recovered.files.front().digest, node.checkpoints->Find(kBase)->index()->digest());
   EXPECT_EQ(ListCheckpoints(path_).value(), std::vector<Slot>{kBase});
 }
 

@@ -1,4 +1,4 @@
-#include "node/checkpoints/pruner.h"
+#include "node/checkpoints/checkpointer.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 namespace cairn::node {
 namespace {
 
-TEST(PrunerTest, EachNodeKeepsOneFileAndNoEffectsBelowItsBase) {
+TEST(CheckpointerTest, EachNodeKeepsOneFileAndNoEffectsBelowItsBase) {
   testing::Nodes nodes(3);
   nodes.Start();
   const NodeId leader = nodes.AwaitLeader();
@@ -29,7 +29,7 @@ TEST(PrunerTest, EachNodeKeepsOneFileAndNoEffectsBelowItsBase) {
   }
 }
 
-TEST(PrunerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuorum) {
+TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuorum) {
   testing::Nodes nodes(3);
   nodes.Start();
   const NodeId leader = nodes.AwaitLeader();
