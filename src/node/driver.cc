@@ -9,6 +9,19 @@
 #include "system/clock.h"
 
 namespace cairn::node {
+
+Result<paxos::Blocks> ReadBlocksToServe(const storage::Ledger& ledger,
+                                        const replica::ServeBlocks& serve) {
+  auto blocks =
+      serve.by_hash
+          ? ledger.ReadUpperEnd(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes)
+          : ledger.ReadRange(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+  if (!blocks.ok()) {
+    return blocks.status();
+  }
+  return paxos::Blocks{std::move(blocks).value(), serve.decided, serve.by_hash};
+}
+
 Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,
                door::Door* door, Hooks hooks)
     : replica_(replica),
@@ -114,12 +127,9 @@ void Driver::Serve(const std::vector<replica::ServeBlocks>& wanted) {
 }
 
 void Driver::ServeOne(const replica::ServeBlocks& serve) {
-  auto blocks =
-      serve.by_hash
-          ? ledger_->ReadUpperEnd(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes)
-          : ledger_->ReadRange(serve.from, serve.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+  Result<paxos::Blocks> blocks = ReadBlocksToServe(*ledger_, serve);
   if (blocks.ok()) {
-    Send({{serve.to, paxos::Blocks{std::move(blocks).value(), serve.decided, serve.by_hash}}});
+    Send({{serve.to, std::move(blocks).value()}});
     return;
   }
   // Replies neither with blocks nor with "none": the other node asks elsewhere.

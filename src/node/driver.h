@@ -18,6 +18,10 @@
 
 namespace cairn::node {
 
+/// Reads as many of these blocks as fit into one message.
+[[nodiscard]] Result<paxos::Blocks> ReadBlocksToServe(const storage::Ledger& ledger,
+                                                      const replica::ServeBlocks& serve);
+
 class Driver {
  public:
   struct Hooks {

@@ -35,7 +35,7 @@ struct DurableState {
   /// The checkpoint files above the base. The node's Checkpointer takes the store over.
   std::unique_ptr<storage::CheckpointStore> checkpoints = nullptr;
   /// Once the base reaches this slot, the node restarts to load its state from it
-  /// (storage/directory/wrong_state.h). 0: it need not.
+  /// (storage/directory/damage.h). 0: it need not.
   Slot reloads_at = 0;
   /// Of the block at slot 0. Its nodes formed the cluster, and need not be the members.
   chain::GenesisParameters genesis = {};

@@ -100,6 +100,8 @@ struct FileStep {
     kFinish,  ///< Make it durable under its name, replacing such a file; then call OnFileStored.
     kDrop,    ///< Drop the unfinished file, if any.
     kMend,    ///< Replace a damaged part in the file of this node's base.
+    /// Only before the replay: write the index into the file of the base, and call NoteDamagedBase.
+    kRepairIndex,
   };
   Kind kind = Kind::kDrop;
   std::shared_ptr<const checkpoint::Index> index = {};  ///< Of the file; null for kDrop.

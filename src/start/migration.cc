@@ -8,7 +8,6 @@
 #include "kv/table_rows.h"
 #include "start/needs.h"
 #include "storage/checkpoints/checkpoint_folder.h"
-#include "storage/directory/base.h"
 #include "storage/files/files.h"
 #include "storage/state/placed_values.h"
 #include "system/clock.h"
@@ -83,9 +82,8 @@ Status VerifyChain(const storage::Ledger& ledger, const LogLine& log) {
   return Status::Ok();
 }
 
-Status DeleteStateWithPlacedValues(node::DurableState* durable, std::uint64_t placed_bytes,
-                                   const LogLine& log) {
-  const storage::DataDirectory& directory = durable->directory;
+Status BeginStateMigration(const storage::DataDirectory& directory, std::uint64_t placed_bytes,
+                           const LogLine& log) {
   // The replay also writes values that later blocks replace. RocksDB keeps up to twice as much of this
   // garbage as of live values (PartToCollect), but there is no more of it than the chain has.
   const std::uint64_t chain_bytes =
@@ -98,9 +96,7 @@ Status DeleteStateWithPlacedValues(node::DurableState* durable, std::uint64_t pl
   }
   log(fmt::format("migrating {}: it is rebuilt from the chain, with its own copy of large values",
                   directory.Sub("state")));
-  durable->machine.reset();
-  durable->state.reset();
-  return storage::DeleteDerived(directory.path(), "state");
+  return Status::Ok();
 }
 
 }  // namespace cairn::start

@@ -25,9 +25,9 @@ using LogLine = std::function<void(const std::string& line)>;
 /// Verifies all blocks from the base to the tip, except known holes. Returns kIntegrity for damage.
 [[nodiscard]] Status VerifyChain(const storage::Ledger& ledger, const LogLine& log);
 
-/// Closes and deletes the state, so that the start rebuilds it. Returns kOther and changes nothing if
-/// the disk has too little free space for `placed_bytes` of additional values.
-[[nodiscard]] Status DeleteStateWithPlacedValues(node::DurableState* durable,
-                                                 std::uint64_t placed_bytes, const LogLine& log);
+/// Logs that the state will be rebuilt. Returns kOther instead if the disk has too little free space for
+/// `placed_bytes` of additional values.
+[[nodiscard]] Status BeginStateMigration(const storage::DataDirectory& directory,
+                                         std::uint64_t placed_bytes, const LogLine& log);
 
 }  // namespace cairn::start

@@ -3,95 +3,37 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <chrono>
+#include <optional>
 #include <utility>
 
 #include "chain/block_format.h"
-#include "common/fatal.h"
-#include "node/joined_key.h"
-#include "start/fetch_before_replay.h"
-#include "start/join.h"
+#include "common/return_if_error.h"
+#include "replica/transfer/startup_transfer.h"
 #include "start/migration.h"
 #include "start/needs.h"
+#include "start/open_directory.h"
 #include "start/replay.h"
-#include "storage/checkpoints/checkpoint_folder.h"
+#include "start/transfer_loop.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
-#include "storage/directory/membership.h"
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
-#include "text/text.h"
+#include "system/clock.h"
 
 namespace cairn::start {
 namespace {
 
-using Clock = std::chrono::steady_clock;
+using storage::DamagedPart;
 
-constexpr auto kLoadIsToldEvery = std::chrono::seconds(2);
-
-/// Handles damage of the ledger that shows only when it is read: the next start salvages.
-Status SalvageNext(const std::string& directory, const Status& damage, const StartUpTalk& talk) {
-  if (damage.code() != Code::kIntegrity) {
-    return damage;
-  }
-  const auto marked =
-      storage::HandleDamage(directory, storage::DamagedPart::kLedger, damage.message());
-  if (!marked.status.ok()) {
-    return marked.status;
-  }
-  talk.restart(marked.message);
-  return damage;
-}
-
-/// If the running state meets damage, it is moved away, and the next start rebuilds it.
-storage::State::Options StateOptions(const node::DurableState& memory, const StartUpTalk& talk) {
-  const std::string& directory = memory.directory.path();
-  storage::State::Options options;
-  options.writes_tallies = true;
-  options.on_damage = [directory, restart = talk.restart](const Status& damage) {
-    restart(
-        storage::HandleDamage(directory, storage::DamagedPart::kState, damage.message()).message);
-  };
-  return options;
-}
-
-/// Moves the state away and opens a new one.
-Result<std::unique_ptr<storage::State>> FreshState(const node::DurableState& memory,
-                                                   const std::string& why,
-                                                   const StartUpTalk& talk) {
-  const auto moved =
-      storage::HandleDamage(memory.directory.path(), storage::DamagedPart::kState, why);
-  if (!moved.status.ok()) {
-    return moved.status;
-  }
-  talk.say(moved.message);
-  return storage::State::Open(memory.directory.path(), StateOptions(memory, talk));
-}
-
-Status OpenState(node::DurableState* memory, const StartUpTalk& talk) {
-  const std::string& path = memory->directory.path();
-  const Result<Slot> reloads_at = storage::FinishWrongState(path, memory->base->slot());
-  if (!reloads_at.ok()) {
-    return reloads_at.status();
-  }
-  memory->reloads_at = reloads_at.value();
-  // A running node moves a damaged state away, and then restarts.
-  if (const Result<bool> there = storage::Exists(memory->directory.Sub("state"));
-      there.ok() && !there.value() && memory->ledger->head().tip > 0) {
-    memory->repaired.insert("state");
-  }
-  auto state = storage::State::Open(path, StateOptions(*memory, talk));
-  if (state.status().code() == Code::kIntegrity) {
-    memory->repaired.insert("state");
-    state = FreshState(*memory, state.status().message(), talk);
-  }
-  if (!state.ok()) {
-    return state.status();
-  }
-  memory->state = std::move(state).value();
-  return Status::Ok();
-}
+constexpr Micros kLoadProgressEvery = 2 * kSecond;
+/// The older release needs only the present values, so going back to it is safer than the usual advice for
+/// data that no node has.
+constexpr char kMigrationAdvice[] =
+    ". But first try the previous release: only the migration needs all of these data, and it has "
+    "kept the state. With that release, run `cairn prune` for a damaged checkpoint, or move to a "
+    "new "
+    "cluster with `cairn export` and `cairn import` for lost blocks";
 
 /// True if the state's last block is the chain's block at that slot. A block that can't be read
 /// proves nothing about the state.
@@ -114,452 +56,330 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   return block.value()->hash == machine.applied_hash();
 }
 
-/// Gives the node a new incarnation and an empty ledger, and starts it anew on these.
-Status ForgetAndRestart(node::DurableState* memory, const Status& why, const StartUpTalk& talk) {
-  memory->machine.reset();
-  memory->state.reset();
-  memory->ledger.reset();
-  Status status = storage::Forget(&memory->directory, why.message(), talk.say);
-  if (status.ok()) {
-    const BlockPtr genesis = chain::MakeGenesis(memory->genesis);
-    status = storage::OpenOrSalvage(&memory->directory, genesis, {}, talk.say).status();
-  }
-  if (!status.ok()) {
-    return status;
-  }
-  talk.restart("it has a new ledger");
-  return why;
-}
+/// One start of a node whose directory is open. Run has the steps, and the other functions follow in its order.
+class Start {
+ public:
+  Start(node::DurableState* durable, const config::Cluster& cluster, const StartUpTalk& talk)
+      : durable_(*durable), cluster_(cluster), talk_(talk), path_(durable->directory.path()) {}
 
-/// The table of the state, which need not be open yet; an empty one if it can't be read.
-Members MembersOnDisk(const node::DurableState& memory, const StartUpTalk& talk) {
-  const auto read = [](const storage::State& state) {
-    return kv::CheckFormat(state).ok() ? kv::MembersIn(state).value_or(Members{}) : Members{};
-  };
-  if (memory.state != nullptr) {
-    return read(*memory.state);
+  Status Run() {
+    CAIRN_RETURN_IF_ERROR(OpenLedger());
+    CAIRN_RETURN_IF_ERROR(OpenBaseAndState());
+    while (missing_) {
+      CAIRN_RETURN_IF_ERROR(Transfer(*std::exchange(missing_, std::nullopt)));
+      CAIRN_RETURN_IF_ERROR(OpenBaseAndState());
+    }
+    return ReplayChain();
   }
-  const auto state =
-      storage::State::Open(memory.directory.path(),
-                           {.read_only = true, .on_damage = StateOptions(memory, talk).on_damage});
-  return state.ok() ? read(*state.value()) : Members{};
-}
 
-/// Opens the file of the base. If that is missing or damaged, it fetches what is needed from the others.
-Status OpenOrFetchBase(node::DurableState* memory, const config::Cluster& cluster, bool verifies,
-                       const StartUpTalk& talk) {
-  const std::string& path = memory->directory.path();
-  Status status = storage::OpenBase(path, memory->ledger.get(), memory->base, verifies);
-  if (status.code() != Code::kIntegrity) {
-    return status;
+ private:
+  [[nodiscard]] storage::Ledger& ledger() const { return *durable_.ledger; }
+
+  // --- open
+
+  Status OpenLedger() {
+    storage::Ledger::Options options;
+    options.on_damage = [restart = talk_.restart](const Status& why) { restart(why.message()); };
+    options.on_reclaim_failure = [say = talk_.say](const Status& why) { say(why.message()); };
+    auto opened = storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis),
+                                         options, talk_.say);
+    CAIRN_RETURN_IF_ERROR(opened.status());
+    if (opened->salvaged) {
+      durable_.repaired.insert("ledger");
+    }
+    durable_.ledger = std::move(opened).value().ledger;
+    if (!ledger().holes().empty()) {
+      durable_.repaired.insert("blocks");
+    }
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(MigrateLedger(&durable_, talk_.inform)));
+    const Result<chain::SignerSeed> seed = storage::SigningSeedOf(durable_.directory, talk_.say);
+    CAIRN_RETURN_IF_ERROR(seed.status());
+    durable_.seed = seed.value();
+    return Status::Ok();
   }
-  talk.say(status.message());
-  memory->repaired.insert("checkpoint");
-  status = FetchBaseBeforeReplay(cluster, MembersOnDisk(*memory, talk), memory->directory,
-                                 memory->ledger.get(), talk.say);
-  if (status.code() == Code::kNotFound) {
-    return ForgetAndRestart(memory, status, talk);
+
+  /// Prepares the replay, up to the first thing that only the peers can supply. That is then in `missing_`.
+  Status OpenBaseAndState() {
+    const Status base = storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/false);
+    CAIRN_RETURN_IF_ERROR(base.ok() ? storage::TidyAroundBase(path_, ledger().base())
+                                    : FetchIfDamaged(base));
+    CAIRN_RETURN_IF_ERROR(SettleMembership(&durable_, cluster_, talk_));
+    // A transfer needs the state too, because that knows the members.
+    CAIRN_RETURN_IF_ERROR(std::exchange(has_opened_state_, true) ? Status::Ok() : OpenFirstState());
+    CAIRN_RETURN_IF_ERROR(missing_ ? Status::Ok() : MigrateState());
+    return missing_ ? Status::Ok() : OpenMachine();
   }
-  return status.ok() ? storage::OpenBase(path, memory->ledger.get(), memory->base, true) : status;
-}
 
-Status StartFromBase(node::DurableState* memory, const config::Cluster& cluster,
-                     const StartUpTalk& talk) {
-  const Status opened = OpenOrFetchBase(memory, cluster, /*verifies=*/false, talk);
-  return opened.ok() ? storage::TidyAroundBase(memory->directory.path(), memory->ledger->base())
-                     : opened;
-}
+  Status OpenFirstState() {
+    const Result<Slot> reloads_at = storage::FinishWrongState(path_, ledger().base());
+    CAIRN_RETURN_IF_ERROR(reloads_at.status());
+    durable_.reloads_at = reloads_at.value();
+    // A running node moves a damaged state away, and then restarts.
+    if (const Result<bool> there = storage::Exists(durable_.directory.Sub("state"));
+        there.ok() && !there.value() && ledger().head().tip > 0) {
+      durable_.repaired.insert("state");
+    }
+    const Status opened = OpenState();
+    return opened.code() == Code::kIntegrity ? QuarantineState(opened.message()) : opened;
+  }
 
-/// Replaces a state that has not reached the base by the state that the base has.
-Status LoadFromBase(node::DurableState* memory, const config::Cluster& cluster,
-                    const StartUpTalk& talk) {
-  const std::string& path = memory->directory.path();
-  const auto& inform = talk.inform ? talk.inform : talk.say;
-  memory->machine.reset();
-  memory->state.reset();
-  Clock::time_point said_at = Clock::now();
-  const auto load = [&] {
-    inform("loading the state from " + memory->base->get()->path());
-    return storage::LoadState(
-        path, *memory->base->get(), StateOptions(*memory, talk),
-        [&](std::uint64_t done, std::uint64_t all) {
-          if (Clock::now() - said_at >= kLoadIsToldEvery) {
-            said_at = Clock::now();
-            inform(fmt::format("loading the state: {} of {} MiB", done >> 20, all >> 20));
+  /// Deletes a state that lacks large values, so that the start rebuilds it. The old state stays until the
+  /// base and the chain are complete: it knows the members, and may be the only copy of some keys.
+  Status MigrateState() {
+    if (durable_.state == nullptr || !kv::CheckFormat(*durable_.state).ok()) {
+      return Status::Ok();  // OpenMachine replaces it.
+    }
+    const Result<std::uint64_t> placed = FindPlacedValues(&durable_, talk_.inform);
+    if (!placed.ok() || placed.value() == 0) {
+      return placed.status();
+    }
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(VerifyChain(ledger(), talk_.inform)));
+    CAIRN_RETURN_IF_ERROR(
+        FetchIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/true)));
+    if (missing_ || FetchIfLost(0)) {
+      missing_->advice = kMigrationAdvice;
+      return Status::Ok();
+    }
+    CAIRN_RETURN_IF_ERROR(BeginStateMigration(durable_.directory, placed.value(), talk_.inform));
+    CAIRN_RETURN_IF_ERROR(DeleteState());
+    return OpenState();
+  }
+
+  /// Opens the state machine on the state if that belongs to the chain, otherwise on the state of the base,
+  /// or on an empty one. These two belong to every chain.
+  Status OpenMachine() {
+    for (bool is_loaded = false;;) {
+      const Status format = durable_.state ? kv::CheckFormat(*durable_.state) : Status::Ok();
+      std::string why = format.message() + ".";
+      if (format.ok()) {
+        const Slot applied = durable_.state ? kv::PositionOf(*durable_.state)->applied : 0;
+        if (applied < ledger().base()) {
+          CAIRN_RETURN_IF_ERROR(FetchIfDamaged(LoadStateOfBase()));
+          if (missing_) {
+            return Status::Ok();
           }
-        });
-  };
-  Status status = load();
-  if (status.code() == Code::kIntegrity) {
-    status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
-    status = status.ok() ? load() : status;
-  }
-  if (!status.ok()) {
-    return status;
-  }
-  auto state = storage::State::Open(path, StateOptions(*memory, talk));
-  if (!state.ok()) {
-    return state.status();
-  }
-  memory->state = std::move(state).value();
-  return Status::Ok();
-}
-
-/// Fetches the lost blocks that a replay from slot `from` needs, and those that the replica wants in memory.
-Status FetchFor(node::DurableState* memory, const config::Cluster& cluster, Slot from,
-                const StartUpTalk& talk) {
-  const Slot needed = std::min(from, memory->ledger->head().decided);
-  const Status fetched = FetchBeforeReplay(cluster, MembersOnDisk(*memory, talk), memory->directory,
-                                           needed, memory->ledger.get(), talk.say);
-  if (fetched.code() == Code::kNotFound) {
-    return ForgetAndRestart(memory, fetched, talk);
-  }
-  // If the others had pruned the lost blocks, the ledger has their base now.
-  return fetched.ok() && memory->ledger->base() != memory->base->slot()
-             ? StartFromBase(memory, cluster, talk)
-             : fetched;
-}
-
-/// Fetches what the base and the chain lack. The older release needs only the present values, so going
-/// back to it is safer than the usual advice for data that no node has.
-Status FetchForMigration(node::DurableState* memory, const config::Cluster& cluster,
-                         StartUpTalk talk) {
-  const std::string go_back =
-      ". But first try the previous release: only the migration needs all of these data, and it "
-      "has kept the state. With that release, run `cairn prune` for a damaged checkpoint, or move "
-      "to a new cluster with `cairn export` and `cairn import` for lost blocks";
-  talk.say = [say = talk.say, go_back](const std::string& line) {
-    say(line.find("If no node has") == std::string::npos ? line : line + go_back);
-  };
-  Status status = OpenOrFetchBase(memory, cluster, /*verifies=*/true, talk);
-  status = status.ok() ? FetchFor(memory, cluster, 0, talk) : status;
-  return status.code() == Code::kIntegrity ? Status::Integrity(status.message() + go_back) : status;
-}
-
-/// Replaces a state that lacks large values by an empty one, which the start then rebuilds.
-Status MigrateState(node::DurableState* memory, const config::Cluster& cluster,
-                    const StartUpTalk& talk) {
-  if (!kv::CheckFormat(*memory->state).ok()) {
-    return Status::Ok();  // OpenMachine replaces it.
-  }
-  const auto& inform = talk.inform ? talk.inform : talk.say;
-  const Result<std::uint64_t> placed = FindPlacedValues(memory, inform);
-  if (!placed.ok() || placed.value() == 0) {
-    return placed.status();
-  }
-  // The old state stays until the base and the chain are complete: it knows the members, and may be
-  // the only copy of some keys.
-  if (Status verified = VerifyChain(*memory->ledger, inform); !verified.ok()) {
-    return SalvageNext(memory->directory.path(), verified, talk);
-  }
-  Status status = FetchForMigration(memory, cluster, talk);
-  status = status.ok() ? DeleteStateWithPlacedValues(memory, placed.value(), inform) : status;
-  if (!status.ok()) {
-    return status;
-  }
-  auto state = storage::State::Open(memory->directory.path(), StateOptions(*memory, talk));
-  if (!state.ok()) {
-    return state.status();
-  }
-  memory->state = std::move(state).value();
-  return Status::Ok();
-}
-
-/// Opens the state machine on the state if that belongs to the chain, otherwise on that of the base, or on an
-/// empty one.
-Status OpenMachine(node::DurableState* memory, const config::Cluster& cluster,
-                   const StartUpTalk& talk) {
-  for (bool is_loaded = false;
-       ;) {  // An empty state belongs to every chain, and so does its base's.
-    std::string why;
-    if (Status known = kv::CheckFormat(*memory->state); !known.ok()) {
-      why = known.message() + ".";
-    } else if (kv::PositionOf(*memory->state)->applied < memory->base->slot()) {
-      if (Status loaded = LoadFromBase(memory, cluster, talk); !loaded.ok()) {
-        return loaded;
-      }
-      is_loaded = true;
-      continue;
-    } else {
-      memory->machine =
-          std::make_unique<kv::StateMachine>(memory->state.get(), memory->genesis.max_sessions);
-      if (Status mended = FetchFor(memory, cluster, memory->machine->applied(), talk);
-          !mended.ok()) {
-        return mended;
-      }
-      if (memory->machine->applied() < memory->base->slot()) {
-        continue;
-      }
-      const auto belongs = BelongsTo(*memory->machine, *memory->ledger);
-      if (!belongs.ok()) {
-        return SalvageNext(memory->directory.path(), belongs.status(), talk);
-      }
-      if (belongs.value()) {
-        return Status::Ok();
-      }
-      why = "the state in " + memory->directory.Sub("state") + " does not belong to this chain.";
-    }
-    if (is_loaded) {
-      return Status::Integrity("the state in " + memory->base->get()->path() +
-                               " can't be used: " + why);
-    }
-    memory->machine.reset();
-    memory->state.reset();
-    memory->repaired.insert("state");
-    auto fresh = FreshState(*memory, why, talk);
-    if (!fresh.ok()) {
-      return fresh.status();
-    }
-    memory->state = std::move(fresh).value();
-  }
-}
-
-void TakeLedger(storage::OpenedLedger opened, node::DurableState* memory) {
-  memory->ledger = std::move(opened.ledger);
-  if (opened.salvaged) {
-    memory->repaired.insert("ledger");
-  }
-  if (!memory->ledger->holes().empty()) {
-    memory->repaired.insert("blocks");
-  }
-}
-
-/// Records that this node is a member of a formed cluster, whatever happens to its ledger later.
-Status NoteMembership(node::DurableState* memory) {
-  const replica::LedgerHead& head = memory->ledger->head();
-  if (head.decided > 0) {
-    const auto first = memory->ledger->Read(1);
-    return memory->directory.NoteFormed(first.ok() ? first.value()->hash : Hash{});
-  }
-  if (memory->directory.identity().formed) {
-    return Status::Ok();
-  }
-  const Result<std::string> proof = storage::FindProofOfMembership(memory->directory.path());
-  if (!proof.ok()) {
-    return proof.status();
-  }
-  return proof->empty() ? Status::Ok() : memory->directory.NoteFormed(Hash{});
-}
-
-/// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
-Status OpenHistory(node::DurableState* memory, const StartUpTalk& talk) {
-  auto history = storage::HistoryStore::Open(memory->directory.path(), memory->ledger.get(),
-                                             memory->machine->applied(), talk.say, memory->base);
-  if (!history.ok()) {
-    return history.status();
-  }
-  memory->history = std::move(history).value();
-  memory->recovered.heads = replica::ReadSigners(memory->machine->signers().last, [&](Slot slot) {
-    const Result<BlockPtr> block = memory->ledger->Read(slot);
-    return block.ok() ? block.value() : nullptr;
-  });
-  Result<std::vector<std::string>> kept = memory->history->KeptHeads();
-  if (!kept.ok()) {
-    return kept.status();
-  }
-  memory->recovered.heads.kept = std::move(kept).value();
-  return Status::Ok();
-}
-
-Status RecallLedger(node::DurableState* memory, const StartUpTalk& talk) {
-  memory->recovered.holes = memory->ledger->holes();
-  memory->recovered.commits = memory->ledger->commits();
-  memory->recovered.block_bytes = storage::BytesOfFiles(memory->directory.Sub("ledger"));
-  if (const std::shared_ptr<storage::CheckpointFile> file = memory->base->get()) {
-    memory->recovered.base = {file->index()->slot(), memory->base->blocks().back()->hash,
-                              file->index()->digest(), file->index()->version()};
-  }
-  memory->checkpoints =
-      std::make_unique<storage::CheckpointStore>(memory->directory.path(), memory->base);
-  Result<std::vector<replica::HeldFile>> files = memory->checkpoints->Load(talk.say);
-  if (!files.ok()) {
-    return files.status();
-  }
-  memory->recovered.files = std::move(files).value();
-  return Status::Ok();
-}
-
-/// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
-void RecallEra(node::DurableState* memory) {
-  const std::vector<kv::Skip>& skips = memory->machine->skips().all();
-  if (memory->ledger->era().IsZero() && !skips.empty()) {
-    if (const Result<BlockPtr> closing = memory->ledger->Read(skips.back().slot); closing.ok()) {
-      memory->ledger->SetEra(closing.value()->hash);
-    }
-  }
-  memory->recovered.era = memory->ledger->era();
-}
-
-std::string ShortHash(const Hash& hash) { return hash.Hex().substr(0, 12); }
-
-/// The genesis block with this hash. If no cluster of the file's name has it, the result is the file's own,
-/// which the directory then refuses.
-BlockPtr GenesisWithHash(const std::optional<Hash>& hash, const config::Cluster& cluster) {
-  BlockPtr of_file = chain::MakeGenesis(config::ParametersOf(cluster));
-  if (!hash || *hash == of_file->hash) {
-    return of_file;
-  }
-  const std::vector<BlockPtr> possible = config::PossibleGenesisBlocks(cluster);
-  const auto found = std::ranges::find(possible, *hash, &Block::hash);
-  return found != possible.end() ? *found : of_file;
-}
-
-Status MadeForOtherNodes(const node::DurableState& memory, const std::string& instead) {
-  return Status::Usage(fmt::format(
-      "the data directory {0} was made to form a cluster of {1}, and has no decided block. {2}, "
-      "move it away with `mv -T {0} {0}.unused`, and start this node again",
-      memory.directory.path(), text::NodesText(memory.genesis.nodes), instead));
-}
-
-Result<Founding> AwaitFoundingAloud(const config::Cluster& cluster, NodeId self,
-                                    const StartUpTalk& talk) {
-  return AwaitFounding(
-      cluster, self,
-      [&talk](const std::string& line) {
-        talk.say(line);
-        if (talk.waits) {
-          talk.waits(line);
+          is_loaded = true;
+          continue;
         }
-      },
-      talk.between_tries);
-}
+        // The replica also needs the last decided block in memory.
+        if (FetchIfLost(std::min(applied, ledger().head().decided))) {
+          return Status::Ok();
+        }
+        durable_.machine =
+            std::make_unique<kv::StateMachine>(durable_.state.get(), durable_.genesis.max_sessions);
+        const Result<bool> belongs = BelongsTo(*durable_.machine, ledger());
+        if (!belongs.ok() || belongs.value()) {
+          return SalvageIfDamaged(belongs.status());
+        }
+        why = "the state in " + durable_.directory.Sub("state") + " does not belong to this chain.";
+      }
+      if (is_loaded) {
+        return Status::Integrity("the state in " + durable_.base->get()->path() +
+                                 " can't be used: " + why);
+      }
+      CAIRN_RETURN_IF_ERROR(QuarantineState(why));
+    }
+  }
 
-Status Join(node::DurableState* memory, const Founding& founding, const StartUpTalk& talk) {
-  if (founding.genesis->hash != memory->directory.identity().cluster) {
-    return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
+  Status LoadStateOfBase() {
+    CAIRN_RETURN_IF_ERROR(DeleteState());
+    talk_.inform("loading the state from " + durable_.base->get()->path());
+    Micros logged_at = system::MonotonicNow();
+    const auto progress = [&](std::uint64_t done, std::uint64_t all) {
+      if (const Micros now = system::MonotonicNow(); now - logged_at >= kLoadProgressEvery) {
+        logged_at = now;
+        talk_.inform(fmt::format("loading the state: {} of {} MiB", done >> 20, all >> 20));
+      }
+    };
+    CAIRN_RETURN_IF_ERROR(
+        storage::LoadState(path_, *durable_.base->get(), StateOptions(), progress));
+    return OpenState();
   }
-  // The key comes first: a start that finds block 1 in the identity does not join again.
-  if (Status noted = node::NoteJoinedKey(memory->directory, founding.key); !noted.ok()) {
-    return noted;
-  }
-  if (Status noted = memory->directory.NoteFormed(founding.formed); !noted.ok()) {
-    return noted;
-  }
-  memory->joins = true;
-  const auto& inform = talk.inform ? talk.inform : talk.say;
-  inform(fmt::format("joins the cluster whose block 1 is {}; node {} has it up to slot {}",
-                     ShortHash(founding.formed), founding.from, founding.decided));
-  return Status::Ok();
-}
 
-/// Opens the directory. An empty one gets the genesis block of the cluster whose key the file has, or else
-/// that of the file's nodes.
-Result<node::DurableState> OpenDirectory(const std::string& path, const config::Cluster& cluster,
-                                         NodeId self, const StartUpTalk& talk) {
-  const std::optional<Hash> known = storage::DataDirectory::PeekGenesis(path);
-  const bool joins = !known && !cluster.cluster_key.empty();
-  const Result<Founding> founding =
-      joins ? AwaitFoundingAloud(cluster, self, talk)
-            : Result<Founding>(Founding{GenesisWithHash(known, cluster)});
-  if (!founding.ok()) {
-    return founding.status();
-  }
-  const Block& genesis = *founding->genesis;
-  auto directory = storage::DataDirectory::Open(path, genesis.hash, cluster.name, self, talk.say);
-  if (!directory.ok()) {
-    return directory.status();
-  }
-  node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
-  memory.restart = talk.restart;
-  memory.genesis = chain::ReadGenesis(genesis).value();
-  const auto& inform = talk.inform ? talk.inform : talk.say;
-  inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self, cluster.name,
-                     ShortHash(genesis.hash), memory.directory.path(),
-                     memory.directory.created() ? ", new" : ""));
-  if (Status joined = joins ? Join(&memory, founding.value(), talk) : Status::Ok(); !joined.ok()) {
-    return joined;
-  }
-  return memory;
-}
+  // --- the state's folder
 
-/// A directory that belongs to no cluster yet joins the one whose key the file has. Without a key it may form
-/// one, but only of the nodes for which it was made.
-Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& cluster,
-                        const StartUpTalk& talk) {
-  const storage::Identity& identity = memory->directory.identity();
-  if (identity.formed) {
+  [[nodiscard]] storage::State::Options StateOptions() const {
+    storage::State::Options options;
+    options.writes_tallies = true;
+    options.on_damage = [path = path_, restart = talk_.restart](const Status& damage) {
+      restart(storage::HandleDamage(path, DamagedPart::kState, damage.message()).message);
+    };
+    return options;
+  }
+
+  Status OpenState() {
+    CAIRN_CHECK(durable_.state == nullptr, "a state is opened only once");
+    auto state = storage::State::Open(path_, StateOptions());
+    CAIRN_RETURN_IF_ERROR(state.status());
+    durable_.state = std::move(state).value();
     return Status::Ok();
   }
-  if (!cluster.cluster_key.empty()) {
-    const Result<Founding> founding = AwaitFoundingAloud(cluster, identity.node, talk);
-    return founding.ok() ? Join(memory, founding.value(), talk) : founding.status();
+
+  Status DeleteState() {
+    return RemoveState([this] { return storage::DeleteDerived(path_, "state"); });
   }
-  // A crash in the middle of Join may have left a key, which the file no longer asks for.
-  return memory->genesis == config::ParametersOf(cluster)
-             ? node::ForgetJoinedKey(memory->directory)
-             : MadeForOtherNodes(*memory, cluster.path +
-                                              " names other nodes: use the file that it was made "
-                                              "with. Or, if that cluster has never formed");
-}
+
+  /// Moves the state to quarantine/, and opens an empty one.
+  Status QuarantineState(const std::string& why) {
+    durable_.repaired.insert("state");
+    CAIRN_RETURN_IF_ERROR(RemoveState([&] {
+      const auto moved = storage::HandleDamage(path_, DamagedPart::kState, why);
+      if (moved.status.ok()) {
+        talk_.say(moved.message);
+      }
+      return moved.status;
+    }));
+    return OpenState();
+  }
+
+  /// Closes the state, and calls `remove` for its folder. A database that can't be closed keeps its lock on
+  /// that path, so only a new process can open another one there.
+  Status RemoveState(const std::function<Status()>& remove) {
+    durable_.machine.reset();
+    const bool is_closed = storage::State::Close(std::move(durable_.state));
+    CAIRN_RETURN_IF_ERROR(remove());
+    if (is_closed) {
+      return Status::Ok();
+    }
+    const std::string why = "the old state in " + path_ + " has failed, and is rebuilt";
+    talk_.restart(why);
+    return Status::Other(why);
+  }
+
+  // --- transfer
+
+  /// Passes the status of a read of the base's file on, unless the peers can repair that file.
+  Status FetchIfDamaged(const Status& base) {
+    if (base.code() != Code::kIntegrity || repaired_base_ == ledger().base()) {
+      return base;
+    }
+    talk_.say(base.message());
+    durable_.repaired.insert("checkpoint");
+    repaired_base_ = ledger().base();
+    missing_.emplace();
+    return Status::Ok();
+  }
+
+  /// Returns whether blocks from this slot on are lost, and must be fetched.
+  bool FetchIfLost(Slot from) {
+    if (replica::StartupTransfer::LacksBlocks(ledger().holes(), from)) {
+      missing_ = {from};
+    }
+    return missing_.has_value();
+  }
+
+  Status Transfer(const Missing& missing) {
+    const bool has_members = durable_.state && kv::CheckFormat(*durable_.state).ok();
+    const Members members =
+        has_members ? kv::MembersIn(*durable_.state).value_or(Members{}) : Members{};
+    Status status =
+        RunTransfer(missing, cluster_, members, durable_.directory, &ledger(), talk_.say);
+    if (status.code() == Code::kNotFound) {
+      durable_.ledger.reset();
+      CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
+      // A new ledger keeps the incarnation that the log has named. If this fails, the next start makes one.
+      (void)storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis), {},
+                                   talk_.say);
+      talk_.restart("it has a new ledger");
+    }
+    return status;
+  }
+
+  /// Passes the status of a read of the ledger on. After damage the node restarts, and salvages the ledger.
+  Status SalvageIfDamaged(const Status& read) {
+    if (read.code() == Code::kIntegrity) {
+      const auto marked = storage::HandleDamage(path_, DamagedPart::kLedger, read.message());
+      CAIRN_RETURN_IF_ERROR(marked.status);
+      talk_.restart(marked.message);
+    }
+    return read;
+  }
+
+  // --- replay
+
+  Status ReplayChain() {
+    CAIRN_RETURN_IF_ERROR(DescribeLedger());
+    const Micros began = system::MonotonicNow();
+    const Slot applied = durable_.machine->applied();
+    const ReplayOf of{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
+                      durable_.machine.get()};
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(Replay(of, &durable_.recovered, talk_.progress)));
+    RestoreEra();
+    CAIRN_RETURN_IF_ERROR(OpenHistory());
+    const replica::LedgerHead& head = durable_.recovered.head;
+    talk_.inform(
+        fmt::format("{} blocks verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
+                    head.tip - applied, durable_.machine->applied() - applied,
+                    static_cast<double>(system::MonotonicNow() - began) / kSecond, head.tip,
+                    durable_.recovered.blocks.back()->hash.Hex(), head.decided));
+    return Status::Ok();
+  }
+
+  /// Tells the replica of the ledger's holes, and of all checkpoint files.
+  Status DescribeLedger() {
+    replica::Recovered& recovered = durable_.recovered;
+    recovered.holes = ledger().holes();
+    recovered.commits = ledger().commits();
+    recovered.block_bytes = storage::BytesOfFiles(durable_.directory.Sub("ledger"));
+    if (const std::shared_ptr<storage::CheckpointFile> file = durable_.base->get()) {
+      recovered.base = {file->index()->slot(), durable_.base->blocks().back()->hash,
+                        file->index()->digest(), file->index()->version()};
+    }
+    durable_.checkpoints = std::make_unique<storage::CheckpointStore>(path_, durable_.base);
+    Result<std::vector<replica::HeldFile>> files = durable_.checkpoints->Load(talk_.say);
+    CAIRN_RETURN_IF_ERROR(files.status());
+    recovered.files = std::move(files).value();
+    return Status::Ok();
+  }
+
+  /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
+  void RestoreEra() {
+    const std::vector<kv::Skip>& skips = durable_.machine->skips().all();
+    if (ledger().era().IsZero() && !skips.empty()) {
+      if (const Result<BlockPtr> closing = ledger().Read(skips.back().slot); closing.ok()) {
+        ledger().SetEra(closing.value()->hash);
+      }
+    }
+    durable_.recovered.era = ledger().era();
+  }
+
+  /// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
+  Status OpenHistory() {
+    auto history = storage::HistoryStore::Open(path_, &ledger(), durable_.machine->applied(),
+                                               talk_.say, durable_.base);
+    CAIRN_RETURN_IF_ERROR(history.status());
+    durable_.history = std::move(history).value();
+    durable_.recovered.heads =
+        replica::ReadSigners(durable_.machine->signers().last, [&](Slot slot) {
+          const Result<BlockPtr> block = ledger().Read(slot);
+          return block.ok() ? block.value() : nullptr;
+        });
+    Result<std::vector<std::string>> kept = durable_.history->KeptHeads();
+    CAIRN_RETURN_IF_ERROR(kept.status());
+    durable_.recovered.heads.kept = std::move(kept).value();
+    return Status::Ok();
+  }
+
+  node::DurableState& durable_;
+  const config::Cluster& cluster_;
+  const StartUpTalk& talk_;
+  const std::string path_;
+  std::optional<Missing> missing_;
+  std::optional<Slot> repaired_base_;  // each file gets one repair, so that the loop ends
+  bool has_opened_state_ = false;
+};
 
 }  // namespace
 
 Result<node::DurableState> StartUp(const std::string& path, const config::Cluster& cluster,
-                                   NodeId self, const StartUpTalk& talk) {
-  if (Status room = CheckRoom(path); !room.ok()) {
-    return room;
-  }
-  Result<node::DurableState> found = OpenDirectory(path, cluster, self, talk);
-  if (!found.ok()) {
-    return found.status();
-  }
-  node::DurableState memory = std::move(found).value();
-  const BlockPtr genesis = chain::MakeGenesis(memory.genesis);
-  const auto& inform = talk.inform ? talk.inform : talk.say;
-  storage::Ledger::Options options;
-  options.on_damage = [restart = talk.restart](const Status& damage) { restart(damage.message()); };
-  options.on_reclaim_failure = [say = talk.say](const Status& why) { say(why.message()); };
-  auto recovery = storage::OpenOrSalvage(&memory.directory, genesis, options, talk.say);
-  if (!recovery.ok()) {
-    return recovery.status();
-  }
-  TakeLedger(std::move(recovery).value(), &memory);
-  if (Status migrated = MigrateLedger(&memory, inform); !migrated.ok()) {
-    return SalvageNext(memory.directory.path(), migrated, talk);
-  }
-  const Result<chain::SignerSeed> seed = storage::SigningSeedOf(memory.directory, talk.say);
-  if (!seed.ok()) {
-    return seed.status();
-  }
-  memory.seed = seed.value();
-  if (Status based = StartFromBase(&memory, cluster, talk); !based.ok()) {
-    return based;
-  }
-  if (Status noted = NoteMembership(&memory); !noted.ok()) {
-    return noted;
-  }
-  if (Status joined = JoinUnlessFormed(&memory, cluster, talk); !joined.ok()) {
-    return joined;
-  }
-  if (Status opened = OpenState(&memory, talk); !opened.ok()) {
-    return opened;
-  }
-  if (Status migrated = MigrateState(&memory, cluster, talk); !migrated.ok()) {
-    return migrated;
-  }
-  if (Status opened = OpenMachine(&memory, cluster, talk); !opened.ok()) {
-    return opened;
-  }
-  if (Status recalled = RecallLedger(&memory, talk); !recalled.ok()) {
-    return recalled;
-  }
-  const auto began = Clock::now();
-  const Slot applied = memory.machine->applied();
-  const ReplayOf of{memory.ledger.get(), memory.directory.Sub("ledger"), memory.state.get(),
-                    memory.machine.get()};
-  if (Status replayed = Replay(of, &memory.recovered, talk.progress); !replayed.ok()) {
-    return SalvageNext(memory.directory.path(), replayed, talk);
-  }
-  RecallEra(&memory);
-  if (Status opened = OpenHistory(&memory, talk); !opened.ok()) {
-    return opened;
-  }
-  const std::chrono::duration<double> took = Clock::now() - began;
-  const replica::LedgerHead& head = memory.recovered.head;
-  inform(fmt::format("{} blocks verified, {} replayed in {:.2f} s; tip {} ({}), decided {}",
-                     head.tip - applied, memory.machine->applied() - applied, took.count(),
-                     head.tip, ShortHash(memory.recovered.blocks.back()->hash), head.decided));
-  return memory;
+                                   NodeId self, StartUpTalk talk) {
+  talk.inform = talk.inform ? talk.inform : talk.say;
+  CAIRN_RETURN_IF_ERROR(CheckRoom(path));
+  Result<node::DurableState> opened = OpenDirectory(path, cluster, self, talk);
+  CAIRN_RETURN_IF_ERROR(opened.status());
+  node::DurableState durable = std::move(opened).value();
+  CAIRN_RETURN_IF_ERROR(Start(&durable, cluster, talk).Run());
+  return durable;
 }
 
 }  // namespace cairn::start

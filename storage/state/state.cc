@@ -38,6 +38,9 @@ State::Impl::~Impl() {
       (refusals->any() ||
        (db->GetIntProperty(rocksdb::DB::Properties::kBackgroundErrors, &errors) && errors > 0))) {
     LeaveOpen(std::move(db), std::move(env));
+    if (left_open != nullptr) {
+      *left_open = true;
+    }
   }
   refusals->StopAtWrites("could not close " + path + ": ");
 }
@@ -186,6 +189,15 @@ Result<std::unique_ptr<State>> State::Open(const std::string& directory, const O
 State::State(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 State::~State() = default;
+
+bool State::Close(std::unique_ptr<State> state) {
+  bool left_open = false;
+  if (state != nullptr) {
+    state->impl_->left_open = &left_open;
+    state.reset();
+  }
+  return !left_open;
+}
 
 std::optional<std::string> State::Get(std::string_view key) const { return impl_->Get(key); }
 

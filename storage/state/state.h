@@ -61,6 +61,9 @@ class State final : public kv::Table {
   static Result<std::unique_ptr<State>> Open(const std::string& directory, const Options& options);
   /// Waits for the writer. The active overlay is lost, as in a crash.
   ~State() override;
+  /// Destroys the state, which may be null. Returns false if its database stays open after an error
+  /// (files/left_open.h): this process can't open another one at that path then.
+  [[nodiscard]] static bool Close(std::unique_ptr<State> state);
 
   // A failed read or write ends the process (on_damage, or StopNow), because a state in doubt must
   // not be served. Errors of the writer and of RocksDB's own threads are noticed at the end of the

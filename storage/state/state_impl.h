@@ -32,7 +32,8 @@ struct State::Impl {
   std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
   std::uint64_t generation = 0;
   bool rebuilding = false;
-  bool in_block = false;  // Between BeginBlock and EndBlock.
+  bool* left_open = nullptr;  // If set, the destructor reports there that the database stays open.
+  bool in_block = false;      // Between BeginBlock and EndBlock.
   std::uint64_t loaded_bytes = 0;
 
   ~Impl();

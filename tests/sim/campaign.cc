@@ -8,6 +8,7 @@
 #include "sim/answer_check.h"
 #include "sim/changes.h"
 #include "sim/client.h"
+#include "sim/damaged_starts.h"
 #include "sim/doors.h"
 #include "sim/full_disks.h"
 #include "sim/history.h"
@@ -275,6 +276,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure) {
     report.failure = HealAndSettle(world, doors, clients, plan);
+  }
+  if (!report.failure && plan.all_start_damaged) {
+    report.failure = AllStartDamaged(&world);
   }
   Prover prover(&world);
   if (!report.failure) {

@@ -28,6 +28,7 @@ class Disk {
   /// Writes one synced batch. If a crash comes first, nothing of it is written.
   void Commit(const replica::LedgerWrite& write) {
     blocks_.resize(write.head.tip + 1);
+    rotten_ = rotten_ > write.head.tip ? 0 : rotten_;
     if (write.base && HasFile(write.base->block->slot(), write.base->digest)) {
       MoveBase(FileAt(write.base->block->slot()));
     }
@@ -62,6 +63,8 @@ class Disk {
     blocks_.resize(1);
     rotten_ = 0;
     base_ = nullptr;
+    base_file_ = BaseFile::kReadable;
+    files_.clear();
     rotten_part_.reset();
   }
   /// Whether the cluster that the node belongs to had formed.
@@ -74,10 +77,26 @@ class Disk {
   /// The same for a part of the base's file.
   void RotPart(std::optional<std::size_t> part) { rotten_part_ = part; }
   [[nodiscard]] std::optional<std::size_t> rotten_part() const { return rotten_part_; }
-  [[nodiscard]] bool damaged() const { return rotten() || rotten_part_; }
+  /// Only a start notices these, so the node must be down.
+  enum class BaseFile : std::uint8_t { kReadable, kIndexRotten, kMissing };
+  void DamageBaseFile(BaseFile damage) { base_file_ = damage; }
+  [[nodiscard]] BaseFile base_file() const { return base_file_; }
+  [[nodiscard]] bool damaged() const {
+    return rotten() || rotten_part_ || base_file_ != BaseFile::kReadable;
+  }
+  [[nodiscard]] std::vector<replica::Hole> holes() const {
+    return rotten() ? std::vector<replica::Hole>{{rotten_, rotten_, blocks_.at(rotten_)->hash}}
+                    : std::vector<replica::Hole>();
+  }
 
   /// It replaces a file of the same slot.
-  void StoreFile(const CheckpointPtr& file) { files_[file->base.slot] = file; }
+  void StoreFile(const CheckpointPtr& file) {
+    files_[file->base.slot] = file;
+    if (file == base_) {
+      base_file_ = BaseFile::kReadable;
+      rotten_part_.reset();
+    }
+  }
   void RemoveFile(Slot slot) { files_.erase(slot); }
   /// Null if there is none.
   [[nodiscard]] CheckpointPtr FileAt(Slot slot) const {
@@ -95,7 +114,6 @@ class Disk {
     files_.erase(files_.begin(), files_.lower_bound(base_slot()));
     StoreFile(base_);
     rotten_ = rotten_ <= base_slot() ? 0 : rotten_;
-    rotten_part_.reset();
   }
   /// Null if there is none.
   [[nodiscard]] const CheckpointPtr& base() const { return base_; }
@@ -110,7 +128,8 @@ class Disk {
   }
   [[nodiscard]] replica::Part Serve(const replica::FetchPart& ask) const {
     replica::Part part{ask.slot, ask.of_index, ask.at};
-    if (!HasFile(ask.slot, ask.digest)) {
+    if (!HasFile(ask.slot, ask.digest) ||
+        (ask.slot == base_slot() && base_file_ != BaseFile::kReadable)) {
       return part;
     }
     const CheckpointPtr file = FileAt(ask.slot);
@@ -168,9 +187,7 @@ class Disk {
     for (Slot slot = base_slot(); slot <= head_.tip; ++slot) {
       recovered.block_bytes += blocks_.at(slot)->encoded.size();
     }
-    if (rotten()) {
-      recovered.holes.push_back({rotten_, rotten_, blocks_.at(rotten_)->hash});
-    }
+    recovered.holes = holes();
     for (Slot slot = recovered.head.decided; slot <= head_.tip; ++slot) {
       recovered.blocks.push_back(blocks_.at(slot));
     }
@@ -190,6 +207,7 @@ class Disk {
   bool member_ = false;
   std::map<Slot, CheckpointPtr> files_;
   CheckpointPtr base_;
+  BaseFile base_file_ = BaseFile::kReadable;
   std::optional<std::size_t> rotten_part_;
 };
 

@@ -55,6 +55,8 @@ class Striker {
       case FaultKind::kRotBlock:
         world_->RotBlock(Any(), dice_.Next());
         return;
+      case FaultKind::kRotAndRestart:
+        return world_->RotAndRestart(Any(), dice_.Next());
       case FaultKind::kRollingRestart:
         return RollingRestart();
       case FaultKind::kLongDown:
@@ -384,6 +386,15 @@ void DrawPruning(Plan* plan) {
   add(FaultKind::kLongDown, random.Below(2), 10, 70);
 }
 
+/// In some plans nodes can't start without their peers. Uses its own random numbers.
+void DrawDamagedStarts(Plan* plan) {
+  Random random(plan->seed * 198'491'317 + 41);
+  for (std::uint64_t i = random.Chance(0.3) ? random.Between(1, 3) : 0; i > 0; --i) {
+    AddStep(plan, FaultKind::kRotAndRestart, 10, 99, random);
+  }
+  plan->all_start_damaged = random.Chance(0.15);
+}
+
 /// In some plans the members change. These begin with few nodes and have no hardship, which pays for the
 /// changes. Uses its own random numbers.
 void DrawChanges(Plan* plan) {
@@ -486,6 +497,7 @@ Plan PlanOf(std::uint64_t seed) {
   DrawHandovers(&plan);
   DrawPruning(&plan);
   DrawChanges(&plan);
+  DrawDamagedStarts(&plan);
   return plan;
 }
 

@@ -51,6 +51,7 @@ struct Fault {
     kPruneWithoutOne,
     kSpoilState,
     kChangeMembers,
+    kRotAndRestart,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;
@@ -83,6 +84,9 @@ struct Plan {
 
   /// Faults hit changes of members. Once all is healed, one more voter comes and the leader goes.
   bool changes_members = false;
+
+  /// Once all is healed, all nodes restart with damage at once.
+  bool all_start_damaged = false;
 
   /// At the end all ledgers are lost, or all but a few.
   bool lose_ledgers = false;

@@ -84,9 +84,7 @@ bool World::RunUntil(const std::function<bool()>& done, Micros limit) {
 
 void World::LoadState(Node& node) {
   LeftState left = std::exchange(node.left, {});
-  const BlockPtr& block = node.disk.Read(left.block ? left.block->slot() : 0);
-  if (left.block && block && block->hash == left.block->hash &&
-      block->slot() >= node.disk.base_slot() && pruning_.random.Chance(options_.state_survives)) {
+  if (left.block) {
     node.table = std::move(left.table);
   } else {
     node.table = std::make_unique<kv::MemoryTable>(node.disk.base() ? node.disk.base()->table
@@ -94,8 +92,8 @@ void World::LoadState(Node& node) {
   }
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
                                                     options_.session_rest, options_.piece_keys);
-  // The state is a separate file: rot in the ledger does not affect it.
   while (node.machine->applied() < node.disk.head().decided) {
+    CAIRN_CHECK(!node.disk.IsRotten(node.machine->applied() + 1), "a replay reads no rotten block");
     node.machine->Apply(*node.disk.Read(node.machine->applied() + 1));
   }
   node.decided_at_start = node.machine->applied();
@@ -103,14 +101,23 @@ void World::LoadState(Node& node) {
 
 void World::Start(NodeId id) {
   Node& node = nodes_.at(id);
-  if (node.replica || node.off || !MayStart(id)) {
+  if (node.replica || node.startup || node.off || !MayStart(id)) {
     return;
   }
   ++node.life;
   node.heard_speak = {};
   Trace("start " + std::to_string(id));
-  LoadState(node);
+  const BlockPtr& applied = node.left.block;
+  const BlockPtr& block = node.disk.Read(applied ? applied->slot() : 0);
+  if (!applied || !block || block->hash != applied->hash || block->slot() < node.disk.base_slot() ||
+      !pruning_.random.Chance(options_.state_survives)) {
+    node.left = {};
+  }
   node.holes_known = node.disk.rotten();
+  if (BeginTransfer(id)) {
+    return;
+  }
+  LoadState(node);
   node.clock = node.looked_at = now_;
   node.stood = 0;
   node.beats = {};

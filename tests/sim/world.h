@@ -5,7 +5,6 @@
 //
 // Invariants are checked after every step; failure() returns a breach as a sentence.
 
-#include <array>
 #include <functional>
 #include <map>
 #include <memory>
@@ -27,6 +26,7 @@
 #include "sim/hardship.h"
 #include "sim/invariants.h"
 #include "sim/labour.h"
+#include "sim/node.h"
 #include "sim/random.h"
 #include "sim/roll.h"
 #include "sim/situations.h"
@@ -122,6 +122,10 @@ class World {
   /// knows that the block is lost, and fetches it. If the block is pruned, a part of the base
   /// rots in its place. Returns false like LoseDisk.
   bool RotBlock(NodeId node, std::uint64_t dice);
+  /// Restarts the node with damage that no start can pass: a rotten newest block, or an unreadable base.
+  void RotAndRestart(NodeId node, std::uint64_t dice);
+  /// Kills the node and deletes its state, so that its start reads all damage that the caller does to the disk.
+  Disk& DamageDisk(NodeId node);
   /// The node's state gets a row that no block has written. Only one node of an era is ever hit, and only
   /// if the others are a quorum and can take checkpoints. Returns false if nothing happens.
   bool SpoilState(NodeId node);
@@ -209,6 +213,8 @@ class World {
 
   // Inspection.
   [[nodiscard]] bool Up(NodeId node) const { return nodes_.at(node).replica != nullptr; }
+  /// Whether the node fetches something before its replay.
+  [[nodiscard]] bool IsStarting(NodeId node) const { return nodes_.at(node).startup != nullptr; }
   /// Counts the starts of the node's process.
   [[nodiscard]] std::uint64_t life(NodeId node) const { return nodes_.at(node).life; }
   [[nodiscard]] const replica::Replica& replica(NodeId node) const {
@@ -270,8 +276,7 @@ class World {
   [[nodiscard]] static bool IsCopy(NodeId place) { return place > kCopies; }
   [[nodiscard]] static NodeId IdOf(NodeId place) { return place % kCopies; }
 
-  /// The parts of an unfinished file.
-  using Fetching = std::set<std::size_t>;
+  using Node = SimulatedNode;
   struct Pruning {
     Random random;
     CheckpointMaker maker;
@@ -290,63 +295,9 @@ class World {
     std::multimap<Slot, NodeSet> proposed = {};  // their voters
     std::function<void(NodeId)> on_proposal = {};
   };
-  /// The state that a process has left behind.
-  struct LeftState {
-    std::unique_ptr<kv::MemoryTable> table = nullptr;
-    BlockPtr block = nullptr;  // the last one that is applied
-  };
-
-  struct Node {
-    explicit Node(Disk d) : disk(std::move(d)) {}
-    Disk disk;
-    std::unique_ptr<kv::MemoryTable> table;
-    std::unique_ptr<kv::StateMachine> machine;
-    std::unique_ptr<replica::Replica> replica;
-    std::uint64_t life = 0;
-    ClusterVersion speaks = kNewestVersion;  // of its program
-    // The greatest version that each node has told this life that it speaks.
-    std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
-    std::vector<Member> file;  // the nodes of its cluster file
-    bool joins = false;        // that file has the cluster key
-    bool off = false;          // there is no such machine now
-    std::size_t machines = 0;
-    Slot kept = 0;             // the size of the last head that it has kept
-    Micros notice_at = 0;      // when it may next be told of its removal
-    bool lost = false;         // its disk was lost at least once
-    bool old = false;          // its disk was replaced by an old one
-    bool holes_known = false;  // this life knows that a block has rotted
-    Micros full_until = 0;
-    std::size_t reserve = 0;                    // bytes, while the disk is full
-    replica::Room room = replica::Room::kFree;  // as the replica knows it
-    Micros clock_offset = 0;
-    Micros clock = 0;      // of the replica, when it was last read
-    Micros looked_at = 0;  // the time of that reading
-    bool woken = false;    // by a message, since the last tick
-    Micros paused_until = 0;
-    Micros slow_until = 0;
-    Micros slow_sync = 0;
-    Micros stood = 0;  // the time for which long syncs have stopped the replica's clock
-    ByNode<paxos::Heartbeat> beats;  // the last one to each node
-    bool moved_out = false;          // its address is that of its copy
-    bool was_leading = false;
-    bool terminates = false;
-    std::optional<replica::Effects> syncing;  // a write is under way
-    Inbox inbox;                              // waits for the write or the pause
-    Micros worked = 0;                        // processor time used in this turn
-    std::size_t questions = 0;                // requests for the chain that were taken
-    std::size_t questions_open = 0;
-    std::map<replica::Token, OnAnswer> calls;
-    std::optional<bool> kill_at_commit;  // true: before the write
-    LeftState left;
-    Slot decided_at_start = 0;
-    Micros backup_until = 0;
-    std::shared_ptr<Fetching> fetching;
-    std::shared_ptr<Slot> taking;   // the checkpoint that it writes
-    std::optional<Micros> move_at;  // when the archive is written, and the base can move
-  };
 
   bool RunOne();
-  /// Gives the node the state after its last decided block.
+  /// Gives the node the state after its last decided block, from `left` or else from its base.
   void LoadState(Node& node);
   void ScheduleTick(NodeId id);
   void AwaitDeparture(NodeId id, Micros until, Micros down_for);
@@ -382,8 +333,10 @@ class World {
   bool MayStart(NodeId id);
   /// Once a disk needs a newer program than a node has, that node gets the newest one.
   void MendPrograms();
-  /// Commits the node's write, and checks the version in its head.
+  /// Commits the write of the node's replica.
   void Commit(NodeId id);
+  /// Commits a write, and checks the version in the node's head.
+  void CommitWrite(NodeId id, const replica::LedgerWrite& write);
   /// The node writes or sends these blocks.
   void CheckGate(NodeId id, std::span<const BlockPtr> blocks);
   void CheckVersionOf(NodeId id, const replica::Outbound& message);
@@ -412,6 +365,8 @@ class World {
   void CheckRules(NodeId id);
   [[nodiscard]] std::size_t Forgetful() const;
   [[nodiscard]] bool HasForgotten(NodeId id) const;
+  /// Whether a majority remains if the node loses its disk.
+  [[nodiscard]] bool MayLose(NodeId id) const;
   /// The node has learned that its memory is outdated (R7): it starts a new life with an empty
   /// disk.
   void BeginAnew(NodeId id);
@@ -456,11 +411,24 @@ class World {
   // Fetching files (world_install.cc).
   /// Reports a rotten part of the base until it is mended.
   void Scrub(NodeId id);
+  void ServeParts(NodeId id, const replica::Effects& effects);
   void WorkOnFiles(NodeId id, const replica::Effects& effects);
   void Store(NodeId id, const replica::FileStep& step);
   void FinishFile(NodeId id, const CheckpointPtr& file);
   /// Before the write is committed.
   void CheckNewBase(NodeId id, const replica::LedgerWrite& write);
+
+  // Starts that lack something for their replay (world_start.cc).
+  /// Returns false if the node lacks nothing.
+  bool BeginTransfer(NodeId id);
+  void ReportDamagedParts(NodeId id);
+  void PollTransfer(NodeId id);
+  void TransferTurn(NodeId id, const replica::Inbound* inbound);
+  /// Returns false if the node has died.
+  bool CarryOutTransfer(NodeId id);
+  /// Before the write is committed.
+  void CheckTransferWrite(NodeId id, const replica::LedgerWrite& write);
+  void GiveUpLedger(NodeId id);
 
   WorldOptions options_;
   Random random_;
@@ -478,6 +446,7 @@ class World {
   std::uint64_t trace_ = 0;
   replica::Token next_token_ = 1;
   NodeId last_leader_ = 0;
+  Micros led_at_ = 0;  // when the last heartbeat of a leader with a majority arrives
   std::uint64_t leader_changes_ = 0;
   BlockPtr genesis_;
   Invariants invariants_;

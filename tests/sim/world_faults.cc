@@ -24,6 +24,7 @@ void World::Kill(NodeId id) {
     }
     node.left = {std::move(node.table), node.disk.Read(node.machine->applied())};
   }
+  node.startup.reset();
   node.replica.reset();
   node.machine.reset();
   node.table.reset();
@@ -129,7 +130,7 @@ std::size_t World::Forgetful() const {
 
 bool World::RotBlock(NodeId id, std::uint64_t dice) {
   Disk& disk = nodes_.at(id).disk;
-  if (disk.head().decided < 2 || !Bears(NodeSet().set(id), {})) {
+  if (disk.head().decided < 2 || IsStarting(id) || !MayLose(id)) {
     return false;
   }
   // Below the newest decided block, which a node has in memory.
@@ -146,6 +147,30 @@ bool World::RotBlock(NodeId id, std::uint64_t dice) {
   nodes_.at(id).holes_known = false;
   Trace("a block rots at " + std::to_string(id));
   return true;
+}
+
+void World::RotAndRestart(NodeId id, std::uint64_t dice) {
+  Disk& disk = nodes_.at(id).disk;
+  if (disk.head().decided < 2 || !MayLose(id)) {
+    return;
+  }
+  Random random(dice);
+  KillFor(id, random.Below(random.Chance(0.5) ? 50'000 : 2 * kSecond));
+  const Slot newest = random.Between(disk.head().decided, disk.head().tip);
+  if (disk.base() && (newest == disk.base_slot() || random.Chance(0.6))) {
+    disk.DamageBaseFile(random.Chance(0.5) ? Disk::BaseFile::kMissing
+                                           : Disk::BaseFile::kIndexRotten);
+    Trace("the file of the base is damaged at " + std::to_string(id));
+  } else {
+    disk.Rot(newest);
+    Trace("a newest block rots at " + std::to_string(id));
+  }
+}
+
+Disk& World::DamageDisk(NodeId id) {
+  Kill(id);
+  nodes_.at(id).left = {};
+  return nodes_.at(id).disk;
 }
 
 bool World::SpoilState(NodeId id) {
@@ -227,13 +252,17 @@ void World::BeginAnew(NodeId id) {
   Start(id);
 }
 
-bool World::LoseDisk(NodeId id) {
+bool World::MayLose(NodeId id) const {
   NodeSet lost = NodeSet().set(id);
   // The chain may name the signing key of a twin, which is lost when the twin stops.
   for (const NodeId other : ids_) {
     lost[other] = lost[other] || HasTwin(other);
   }
-  if (nodes_.at(id).off || !Bears(lost, {})) {
+  return !nodes_.at(id).off && Bears(lost, {});
+}
+
+bool World::LoseDisk(NodeId id) {
+  if (!MayLose(id)) {
     return false;
   }
   WipeDisk(id);
@@ -282,7 +311,7 @@ void World::StartCopies(const std::vector<NodeId>& ids) {
 
 void World::StopCopies() {
   for (const NodeId place : nodes_.ids()) {
-    if (IsCopy(place) && Up(place)) {
+    if (IsCopy(place) && (Up(place) || IsStarting(place))) {
       Kill(place);
     }
   }

@@ -24,13 +24,17 @@ void World::Scrub(NodeId id) {
   });
 }
 
+void World::ServeParts(NodeId id, const replica::Effects& effects) {
+  for (const replica::ServePart& serve : effects.serve_parts) {
+    SayAll(id, {{serve.to, disk(id).Serve(serve.ask)}});
+  }
+}
+
 void World::WorkOnFiles(NodeId id, const replica::Effects& effects) {
   if (!Up(id)) {
     return;
   }
-  for (const replica::ServePart& serve : effects.serve_parts) {
-    SayAll(id, {{serve.to, disk(id).Serve(serve.ask)}});
-  }
+  ServeParts(id, effects);
   for (const replica::FileStep& step : effects.file) {
     Store(id, step);
   }
@@ -71,6 +75,10 @@ void World::FinishFile(NodeId id, const CheckpointPtr& file) {
   const std::shared_ptr<Fetching> fetching = nodes_.at(id).fetching;
   if (fetching->size() != file->reader.index()->parts()) {
     return Fail("P4: " + NodeInWords(id) + " finishes a file that lacks parts");
+  }
+  if (IsStarting(id)) {
+    StoreFile(id, file);
+    return nodes_.at(id).startup->transfer.OnFileStored(file->kept.back());
   }
   Random& random = pruning_.random;
   const bool fails = !healed_ && random.Chance(0.05);

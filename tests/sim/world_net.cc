@@ -138,30 +138,37 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
     return;
   }
   const Node& sender = nodes_.at(from);
-  replica::Inbound inbound{IdOf(from),
-                           sender.disk.incarnation(),
-                           message.message,
-                           sender.replica->fencing().StampOf(sender.disk.commits()),
-                           sender.replica->fencing().SeenOf(message.to),
-                           sender.disk.era()};
+  replica::Inbound inbound{
+      IdOf(from),
+      sender.disk.incarnation(),
+      message.message,
+      sender.startup ? sender.startup->transfer.stamp()
+                     : sender.replica->fencing().StampOf(sender.disk.commits()),
+      sender.startup ? replica::Seen() : sender.replica->fencing().SeenOf(message.to),
+      sender.disk.era()};
   if (!PassCodecOf(sender.speaks, &inbound.message)) {
     return;
   }
-  if (lie_ && nodes_.at(place).replica) {
+  if (lie_ && (Up(place) || IsStarting(place))) {
     Random dice(*std::exchange(lie_, std::nullopt));
     const Node& told = nodes_.at(place);
     situations_.Note(Situation::kFalseWord);
-    if (!Exaggerate(&inbound, told.disk.incarnation(), told.replica->fencing().StampOf(0).life,
-                    dice)) {
+    const replica::Stamp stamp =
+        told.startup ? told.startup->transfer.stamp() : told.replica->fencing().StampOf(0);
+    if (!Exaggerate(&inbound, told.disk.incarnation(), stamp.life, dice)) {
       return;
     }
     // A digest is a vote. The word of the only voter is that of a quorum, so nobody can tell it from the truth.
     auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
-    if (beat != nullptr && told.replica->members().CountVoters() == 1) {
+    if (beat != nullptr && told.replica && told.replica->members().CountVoters() == 1) {
       beat->digest = std::get<paxos::Heartbeat>(message.message).digest;
     }
   }
   if (const std::optional<Micros> arrival = ArrivalOf(from, message)) {
+    if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
+        beat != nullptr && beat->leading && beat->satisfied) {
+      led_at_ = std::max(led_at_, *arrival);
+    }
     At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {
       Arrive(from, place, life, sent);
     });
@@ -170,7 +177,7 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
 
 void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound& inbound) {
   Node& node = nodes_.at(to);
-  if (!node.replica || cuts_.contains({from, to}) || !Admits(from, to)) {
+  if (cuts_.contains({from, to}) || (node.replica ? !Admits(from, to) : !node.startup)) {
     return;
   }
   if (options_.trace != nullptr) {
@@ -182,6 +189,9 @@ void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound&
   const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
   ClusterVersion& heard = node.heard_speak.at(inbound.from);
   heard = std::max(heard, beat != nullptr ? beat->speaks : FirstToKnow(inbound.message));
+  if (node.startup) {
+    return TransferTurn(to, &inbound);
+  }
   NoteArrival(to, inbound, life);
   node.woken = true;
   if (options_.labour.none() && !node.syncing && now_ >= node.paused_until && node.inbox.empty()) {

@@ -83,12 +83,16 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
 }
 
 void World::Commit(NodeId id) {
-  Node& node = nodes_.at(id);
-  const replica::LedgerWrite& write = node.syncing->write;
-  const ClusterVersion before = node.disk.version();
+  const replica::LedgerWrite& write = nodes_.at(id).syncing->write;
   if (write.base) {
     CheckNewBase(id, write);
   }
+  CommitWrite(id, write);
+}
+
+void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
+  Node& node = nodes_.at(id);
+  const ClusterVersion before = node.disk.version();
   node.disk.Commit(write);
   if (node.disk.version() < before) {
     Fail("V3: the version in the head of node " + std::to_string(id) + " has fallen");

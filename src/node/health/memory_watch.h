@@ -18,7 +18,7 @@ class MemoryWatch {
   MemoryWatch(replica::Replica* replica, DurableState* memory);
 
   /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
-  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full. `kept`: Pruner::RoomToKeep.
+  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full. `kept`: Checkpointer::RoomToKeep.
   void Look(Micros now, bool plays_full, std::uint64_t kept);
   /// A commit took so long.
   void NoteSync(Micros took) { disk_.Note(took); }

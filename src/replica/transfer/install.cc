@@ -4,7 +4,9 @@
 #include <iterator>
 #include <utility>
 
+#include "common/check.h"
 #include "common/limits.h"
+#include "replica/transfer/rules.h"
 
 namespace cairn::replica {
 namespace {
@@ -145,15 +147,13 @@ bool Install::LookAgain() {
 
 void Install::AddBase(LedgerWrite* write) const {
   const Base& base = fetch_->base();
-  write->base = NewBase{block_, base.digest, base.version};
-  if (replaces_log()) {
-    write->head.tip = write->head.decided = base.slot;
-  }
-  const auto is_replaced = [&](const BlockPtr& block) {
-    return block->slot() <= base.slot || block->slot() > write->head.tip;
-  };
-  std::erase_if(write->blocks, is_replaced);
-  std::erase_if(write->repaired, is_replaced);
+  const paxos::Log& log = core_.log();
+  const bool is_in_memory = base.slot >= log.first() && base.slot <= log.tip();
+  std::optional<LedgerWrite> install =
+      WriteOfInstall(std::move(*write), {block_, base.digest, base.version},
+                     is_in_memory ? std::optional(log.At(base.slot)->hash) : std::nullopt);
+  CAIRN_CHECK(install.has_value(), "LookAgain refuses a base that contradicts a decided block");
+  *write = *std::move(install);
 }
 
 bool Install::Helps(Slot slot) const {

@@ -7,10 +7,7 @@
 //               while parts arrive, whatever newer bases it hears of.
 //   3 store     The driver makes the file durable, and says so.
 //   4 look again  If the node has passed the slot meanwhile, or its log holds that block, it only learns
-//               the block as decided. Otherwise one write replaces its log by the base.
-//
-// Such a write equals learning all blocks up to the base as decided: it changes no ballot, and drops only
-// blocks that lie below a decided one or contradict it.
+//               the block as decided. Otherwise one write replaces its log by the base (rules.h).
 //
 // A node that has the blocks, but lacks the agreed checkpoint (pruning.h), takes steps 2 and 3 only.
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/limits.h"
+#include "replica/transfer/rules.h"
 
 namespace cairn::replica {
 
@@ -114,35 +115,29 @@ void Learner::AskForRepair() {
 
 void Learner::OnFetch(NodeId from, const paxos::Fetch& fetch) {
   const paxos::Log& log = core_.log();
-  const Slot last = std::min(fetch.last, fetch.by_hash ? log.tip() : log.decided());
-  if (fetch.from == 0 || fetch.from > last) {
-    return;
-  }
-  // A hole is filled from its upper end, so the blocks from the base on help it, too.
-  if ((fetch.by_hash ? last : fetch.from) < core_.base.slot) {
-    AnswerWithBase(from);
-    return;
-  }
-  const Slot first = std::max(fetch.from, core_.base.slot);
-  if (first >= log.first()) {
-    const std::size_t most = core_.options.catch_up_blocks;
-    core_.Send(
-        from, paxos::Blocks{fetch.by_hash ? log.Part(first, last, most, kMaxCatchUpBytes)
-                                          : log.DecidedFrom(first, std::min(most, last - first + 1),
-                                                            kMaxCatchUpBytes),
-                            log.decided(), fetch.by_hash});
-  } else if (last > log.decided()) {  // A hole is filled from its upper end.
-    core_.Send(from, paxos::Blocks{{log.At(last)}, log.decided(), fetch.by_hash});
-  } else {
-    core_.effects.serve.push_back({from, first, last, log.decided(), fetch.by_hash});
+  const paxos::Heartbeat* const beat = core_.election.Last(from);
+  const auto answer = AnswerToFetch(from, fetch, beat != nullptr ? beat->speaks : kNewestVersion,
+                                    core_.base, {{}, {}, log.tip(), log.decided()});
+  if (const auto* base = std::get_if<Base>(&answer)) {
+    core_.Send(from, *base);
+  } else if (const auto* serve = std::get_if<ServeBlocks>(&answer)) {
+    Serve(*serve);
   }
 }
 
-void Learner::AnswerWithBase(NodeId to) {
-  // A program that is too old learns that from the heartbeats, and says so.
-  const paxos::Heartbeat* const last = core_.election.Last(to);
-  if (last == nullptr || last->speaks >= core_.base.version) {
-    core_.Send(to, core_.base);
+void Learner::Serve(const ServeBlocks& serve) {
+  const paxos::Log& log = core_.log();
+  if (serve.from >= log.first()) {
+    const std::size_t most = std::min(core_.options.catch_up_blocks, serve.last - serve.from + 1);
+    core_.Send(
+        serve.to,
+        paxos::Blocks{serve.by_hash ? log.Part(serve.from, serve.last, most, kMaxCatchUpBytes)
+                                    : log.DecidedFrom(serve.from, most, kMaxCatchUpBytes),
+                      serve.decided, serve.by_hash});
+  } else if (serve.last > log.decided()) {  // A hole is filled from its upper end.
+    core_.Send(serve.to, paxos::Blocks{{log.At(serve.last)}, serve.decided, serve.by_hash});
+  } else {
+    core_.effects.serve.push_back(serve);
   }
 }
 

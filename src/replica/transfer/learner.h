@@ -61,7 +61,8 @@ class Learner {
   void AskForMore(bool goes_on);
   /// A node without a vote that is ahead of the leader may have another chain. Its blocks show that.
   void AskWhoIsAhead();
-  void AnswerWithBase(NodeId to);
+  /// Sends the blocks that are in memory, and leaves the others to the driver.
+  void Serve(const ServeBlocks& serve);
   void Learn(const std::vector<BlockPtr>& blocks);
   void LearnInOrder();
 

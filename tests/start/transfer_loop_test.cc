@@ -1,4 +1,4 @@
-#include "start/fetch_before_replay.h"
+#include "start/transfer_loop.h"
 
 #include <gtest/gtest.h>
 
@@ -6,6 +6,7 @@
 #include <atomic>
 #include <thread>
 
+#include "replica/transfer/startup_transfer.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"
 #include "tests/storage/chains.h"
@@ -97,7 +98,7 @@ struct Torn {
       }
     });
     const auto say = [this](const std::string& line) { said += line + "\n"; };
-    Status status = FetchBeforeReplay(cluster, {}, *directory, needed, ledger.get(), say);
+    Status status = RunTransfer({needed}, cluster, {}, *directory, ledger.get(), say);
     over = true;
     others.join();
     return status;
@@ -112,7 +113,7 @@ struct Torn {
   std::string said;
 };
 
-TEST(FetchBeforeReplayTest, WhatTheReplayNeedsIsFetchedAndOthersAreServedMeanwhile) {
+TEST(TransferLoopTest, WhatTheReplayNeedsIsFetchedAndOthersAreServedMeanwhile) {
   Torn torn(2);
   Peer peer(torn.cluster, torn.chain);
   const Status fetched = torn.Fetch(5, [&] { peer.Turn(); });
@@ -124,14 +125,13 @@ TEST(FetchBeforeReplayTest, WhatTheReplayNeedsIsFetchedAndOthersAreServedMeanwhi
   EXPECT_TRUE(Contains(torn.said, "the blocks that were lost are back")) << torn.said;
 }
 
-TEST(FetchBeforeReplayTest, AHoleBelowWhatIsNeededIsLeftToTheRunningNode) {
+TEST(TransferLoopTest, AHoleBelowWhatIsNeededIsLeftToTheRunningNode) {
   Torn torn(2);
-  EXPECT_TRUE(torn.Fetch(6).ok());
-  EXPECT_EQ(torn.ledger->holes().size(), 1U);
-  EXPECT_EQ(torn.said, "");
+  EXPECT_TRUE(replica::StartupTransfer::LacksBlocks(torn.ledger->holes(), 5));
+  EXPECT_FALSE(replica::StartupTransfer::LacksBlocks(torn.ledger->holes(), 6));
 }
 
-TEST(FetchBeforeReplayTest, WithoutAnotherNodeItSaysWhatAPersonCanPutBack) {
+TEST(TransferLoopTest, WithoutAnotherNodeItSaysWhatAPersonCanPutBack) {
   Torn torn(1);
   const Status alone = torn.Fetch(5);
   EXPECT_EQ(alone.code(), Code::kIntegrity);
@@ -139,7 +139,7 @@ TEST(FetchBeforeReplayTest, WithoutAnotherNodeItSaysWhatAPersonCanPutBack) {
   EXPECT_TRUE(Contains(alone, "restore a copy")) << alone.message();
 }
 
-TEST(FetchBeforeReplayTest, AClientIsToldWhyNothingIsServed) {
+TEST(TransferLoopTest, AClientIsToldWhyNothingIsServed) {
   Torn torn(2);
   const config::NodeAddress& address = torn.cluster.nodes[0];
   const auto link = client::ClientLink::Open(address.host, address.client_port, torn.chain[0]->hash,

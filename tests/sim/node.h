@@ -1,0 +1,88 @@
+#pragma once
+// One machine of a world: its disk, its process, and what the checks remember of it.
+
+#include <array>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "common/by_node.h"
+#include "kv/table.h"
+#include "replica/replica.h"
+#include "replica/transfer/startup_transfer.h"
+#include "sim/disk.h"
+#include "sim/labour.h"
+
+namespace cairn::sim {
+
+/// The parts of an unfinished file.
+using Fetching = std::set<std::size_t>;
+
+/// A process that fetches something before its replay.
+struct Startup {
+  replica::StartupTransfer transfer;
+  Micros began_at = 0;
+  std::optional<Micros> accused_at = {};  // when a peer last told it, truly, that its disk is stale
+};
+
+/// The state that a process has left behind.
+struct LeftState {
+  std::unique_ptr<kv::MemoryTable> table = nullptr;
+  BlockPtr block = nullptr;  // the last one that is applied
+};
+
+struct SimulatedNode {
+  explicit SimulatedNode(Disk d) : disk(std::move(d)) {}
+  Disk disk;
+  std::unique_ptr<kv::MemoryTable> table;
+  std::unique_ptr<kv::StateMachine> machine;
+  std::unique_ptr<replica::Replica> replica;
+  std::unique_ptr<Startup> startup;  // never beside `replica`
+  std::uint64_t life = 0;
+  ClusterVersion speaks = kNewestVersion;  // of its program
+  // The greatest version that each node has told this life that it speaks.
+  std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
+  std::vector<Member> file;  // the nodes of its cluster file
+  bool joins = false;        // that file has the cluster key
+  bool off = false;          // there is no such machine now
+  std::size_t machines = 0;
+  Slot kept = 0;             // the size of the last head that it has kept
+  Micros notice_at = 0;      // when it may next be told of its removal
+  bool lost = false;         // its disk was lost at least once
+  bool old = false;          // its disk was replaced by an old one
+  bool holes_known = false;  // this life knows that a block has rotted
+  Micros full_until = 0;
+  std::size_t reserve = 0;                    // bytes, while the disk is full
+  replica::Room room = replica::Room::kFree;  // as the replica knows it
+  Micros clock_offset = 0;
+  Micros clock = 0;      // of the replica, when it was last read
+  Micros looked_at = 0;  // the time of that reading
+  bool woken = false;    // by a message, since the last tick
+  Micros paused_until = 0;
+  Micros slow_until = 0;
+  Micros slow_sync = 0;
+  Micros stood = 0;                // the time for which long syncs have stopped the replica's clock
+  ByNode<paxos::Heartbeat> beats;  // the last one to each node
+  bool moved_out = false;          // its address is that of its copy
+  bool was_leading = false;
+  bool terminates = false;
+  std::optional<replica::Effects> syncing;  // a write is under way
+  Inbox inbox;                              // waits for the write or the pause
+  Micros worked = 0;                        // processor time used in this turn
+  std::size_t questions = 0;                // requests for the chain that were taken
+  std::size_t questions_open = 0;
+  std::map<replica::Token, std::function<void(const api::Answer&)>> calls;
+  std::optional<bool> kill_at_commit;  // true: before the write
+  LeftState left;
+  Slot decided_at_start = 0;
+  Micros backup_until = 0;
+  std::shared_ptr<Fetching> fetching;
+  std::shared_ptr<Slot> taking;   // the checkpoint that it writes
+  std::optional<Micros> move_at;  // when the archive is written, and the base can move
+};
+
+}  // namespace cairn::sim
