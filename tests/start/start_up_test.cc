@@ -2,12 +2,17 @@
 
 #include <gtest/gtest.h>
 
+#include <barrier>
 #include <filesystem>
 #include <map>
+#include <memory>
+#include <optional>
 
 #include "common/limits.h"
+#include "rocksdb/env.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"
+#include "tests/storage/older_release.h"
 
 namespace cairn::start {
 namespace {
@@ -16,6 +21,34 @@ using node::testing::ChainMaker;
 using node::testing::MakeCluster;
 using node::testing::Recall;
 using node::testing::Said;
+
+/// Waits for the compactions that RocksDB has queued in this process, and holds later ones back until it
+/// is destroyed. It does so by occupying every compaction thread.
+class CompactionPause {
+ public:
+  CompactionPause() {
+    rocksdb::Env* const env = rocksdb::Env::Default();
+    const int threads = env->GetBackgroundThreads(rocksdb::Env::LOW);
+    barrier_ = std::make_shared<std::barrier<>>(threads + 1);
+    for (int i = 0; i < threads; ++i) {
+      env->Schedule(&Occupy, new Barrier(barrier_), rocksdb::Env::LOW);
+    }
+    barrier_->arrive_and_wait();
+  }
+  ~CompactionPause() { barrier_->arrive_and_wait(); }
+  CompactionPause(const CompactionPause&) = delete;
+  CompactionPause& operator=(const CompactionPause&) = delete;
+
+ private:
+  using Barrier = std::shared_ptr<std::barrier<>>;
+  static void Occupy(void* argument) {
+    const std::unique_ptr<Barrier> barrier(static_cast<Barrier*>(argument));
+    (*barrier)->arrive_and_wait();
+    (*barrier)->arrive_and_wait();
+  }
+
+  Barrier barrier_;
+};
 
 class StartUpTest : public ::testing::Test {
  protected:
@@ -157,6 +190,47 @@ TEST_F(StartUpTest, ADamagedStateIsQuarantinedAndRebuilt) {
   EXPECT_TRUE(said.Has("It was moved to " + node_ + "/quarantine/state-1"));
   EXPECT_EQ(storage::ReadFile(node_ + "/quarantine/state-1/CURRENT"), "rot\n");
   EXPECT_EQ(memory->machine->Get("key5")->value, "value");
+}
+
+// A database with a background error stays open, and keeps the lock on its path. The state is replaced
+// by a migration here, because that logs a line between the opening and the removal of the state.
+TEST_F(StartUpTest, AStateThatFailsBeforeItIsReplacedMakesTheNodeRestart) {
+  WriteChain(node_, 5, 5);
+  ASSERT_TRUE(Recall(node_, cluster_)->state->Flush().ok());
+  storage::PlaceValues(node_, 1);
+  {
+    // Leaves so many overlapping files that the next opening queues a compaction.
+    auto state = storage::State::Open(node_, {}).value();
+    state->DeferMerges(true);
+    for (int i = 0; i < 5; ++i) {
+      state->Put(kv::kPositionRow, state->Get(kv::kPositionRow).value());
+      ASSERT_TRUE(state->Flush().ok());
+    }
+    ASSERT_TRUE(storage::State::Close(std::move(state)));
+  }
+  std::optional<CompactionPause> paused(std::in_place);
+  Said said;
+  StartUpTalk talk = said.Talk();
+  talk.inform = [&](const std::string& line) {
+    if (line.starts_with("migrating " + node_ + "/state")) {
+      // The compaction runs while its folder is gone, so it can't create its output.
+      std::filesystem::rename(node_ + "/state", dir_.Sub("away"));
+      paused.reset();
+      paused.emplace();
+      std::filesystem::rename(dir_.Sub("away"), node_ + "/state");
+    }
+  };
+  const Status failure = StartUp(node_, cluster_, 1, talk).status();
+  paused.reset();
+  ASSERT_EQ(said.restarts.size(), 1U) << failure.message();
+  EXPECT_TRUE(Contains(failure, "has failed, and is rebuilt")) << failure.message();
+  EXPECT_FALSE(std::filesystem::exists(node_ + "/state"));
+
+  // A new process would not hold the lock. This process needs another path instead.
+  std::filesystem::rename(node_, dir_.Sub("restarted"));
+  const auto durable = Recall(dir_.Sub("restarted"), cluster_);
+  ASSERT_TRUE(durable.has_value());
+  EXPECT_EQ(durable->machine->Get("key5")->value, "value");
 }
 
 TEST_F(StartUpTest, ADeletedStateIsRebuilt) {
