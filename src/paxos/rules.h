@@ -101,7 +101,8 @@
 //     safe. The node takes a new incarnation only when the peer says the same again in answer to
 //     its question, which carries a number that only the peer has been told. So no forged, old or
 //     damaged message can cause this, and a vote that another node relied on is not taken back
-//     meanwhile.
+//     meanwhile. A node that can't replay asks no question: it gives up only beside a working
+//     majority, and after repeated accusations (replica/transfer/startup_transfer.h).
 // Of two processes that share an incarnation, each peer heeds only one: the one that it hears
 // already. So a working quorum keeps the members that it works with (replica/fencing/peer_memory.h).
 //

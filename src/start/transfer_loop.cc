@@ -71,7 +71,10 @@ class TransferLoop {
           warned_at == 0 || now - warned_at >= kWarnEvery) {
         warn_(Progress(/*is_first=*/std::exchange(warned_at, now) == 0));
       }
-      CAIRN_RETURN_IF_ERROR(Turn());
+      if (const Status status = Turn(); !status.ok()) {
+        // Only Finish may tell the caller to give up.
+        return status.code() == Code::kNotFound ? Status::Other(status.message()) : status;
+      }
     }
     return Finish(base);
   }
@@ -225,7 +228,8 @@ class TransferLoop {
                : fmt::format("the block of slot {} in {}{} can't be read", slot,
                              directory_.Sub("ledger"),
                              slot > ledger_->head().decided ? ", which is not decided," : "")) +
-          ", and no other node sends it, although a majority is working");
+          ", and no other node sends it, although a majority is working" +
+          (transfer_->IsAccused() ? "; its peers report that this directory is an old copy" : ""));
     }
     warn_(ledger_->base() != base
               ? fmt::format("has installed the checkpoint of slot {} as its base", ledger_->base())

@@ -144,10 +144,13 @@ Status Past::Open() {
       }
     }
     // Damaged, of another format, of another chain or of a higher base: it is made anew.
-    table = Status::Other("closed");
+    const bool is_closed = damaged || storage::State::Close(std::move(table).value());
     if (const auto moved = storage::HandleDamage(directory, storage::DamagedPart::kVersions, {});
         !moved.status.ok()) {
       return moved.status;
+    }
+    if (!is_closed && durable_->restart) {
+      durable_->restart("the old index of versions has failed, and is rebuilt");
     }
   }
 }

@@ -14,6 +14,8 @@ constexpr Micros kAnswerTimeout = 300'000;
 constexpr Micros kAskForBasesEvery = kSecond / 2;
 /// A file of which no part has arrived for this time gives way to a later one.
 constexpr Micros kFileTimeout = 2 * kSecond;
+/// After this time without a part, a later base gives way to the node's own one again.
+constexpr Micros kLaterBaseTimeout = 10 * kSecond;
 /// A node gives up after it has heard a leader with a majority for this time without any progress.
 constexpr Micros kGiveUpAfter = 3 * kSecond;
 constexpr Micros kAccusedFor = 5 * kSecond;
@@ -54,7 +56,8 @@ void StartupTransfer::Step(const Inbound& inbound, Micros now) {
     return;
   }
   if (SpeaksAgainst(inbound.seen, options_.incarnation, options_.stamp)) {
-    accused_until_ = now + kAccusedFor;
+    first_accused_at_ = IsAccused() ? first_accused_at_ : now;
+    last_accused_at_ = now;
   }
   if (const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message)) {
     OnHeartbeat(inbound.from, *beat);
@@ -157,12 +160,17 @@ void StartupTransfer::OnFileStored(BlockPtr block) {
   } else if (block->hash == fetch_->base().hash) {
     stored_ = std::move(block);
   } else {
-    fetch_.reset();  // The offer was false.
+    false_offer_ = fetch_->base();
+    fetch_.reset();
   }
 }
 
 std::optional<StartupTransfer::Outcome> StartupTransfer::outcome() const {
   return outcome_ || lacks_base_ || LacksBlocks() ? outcome_ : Outcome::kComplete;
+}
+
+bool StartupTransfer::IsAccused() const {
+  return last_accused_at_ && now_ - *last_accused_at_ < kAccusedFor;
 }
 
 Slot StartupTransfer::HighestMissing() const {
@@ -173,8 +181,8 @@ bool StartupTransfer::MustGiveUp() const {
   if (led_until_ - led_from_ < kGiveUpAfter) {
     return false;
   }
-  // Peers answer no request of a node whose disk they know to be stale.
-  if (IsAccused()) {
+  // Peers answer no request of a node whose disk they know to be stale. One message proves nothing.
+  if (IsAccused() && *last_accused_at_ - first_accused_at_ >= kSecond) {
     return true;
   }
   // A decided block is worth waiting for: a peer has it, or has a base above it.
@@ -207,7 +215,7 @@ void StartupTransfer::ChooseLaterBase() {
   }
   Base latest{.slot = std::max(HighestMissing(), options_.base.slot)};
   for (const auto& [node, base] : offers_) {
-    if (base.slot > latest.slot && base.version <= options_.supports &&
+    if (base.slot > latest.slot && base.version <= options_.supports && base != false_offer_ &&
         (!fetch_ || base != fetch_->base())) {
       latest = base;
     }
@@ -217,7 +225,8 @@ void StartupTransfer::ChooseLaterBase() {
     offers_.clear();
     lacks_index_ = false;
     fetch_.emplace(latest, now_);
-  } else if (lacks_base_ && (!fetch_ || fetch_->base() != options_.base)) {
+  } else if (lacks_base_ && (!fetch_ || (fetch_->base() != options_.base &&
+                                         now_ - fetch_->progress_at() >= kLaterBaseTimeout))) {
     NoteUnreadableBase(base_exists_);  // The peers that have this node's own base may be back.
   }
 }

@@ -2,11 +2,12 @@
 // Fetches what a node needs before it can replay its chain: lost blocks at or above its state, and the
 // damaged parts of its base. If the peers have pruned these, it installs their base instead. Meanwhile it
 // serves its own blocks and parts, because the peers may be damaged too. It never votes, and sends no
-// heartbeat. docs/internals/recovery.md shows where this stands in a start.
+// heartbeat. docs/internals/recovery.md shows its place in a start.
 //
 // A lost block that was not known as decided may exist nowhere else, and the node must not vote without it
 // (R2). The node then gives up its incarnation (R7), but only beside a leader with a majority: that leader
-// needs neither the block nor this node, and lets the node rejoin.
+// needs neither the block nor this node, and lets the node rejoin. The same holds for an old copy of a
+// directory, whose requests the peers reject.
 
 #include <cstddef>
 #include <cstdint>
@@ -73,6 +74,8 @@ class StartupTransfer {
 
   /// Empty while the transfer continues. Ask after the effects are carried out.
   [[nodiscard]] std::optional<Outcome> outcome() const;
+  /// Whether a peer has lately reported that this disk is stale (R7).
+  [[nodiscard]] bool IsAccused() const;
   [[nodiscard]] const Stamp& stamp() const { return options_.stamp; }
   [[nodiscard]] const Repair& repair() const { return repair_; }
   /// The checkpoint that is being fetched, if any.
@@ -80,7 +83,6 @@ class StartupTransfer {
 
  private:
   [[nodiscard]] bool LacksBlocks() const { return LacksBlocks(repair_.holes(), options_.needed); }
-  [[nodiscard]] bool IsAccused() const { return now_ < accused_until_; }
   /// A peer's base replaces what is missing if its slot is above this one.
   [[nodiscard]] Slot HighestMissing() const;
   [[nodiscard]] bool MustGiveUp() const;
@@ -100,7 +102,8 @@ class StartupTransfer {
   PeerMemory peer_memory_{paxos::Timing().silence};
   std::map<NodeId, ClusterVersion> supports_;  // by each peer's last heartbeat
   Slot greatest_base_ = 0;                     // in any heartbeat
-  Micros accused_until_ = 0;                   // a peer suspects that this disk is stale (R7)
+  Micros first_accused_at_ = 0;
+  std::optional<Micros> last_accused_at_;
   // A leader with a majority was heard during this period, and nothing that is missing has arrived in it.
   Micros led_from_ = 0;
   Micros led_until_ = 0;
@@ -115,6 +118,7 @@ class StartupTransfer {
   bool lacks_index_ = false;  // the next index that arrives is for that existing file
   Micros ask_for_bases_at_ = 0;
   std::map<NodeId, Base> offers_;
+  Base false_offer_;          // its file has another block than the offer named
   std::set<NodeId> holders_;  // the peers that understand a FetchPart (V2)
   std::optional<FileFetch> fetch_;
   BlockPtr stored_;  // the block of a later base whose file is durable

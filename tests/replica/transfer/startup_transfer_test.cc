@@ -197,7 +197,9 @@ TEST_F(StartupTransferTest, ItGivesUpADecidedBlockOnlyIfItIsAccusedBesideAMajori
   EXPECT_EQ(Pass(10 * kSecond, {Accusing(Beat(true, false))}), std::nullopt);
   EXPECT_EQ(Pass(10 * kSecond), std::nullopt);
   EXPECT_EQ(Pass(10 * kSecond, {Beat(true, true)}), std::nullopt);
-  EXPECT_EQ(Pass(kSecond, {Accusing(Beat(true, true))}), Outcome::kGiveUp);
+  EXPECT_EQ(Pass(kSecond / 10, {Accusing(Beat(true, true))}), std::nullopt);
+  EXPECT_EQ(Pass(10 * kSecond, {Beat(true, true)}), std::nullopt) << "one message proves nothing";
+  EXPECT_EQ(Pass(2 * kSecond, {Accusing(Beat(true, true))}), Outcome::kGiveUp);
 }
 
 TEST_F(StartupTransferTest, ALeaderOfAnotherEraDoesNotMakeItGiveUp) {
