@@ -70,7 +70,11 @@ void Election::OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, 
   Peer& peer = known_.at(from);
   if (peer.life != life) {
     peer.silence.BeginAnew();
-    peer.life = life;
+    // The last heartbeat describes a process that has ended. The new one may send no heartbeat for long:
+    // before its replay it fetches blocks, but neither leads nor votes.
+    if (std::exchange(peer.life, life) != 0) {
+      peer.last.heard = 0;
+    }
   }
   peer.silence.Heard(now);
 }

@@ -141,6 +141,17 @@ TEST_F(ElectionTest, EveryWordIsASignOfLife) {
   EXPECT_FALSE(election.Heard(2, now));
 }
 
+// R8: a node that restarts and only fetches blocks does not keep its old role.
+TEST_F(ElectionTest, ANewProcessIsNotLinkedBeforeItsFirstHeartbeat) {
+  Hear(2, Follower(5));
+  election.OnWord(2, LifeOf(2), 1, now);
+  EXPECT_TRUE(election.Linked(2, now));
+  election.OnWord(2, LifeOf(2), 2, now);
+  EXPECT_FALSE(election.Linked(2, now));
+  Hear(2, Follower(5));
+  EXPECT_TRUE(election.Linked(2, now));
+}
+
 // R8: a node tolerates pauses where they are usual; a restart does not count as a pause.
 TEST_F(ElectionTest, GetsUsedToPauses) {
   for (int i = 0; i < 4; ++i) {

@@ -43,6 +43,7 @@ struct SimulatedNode {
   std::unique_ptr<replica::Replica> replica;
   std::unique_ptr<Startup> startup;  // never beside `replica`
   std::uint64_t life = 0;
+  Micros ran_until = 0;                    // when its last replica ended
   ClusterVersion speaks = kNewestVersion;  // of its program
   // The greatest version that each node has told this life that it speaks.
   std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};

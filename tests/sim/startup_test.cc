@@ -101,6 +101,20 @@ TEST_F(StartupTest, ALostUndecidedBlockCostsTheIncarnationOnlyBesideAWorkingMajo
   EXPECT_NE(world.disk(id).incarnation(), before);
 }
 
+TEST_F(StartupTest, ANodeThatFetchesBlocksIsNoPartOfAMajority) {
+  const NodeId leader = world.Leader();
+  const NodeId id = leader % 3 + 1;
+  world.Kill(id % 3 + 1);
+  world.DamageDisk(id).Rot(2);
+  world.LoseWhere([](NodeId, const replica::Outbound& sent) {
+    return std::holds_alternative<paxos::Blocks>(sent.message);
+  });
+  world.Start(id);
+  world.RunFor(2 * kSecond);
+  EXPECT_FALSE(world.RunUntil([&] { return world.Leader() != 0; }, 10 * kSecond));
+  EXPECT_TRUE(world.IsStarting(id));
+}
+
 TEST_F(StartupTest, AnOldCopyThatNoPeerAnswersGivesUp) {
   const Disk old = world.Backup(3);
   cluster.Work(200'000);

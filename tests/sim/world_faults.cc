@@ -24,6 +24,7 @@ void World::Kill(NodeId id) {
     }
     node.left = {std::move(node.table), node.disk.Read(node.machine->applied())};
   }
+  node.ran_until = node.replica ? now_ : node.ran_until;
   node.startup.reset();
   node.replica.reset();
   node.machine.reset();

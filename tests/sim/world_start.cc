@@ -171,7 +171,15 @@ void World::CheckTransferWrite(NodeId id, const replica::LedgerWrite& write) {
 
 void World::GiveUpLedger(NodeId id) {
   Node& node = nodes_.at(id);
-  const bool was_led = led_at_ > node.startup->began_at;
+  const Micros began_at = node.startup->began_at;
+  const auto has_run = [&](const auto& voter) {
+    return Up(voter.first) || nodes_.at(voter.first).ran_until > began_at;
+  };
+  // While members change, a leader may count other voters than the roll has.
+  const bool was_led = led_at_ > began_at &&
+                       (changes_.begun ||
+                        static_cast<std::size_t>(std::ranges::count_if(roll().voters(), has_run)) >=
+                            QuorumOf(roll().voters().size()));
   Kill(id);
   if (IsCopy(id)) {
     return;
