@@ -211,8 +211,16 @@ void Install::AskForBases() {
   }
 }
 
+bool Install::IsPrunedEverywhere(const FileFetch& fetch) const {
+  return core_.now - fetch.progress_at() > kElectionsToStall * core_.ElectionTime() &&
+         std::ranges::all_of(Holders(), [&](NodeId node) {
+           return core_.election.Last(node)->base > fetch.base().slot;
+         });
+}
+
 void Install::Choose() {
-  const bool stays = fetch_ && (fetch_->complete() || !IsStalled(fetch_->progress_at()));
+  const bool stays = fetch_ && (fetch_->complete() ||
+                                !(IsStalled(fetch_->progress_at()) || IsPrunedEverywhere(*fetch_)));
   if (stays || core_.now < begin_at_ || !MayFetch()) {
     return;
   }

@@ -88,6 +88,8 @@ class Install {
   /// Whether a connected peer says that it can send this decided block.
   [[nodiscard]] bool SomePeerHas(Slot slot) const;
   [[nodiscard]] bool IsStalled(Micros progress_at) const;
+  /// Whether no part has come for a while, and all connected peers have a later base, so none has the file.
+  [[nodiscard]] bool IsPrunedEverywhere(const FileFetch& fetch) const;
   /// Connected peers that may have a file. Only they get a FetchPart: older programs do not know it.
   [[nodiscard]] std::vector<NodeId> Holders() const;
   [[nodiscard]] bool MayFetch() const;
