@@ -154,14 +154,16 @@ Invariants::Breach Invariants::AnsweredOnlyWhatAMajorityHas(Slot slot,
   return std::nullopt;
 }
 
-Invariants::Breach Invariants::HandedOutOnlyWhatIsDecided(NodeId node,
+Invariants::Breach Invariants::HandedOutOnlyWhatIsDecided(NodeId node, const Disk& disk,
                                                           const replica::Message& message) const {
   const auto* handed = std::get_if<paxos::Blocks>(&message);
   if (handed == nullptr || handed->by_hash) {
     return std::nullopt;
   }
+  // Before its replay, a node knows only what its disk says.
+  const Slot known = std::max(seen_decided_[node], disk.head().decided);
   for (const BlockPtr& block : handed->blocks) {
-    if (block->slot() > seen_decided_[node] || !IsDecided(block->slot(), block->hash)) {
+    if (block->slot() > known || !IsDecided(block->slot(), block->hash)) {
       return "R5: " + NodeName(node) + " hands out slot " + std::to_string(block->slot()) +
              " as decided, and does not know that it is";
     }

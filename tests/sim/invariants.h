@@ -43,7 +43,8 @@ class Invariants {
                                       std::size_t lost);
   /// R5: blocks that a node sends as decided are decided, and the sender knows it. Call it after
   /// DecidedNeverChanges.
-  Breach HandedOutOnlyWhatIsDecided(NodeId node, const replica::Message& message) const;
+  Breach HandedOutOnlyWhatIsDecided(NodeId node, const Disk& disk,
+                                    const replica::Message& message) const;
   /// The root of the history of this size, if `last`, the block below it, is the decided one. Else
   /// nothing: no node may sign it. So all signed heads of all lives are of one history.
   std::optional<Hash> RootOf(Slot size, const BlockPtr& last);

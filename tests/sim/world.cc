@@ -301,7 +301,7 @@ void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
     }
     const Disk& disk = nodes_.at(id).disk;
     for (const auto& breach : {invariants_.SaidOnlyWhatIsDurable(id, disk, message.message),
-                               invariants_.HandedOutOnlyWhatIsDecided(id, message.message)}) {
+                               invariants_.HandedOutOnlyWhatIsDecided(id, disk, message.message)}) {
       if (breach) {
         Fail(*breach);
       }
