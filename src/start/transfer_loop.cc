@@ -51,7 +51,7 @@ class TransferLoop {
       : missing_(missing), directory_(directory), ledger_(ledger), warn_(warn) {}
 
   Status Run(const config::Cluster& cluster, const Members& members) {
-    const Status opened = OpenBaseFile();
+    Status opened = OpenBaseFile();
     if (!missing_.blocks_from &&
         (file_ ? file_->damaged().empty() : opened.code() == Code::kOther)) {
       return opened;
