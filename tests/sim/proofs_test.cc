@@ -14,7 +14,8 @@ constexpr std::uint64_t kSeedsToProve = 8;
 /// A formed cluster, whose nodes have kept the first head.
 class Proving : public Scenario {
  public:
-  Proving(std::size_t nodes, std::uint64_t seed) : Scenario(nodes, seed) {
+  Proving(std::size_t nodes, std::uint64_t seed) : Proving(SeededOptions(nodes, seed)) {}
+  explicit Proving(const WorldOptions& options) : Scenario(options) {
     EXPECT_TRUE(Form());
     EXPECT_EQ(prover.AllProve(), std::nullopt);
   }
@@ -80,13 +81,18 @@ TEST(ProvingTest, ASecondDiskMayDieAsSoonAsTheFirstIsReadmitted) {
 }
 
 TEST(ProvingTest, ANodeThatStartsWithItsListOfSignersInAHoleProves) {
-  Proving cluster(3, 1);
+  WorldOptions options = SeededOptions(3, 1);
+  options.state_survives = 1;  // A replay would need the block, and fetch it first.
+  Proving cluster(options);
   for (int i = 0; i < 3; ++i) {
     ASSERT_TRUE(cluster.Writes(1, kSecond));
   }
   cluster.world.RunFor(kSecond);
   const Slot list = cluster.world.machine(2).signers().last;
-  cluster.Change({2}, [list](Disk& disk) { disk.Rot(list); });
+  ASSERT_TRUE(cluster.world.RotBlock(2, list - 1));
+  cluster.world.Kill(2);
+  cluster.world.Start(2);
+  ASSERT_TRUE(cluster.world.Up(2));
   EXPECT_EQ(cluster.world.replica(2).heads().missing(), list);
   ASSERT_TRUE(cluster.Form(5 * kSecond));
   EXPECT_EQ(cluster.prover.AllProve(), std::nullopt);
