@@ -115,7 +115,9 @@ void Learner::AskForRepair() {
 
 void Learner::OnFetch(NodeId from, const paxos::Fetch& fetch) {
   const paxos::Log& log = core_.log();
-  const paxos::Heartbeat* const beat = core_.election.Last(from);
+  // The heartbeat of a node that is not linked may be that of an earlier process, with an older release.
+  const paxos::Heartbeat* const beat =
+      core_.election.Linked(from, core_.now) ? core_.election.Last(from) : nullptr;
   const auto answer = AnswerToFetch(from, fetch, beat != nullptr ? beat->speaks : kNewestVersion,
                                     core_.base, {{}, {}, log.tip(), log.decided()});
   if (const auto* base = std::get_if<Base>(&answer)) {

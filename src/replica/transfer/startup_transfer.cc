@@ -59,6 +59,9 @@ void StartupTransfer::Step(const Inbound& inbound, Micros now) {
     first_accused_at_ = IsAccused() ? first_accused_at_ : now;
     last_accused_at_ = now;
   }
+  if (std::exchange(runs_[inbound.from], inbound.stamp.life) != inbound.stamp.life) {
+    supports_.erase(inbound.from);  // The new process may be of another release.
+  }
   if (const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message)) {
     OnHeartbeat(inbound.from, *beat);
   } else if (const auto* fetch = std::get_if<paxos::Fetch>(&inbound.message)) {

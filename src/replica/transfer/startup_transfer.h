@@ -100,6 +100,7 @@ class StartupTransfer {
   std::optional<Outcome> outcome_;
 
   PeerMemory peer_memory_{paxos::Timing().silence};
+  std::map<NodeId, std::uint64_t> runs_;       // the process run of each peer
   std::map<NodeId, ClusterVersion> supports_;  // by each peer's last heartbeat
   Slot greatest_base_ = 0;                     // in any heartbeat
   Micros first_accused_at_ = 0;

@@ -84,6 +84,20 @@ TEST_F(InstallTest, AFetchBelowTheBaseIsAnsweredWithTheBase) {
   EXPECT_EQ(node.serves[1].from, 10U);
 }
 
+TEST_F(InstallTest, ANewProcessIsOfferedTheBaseWhateverReleaseRanBefore) {
+  OneNode::Made made = UpTo(30, 30);
+  made.base = file_.base;
+  OneNode node(made);
+  node.Pass(10'000);
+  node.Lose(3);
+  node->Step({3, paxos::LifeOf(3), paxos::Fetch{9, 15}, Stamp{1, 5, 5}});
+  node.Pass(kSecond);
+  EXPECT_TRUE(node.Said<Base>(3).empty());
+  node->Step({3, paxos::LifeOf(3), paxos::Fetch{9, 15}, Stamp{2, 5, 5}});
+  node.Turns();
+  EXPECT_EQ(node.Said<Base>(3), std::vector(1, file_.base));
+}
+
 TEST_F(InstallTest, HeartbeatsAndPromisesNameTheBase) {
   OneNode node(UpTo(30, 30));
   node->transfer().SetBase(file_.base);
