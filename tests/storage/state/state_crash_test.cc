@@ -239,10 +239,8 @@ TEST(StateCrashTest, VerifyingTheFilesFindsWhatNobodyHasRead) {
   const TempDirectory dir;
   StateLife life(dir.path());
   life.Open();
-  for (int number = 1; number <= 2; ++number) {  // A third file would start a merge.
-    life.Apply(number);
-    ASSERT_TRUE(life.state().Flush().ok());
-  }
+  life.Apply(1);  // With more files, a merge may replace them while they are being damaged.
+  ASSERT_TRUE(life.state().Flush().ok());
   EXPECT_TRUE(life.state().VerifyFiles().ok());
   DamageTables(dir.Sub("state"));
   const Status verified = life.state().VerifyFiles();
