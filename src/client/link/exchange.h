@@ -101,7 +101,7 @@ class Exchange {
   std::map<Transmission, std::size_t> transmissions_;  // to items; those without an answer
   Micros deadline_ = 0;
   Micros pause_ = 0;         // the last pause since a request was settled
-  bool refused_ = false;     // a request was refused since then
+  bool refused_ = false;     // a refusal follows the last settled request
   bool refuses_ = false;     // the current node has refused a request
   NodeId hint_ = 0;          // the leader that the current node named
   std::set<NodeId> silent_;  // nodes that did not answer when last asked
