@@ -277,7 +277,7 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (!report.failure) {
     report.failure = HealAndSettle(world, doors, clients, plan);
   }
-  if (!report.failure && plan.all_start_damaged) {
+  if (!report.failure && plan.all_start_damaged && CanAllStartDamaged(world)) {
     report.failure = AllStartDamaged(&world);
   }
   Prover prover(&world);

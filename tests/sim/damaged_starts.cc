@@ -4,24 +4,47 @@
 #include <vector>
 
 namespace cairn::sim {
+namespace {
 
-std::optional<std::string> AllStartDamaged(World* world) {
-  std::vector<NodeId> ids = world->ids();
-  std::erase_if(ids, [world](NodeId id) { return !world->IsMember(id); });
-  const CheckpointPtr base = world->disk(ids.front()).base();
-  std::size_t parts = base ? base->reader.index()->parts() : 0;  // of a base that all nodes have
+/// The members, and the data that all of them store.
+struct SharedByMembers {
+  std::vector<NodeId> ids;
+  std::size_t parts;  // of a base that all members have
+  Slot lowest;
+  Slot highest;
+};
+
+SharedByMembers FindSharedByMembers(const World& world) {
+  std::vector<NodeId> ids = world.ids();
+  std::erase_if(ids, [&world](NodeId id) { return !world.IsMember(id); });
+  const CheckpointPtr base = world.disk(ids.front()).base();
+  std::size_t parts = base ? base->reader.index()->parts() : 0;
   Slot lowest = 1;
-  Slot highest = world->decided();
-  Incarnations before;
+  Slot highest = world.decided();
   for (const NodeId id : ids) {
-    const Disk& disk = world->disk(id);
+    const Disk& disk = world.disk(id);
     parts = disk.base() == base ? parts : 0;
     lowest = std::max(lowest, disk.base_slot() + 1);
     highest = std::min(highest, disk.head().decided);
-    before[id] = disk.incarnation();
   }
-  if (ids.size() < 2 || highest <= lowest) {
-    return std::nullopt;
+  return {ids, parts, lowest, highest};
+}
+
+}  // namespace
+
+bool CanAllStartDamaged(const World& world) {
+  const SharedByMembers shared = FindSharedByMembers(world);
+  return shared.ids.size() >= 2 && shared.highest > shared.lowest;
+}
+
+std::optional<std::string> AllStartDamaged(World* world) {
+  if (!CanAllStartDamaged(*world)) {
+    return "the test has too few members or blocks to damage each member in a different block";
+  }
+  const auto [ids, parts, lowest, highest] = FindSharedByMembers(*world);
+  Incarnations before;
+  for (const NodeId id : ids) {
+    before[id] = world->disk(id).incarnation();
   }
   std::ranges::for_each(ids, [world](NodeId id) { world->Kill(id); });
   Random& random = world->random();

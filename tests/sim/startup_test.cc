@@ -101,17 +101,21 @@ TEST_F(StartupTest, ALostUndecidedBlockCostsTheIncarnationOnlyBesideAWorkingMajo
   EXPECT_NE(world.disk(id).incarnation(), before);
 }
 
+// The restarted node must be the leader: its requests must not make its last heartbeat count again
+// (mutants/restarted-node-keeps-its-role.patch).
 TEST_F(StartupTest, ANodeThatFetchesBlocksIsNoPartOfAMajority) {
-  const NodeId leader = world.Leader();
-  const NodeId id = leader % 3 + 1;
-  world.Kill(id % 3 + 1);
+  const NodeId id = world.Leader();
+  const NodeId survivor = id % 3 + 1;
+  const auto has_quorum = [&] { return world.replica(survivor).Report().quorum; };
+  ASSERT_TRUE(has_quorum());
+  world.Kill(survivor % 3 + 1);
   world.DamageDisk(id).Rot(2);
   world.LoseWhere([](NodeId, const replica::Outbound& sent) {
     return std::holds_alternative<paxos::Blocks>(sent.message);
   });
   world.Start(id);
   world.RunFor(2 * kSecond);
-  EXPECT_FALSE(world.RunUntil([&] { return world.Leader() != 0; }, 10 * kSecond));
+  EXPECT_FALSE(world.RunUntil(has_quorum, 10 * kSecond));
   EXPECT_TRUE(world.IsStarting(id));
 }
 

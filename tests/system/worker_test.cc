@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <thread>
@@ -54,18 +56,16 @@ TEST(SystemWorkerTest, DestroysAJobOnItsThreadWithoutTheLock) {
 
 TEST(SystemWorkerTest, TheDestructorWaitsForTheRunningJob) {
   std::promise<void> begun;
-  std::promise<void> leaving;
-  const std::future<void> released = leaving.get_future();
-  bool finished = false;
+  std::atomic<bool> finished = false;
   {
     Worker worker;
     worker.Post([&] {
       begun.set_value();
-      released.wait();
+      // The job outlasts a destructor that does not wait. A destructor that waits passes at any speed.
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
       finished = true;
     });
     begun.get_future().wait();
-    leaving.set_value();
   }
   EXPECT_TRUE(finished);
 }

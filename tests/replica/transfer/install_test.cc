@@ -213,6 +213,23 @@ TEST_F(InstallTest, ItTurnsToTheLaterFileIfNoPeerKeepsTheFirst) {
   EXPECT_EQ(node.writes.at(0).head.tip, 20U);
 }
 
+TEST_F(InstallTest, SetbacksDoNotKeepItWithAFileThatAllPeersHavePruned) {
+  OneNode node(UpTo(3, 3));
+  PruneBoth(node, file_);
+  // Each failure to store the file doubles the time after which a fetch counts as stalled.
+  for (int setback = 0; setback < 3; ++setback) {
+    Run(node, 2 * kSecond);
+    node->transfer().OnFileStored(10, nullptr);
+  }
+  Run(node, 2 * kSecond, false);
+  Prune(node, 3, later_);
+  Run(node, 2 * kSecond, false);
+  EXPECT_EQ(node->Report().installs, 10U) << "node 2 still has the file";
+  Prune(node, 2, later_);
+  Run(node, kSecond, false);
+  EXPECT_EQ(node->Report().installs, 20U);
+}
+
 TEST_F(InstallTest, AFileThatCantBeStoredIsFetchedAnew) {
   for (const BlockPtr& block : {BlockPtr(), paxos::Chain(10, "other").back()}) {
     OneNode node(UpTo(3, 3));

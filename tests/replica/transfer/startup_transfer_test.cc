@@ -235,7 +235,36 @@ TEST_F(StartupTransferTest, AnOfferWithAFalseHashIsNotInstalled) {
   Offer(chain_[20]);
   file_->base.hash = other_[20]->hash;
   EXPECT_EQ(Pass(5 * kSecond), std::nullopt);
-  EXPECT_TRUE(has_stored_);
+  EXPECT_TRUE(std::exchange(has_stored_, false));
+  EXPECT_EQ(Pass(10 * kSecond), std::nullopt);
+  EXPECT_FALSE(has_stored_) << "the same offer is not fetched again";
+  EXPECT_TRUE(writes_.empty());
+  Offer(chain_[20]);
+  EXPECT_EQ(Pass(5 * kSecond), Outcome::kNewBase) << "a true offer of that slot is accepted";
+}
+
+TEST_F(StartupTransferTest, ItReturnsToItsOwnBaseIfNoPeerSendsTheLaterOne) {
+  transfer_.emplace(StartupTransfer::Options{.incarnation = 7,
+                                             .stamp = {1, 100, 100},
+                                             .peers = {2, 3},
+                                             .head = head_,
+                                             .holes = {},
+                                             .base = ServedFile(*chain_[5], 3).base,
+                                             .needed = std::nullopt,
+                                             .read_hash = {}},
+                    now_);
+  transfer_->NoteUnreadableBase(/*exists=*/false);
+  const auto fetched_slot = [this] { return transfer_->fetch().value().base().slot; };
+  Offer(chain_[20]);
+  for (int tick = 0; tick < 50 && fetched_slot() != 20; ++tick) {
+    ASSERT_EQ(Pass(kSecond / 10), std::nullopt);
+  }
+  // From now on the peers have only the node's own base.
+  inbox_.clear();
+  Offer(chain_[5]);
+  ASSERT_EQ(Pass(9 * kSecond), std::nullopt);
+  EXPECT_EQ(fetched_slot(), 20U);
+  EXPECT_EQ(Pass(5 * kSecond), Outcome::kComplete);
   EXPECT_TRUE(writes_.empty());
 }
 
