@@ -24,6 +24,25 @@ constexpr std::size_t kMostBackupHolds = 64;
 
 }  // namespace
 
+bool BackupPace::Postpone(door::InboundCall& call, Micros now) {
+  if (share_.IsDue(now)) {
+    return false;
+  }
+  postponed_.push_back(std::move(call));
+  return true;
+}
+
+std::vector<door::InboundCall> BackupPace::TakeDue(Micros now) {
+  return share_.IsDue(now) ? std::exchange(postponed_, {}) : std::vector<door::InboundCall>();
+}
+
+void BackupPace::Took(Micros time, Slot applied, Micros now) {
+  share_ = {};
+  if (std::exchange(applied_, applied) != applied) {
+    share_.Took(now, now + time);
+  }
+}
+
 Backups::Backups(replica::Replica* replica, const DurableState* durable)
     : replica_(replica), durable_(durable), path_(durable->directory.Sub("last-backup")) {
   const Result<std::string> note = storage::ReadSmallFile(path_, kBackupNoteBytes);

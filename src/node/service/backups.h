@@ -13,12 +13,33 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/call.h"
+#include "door/door.h"
 #include "node/durable_state.h"
+#include "node/service/shares.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
+
+/// Limits backups to a sixteenth of the loop's time while the store changes. Times are monotonic.
+class BackupPace {
+ public:
+  /// Takes the call and returns true if it has to wait.
+  bool Postpone(door::InboundCall& call, Micros now);
+  /// Returns the postponed calls once their wait is over.
+  [[nodiscard]] std::vector<door::InboundCall> TakeDue(Micros now);
+  [[nodiscard]] bool has_postponed() const { return !postponed_.empty(); }
+  /// Records the processor time of a call. The next call waits only if blocks were applied since the
+  /// previous call.
+  void Took(Micros time, Slot applied, Micros now);
+
+ private:
+  std::vector<door::InboundCall> postponed_;
+  SmallShare share_;
+  Slot applied_ = 0;  // at the previous call
+};
 
 class Backups {
  public:

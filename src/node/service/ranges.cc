@@ -31,28 +31,7 @@ bool Ranges::Take(const replica::LocalAnswer& answer, Micros now) {
   return true;
 }
 
-bool Ranges::Postpone(door::InboundCall& part, Micros now) {
-  if (parts_.IsDue(now)) {
-    return false;
-  }
-  postponed_.push_back(std::move(part));
-  return true;
-}
-
-void Ranges::Took(Micros time, Slot applied, Micros now) {
-  parts_ = {};
-  if (applied != applied_) {
-    parts_.Took(now, now + time);
-  }
-  applied_ = applied;
-}
-
 void Ranges::Serve(Slot applied, Micros now) {
-  if (!postponed_.empty() && parts_.IsDue(now)) {
-    for (door::InboundCall& part : std::exchange(postponed_, {})) {
-      door_->Owe(std::move(part));
-    }
-  }
   std::erase_if(waiting_, [&](Range& range) {
     if (applied >= range.point) {
       std::get<api::RangeCall>(range.call.body).stale = true;  // the local state is new enough

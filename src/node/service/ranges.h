@@ -1,7 +1,6 @@
 #pragma once
 // When ranges are read. Any node serves linearizable ones from its own state: it asks for a read
-// point, which costs a quorum round (R9), and waits until it has applied that slot. The parts of long
-// ranges leave time for writes.
+// point, which costs a quorum round (R9), and waits until it has applied that slot.
 
 #include <unordered_map>
 #include <vector>
@@ -9,7 +8,6 @@
 #include "api/answer.h"
 #include "api/call.h"
 #include "door/door.h"
-#include "node/service/shares.h"
 #include "replica/effects.h"
 
 namespace cairn::node {
@@ -29,13 +27,6 @@ class Ranges {
   /// its client asks another node.
   void Serve(Slot applied, Micros now);
 
-  /// True if a further part of a long range has to wait: it comes back as one that is owed.
-  bool Postpone(door::InboundCall& part, Micros now);
-  [[nodiscard]] bool has_postponed() const { return !postponed_.empty(); }
-  /// A part took this much processor time. If blocks were applied since the last one, the next one
-  /// waits for a multiple of it.
-  void Took(Micros time, Slot applied, Micros now);
-
  private:
   struct Range {
     door::InboundCall call;
@@ -46,9 +37,6 @@ class Ranges {
   door::Door* door_;
   std::unordered_map<replica::Token, Range> asking_;
   std::vector<Range> waiting_;
-  std::vector<door::InboundCall> postponed_;
-  SmallShare parts_;
-  Slot applied_ = 0;  // after the last part
 };
 
 }  // namespace cairn::node

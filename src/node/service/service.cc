@@ -197,6 +197,9 @@ void Service::AnswerQuestions() {
     held_.Release(is_disk_full ? ~Slot{0} : machine().applied(), now);
   }
   ranges_.Serve(machine().applied(), now);
+  for (door::InboundCall& call : backup_pace_.TakeDue(now)) {
+    door_->Owe(std::move(call));
+  }
   snapshots_.Forget(now);
   if (!machine().paused()) {
     for (door::InboundCall& call : std::exchange(after_block_, {})) {
@@ -241,12 +244,6 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
     return kAnswerBytes;
   }
   const Micros now = system::MonotonicNow();
-  // Only the further parts of long ranges are timed, because the thread's clock costs a system call.
-  const bool is_further_part = range.goes_on && range.view == api::View::kAt;
-  if (is_further_part && ranges_.Postpone(call, now)) {
-    return 0;
-  }
-  const Micros began = is_further_part ? system::ThreadTime() : 0;
   // As long as nothing has changed, the revision of a range's first part is the present one.
   const bool is_present = range.view == api::View::kPresent ||
                           (range.view == api::View::kAt && range.revision == machine().revision());
@@ -265,23 +262,19 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
     return past_.Serve(call, now, time_is_up);
   }
   door_->HandOver(call.address, visible.Continued(*std::move(part)));
-  if (is_further_part) {
-    ranges_.Took(system::ThreadTime() - began, machine().applied(), now);
-  }
   return kMaxRangeBytes;
 }
 
 std::size_t Service::ServeBackup(door::InboundCall& call) {
-  // While the store changes, a backup gets the same small share of the time as a long range.
   const Micros now = system::MonotonicNow();
-  if (ranges_.Postpone(call, now)) {
+  if (backup_pace_.Postpone(call, now)) {
     return 0;
   }
   const Micros began = system::ThreadTime();
   Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body), now);
   door_->Reply(call.address,
                part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status()));
-  ranges_.Took(system::ThreadTime() - began, machine().applied(), now);
+  backup_pace_.Took(system::ThreadTime() - began, machine().applied(), now);
   return kMaxCatchUpBytes;
 }
 

@@ -53,8 +53,10 @@ class Service {
   void WorkAhead();
   /// Whether a call waits for something that needs no further event.
   [[nodiscard]] bool HasWork() const { return past_.HasWork(); }
-  /// Whether a call waits for what the next ticks bring: heads, or time for a part of a long range.
-  [[nodiscard]] bool AwaitsTicks() const { return proofs_.waiting() || ranges_.has_postponed(); }
+  /// Whether a call waits for what the next ticks bring: heads, or time for a backup.
+  [[nodiscard]] bool AwaitsTicks() const {
+    return proofs_.waiting() || backup_pace_.has_postponed();
+  }
   /// The node is about to stop: the doors send their clients elsewhere. Open calls go on.
   void Leave() { leaves_ = true; }
   /// Whether a call other than a watch has no reply yet, or a door has not sent one.
@@ -119,6 +121,7 @@ class Service {
   Past past_;
   Proofs proofs_;
   Backups backups_;
+  BackupPace backup_pace_;
   replica::Token next_token_;
   SmallShare ahead_;
 };

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "kv/range.h"
+#include "kv/readable.h"
 
 namespace cairn::node {
 namespace {
@@ -22,7 +24,8 @@ Snapshots::Kept* Snapshots::Find(Revision revision) {
 
 api::RangePart Snapshots::ReadPresent(const api::RangeCall& range, Micros now) {
   const kv::StateMachine& machine = *durable_->machine;
-  api::RangePart part = kv::ReadRange(machine, range);
+  const auto read = [&](const api::RangeCall& call) { return kv::ReadRange(machine, call); };
+  api::RangePart part = counts_.Read(range, machine.revision(), read).value();
   Kept* const kept = Find(machine.revision());
   if (kept != nullptr) {
     kept->used = now;
@@ -62,13 +65,19 @@ bool Snapshots::MakeRoom() {
 }
 
 std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, Micros now) {
-  Kept* const kept = range.goes_on ? Find(range.revision) : nullptr;
+  const kv::StateMachine& machine = *durable_->machine;
+  // The base needs no check here, because Forget has dropped the states before it.
+  const bool may_read =
+      range.goes_on || (range.counts_rest && kv::CheckReadable(machine, {}, range).ok());
+  Kept* const kept = may_read ? Find(range.revision) : nullptr;
   if (kept == nullptr) {
     return std::nullopt;
   }
-  const kv::StateMachine& machine = *durable_->machine;
-  api::RangePart part =
-      kv::ReadRange(*kept->state, {machine.applied(), kept->revision, machine.compacted()}, range);
+  const kv::ReadPoint at{machine.applied(), kept->revision, machine.compacted()};
+  const auto read = [&](const api::RangeCall& call) {
+    return kv::ReadRange(*kept->state, at, call);
+  };
+  api::RangePart part = counts_.Read(range, kept->revision, read).value();
   kept->used = now;
   kept->is_spare = part.next.empty();
   return part;

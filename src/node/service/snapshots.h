@@ -10,6 +10,7 @@
 #include "api/range.h"
 #include "kv/table.h"
 #include "node/durable_state.h"
+#include "node/service/range_counts.h"
 
 namespace cairn::node {
 
@@ -21,7 +22,8 @@ class Snapshots {
   /// Reads a part of the present state, and keeps that state if there are more parts or the call goes on.
   /// The memory that the kept states hold is bounded.
   api::RangePart ReadPresent(const api::RangeCall& range, Micros now);
-  /// Reads a further part of a range that began at a kept state. Nothing if its state is not kept.
+  /// Reads a further part of a range, or a further page of a list, that began at a kept state. Returns
+  /// nothing if that state is not kept, or if the page must be refused as compacted.
   std::optional<api::RangePart> ReadKept(const api::RangeCall& range, Micros now);
   /// Forgets what nobody has read for some time, and the states from before the base. Call it each
   /// turn, before any read.
@@ -42,6 +44,7 @@ class Snapshots {
 
   const DurableState* durable_;
   std::vector<Kept> kept_;
+  RangeCounts counts_;
 };
 
 }  // namespace cairn::node

@@ -47,15 +47,5 @@ TEST(RangesTest, AStaleRangeNeedsNoMajorityAndALinearizableOneDoes) {
   EXPECT_EQ(std::get<api::Answer>(refused).code, Code::kUnavailable);
 }
 
-TEST(RangesTest, APartOfALongRangeWaitsOnlyBesideWrites) {
-  Ranges ranges(nullptr);
-  door::InboundCall part;
-  ranges.Took(1'000, 5, 10'000);
-  EXPECT_TRUE(ranges.Postpone(part, 11'000));
-  EXPECT_FALSE(ranges.Postpone(part, 30'000));
-  ranges.Took(1'000, 5, 30'000);  // nothing was applied since
-  EXPECT_FALSE(ranges.Postpone(part, 30'001));
-}
-
 }  // namespace
 }  // namespace cairn::node

@@ -233,6 +233,25 @@ TEST_F(ServiceTest, AHundredRangesAreEachReadTwiceBesideWritesAndACompactionWith
   EXPECT_FALSE(HasIndex());
 }
 
+TEST_F(ServiceTest, LaterPagesOfAListUseTheKeptStateUntilItsRevisionIsCompacted) {
+  for (const char* key : {"a", "b", "c", "d"}) {
+    Write(Op::kPut, key, "1");
+  }
+  const auto first =
+      Await<api::RangePart>(Send(api::RangeCall{.limit = 1, .goes_on = true, .counts_rest = true}));
+  EXPECT_EQ(first.count, 4U);
+  const Revision later = Write(Op::kDel, "d", "").revision;
+  const api::RangeCall page{.from = "c",
+                            .limit = 1,
+                            .view = api::View::kAt,
+                            .revision = first.revision,
+                            .counts_rest = true};
+  EXPECT_EQ(Await<api::RangePart>(Send(page)).count, 2U);
+  EXPECT_FALSE(HasIndex());
+  Write(Op::kCompact, "", api::EncodeCompaction(later));
+  EXPECT_EQ(Await<api::Answer>(Send(page)).code, Code::kCompacted);
+}
+
 TEST_F(ServiceTest, AWatchWithPreviousValuesPassesARevisionOfSeventyMegabytes) {
   const auto value_of = [](char key) { return std::string(1'000'000, key); };
   Write(Op::kLease, "", api::EncodeGrant({.id = 5, .seconds = 3600}));
