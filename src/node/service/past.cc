@@ -71,10 +71,6 @@ std::size_t BytesOf(const api::RangePart& part) {
   return bytes;
 }
 
-auto IdOf(const door::ReturnAddress& call) {
-  return std::tuple(call.door, call.connection, call.call_id);
-}
-
 }  // namespace
 
 Past::Past(door::Door* door, const DurableState* durable, std::function<BlockPtr(Slot)> recent,
@@ -161,9 +157,7 @@ void Past::FollowBase() {
   }
   history_->SetBase(durable_->base->past());
   if (followed_ < history_->base().slot) {
-    while (!watches_.empty()) {
-      Wake(watches_.begin()->first, followed_revision_);
-    }
+    Wake(watches_.TakeAll(), followed_revision_);
     followed_ = history_->base().slot;
     followed_revision_ = history_->base().revision;
   }
@@ -272,8 +266,8 @@ void Past::Follow(const TimeIsUp& time_is_up) {
       return;
     }
     // A node that catches up may hold watches whose revisions turn out to be skipped: all ask again.
-    while (changes.value()->before() != followed_revision_ && !watches_.empty()) {
-      Wake(watches_.begin()->first, followed_revision_);
+    if (changes.value()->before() != followed_revision_) {
+      Wake(watches_.TakeAll(), followed_revision_);
     }
     WakeWatchersOf(*changes.value());
     ++followed_;
@@ -333,7 +327,8 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   } else if (waits) {
     range.revision = std::max(range.revision, part->revision);
     const Micros until = now + Micros{range.wait_ms} * 1000;
-    Keep(std::move(call), until);
+    open_calls_.Take(call.caller.get());
+    watches_.Add(std::move(call), until);
   } else if (!part.ok()) {
     const bool is_gone = part.status().code() == Code::kCompacted;
     Refuse(call.address, part.status(), is_gone ? history_->FirstAfter(range) : 0);
@@ -429,101 +424,39 @@ void Past::EndOverdue(Micros now) {
     Refuse(one.call.address, blocked_by_.ok() ? NotIndexedYet() : blocked_by_);
     return true;
   });
-  std::vector<Id> over;
-  for (const auto& [id, watch] : watches_) {
-    if (now >= watch.until) {
-      over.push_back(id);
+  EndWait(watches_.TakeDue(now));
+}
+
+void Past::Hurry(const door::ReturnAddress& call) { EndWait(watches_.TakeCall(call)); }
+
+void Past::EndWait(WaitingWatches::Calls calls) {
+  for (door::InboundCall& call : calls) {
+    RangeOf(call).wait_ms = 0;
+  }
+  Wake(std::move(calls), followed_revision_);
+}
+
+void Past::Wake(WaitingWatches::Calls calls, Revision from) {
+  for (door::InboundCall& call : calls) {
+    open_calls_.Release(call.caller.get());
+    api::RangeCall& range = RangeOf(call);
+    if (range.revision < from) {
+      range.revision = from;
+      range.place = 0;
     }
+    door_->Owe(std::move(call));
   }
-  for (const Id id : over) {
-    EndWait(id);
-  }
-}
-
-void Past::Hurry(const door::ReturnAddress& call) {
-  if (const auto watch = watch_of_call_.find(IdOf(call)); watch != watch_of_call_.end()) {
-    EndWait(watch->second);
-  }
-}
-
-void Past::EndWait(Id id) {
-  RangeOf(watches_.at(id).call).wait_ms = 0;  // it is told how far the changes are
-  Wake(id, followed_revision_);
-}
-
-void Past::Keep(door::InboundCall call, Micros until) {
-  const Id id = next_id_++;
-  const api::RangeCall& range = RangeOf(call);
-  if (range.to == api::KeyAfter(range.from)) {
-    watches_of_key_.emplace(range.from, id);
-  } else {
-    watched_ranges_.emplace(id, range);
-  }
-  watch_of_call_[IdOf(call.address)] = id;
-  open_calls_.Take(call.caller.get());
-  watches_.emplace(id, Watch{std::move(call), until});
-}
-
-/// Serves the watch, whose range has not changed up to revision `from`.
-void Past::Wake(Id id, Revision from) {
-  const auto watch = watches_.find(id);
-  if (watch == watches_.end()) {
-    return;
-  }
-  door::InboundCall call = std::move(watch->second.call);
-  watches_.erase(watch);
-  open_calls_.Release(call.caller.get());
-  watch_of_call_.erase(IdOf(call.address));
-  watched_ranges_.erase(id);
-  api::RangeCall& range = RangeOf(call);
-  const auto [first, last] = watches_of_key_.equal_range(range.from);
-  const auto place = std::find_if(first, last, [id](const auto& one) { return one.second == id; });
-  if (place != last) {
-    watches_of_key_.erase(place);
-  }
-  if (range.revision < from) {
-    range.revision = from;
-    range.place = 0;
-  }
-  door_->Owe(std::move(call));
 }
 
 void Past::WakeWatchersOf(const kv::Changes& changes) {
-  if (watches_.empty()) {
-    return;
-  }
-  std::vector<Id> woken;
-  std::vector<std::string_view> keys;
+  const Revision from = changes.before();
   for (const kv::Change& change : changes.all()) {
-    keys.emplace_back(change.key);
-    const auto [first, last] = watches_of_key_.equal_range(change.key);
-    std::for_each(first, last, [&woken](const auto& one) { woken.push_back(one.second); });
+    Wake(watches_.TakeOverlapping(change.key, change.key), from);
   }
-  // The span of a long delete wakes its watches. One whose keys it has missed goes back to waiting.
-  std::vector<kv::PieceSpan> deletes;
-  for (const kv::PieceSpan& piece : changes.pieces()) {
-    if (deletes.empty() || deletes.back().place != piece.place) {
-      deletes.push_back(piece);
-    }
-    deletes.back().first = std::min(deletes.back().first, piece.first);
-    deletes.back().last = std::max(deletes.back().last, piece.last);
-  }
-  for (const kv::PieceSpan& span : deletes) {
-    std::for_each(watches_of_key_.lower_bound(span.first), watches_of_key_.upper_bound(span.last),
-                  [&woken](const auto& one) { woken.push_back(one.second); });
-  }
-  std::ranges::sort(keys);
-  for (const auto& [id, range] : watched_ranges_) {
-    const auto key = std::ranges::lower_bound(keys, range.from);
-    const auto meets = [&of = range](const kv::PieceSpan& span) {
-      return span.Meets(of.from, of.to);
-    };
-    if ((key != keys.end() && kv::IsIn(range, *key)) || std::ranges::any_of(deletes, meets)) {
-      woken.push_back(id);
-    }
-  }
-  for (const Id id : woken) {
-    Wake(id, changes.before());
+  // Only the first and last key of each chunk of a long delete are known here. A watch that lies between
+  // them is woken, and waits again if none of its keys was deleted.
+  for (const kv::PieceSpan& span : changes.pieces()) {
+    Wake(watches_.TakeOverlapping(span.first, span.last), from);
   }
 }
 

@@ -12,18 +12,17 @@
 // from the revision that it has reached, here or at another node.
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "door/budget.h"
 #include "door/door.h"
 #include "kv/history.h"
 #include "node/durable_state.h"
+#include "node/service/waiting_watches.h"
 #include "storage/state/state_shrinker.h"
 #include "system/worker.h"
 
@@ -66,8 +65,6 @@ class Past {
   [[nodiscard]] Slot behind() const;
 
  private:
-  using Id = std::uint64_t;
-  using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // door, connection, call
   struct Watch {
     door::InboundCall call;
     Micros until = 0;
@@ -101,9 +98,10 @@ class Past {
   std::size_t ReadBytes(Slot slot, std::size_t offset, std::span<char> bytes) const;
   /// `first`: the revision that an answer names if it says kCompacted.
   void Refuse(const door::ReturnAddress& to, const Status& why, Revision first = 0);
-  void Keep(door::InboundCall call, Micros until);
-  void Wake(Id id, Revision from);
-  void EndWait(Id id);
+  /// Serves the watches again. Their ranges have not changed up to revision `from`.
+  void Wake(WaitingWatches::Calls calls, Revision from);
+  /// Serves the watches without a further wait, so that their clients learn the current revision.
+  void EndWait(WaitingWatches::Calls calls);
   void WakeWatchersOf(const kv::Changes& changes);
   void ServeWaiting(bool watches_only);
   /// Whether a watch that waits for the index can do without it by now. Each try loads more blocks.
@@ -124,17 +122,13 @@ class Past {
   door::Budget open_calls_;     // Counts waiting_ and watches_.
   std::vector<Watch> waiting_;  // for the index, until then
   Status blocked_by_;           // not ok: the work waits for a block that can't be read
-  std::map<Id, Watch> watches_;
-  std::map<CallId, Id> watch_of_call_;
-  std::multimap<std::string, Id, std::less<>> watches_of_key_;  // those of a single key
-  std::map<Id, api::RangeCall> watched_ranges_;                 // all others
-  Slot followed_ = 0;                                           // the watches have seen this block,
-  Revision followed_revision_ = 0;                              // and this revision
+  WaitingWatches watches_;
+  Slot followed_ = 0;               // the watches have seen this block,
+  Revision followed_revision_ = 0;  // and this revision
   Micros follows_until_ = 0;
   Micros indexes_until_ = 0;  // for watches that read previous versions
   Micros needed_until_ = 0;   // 0: no call has waited for the index lately.
   bool defers_merges_ = false;
-  Id next_id_ = 1;
   Micros next_look_ = 0;
 };
 
