@@ -17,6 +17,8 @@ HEADER_BYTES = 100
 REQUEST_BYTES = 4 + 42
 # As the generators of the others.
 POLL_SECONDS = 0.003
+# A poll that a starting node does not answer adds up to this time to the measurement.
+POLL_TIMEOUT_SECONDS = 0.1
 
 
 class Cairn(System):
@@ -156,7 +158,7 @@ class Cairn(System):
         """Its followers send readers to the leader, so a linearizable read alone would say nothing
         of this node: it must have the value itself, too."""
         self._wait_open(node_id)
-        shell = Shell(self._cluster, node_id, timeout=1)
+        shell = Shell(self._cluster, node_id, timeout=POLL_TIMEOUT_SECONDS)
         try:
             self._ask_until(shell, f"get {key} --stale --node {node_id}", value)
             if not local:
