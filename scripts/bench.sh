@@ -10,6 +10,7 @@
 #   scripts/bench.sh --etcd PATH --only disk --duration 3600    disk, memory and p99 over an hour
 #   scripts/bench.sh --only members                             writes while all nodes are replaced
 #   scripts/bench.sh --etcd PATH --only kubernetes              updates, a watch, lists, compactions
+#   scripts/bench.sh --etcd PATH --only slow-sync,paged-list    single loads through etcd's API
 #   scripts/bench.sh --only large                               one node with 16 GB
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
@@ -59,7 +60,8 @@ for word in "$@"; do
     --etcd | --etcd=*) etcd=yes ;;
     *disk*) plots=yes ;;
   esac
-  [[ $word != *kubernetes* && $word != *large* ]] || etcd_client=yes
+  [[ ! $word =~ kubernetes|large|slow-sync|one-connection|watch-delay|paged-list|idle-watches ]] ||
+    etcd_client=yes
 done
 if [[ -n $prepare ]]; then
   if [[ -z ${CAIRN_PROGRAM:-} ]]; then

@@ -51,6 +51,31 @@ class BenchReport(unittest.TestCase):
         self.assertEqual(goal.ratios(results), [5])
         self.assertEqual(goal.ratios(self.results(load("cairn", 1, 100))), [])
 
+    def test_a_run_in_which_no_page_arrived_has_no_ratio(self) -> None:
+        results = self.results(
+            load("cairn", 1, 1, kind="paged-list"),
+            load("cairn", 2, 1, kind="paged-list", list_us=30),
+            *(load("etcd", run, 1, kind="paged-list", list_us=10) for run in (1, 2)),
+        )
+        (goal,) = goals.etcd_case_goals(results)
+        self.assertEqual(goal.ratios(results), [3])
+
+    def test_slow_sync_delays_both_kinds_of_sync(self) -> None:
+        script = (
+            "import os, sys, time\n"
+            "file = os.open(sys.argv[1], os.O_CREAT | os.O_WRONLY)\n"
+            "for sync in (os.fsync, os.fdatasync):\n"
+            "    began = time.monotonic()\n"
+            "    sync(file)\n"
+            "    print(time.monotonic() - began >= 0.1)\n"
+        )
+        command = [sys.executable, "-c", script, self.directory / "file"]
+        # The output ends only when the process that delays the syncs has exited, too.
+        output = subprocess.check_output(
+            [sys.executable, PEERS / "slow_sync.py", "0.1", *command], text=True, timeout=60
+        )
+        self.assertEqual(output.split(), ["True", "True"])
+
     def test_the_path_of_etcd_must_be_a_program(self):
         self.assertEqual(bench.parse(["--etcd", sys.executable]).etcd, sys.executable)
         with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):

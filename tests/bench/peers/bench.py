@@ -16,6 +16,7 @@ import bulk
 import cost
 import disk
 import door
+import etcd_cases
 import kubernetes
 import machine
 import members
@@ -35,6 +36,7 @@ OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds),
           "members": (members.members, members.members_seconds),
           "kubernetes": (kubernetes.kubernetes, kubernetes.kubernetes_seconds),
+          **{case.name: (case.run, case.seconds) for case in etcd_cases.CASES},
           "large": (kubernetes.large, kubernetes.large_seconds)}  # fmt: skip
 # It needs more disk than most machines have free, so it runs only if it is named.
 ON_REQUEST = ("large",)
@@ -167,10 +169,12 @@ def parse(words):
     add("--nodes", type=_numbers, default=[3, 5], metavar="N[,N...]", help="sizes (3,5)")
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
-    add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000)")
+    add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000). "
+        "It also caps the objects or watches of slow-sync and the five parts after it")
     add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk, and of kubernetes (300)")
     add("--gigabytes", type=_positive, metavar="N", help="of values in large (16)")
-    add("--rate", type=_positive, default=0, metavar="N", help="writes a second in disk, members and kubernetes (closed loop)")
+    add("--rate", type=_positive, default=0, metavar="N",
+        help="writes a second in disk, members, kubernetes and the other parts with updates (closed loop)")
     add("--value-size", type=_positive, default=VALUE_BYTES, metavar="BYTES", help="in disk (100)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip

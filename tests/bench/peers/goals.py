@@ -104,6 +104,19 @@ def door_goals(results):
         yield Goal(f"{what}: memory of a node", "fan-out", case, "memory_mb", "MB", ETCD, 1, False)
 
 
+def etcd_case_goals(results):
+    for kind, field, unit, bound, words in (
+        ("slow-sync", "throughput", "/s", 1.8, "updates of 64 clients, slow syncs"),
+        ("one-connection", "throughput", "/s", 2, "updates of 512 clients on one connection"),
+        ("one-connection-slow-sync", "throughput", "/s", 2, "updates of 512 clients on one connection, slow syncs"),
+        ("watch-delay", "watch_p99_us", "ms", 0.5, "delay of a watch beside 256 updaters, p99"),
+        ("paged-list", "list_us", "ms", 0.8, "a paged list through all endpoints, beside updaters"),
+        ("idle-watches", "nodes_us_per_op", "µs", 0.7, "processor time of a put beside idle watches"),
+    ):
+        for case in results.cases(kind):
+            yield Goal(words, kind, case, field, unit, ETCD, bound, field == "throughput")
+
+
 def value_goals(results):
     """`clients` of these cases is the size of a value."""
     bounds = {("put", 10_000): 3, ("put", 100_000): 2, ("put", 1_000_000): 2,
@@ -136,7 +149,7 @@ def rows(results, show):
     figure and its unit into words."""
     for goal in [*load_goals(results), *recovery_goals(results), *cost_goals(results),
                  *model_goals(results), *door_goals(results), *value_goals(results),
-                 *bulk_goals(results)]:  # fmt: skip
+                 *bulk_goals(results), *etcd_case_goals(results)]:  # fmt: skip
         ratios = goal.ratios(results)
         if not ratios:
             continue

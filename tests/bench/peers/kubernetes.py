@@ -47,7 +47,7 @@ def kubernetes(bench):
             turns.each("Kubernetes' traffic", functools.partial(_traffic, bench))
 
 
-def _fill(system, keys, value_bytes):
+def fill(system, keys, value_bytes):
     return Running(
         [
             *system.generator_words("fill"),
@@ -79,7 +79,7 @@ def _sampled(bench, system, load):
 
 def _traffic(bench, system):
     system.give_space_back()
-    _fill(system, OBJECTS, OBJECT_BYTES).figures()
+    fill(system, OBJECTS, OBJECT_BYTES).figures()
     interval = min(COMPACT_EVERY_SECONDS, bench.duration / (LEAST_COMPACTIONS + 1))
     before = meter.Sample(system.pids())
     figures, disk, memory = _sampled(
@@ -155,7 +155,7 @@ def _large(bench, system):
         )
 
     record(
-        "large_fill", _sampled(bench, system, _fill(system, keys, LARGE_VALUE_BYTES))[0]["seconds"]
+        "large_fill", _sampled(bench, system, fill(system, keys, LARGE_VALUE_BYTES))[0]["seconds"]
     )
     system.put("mark", "full")
     system.kill(1)

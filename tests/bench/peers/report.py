@@ -126,6 +126,21 @@ def _other_rows(results):
         ("kubernetes", "watch_behind_us", "ms", "Kubernetes: the watch has the last update after"),
         ("kubernetes", "disk_before", "disk", "Kubernetes: most disk of a node, first four fifths"),
         ("kubernetes", "disk_last", "disk", "Kubernetes: most disk of a node, last fifth"),
+        *((kind, field, unit, f"{kind}: {words}")
+          for kind in ("slow-sync", "one-connection", "one-connection-slow-sync", "watch-delay", "paged-list")
+          for field, unit, words in (
+              ("throughput", "/s", "updates"),
+              ("p99_us", "ms", "p99 of updates"),
+              ("failed", "requests", "failed updates"),
+              ("watch_p50_us", "ms", "from a reply to its event, p50"),
+              ("watch_p99_us", "ms", "from a reply to its event, p99"),
+              ("missing_events", "events", "missing at the timeout"),
+              ("list_us", "ms", "time per {keys:,} objects"),
+              ("listed", "objects", "listed in a run"),
+          )),
+        ("idle-watches", "alone_us_per_op", "µs", "idle-watches: processor time of a put, no watches"),
+        ("idle-watches", "nodes_us_per_op", "µs", "idle-watches: the same beside {watches:,} watches"),
+        ("idle-watches", "failed", "requests", "idle-watches: failed puts"),
         ("large_fill", "seconds", "s", "filling one node with {gigabytes:g} GB"),
         ("large_fill", "disk_bytes", "disk", "its files then"),
         ("large_restart", "seconds", "s", "its restart after kill -9, to the first read"),
@@ -139,9 +154,9 @@ def _other_rows(results):
         for case in results.cases(kind):
             for system in results.systems(kind):
                 records = list(results.records(kind, system, *case).values())
-                if not records:
-                    continue
                 values = results.values(field, kind, system, *case)
+                if not values:
+                    continue
                 yield [
                     words.format(**records[0]),
                     str(case[0]),

@@ -56,7 +56,7 @@ class Results:
         theirs = [self.records(kind, name, *case) for name in best_of]
         found = []
         for turn, record in ours.items():
-            others = [records[turn][field] for records in theirs if field in records.get(turn, ())]
-            if len(others) == len(best_of) and choose(others):
+            others = [records.get(turn, {}).get(field) for records in theirs]
+            if None not in (record.get(field), *others) and choose(others):
                 found.append(record[field] / choose(others))
         return found

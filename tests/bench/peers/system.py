@@ -209,8 +209,8 @@ class Generated:
     """What is loaded by a generator of our own on a peer's client library; all generators take the same
     words. Needs: endpoint(node_id), and `_generator`, the program."""
 
-    def generator_words(self, verb):
-        return self._words(verb, self.running())
+    def generator_words(self, verb, ids=None):
+        return self._words(verb, ids or self.running())
 
     def _words(self, verb, ids):
         endpoints = ",".join(self.endpoint(node_id) for node_id in ids)

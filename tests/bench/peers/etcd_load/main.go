@@ -7,6 +7,8 @@
 //	watch   clients that watch one key, which is put as fast as one client can
 //	list    read all keys once, in large pages
 //	kubernetes  conditional updates, a watch of all keys with previous values, lists and compactions
+//	updates conditional updates, alone or (--beside) with a watch or paged lists
+//	idle    hold watches of ranges that get no events
 //	put     put one key, and try until it is put
 //	await   wait until the endpoint has a value, by a linearizable read or (--local) of its own
 //
@@ -41,6 +43,7 @@ type options struct {
 	patience     time.Duration
 	noise        int
 	compactEvery time.Duration
+	beside       string
 }
 
 func parse(words []string) options {
@@ -63,16 +66,17 @@ func parse(words []string) options {
 	flags.StringVar(&o.key, "key", "", "put, await: the key")
 	flags.StringVar(&o.value, "value", "", "put, await: the value")
 	flags.BoolVar(&o.local, "local", false, "await: what the endpoint has, possibly old")
-	flags.Float64Var(&patience, "patience", 300, "put, await: seconds until it gives up")
+	flags.Float64Var(&patience, "patience", 300, "put, await, idle, a watch that catches up: seconds until it gives up")
 	flags.IntVar(&o.noise, "noise", 4096, "fill: values are cut from so many random bytes")
 	flags.Float64Var(&compactEvery, "compact-every", 60, "kubernetes: seconds between compactions")
+	flags.StringVar(&o.beside, "beside", "nothing", "updates: nothing, watch or list")
 	flags.Parse(words)
 	o.compactEvery = seconds(compactEvery)
 	o.endpoints = strings.Split(endpoints, ",")
 	o.tryTimeout = seconds(tryTimeout)
 	o.patience = seconds(patience)
 	if endpoints == "" || flags.NArg() > 0 || (o.op != "put" && o.op != "get" && o.op != "cas") || o.clients < 1 ||
-		o.connections < 1 || o.keys < 1 {
+		o.connections < 1 || o.keys < 1 || (o.beside != "nothing" && o.beside != "watch" && o.beside != "list") {
 		fail("wrong words; etcd-load load --help lists them")
 	}
 	return o
@@ -120,7 +124,7 @@ func report(figures map[string]interface{}) {
 
 func main() {
 	if len(os.Args) < 2 {
-		fail("which verb? fill, load, scan, watch, list, kubernetes, put or await")
+		fail("which verb? fill, load, scan, watch, list, kubernetes, updates, idle, put or await")
 	}
 	o := parse(os.Args[2:])
 	switch os.Args[1] {
@@ -136,11 +140,15 @@ func main() {
 		listOnce(o)
 	case "kubernetes":
 		kubernetes(o)
+	case "updates":
+		updates(o)
+	case "idle":
+		idle(o)
 	case "put":
 		putOne(o)
 	case "await":
 		await(o)
 	default:
-		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, put and await", os.Args[1])
+		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, updates, idle, put and await", os.Args[1])
 	}
 }
