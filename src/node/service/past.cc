@@ -302,7 +302,8 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   const bool is_watch = range.view == api::View::kChanges;
   follows_until_ = is_watch ? now + kFollowFor : follows_until_;
   const VisibleRange visible(call);
-  Result<api::RangePart> part = history_->Read(visible.range());
+  const auto read = [this](const api::RangeCall& one) { return history_->Read(one); };
+  Result<api::RangePart> part = counts_.Read(visible.range(), range.revision, read);
   // Previous values that have needed the index once will probably need it again.
   if (range.reads_previous ||
       (range.with_previous && (Lags(part.status()) || now < indexes_until_))) {
@@ -313,7 +314,7 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   }
   // While others wait, the index grows once a turn (Work), however many calls there are.
   if (Lags(part.status()) && waiting_.empty() && CatchUp(time_is_up)) {
-    part = history_->Read(visible.range());
+    part = counts_.Read(visible.range(), range.revision, read);
   }
   const bool is_up_to_date = is_watch && part.ok() && part->entries.empty() &&
                              part->revision >= durable_->machine->revision();

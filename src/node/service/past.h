@@ -22,6 +22,7 @@
 #include "door/door.h"
 #include "kv/history.h"
 #include "node/durable_state.h"
+#include "node/service/range_counts.h"
 #include "node/service/waiting_watches.h"
 #include "storage/state/state_shrinker.h"
 #include "system/worker.h"
@@ -115,6 +116,7 @@ class Past {
   std::unique_ptr<storage::State> table_;  // Null until the past was first asked for.
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
+  RangeCounts counts_;
   std::unique_ptr<storage::StateShrinker> shrinker_;
   Slot shrunk_;                 // the base for which the index was last shrunk or deleted
   Revision swept_up_to_ = 0;    // the sweep has kept pace with the index up to this revision
