@@ -80,6 +80,9 @@ class Judge {
   Status operator()(const Read& call) const { return CheckKey("get", call.key); }
   Status operator()(const StaleRead& call) const { return CheckKey("get", call.key); }
   Status operator()(const RangeCall& call) const {
+    if (!call.transaction.empty()) {
+      return CheckEncoded(call.transaction);
+    }
     if (call.lease != 0 && (call.view == View::kPresent || call.view == View::kAt)) {
       return Status::Ok();  // The node reads only within the caller's prefixes.
     }
@@ -109,8 +112,7 @@ class Judge {
       return status;
     }
     if (IsTransaction(request.op)) {
-      const Result<Transaction> transaction = DecodeTransaction(request.value);
-      return transaction.ok() ? CheckParts(caller_, transaction.value()) : transaction.status();
+      return CheckEncoded(request.value);
     }
     if (request.op == Op::kCompact) {
       return NeedAllKeys(name);
@@ -120,6 +122,10 @@ class Judge {
   }
 
  private:
+  [[nodiscard]] Status CheckEncoded(std::string_view bytes) const {
+    const Result<Transaction> transaction = DecodeTransaction(bytes);
+    return transaction.ok() ? CheckParts(caller_, transaction.value()) : transaction.status();
+  }
   [[nodiscard]] Status CheckKey(const std::string& what, const std::string& key) const {
     return CheckKeys(caller_, what, key, KeyAfter(key));
   }

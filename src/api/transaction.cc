@@ -158,6 +158,13 @@ bool AnyOperation(const Transaction& transaction,
          std::ranges::any_of(transaction.otherwise, any);
 }
 
+bool IsReadOnly(const Transaction& transaction) {
+  return !AnyOperation(transaction, [](const TxnOperation& operation) {
+    return std::holds_alternative<TxnPut>(operation) ||
+           std::holds_alternative<TxnDelete>(operation);
+  });
+}
+
 std::size_t CountOf(const Transaction& transaction) {
   return std::max(
       {transaction.compares.size(), CountOf(transaction.then), CountOf(transaction.otherwise)});

@@ -111,6 +111,9 @@ struct TxnResult {
 [[nodiscard]] bool AnyOperation(const Transaction& transaction,
                                 const std::function<bool(const TxnOperation& operation)>& is_true);
 
+/// Whether neither branch has a put or a delete.
+[[nodiscard]] bool IsReadOnly(const Transaction& transaction);
+
 /// The number of its comparisons, or of the operations in a branch, whichever is greatest. What stands in
 /// a transaction within counts as operations.
 [[nodiscard]] std::size_t CountOf(const Transaction& transaction);

@@ -156,6 +156,9 @@ OperationResult Client::Write(const Operation& operation) {
   if (std::optional<OperationResult> wrong = Unsent(Check(operation))) {
     return *std::move(wrong);
   }
+  if (ReadOnlyCallOf(operation)) {
+    return Run({operation}).front();
+  }
   ops::Write write(FreshSession(), RequestOf(operation), kTerms);
   OperationResult result = Drive(write, nullptr);
   result.value = std::move(write.answer().value);

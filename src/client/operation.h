@@ -25,6 +25,10 @@ struct Operation {
 /// A request that is not numbered yet. Requires: operation.write.
 [[nodiscard]] Request RequestOf(const Operation& operation);
 
+/// Returns the call that runs the operation as a read, if it is a transaction without puts and deletes. The
+/// empty transaction stays a write, because its only use is to overtake an abandoned write.
+[[nodiscard]] std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation);
+
 /// The result of an operation.
 struct OperationResult {
   Code code = Code::kOk;

@@ -113,6 +113,10 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
   check.Require(from->view() >= 0 && from->view() <= static_cast<int>(api::View::kChanges),
                 "it asks for what this version does not know");
   check.Require(from->wait_ms() <= api::kMostWaitMs, "it wants to wait for too long");
+  check.Require(from->transaction().size() <= kMaxValueBytes, "its transaction is too large");
+  check.Require(
+      from->transaction().empty() || from->view() == static_cast<int>(api::View::kPresent),
+      "it has a transaction and does not read the present");
   return {.from = CheckedBound(from->mutable_from(), check),
           .to = CheckedBound(from->mutable_to(), check),
           .limit = from->limit(),
@@ -129,7 +133,8 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
           .filter = {from->least_revision(), from->most_revision(), from->least_created(),
                      from->most_created()},
           .counts_rest = from->counts_rest(),
-          .lease = from->lease()};
+          .lease = from->lease(),
+          .transaction = std::move(*from->mutable_transaction())};
 }
 
 Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {

@@ -63,6 +63,7 @@ void Put(const api::RangeCall& from, wire::Call& call) {
   to->set_most_created(from.filter.most_created);
   to->set_counts_rest(from.counts_rest);
   to->set_lease(from.lease);
+  to->set_transaction(from.transaction);
 }
 void Put(const api::LeaseCall& from, wire::Call& call) {
   call.mutable_lease()->set_id(from.id);

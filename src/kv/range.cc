@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/transaction_format.h"
+
 namespace cairn::kv {
 namespace {
 
@@ -181,6 +183,23 @@ api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& rang
 api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api::RangeCall& range,
                          const PartLimits& limits) {
   return PartReader(table, range, limits).Read(at, nullptr);
+}
+
+api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded) {
+  Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
+  if (!transaction.ok()) {
+    return {Code::kUsage, transaction.status().message(), 0, {}};
+  }
+  if (!api::IsReadOnly(transaction.value())) {
+    return {Code::kUsage, "a transaction with a put or a delete must be sent as a write", 0, {}};
+  }
+  const Applied read = machine->Read(std::move(transaction).value());
+  const bool has_run = read.code == Code::kOk || read.code == Code::kConditionFailed;
+  return {.code = read.code,
+          .message = api::DescribeOutcome(read.code),
+          .slot = machine->applied(),
+          .value = has_run ? api::EncodeResult(read.result) : std::string(),
+          .revision = machine->revision()};
 }
 
 }  // namespace cairn::kv

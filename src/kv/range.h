@@ -25,4 +25,7 @@ struct ReadPoint {
 [[nodiscard]] api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
                                        const PartLimits& limits = {});
 
+/// Returns the answer to RangeCall::transaction. Its code is kUsage if the transaction is invalid or writes.
+[[nodiscard]] api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded);
+
 }  // namespace cairn::kv

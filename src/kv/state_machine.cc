@@ -285,6 +285,25 @@ std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, st
   return std::nullopt;
 }
 
+Applied StateMachine::Read(api::Transaction transaction) {
+  CAIRN_CHECK(!paused() && api::IsReadOnly(transaction),
+              "a read changes nothing, and sees whole blocks");
+  const Request request;
+  MemoryTable scratch;
+  Effects discarded(&scratch);
+  KeyBudget unlimited;
+  TransactionRun run(std::move(transaction), {&request,
+                                              0,
+                                              {applied_, revision_ + 1},
+                                              compacted_,
+                                              version_,
+                                              &skips_,
+                                              &store_,
+                                              &leases_,
+                                              &discarded});
+  return run.Continue(&unlimited).value_or(Applied{.code = Code::kOther});
+}
+
 std::optional<Outcome> StateMachine::ApplyLease(const Request& request, std::size_t place,
                                                 Slot slot) {
   if (request.op == Op::kLease) {

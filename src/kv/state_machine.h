@@ -108,6 +108,8 @@ class StateMachine {
     return store_;
   }
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const { return store().Get(key); }
+  /// Runs a transaction on the present store, without a block. Requires: api::IsReadOnly, and not paused.
+  [[nodiscard]] Applied Read(api::Transaction transaction);
   [[nodiscard]] const Leases& leases() const { return leases_; }
   /// The store's revision after the block at applied().
   [[nodiscard]] Revision revision() const { return applied_revision_; }

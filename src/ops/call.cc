@@ -37,8 +37,10 @@ void Call::Take(api::ReplyBody reply) {
   reply_ = std::move(reply);
   const auto* answer = std::get_if<api::Answer>(&reply_);
   const bool failed = answer != nullptr && answer->code != Code::kOk;
-  if (!failed && std::holds_alternative<api::RangeCall>(call_) &&
-      !std::holds_alternative<api::RangePart>(reply_)) {
+  const auto* range = std::get_if<api::RangeCall>(&call_);
+  if (!failed && range != nullptr &&
+      (range->transaction.empty() ? !std::holds_alternative<api::RangePart>(reply_)
+                                  : answer == nullptr)) {
     reply_ = api::Answer{Code::kOther, "the node gave an answer of another kind", 0, {}};
     answer = &std::get<api::Answer>(reply_);
   }

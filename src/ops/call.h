@@ -18,7 +18,7 @@ class Call final : public Op {
   void Cancel() override;
 
   /// After the end. Every failure is an Answer, whose code is that of status(). A RangeCall that succeeds
-  /// has a RangePart.
+  /// has a RangePart, or an Answer if it has a transaction.
   [[nodiscard]] api::ReplyBody& reply() { return reply_; }
   /// Requires: a RangeCall has succeeded.
   [[nodiscard]] api::RangePart& part() { return std::get<api::RangePart>(reply_); }

@@ -72,10 +72,10 @@ void Transact::Restart() {
   next_ = 0;
 }
 
-bool Transact::Survives(const Status& /*failure*/) const { return write_.has_value(); }
+bool Transact::Survives(const Status& /*failure*/) const { return write_ || read_; }
 
 void Transact::Advance() {
-  if (write_) {
+  if (write_ || read_) {
     TakeAnswer();
   } else if (!applied_) {
     Send();
@@ -111,12 +111,23 @@ void Transact::Send() {
     answer_ = {valid.code(), valid.message(), 0, {}};
     return End(valid);
   }
+  if (stale_read_.has_value()) {
+    return Await(&read_.emplace(
+        api::RangeCall{
+            .stale = *stale_read_, .goes_on = true, .transaction = std::move(request.value)},
+        terms()));
+  }
   Await(&write_.emplace(session_, std::move(request), terms()));
 }
 
 void Transact::TakeAnswer() {
-  answer_ = std::move(write_->answer());
+  if (write_) {
+    answer_ = std::move(write_->answer());
+  } else if (read_) {
+    answer_ = std::get<api::Answer>(std::move(read_->reply()));
+  }
   write_.reset();
+  read_.reset();
   if (answer_.code != Code::kOk && answer_.code != Code::kConditionFailed) {
     return End({answer_.code, answer_.message});
   }

@@ -43,15 +43,19 @@ class Transact final : public Compound {
   Transact(Session* session, api::Transaction transaction, std::vector<Shape> shapes = {},
            const Terms& terms = {});
 
+  /// Runs the transaction as a read, which takes no block and needs no right to write. `stale`: as in
+  /// api::RangeCall. Requires: api::IsReadOnly, and the op has not begun.
+  void RunAsRead(bool stale) { stale_read_ = stale; }
+
   /// With an output.
   [[nodiscard]] const Piece& piece() const { return piece_; }
   /// The transaction was decided and has run. This is known before the first output, as are the two below.
-  [[nodiscard]] bool applied() const override { return applied_; }
+  [[nodiscard]] bool applied() const override { return applied_ && !stale_read_.has_value(); }
   [[nodiscard]] bool succeeded() const { return answer_.code == Code::kOk; }
   /// The node's answer, with revision and slot, and without its value. Also set if the node refused it.
   [[nodiscard]] const api::Answer& answer() const { return answer_; }
 
-  /// Puts the same answer out again, and sends no write. Requires: applied().
+  /// Puts the same answer out again, and sends no write. Requires: the transaction has run.
   void Restart();
 
  private:
@@ -80,6 +84,8 @@ class Transact final : public Compound {
   std::vector<Shape> shapes_;
   std::vector<api::TxnGet*> gets_;  // as shapes_
   std::optional<Write> write_;
+  std::optional<bool> stale_read_;  // set by RunAsRead
+  std::optional<Call> read_;
   api::Answer answer_;
   bool applied_ = false;
   bool forgotten_ = false;  // the node no longer had the result

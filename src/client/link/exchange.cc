@@ -58,7 +58,9 @@ std::vector<OperationResult> Exchange::RunBatch(const std::vector<Operation>& op
     waiting_.insert(0);
   }
   for (const Operation& operation : operations) {
-    items.push_back({&operation, operation.write.has_value()});
+    std::optional<api::RangeCall> read_only = ReadOnlyCallOf(operation);
+    items.push_back({&operation, operation.write && !read_only});
+    items.back().read_only = std::move(read_only);
     if (auto wrong = Unsent(Check(operation))) {
       items.back().settled = true;
       items.back().result = *std::move(wrong);
@@ -157,7 +159,7 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   const auto* part = std::get_if<api::RangePart>(&reply.body);
   const auto* proof = std::get_if<api::ProofFile>(&reply.body);
-  const bool expected = answer != nullptr || (!IsBatch() && (part != nullptr || proof != nullptr));
+  const bool expected = answer != nullptr || part != nullptr || (!IsBatch() && proof != nullptr);
   const auto sent = transmissions_.find({node, reply.id});
   if (!expected || sent == transmissions_.end() || !link.CheckSender(reply).ok()) {
     return Over();
@@ -172,7 +174,11 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
     bytes_in_flight_ -= SizeOf(*item.operation);
     waiting_.insert(index);
   }
-  if (answer == nullptr) {
+  if (answer == nullptr && IsBatch()) {
+    // An older node can't run a transaction as a read, so the transaction is sent again as a write.
+    item.is_write = item.operation->write.has_value();
+    item.read_only.reset();
+  } else if (answer == nullptr) {
     OperationResult result;
     if (part != nullptr) {
       result.slot = part->slot;
@@ -341,7 +347,7 @@ bool Exchange::Transmit(Link& link) {
 /// False: the item is a write that must wait until others are settled.
 bool Exchange::Number(std::size_t index) {
   Item& item = items_[index];
-  if (!item.operation->write) {
+  if (!item.is_write) {
     return true;
   }
   if (!item.write) {
@@ -352,7 +358,7 @@ bool Exchange::Number(std::size_t index) {
 
 Result<std::uint64_t> Exchange::Send(Link& link, Item& item) {
   if (!item.write) {
-    return link.Send(api::Read{item.operation->key});
+    return item.read_only ? link.Send(*item.read_only) : link.Send(api::Read{item.operation->key});
   }
   session_->Stamp(&item.write->request(), view_->decided);
   Result<std::uint64_t> id = link.Send(item.write->call());

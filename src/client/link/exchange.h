@@ -56,6 +56,7 @@ class Exchange {
     bool settled = false;
     std::string reason{};  // the last one that a node gave for a refusal
     OperationResult result{};
+    std::optional<api::RangeCall> read_only{};  // a transaction that is sent as a read
 
     [[nodiscard]] const api::Transmissions& sent() const {
       return write ? write->transmissions() : tracker;

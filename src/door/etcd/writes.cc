@@ -21,6 +21,7 @@ struct Translation {
   /// Comparisons and operations that may still come. Each of the three outermost lists has its own limit.
   int left = 3 * static_cast<int>(kMaxTxnOperations);
   std::vector<ops::Shape> shapes = {};  ///< Of the ranges so far.
+  bool are_serializable = true;         ///< All ranges so far.
 };
 
 Refusal Invalid(const std::string& why) { return Refuse(GrpcCode::kInvalidArgument, why); }
@@ -105,6 +106,7 @@ Refusal TranslateOperation(const etcdserverpb::RequestOp& from, Translation* all
     auto& get = to->emplace<api::TxnGet>();
     get.revision = NotNegative(range.revision());
     all->shapes.push_back(ShapeOf(range));
+    all->are_serializable = all->are_serializable && range.serializable();
     return SpanOf(range.key(), range.range_end(), &get.keys);
   }
   if (from.has_request_delete_range()) {
@@ -170,12 +172,18 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   if (api::WritesTwice(transaction.then, true) || api::WritesTwice(transaction.otherwise, true)) {
     return Invalid("duplicate key given in txn request");
   }
-  Places* places = api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
+  const bool is_read = api::IsReadOnly(transaction);
+  const bool is_stale = all.are_serializable && !all.shapes.empty();
+  Places* places =
+      !is_read && api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
   if (std::ranges::any_of(all.shapes, NeedsPlace)) {
     places = &job->port().sorts;
   }
   auto* const op =
       job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
+  if (is_read) {
+    op->RunAsRead(is_stale);
+  }
   return job->Stream(op, places, [job, op](Job::Stage stage, Outline* outline) {
     if (stage == Job::Stage::kHead) {
       auto* const head = outline->Piece<etcdserverpb::TxnResponse>();

@@ -38,7 +38,7 @@ std::size_t BytesOf(const api::CallBody& body) {
                        } else if constexpr (requires { call.key; }) {
                          return call.key.size();
                        } else if constexpr (requires { call.keys_only; }) {
-                         return call.from.size() + call.to.size();
+                         return call.from.size() + call.to.size() + call.transaction.size();
                        } else {
                          return 0;
                        }

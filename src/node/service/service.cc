@@ -244,6 +244,14 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
     return kAnswerBytes;
   }
   const Micros now = system::MonotonicNow();
+  if (!range.transaction.empty()) {
+    if (range.goes_on) {
+      // Keeps this state for the entries that do not fit into the answer.
+      (void)snapshots_.ReadPresent({.from = "-", .to = "-", .goes_on = true}, now);
+    }
+    door_->Reply(call.address, kv::ReadTransaction(durable_->machine.get(), range.transaction));
+    return kMaxTxnResultBytes;
+  }
   // As long as nothing has changed, the revision of a range's first part is the present one.
   const bool is_present = range.view == api::View::kPresent ||
                           (range.view == api::View::kAt && range.revision == machine().revision());

@@ -74,6 +74,9 @@ class MemoryNode {
                        .revision = outcome.revision};
   }
   api::ReplyBody Serve(const api::RangeCall& range) {
+    if (!range.transaction.empty()) {
+      return kv::ReadTransaction(&machine_, range.transaction);
+    }
     if (range.view == api::View::kPresent) {
       return kv::ReadRange(machine_, range);
     }
