@@ -55,7 +55,7 @@ struct InboundCall {
 
 /// The state of a node that a door reports in the headers of its responses.
 struct NodeFacts {
-  std::uint64_t term = 0;  ///< The round of the ballot that the node has promised.
+  std::uint64_t term = 0;  ///< The promised round, above the terms of the cluster's earlier eras.
   NodeId leader = 0;       ///< 0: the node neither leads nor follows a leader.
   Revision revision = 0;   ///< Of the node's store.
   Revision compacted = 0;  ///< As in api::RangePart.
@@ -65,6 +65,10 @@ struct NodeFacts {
   Revision pruned = 0;       ///< Of the store at the newest agreed checkpoint; 0: there is none.
   Slot members_at = 0;       ///< The slot of the applied table of members; 0: there is none.
   Slot admitted = 0;         ///< Member::admitted of the node in that table.
+  /// Since when the node knows no leader with a majority, on the monotonic clock; 0: it knows one.
+  Micros leaderless_since = 0;
+  /// Since when it gets no changes, for that reason or because its disk is full; 0: it gets them.
+  Micros stalled_since = 0;
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

@@ -36,9 +36,7 @@ Waiters::Handle SeatFor(Job* job, const Message& request) {
                                   : nullptr;
 }
 
-bool MissesALeader(Job* job) {
-  return job->context().needs_leader && !job->port().watches.HasLeader();
-}
+bool MissesALeader(Job* job) { return job->context().needs_leader && job->port().IsStalled(); }
 
 ops::Candidacy CandidacyOf(const std::string& name, std::int64_t lease, const std::string& value) {
   return {.name = name,
@@ -65,7 +63,7 @@ Refusal WaitInQueue(Job* job, const Message& request, ops::Candidacy candidacy, 
     } else if (op.ended()) {
       job->Resolve(op.status().code() == Code::kNotFound ? lost : RefusalOf(op.status()));
     } else if (MissesALeader(job)) {
-      job->Resolve(Refuse(GrpcCode::kUnavailable, "no leader"));
+      job->Resolve(NoLeaderRefusal());
     }
   };
   Port& port = job->port();

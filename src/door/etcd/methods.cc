@@ -136,7 +136,9 @@ class MethodCall final : public Receiver {
       is_stream() ? channel_->AwaitRoom(0, [this] { Next(); }) : channel_->End({});
     });
     const std::unique_ptr<Message> request = method_->request();
-    const Refusal refusal = channel_->Parse(incoming, request.get());
+    const Refusal refusal = channel_->context().needs_leader && port_->IsLeaderless()
+                                ? NoLeaderRefusal()
+                                : channel_->Parse(incoming, request.get());
     job_->Proceed(refusal.ok() ? method_->serve(&*job_, request.get(), filled) : refusal);
   }
 

@@ -13,7 +13,15 @@ std::uint64_t NumberAt(const Hash& hash, std::size_t place) {
   return number;
 }
 
+bool HasLasted(Micros since, Micros span) {
+  return since != 0 && net::http::Loop::now() >= since + span;
+}
+
 }  // namespace
+
+bool Port::IsLeaderless() const { return HasLasted(bridge().facts().leaderless_since, kSecond); }
+
+bool Port::IsStalled() const { return HasLasted(bridge().facts().stalled_since, 3 * kSecond); }
 
 std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted) {
   // The lowest four bits have room for every node.

@@ -50,7 +50,7 @@ struct Port {
   Facts facts = {};
   std::function<void(const std::string&)> warn = [](const std::string&) {};  ///< Writes to the log.
   std::optional<Micros> advised = std::nullopt;  ///< When the log last named `cairn retain`.
-  Watches watches = Watches(runner);
+  Watches watches = {};
   std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
   /// For writes that may return entries. A few bytes of request can cause a megabyte of result, which
   /// exists three times and can't wait once the write is applied.
@@ -65,6 +65,11 @@ struct Port {
   CallCounts calls = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
+  /// Whether the node has had no leader for a second. New requests that require a leader are then refused.
+  [[nodiscard]] bool IsLeaderless() const;
+  /// Whether the node has received no changes for longer than an election takes. Open watches and waiting
+  /// calls that require a leader then end, so that their clients move to another node.
+  [[nodiscard]] bool IsStalled() const;
   /// A number that names the member among those of all clusters, also among earlier ones with its id.
   [[nodiscard]] std::uint64_t MemberIdOf(NodeId node, Slot admitted) const;
   /// Fills the header of a response, with the node's present term. `revision`: that of the write, or

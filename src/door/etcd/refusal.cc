@@ -8,6 +8,8 @@ Refusal TooLarge() { return Refuse(GrpcCode::kInvalidArgument, "request is too l
 
 Refusal Doubtful() { return Refuse(GrpcCode::kUnavailable, "request timed out"); }
 
+Refusal NoLeaderRefusal() { return Refuse(GrpcCode::kUnavailable, "no leader"); }
+
 Refusal TooBusy() { return Refuse(GrpcCode::kResourceExhausted, "too many requests"); }
 
 Refusal RefusalOf(const Status& status) {
@@ -26,7 +28,7 @@ Refusal RefusalOf(const Status& status) {
     case Code::kFutureRevision:
       return Refuse(GrpcCode::kOutOfRange, "mvcc: required revision is a future revision");
     case Code::kUnavailable:
-      return Refuse(GrpcCode::kUnavailable, "no leader");
+      return NoLeaderRefusal();
     case Code::kUnknownOutcome:
       return Doubtful();
     case Code::kFull:

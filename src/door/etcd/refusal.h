@@ -40,6 +40,7 @@ Refusal Doubtful();
 /// Ok if the status says that the request was applied, or that a transaction ran its other branch.
 Refusal RefusalOf(const Status& status);
 
+Refusal NoLeaderRefusal();
 /// The port has no room for the call, and has done nothing.
 Refusal TooBusy();
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "door/etcd/members.h"
 #include "door/etcd/snapshot_file.h"
 #include "ops/call.h"
 #include "ops/scan.h"
@@ -32,6 +33,9 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     const Refusal refusal = channel_->Parse(incoming, &request);
     if (!refusal.ok() || !port_->disk.Start()) {
       return End(refusal.ok() ? TooBusy() : refusal);
+    }
+    if (port_->IsLeaderless()) {
+      return End(NoLeaderRefusal());
     }
     place_ = port_->snapshots.Take(channel_->context().caller, channel_->context().connection,
                                    [this] { Begin(); });
@@ -66,7 +70,12 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
 
   void End(const Refusal& refusal) {
     Cancel();
-    channel_->End(refusal);
+    // etcdctl would retry an unavailable snapshot for minutes, without a message.
+    channel_->End(refusal.code != GrpcCode::kUnavailable
+                      ? refusal
+                      : Refuse(GrpcCode::kFailedPrecondition,
+                               "no leader: a snapshot needs a majority of the nodes. Start them, "
+                               "or see `cairn help recover` if they are lost"));
   }
 
   void DropWork() {
@@ -180,6 +189,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     etcdserverpb::SnapshotResponse response;
     if (sent_++ == 0) {
       port_->Head(scan_->summary().revision, response.mutable_header());
+      response.set_version(kClusterVersion);
     }
     response.set_remaining_bytes(work_->piece.remaining);
     response.set_blob(std::move(work_->piece.bytes));

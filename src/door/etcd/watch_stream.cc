@@ -127,6 +127,9 @@ void WatchStream::Serve(const Incoming& incoming) {
 }
 
 void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
+  if (channel_->context().needs_leader && watches_.empty() && port_->IsLeaderless()) {
+    return End(NoLeaderRefusal());
+  }
   const Revision now = StoreRevision();
   if (request->watch_id() == 0) {
     while (watches_.contains(next_id_)) {
@@ -197,8 +200,8 @@ void WatchStream::Take(Watch* watch, Task::Event event) {
   watch->task.Stop();
   const std::size_t grant = std::exchange(watch->grant, 0);
   granted_ -= grant;
-  if (channel_->context().needs_leader && !port_->watches.HasLeader()) {
-    End(Refuse(GrpcCode::kUnavailable, "no leader"));
+  if (channel_->context().needs_leader && port_->IsStalled()) {
+    End(NoLeaderRefusal());
   } else if (event == Task::Event::kEnd) {
     TakeFailure(watch, grant);
   } else if (large_ && large_->watch == watch) {

@@ -72,6 +72,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
       durable_(durable),
       cluster_name_(std::move(cluster_name)),
       hooks_(std::move(hooks)),
+      facts_(replica, durable),
       held_(door),
       access_([](const std::string& line) { spdlog::warn(line); }),
       ranges_(door),
@@ -151,21 +152,9 @@ replica::Token Service::Begin(const door::InboundCall& call, Asked what) {
   return token;
 }
 
-void Service::TellFacts() {
-  const Member* const own = machine().members().Find(identity().node);
-  const door::NodeFacts facts{
-      .term = replica_->acceptor().promised().round,
-      .leader = replica_->LeaderHint(),
-      .revision = machine().revision(),
-      .compacted = machine().compacted(),
-      .leaving = leaves_,
-      .retains_all = machine().retention().policy.kind == RetentionPolicy::Kind::kAll,
-      .pruned = machine().retention().agreed.revision,
-      .members_at = machine().members().changed,
-      .admitted = own == nullptr ? 0 : own->admitted};
-  if (facts != facts_) {
-    facts_ = facts;
-    door_->SetFacts(facts);
+void Service::TellFacts(Micros now) {
+  if (facts_.Update(leaves_, now)) {
+    door_->SetFacts(facts_.get());
   }
 }
 
@@ -188,12 +177,12 @@ void Service::BeginRead(door::InboundCall& call) {
 
 void Service::AnswerQuestions() {
   const Micros now = system::MonotonicNow();
-  TellFacts();
+  TellFacts(now);
   if (now < applies_until_) {
     replica_->NoteWatched();
   }
   if (!held_.empty()) {
-    const bool is_disk_full = facts_.leader != 0 && !replica_->Learns();
+    const bool is_disk_full = facts_.get().leader != 0 && !replica_->Learns();
     held_.Release(is_disk_full ? ~Slot{0} : machine().applied(), now);
   }
   ranges_.Serve(machine().applied(), now);
@@ -337,8 +326,8 @@ std::size_t Service::ServeOwed(door::InboundCall& call, const Past::TimeIsUp& ti
 }
 
 void Service::Answer(replica::LocalAnswer answer) {
-  TellFacts();
   const Micros now = system::MonotonicNow();
+  TellFacts(now);
   if (ranges_.Take(answer, now) || proofs_.Take(answer, now)) {
     return;
   }

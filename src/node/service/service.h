@@ -14,6 +14,7 @@
 #include "node/observe/metrics.h"
 #include "node/service/access.h"
 #include "node/service/backups.h"
+#include "node/service/door_facts.h"
 #include "node/service/held_writes.h"
 #include "node/service/past.h"
 #include "node/service/proofs.h"
@@ -83,7 +84,7 @@ class Service {
   /// Notes a request that the replica will answer, and returns its token.
   replica::Token Begin(const door::InboundCall& call, Asked what);
   /// Tells the door what has changed since the last call.
-  void TellFacts();
+  void TellFacts(Micros now);
   void Handle(door::InboundCall&& call);
   /// Reserves room for the answer.
   void BeginRead(door::InboundCall& call);
@@ -111,7 +112,7 @@ class Service {
   std::vector<door::InboundCall> kept_;
   std::vector<door::InboundCall>
       after_block_;  // Reads that wait for the end of a half-applied block.
-  door::NodeFacts facts_;
+  DoorFacts facts_;
   bool leaves_ = false;
   HeldWrites held_;
   Micros applies_until_ = 0;  // Writes that await their application here are expected until then.

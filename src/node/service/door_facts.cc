@@ -1,0 +1,68 @@
+#include "node/service/door_facts.h"
+
+#include <algorithm>
+
+#include "common/retention.h"
+
+namespace cairn::node {
+namespace {
+
+/// The replica's status is too costly to compute in each turn.
+constexpr Micros kLeaderPollInterval = 50'000;
+/// The last block that an import writes. It names the signers, so pruning keeps it.
+constexpr Slot kLastImportedSlot = 3;
+
+}  // namespace
+
+void TrackLeader(const api::ReplicaStatus& status, Micros now, door::NodeFacts* facts) {
+  const auto track = [now](bool holds, Micros* since) {
+    *since = !holds ? 0 : *since == 0 ? now : *since;
+  };
+  track(!status.quorum, &facts->leaderless_since);
+  track(!status.quorum || (status.full && status.tip < status.goal), &facts->stalled_since);
+}
+
+void DoorFacts::ReadImportTime() {
+  if (import_time_ || durable_->machine->applied() < kLastImportedSlot) {
+    return;
+  }
+  const Result<BlockPtr> block = durable_->ledger->Read(kLastImportedSlot);
+  const auto is_import = [](const Request& request) {
+    const std::optional<PruneRecord> record = PruneOf(request);
+    return record && record->imported;
+  };
+  if (block.ok()) {
+    import_time_ =
+        std::ranges::any_of(block.value()->requests, is_import) ? block.value()->header.time : 0;
+  } else if (block.status().code() == Code::kCompacted) {
+    import_time_ = 0;
+  }
+}
+
+Micros DoorFacts::StartOfEra() const {
+  const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
+  return std::max<Micros>(import_time_.value_or(0), skips.empty() ? 0 : skips.back().to);
+}
+
+bool DoorFacts::Update(bool leaving, Micros now) {
+  const door::NodeFacts before = facts_;
+  if (now >= next_poll_ || facts_.leader != replica_->LeaderHint()) {
+    next_poll_ = now + kLeaderPollInterval;
+    TrackLeader(replica_->Report(), now, &facts_);
+    ReadImportTime();
+  }
+  const kv::StateMachine& machine = *durable_->machine;
+  const Member* const own = machine.members().Find(durable_->directory.identity().node);
+  facts_.term = StartOfEra() + replica_->acceptor().promised().round;
+  facts_.leader = replica_->LeaderHint();
+  facts_.revision = machine.revision();
+  facts_.compacted = machine.compacted();
+  facts_.leaving = leaving;
+  facts_.retains_all = machine.retention().policy.kind == RetentionPolicy::Kind::kAll;
+  facts_.pruned = machine.retention().agreed.revision;
+  facts_.members_at = machine.members().changed;
+  facts_.admitted = own == nullptr ? 0 : own->admitted;
+  return facts_ != before;
+}
+
+}  // namespace cairn::node
