@@ -61,6 +61,9 @@ struct ReplicaStatus {
   std::string pruning_waits = {};
   std::size_t voters = 0;  ///< Of its table; 0: its program does not say.
   Slot removed = 0;        ///< The slot at which it was removed from the cluster; 0: it was not.
+  /// This node if its disk is full, and all voters with full disks if the cluster refuses writes for that
+  /// reason. Only the node's own ports get this field.
+  std::vector<NodeId> out_of_space = {};
 };
 
 /// What a node last heard of a peer that it is connected with.

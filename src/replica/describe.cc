@@ -126,6 +126,11 @@ api::ReplicaStatus Replica::Report() const {
     status.skew = static_cast<std::int64_t>(core_.wall - agreed);
   }
   status.full = !disks_.HasRoom();
+  if (!disks_.RoomForWrites()) {
+    status.out_of_space = disks_.Full();
+  } else if (status.full) {
+    status.out_of_space = {status.node};
+  }
   status.version = core_.machine->version();
   status.speaks = core_.options.speaks;
   status.all_speak = SpokenByAll(core_);

@@ -6,6 +6,7 @@
 #include "chain/sha256.h"
 #include "common/coding.h"
 #include "door/etcd/keys.h"
+#include "door/etcd/members.h"
 #include "door/full_compaction.h"
 #include "ops/query.h"
 #include "ops/scan.h"
@@ -77,11 +78,22 @@ Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
   });
 }
 
-Refusal Serve(Job* /*job*/, const etcdserverpb::AlarmRequest& request,
-              etcdserverpb::AlarmResponse* /*response*/) {
-  return request.action() == etcdserverpb::AlarmRequest::ACTIVATE
-             ? Refuse(GrpcCode::kUnimplemented, "an alarm on request is not served by cairn")
-             : Refusal();
+Refusal Serve(Job* job, const etcdserverpb::AlarmRequest& request,
+              etcdserverpb::AlarmResponse* response) {
+  if (request.action() == etcdserverpb::AlarmRequest::ACTIVATE) {
+    return Refuse(GrpcCode::kUnimplemented, "an alarm on request is not served by cairn");
+  }
+  const bool lists = request.action() == etcdserverpb::AlarmRequest::GET &&
+                     request.alarm() != etcdserverpb::CORRUPT;
+  return job->Ask<api::StatusReport>(api::StatusCall{}, [=](const api::StatusReport& report) {
+    job->Head(job->port().bridge().facts().revision, response->mutable_header());
+    for (const NodeId node : lists ? report.replica.out_of_space : std::vector<NodeId>()) {
+      etcdserverpb::AlarmMember* const alarm = response->add_alarms();
+      alarm->set_memberid(MemberIdByTable(job->port(), report.members.table, node));
+      alarm->set_alarm(etcdserverpb::NOSPACE);
+    }
+    return Refusal();
+  });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::DefragmentRequest& /*request*/,

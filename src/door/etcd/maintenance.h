@@ -9,7 +9,7 @@ namespace cairn::door::etcd {
 
 Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response);
-/// There are no alarms: a node with a full disk refuses writes, and takes them again by itself.
+/// Lists NOSPACE for full disks. The alarm ends by itself, so a request to deactivate it changes nothing.
 Refusal Serve(Job* job, const etcdserverpb::AlarmRequest& request,
               etcdserverpb::AlarmResponse* response);
 /// Frees nothing: the space of pruned blocks comes back by itself.

@@ -40,6 +40,11 @@ const Member* FindMember(const Port& port, const Members& table, std::uint64_t i
   return found == table.all.end() ? nullptr : &*found;
 }
 
+std::uint64_t MemberIdByTable(const Port& port, const Members& table, NodeId node) {
+  const Member* const entry = table.Find(node);
+  return port.MemberIdOf(node, entry == nullptr ? 0 : entry->admitted);
+}
+
 void DescribeMember(const Port& port, const api::StatusReport& report, const Member& member,
                     etcdserverpb::Member* message) {
   const MemberAddress& address = member.address;
@@ -85,9 +90,7 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
     response->set_version(kVersion);
     const Members& table = report.members.table;
     if (const NodeId leader = report.replica.leader; leader != 0) {
-      // The table of a node that catches up may lack the leader.
-      const Member* const entry = table.Find(leader);
-      response->set_leader(port.MemberIdOf(leader, entry == nullptr ? 0 : entry->admitted));
+      response->set_leader(MemberIdByTable(port, table, leader));
     }
     response->set_islearner(IsLearner(table.Find(port.facts.self)));
     response->set_raftindex(report.replica.decided);
@@ -102,6 +105,10 @@ Refusal Serve(Job* job, const etcdserverpb::StatusRequest& /*request*/,
         static_cast<std::int64_t>(SizeInUse(report.disk, port.bridge().facts())));
     if (!report.replica.quorum) {
       response->add_errors("etcdserver: no leader");
+    }
+    for (const NodeId node : report.replica.out_of_space) {
+      response->add_errors("memberID:" + std::to_string(MemberIdByTable(port, table, node)) +
+                           " alarm:NOSPACE ");
     }
     return Refusal();
   });

@@ -17,6 +17,8 @@ inline constexpr char kClusterVersion[] = "3.6.0";
 
 /// The member that has this id of etcd; null if there is none.
 [[nodiscard]] const Member* FindMember(const Port& port, const Members& table, std::uint64_t id);
+/// Returns etcd's id of a node, which the table may lack while this node catches up.
+[[nodiscard]] std::uint64_t MemberIdByTable(const Port& port, const Members& table, NodeId node);
 /// `report`: the status of the serving node.
 void DescribeMember(const Port& port, const api::StatusReport& report, const Member& member,
                     etcdserverpb::Member* message);

@@ -139,7 +139,14 @@ void ServeProbe(Port* port, const net::http::ExchangePtr& exchange) {
     if (request.Parameter("serializable") == "true") {
       return exchange->Send(HealthReply(!HasStuckLoop(bridge)));
     }
-    return ReplyByStatus(port, exchange, [](const api::StatusReport* report) {
+    return ReplyByStatus(port, exchange, [&request](const api::StatusReport* report) {
+      const auto [first, last] = request.parameters.equal_range("exclude");
+      if (report != nullptr && !report->replica.out_of_space.empty() &&
+          std::none_of(first, last, [](const auto& one) { return one.second == "NOSPACE"; })) {
+        return net::http::Reply{
+            .status = HttpStatusOf(GrpcCode::kUnavailable),
+            .body = text::Dump({{"health", "false"}, {"reason", "ALARM NOSPACE"}})};
+      }
       return HealthReply(report != nullptr && report->replica.quorum);
     });
   }
