@@ -12,6 +12,7 @@
 #include "common/check.h"
 #include "common/limits.h"
 #include "door/certified_name.h"
+#include "keys/login_token.h"
 #include "keys/node_name.h"
 #include "net/http/tls.h"
 #include "ops/op.h"
@@ -104,6 +105,23 @@ CallerPtr Bridge::WhoHas(const std::string& token) const {
   const std::lock_guard lock(mutex_);
   const auto found = callers_.find(hash);
   return found == callers_.end() ? nullptr : found->second;
+}
+
+CallerPtr Bridge::WhoHasLogin(const std::string& token) const {
+  if (CallerPtr caller = WhoHas(token)) {
+    return caller;
+  }
+  const auto password = keys::PasswordInLoginToken(token, [this](std::string_view name) {
+    const std::lock_guard lock(mutex_);
+    const auto found = token_hashes_.find(name);
+    return found == token_hashes_.end() ? std::nullopt : std::optional(found->second);
+  });
+  return password ? WhoHas(*password) : nullptr;
+}
+
+bool Bridge::Allows(const CallerPtr& caller, const api::CallBody& call) const {
+  const std::lock_guard lock(mutex_);
+  return !options_.has_keys || api::CheckPermission(*PresentSelfOf(caller), call).ok();
 }
 
 NodeFacts Bridge::facts() const {
@@ -275,9 +293,11 @@ void Bridge::SetCallers(Callers callers, bool /*plain_links*/) {
   const std::lock_guard lock(mutex_);
   callers_.clear();
   certified_.clear();
+  token_hashes_.clear();
   for (const auto& [key, caller] : callers) {
     if (!caller->token.IsZero()) {
       callers_.emplace(caller->token, caller);
+      token_hashes_.emplace(caller->name, caller->token);
     }
     if (!keys::IsNameOfANode(caller->name)) {
       api::Caller by_certificate = *caller;

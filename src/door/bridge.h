@@ -61,6 +61,10 @@ class Bridge : public Door {
   [[nodiscard]] bool has_keys() const { return options_.has_keys; }
   /// The client that has this token; null: there is none.
   [[nodiscard]] CallerPtr WhoHas(const std::string& token) const;
+  /// Like WhoHas, but also accepts the token that etcd's Authenticate returns (keys/login_token.h).
+  [[nodiscard]] CallerPtr WhoHasLogin(const std::string& token) const;
+  /// Checks a call against the rights that the caller has now. The node checks them again when it serves the call.
+  [[nodiscard]] bool Allows(const CallerPtr& caller, const api::CallBody& call) const;
   /// No reply rests on a later state than this. All zero before the node's first turn.
   [[nodiscard]] NodeFacts facts() const;
   /// How long ago the node's loop last came by.
@@ -179,13 +183,14 @@ class Bridge : public Door {
   std::atomic<std::uint64_t> unsent_ = 0;
   std::atomic<Micros> last_turn_;
   std::atomic<bool> has_mail_ = false;
-  mutable std::mutex mutex_;  // for the next five
+  mutable std::mutex mutex_;  // for the next six
   Mail mail_;
   std::vector<Returned> replies_;
   NodeFacts facts_;
   std::map<Hash, CallerPtr> callers_;  // by the hashes of their tokens; the node's thread writes it
   std::map<std::string, CallerPtr> certified_;  // the same by their names, and without their tokens
-  mutable net::WarnLimiter refusals_{options_.warn};  // for the thread of the loop
+  std::map<std::string, Hash, std::less<>> token_hashes_;  // by the names of their clients
+  mutable net::WarnLimiter refusals_{options_.warn};       // for the thread of the loop
   net::http::Loop loop_;
 };
 

@@ -16,7 +16,7 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
       }
       context->caller = caller.value();
     } else {
-      context->caller = bridge.WhoHas(token);
+      context->caller = bridge.WhoHasLogin(token);
     }
     if (context->caller == nullptr && !is_open) {
       return Refuse(GrpcCode::kUnauthenticated, "invalid auth token");

@@ -40,7 +40,9 @@ net::http::Reply MissingReply(const std::string& procedure) {
       "kv/", "lease/", "cluster/", "maintenance/", "auth/", "lock/", "election/"};
   if (std::ranges::any_of(kServices,
                           [&](auto service) { return procedure.starts_with(service); })) {
-    return ErrorReply(Refuse(GrpcCode::kUnimplemented, procedure + " is not served by cairn"));
+    return ErrorReply(
+        Refuse(GrpcCode::kUnimplemented, procedure + " is not served by cairn" +
+                                             (procedure.starts_with("auth/") ? kUsersAdvice : "")));
   }
   return {.status = 404, .type = kPlainText, .body = "Not Found\n"};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "keys/login_token.h"
 #include "ops/query.h"
 #include "text/text.h"
 
@@ -151,7 +152,7 @@ Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
   if (caller == nullptr || caller->name != request.name()) {
     return Refuse(GrpcCode::kInvalidArgument, "authentication failed, invalid user ID or password");
   }
-  response->set_token(request.password());
+  response->set_token(keys::MakeLoginToken(caller->name, request.password(), caller->token));
   return job->HeadNow(response->mutable_header());
 }
 

@@ -40,6 +40,12 @@ Refusal Doubtful();
 /// Ok if the status says that the request was applied, or that a transaction ran its other branch.
 Refusal RefusalOf(const Status& status);
 
+/// Appended to "is not served by cairn" for the calls that manage users and roles.
+inline constexpr char kUsersAdvice[] =
+    ": users and roles are [[client]] tables in the cluster file. Run `cairn keys init`, add a "
+    "table with name, "
+    "role and token_sha256 (the SHA-256 of the password), and run `cairn keys reload`";
+
 Refusal NoLeaderRefusal();
 /// The port has no room for the call, and has done nothing.
 Refusal TooBusy();

@@ -77,7 +77,8 @@ std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::
   Channel::Context context;
   Refusal refusal =
       method == nullptr && rpc != "Watch/Watch"
-          ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
+          ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn" +
+                                                  (rpc.starts_with("Auth/") ? kUsersAdvice : "")}
           : Admit(port->bridge(), call->request(),
                   method != nullptr && method->kind == Method::Kind::kOpen, &context);
   if (refusal.ok()) {
@@ -87,6 +88,9 @@ std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::
   if (!refusal.ok()) {
     channel->End(refusal);
     return nullptr;
+  }
+  if (channel->context().share != nullptr) {
+    call->AllowIdleStart();  // The stream counts toward its client's share while it waits.
   }
   return method != nullptr ? BeginCall(method, port, std::move(channel))
                            : std::make_shared<WatchStream>(port, std::move(channel));

@@ -147,6 +147,13 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
       : watches_.size() >= kMostWatchesOfAStream ? "mvcc: the stream has too many watches"
       : !port_->watches.budget.Allows(caller)    ? "mvcc: the node has too many watches"
                                                  : Translate(*request, now, &query));
+  if (message.cancel_reason().empty() &&
+      !port_->bridge().Allows(channel_->context().caller,
+                              api::RangeCall{.from = query.from, .to = query.to})) {
+    // etcd's clients compare this text.
+    message.set_cancel_reason(
+        "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+  }
   if (!message.cancel_reason().empty()) {
     message.set_canceled(true);
     return Send(-1, now, &message);

@@ -62,6 +62,9 @@ class Call : public std::enable_shared_from_this<Call> {
   /// The path is "/package.Service/Method", and the headers are the metadata.
   [[nodiscard]] const http::Request& request() const { return exchange_->request(); }
 
+  /// Lets the client's first message come at any time, as it may in a call with many requests.
+  void AllowIdleStart() { exchange_->AllowIdleStart(); }
+
   /// Sends a whole message.
   void Send(std::string_view message);
   /// Begins a message of so many bytes, which follow through Write. A message of 4 GiB or more ends the

@@ -39,6 +39,8 @@ class Exchange {
   /// any. At most `most_body_bytes` are unreleased. The server ends an exchange whose unfinished
   /// body has had no first byte, or unreleased bytes and no Release, for `patience`.
   virtual void Release(std::size_t bytes) = 0;
+  /// Lets the first byte of a streamed body come at any time.
+  virtual void AllowIdleStart() = 0;
 
   /// Sends a whole reply. If its body is empty, HTTP/2 sends one frame (gRPC's "trailers only").
   virtual void Send(Reply reply) = 0;

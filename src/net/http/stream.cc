@@ -195,7 +195,8 @@ void Stream::Release(std::size_t bytes) {
 }
 
 void Stream::CheckBody(Micros now) {
-  const bool rests = input_.streamed && input_.received > 0 && input_.held == 0;
+  const bool rests =
+      input_.streamed && (input_.received > 0 || input_.may_start_idle) && input_.held == 0;
   if (!open() || input_.complete || rests || input_.awaited_since == 0 ||
       now < input_.awaited_since + client_->site->options.patience) {
     return;

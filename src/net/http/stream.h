@@ -106,6 +106,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   void OnGone(std::function<void()> gone) override;
   void OnBody(std::function<void(std::string_view, bool)> take) override;
   void Release(std::size_t bytes) override;
+  void AllowIdleStart() override { input_.may_start_idle = true; }
   void Send(Reply reply) override;
   void Begin(Reply reply) override;
   void Write(std::string piece) override;
@@ -118,6 +119,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   struct Input {
     bool streamed = false;
     bool complete = false;
+    bool may_start_idle = false;
     std::size_t received = 0;
     std::size_t held = 0;
     Micros awaited_since = 0;
