@@ -253,9 +253,11 @@ std::optional<Outcome> StateMachine::ApplyOperation(const Request& request, std:
     return ApplyCompaction(request, place, slot);
   }
   if (request.op == Op::kPut) {
+    ++counts_.puts;
     store_.Put(request.key, request.value, 0, {slot, ++revision_});
     return Outcome{Code::kOk, slot, revision_};
   }
+  ++counts_.deletes;
   const std::optional<Age> age = store_.Delete(request.key);
   if (!age) {
     effects_.Nothing(place);
@@ -345,6 +347,9 @@ std::optional<Outcome> StateMachine::Continue(const Request& request, Slot slot,
       return std::nullopt;
     }
     transaction_.reset();
+    ++counts_.transactions;
+    counts_.puts += applied->puts;
+    counts_.deletes += applied->deletes;
     revision_ += applied->changed ? 1 : 0;
     code = applied->code;
     if (code == Code::kOk || code == Code::kConditionFailed) {

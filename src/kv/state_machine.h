@@ -80,6 +80,13 @@ struct Position {
 /// The members by the table, like StateMachine::members. Nothing if their rows are damaged.
 [[nodiscard]] std::optional<Members> MembersIn(const Table& table);
 
+/// The operations that a state machine has applied since its construction.
+struct AppliedCounts {
+  std::uint64_t puts = 0;
+  std::uint64_t deletes = 0;
+  std::uint64_t transactions = 0;
+};
+
 class StateMachine {
  public:
   /// Loads the state from the table. An empty table is the state at genesis: applied() is 0, and
@@ -158,6 +165,7 @@ class StateMachine {
   /// Whether all nodes were replaced in one step, with this incarnation or after it. The state does
   /// not tell that from readmissions of all nodes in the order of their ids, which count, too.
   [[nodiscard]] bool IsFromBeforeARecovery(NodeId node, Incarnation incarnation) const;
+  [[nodiscard]] const AppliedCounts& counts() const { return counts_; }
   [[nodiscard]] std::size_t session_count() const { return sessions_.size(); }
 
  private:
@@ -189,6 +197,7 @@ class StateMachine {
   Skips skips_{table_};
   RecentResults results_;
   RecentDeletions deletions_;
+  AppliedCounts counts_;
   // Of the present block.
   Effects effects_;
   std::vector<Outcome> outcomes_;

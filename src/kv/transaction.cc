@@ -1,5 +1,6 @@
 #include "kv/transaction.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -65,8 +66,11 @@ class TransactionRun::Run {
     if (!changed_) {
       effects_->Withdraw();
     }
-    return Applied{
-        holds_ ? Code::kOk : Code::kConditionFailed, changed_, {holds_, std::move(parts_)}};
+    return Applied{holds_ ? Code::kOk : Code::kConditionFailed,
+                   changed_,
+                   {holds_, std::move(parts_)},
+                   Count<TxnPut>(),
+                   Count<TxnDelete>()};
   }
 
  private:
@@ -80,6 +84,13 @@ class TransactionRun::Run {
     TxnBudget limit = {};
     TxnPart part = {};
   };
+
+  template <typename Kind>
+  [[nodiscard]] std::size_t Count() const {
+    return static_cast<std::size_t>(std::ranges::count_if(chosen_, [](const Chosen& chosen) {
+      return std::holds_alternative<Kind>(*chosen.operation);
+    }));
+  }
 
   /// Finds out which operations run. Returns whether the comparisons hold, or nothing if the ranges have
   /// too many keys.

@@ -24,6 +24,8 @@ struct Applied {
   Code code = Code::kOk;
   bool changed = false;  ///< The revision of `at` was used.
   api::TxnResult result = {};
+  std::size_t puts = 0;  ///< Operations that ran.
+  std::size_t deletes = 0;
 };
 
 class TransactionRun {

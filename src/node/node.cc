@@ -557,6 +557,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
                          .revision = machine().revision(),
                          .compacted = machine().compacted(),
                          .pruned = machine().retention().agreed.revision});
+  of_etcd_->Set(machine(), /*counts_keys=*/report.listens.etcd_port != 0);
   const auto set = [this](Figure figure, auto value) {
     metrics_->Set(figure, static_cast<double>(value));
   };

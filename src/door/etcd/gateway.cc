@@ -47,6 +47,24 @@ net::http::Reply MissingReply(const std::string& procedure) {
   return {.status = 404, .type = kPlainText, .body = "Not Found\n"};
 }
 
+/// Returns the series that only the port knows, in Prometheus' text format.
+std::string PortMetrics(const Port& port) {
+  const auto series = [](const std::string& name, const std::string& help, const std::string& type,
+                         const std::string& sample) {
+    return "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n" + name + sample +
+           "\n";
+  };
+  const std::string version = kVersion;
+  const std::uint64_t ranges =
+      port.calls.Of("KV/Range")->started + port.calls.Of("KV/RangeStream")->started;
+  return series("etcd_server_version", "The version of etcd's API.", "gauge",
+                "{server_version=\"" + version + "\"} 1") +
+         series("etcd_cluster_version", "The minor version of etcd's API.", "gauge",
+                "{cluster_version=\"" + version.substr(0, version.rfind('.')) + "\"} 1") +
+         series("etcd_mvcc_range_total", "Range calls at this port.", "counter",
+                " " + std::to_string(ranges));
+}
+
 Refusal CheckWatch(const std::vector<std::string_view>& documents) {
   etcdserverpb::WatchRequest request;
   Refusal refusal = FromJson(documents.front(), &request);
@@ -107,7 +125,7 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
     ServeProbe(port, exchange);
   } else if (path == "/metrics") {
     exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
-                    .body = port->facts.metrics() + port->calls.Text()});
+                    .body = port->facts.metrics() + port->calls.Text() + PortMetrics(*port)});
   } else if (!procedure.empty() && request.method != "POST") {
     exchange->Send({.status = 405,
                     .type = kPlainText,

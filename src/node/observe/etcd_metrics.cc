@@ -3,12 +3,18 @@
 #include <fmt/core.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <ctime>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <system_error>
 
 #include "common/limits.h"
+#include "kv/range.h"
+#include "system/clock.h"
 
 namespace cairn::node {
 namespace {
@@ -73,6 +79,52 @@ void EtcdMetrics::Set(const api::StatusReport& report, const Beside& beside) {
   }
 }
 
+double EtcdMetrics::ProcessStartTime() {
+  // Field 22 is the start in clock ticks since the boot. Field 2 is a name in parentheses, and may have spaces.
+  std::string field;
+  std::getline(std::ifstream("/proc/self/stat"), field);
+  std::istringstream fields(field.substr(field.rfind(')') + 1));
+  for (int number = 3; number < 22; ++number) {
+    fields >> field;
+  }
+  const double now = static_cast<double>(system::WallNow()) / kSecond;
+  double ticks = 0;
+  timespec since_boot{};
+  if (!(fields >> ticks) || ::clock_gettime(CLOCK_BOOTTIME, &since_boot) != 0) {
+    return now;
+  }
+  const double boot =
+      now - static_cast<double>(since_boot.tv_sec) - static_cast<double>(since_boot.tv_nsec) / 1e9;
+  return boot + ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
+}
+
+void EtcdMetrics::Set(const kv::StateMachine& machine, bool counts_keys) {
+  puts_ = machine.counts().puts;
+  deletes_ = machine.counts().deletes;
+  transactions_ = machine.counts().transactions;
+  KeyCount& count = key_count_;
+  if (!counts_keys || machine.paused() ||
+      (count.next.empty() && count.revision == machine.revision())) {
+    return;
+  }
+  // A put does not read the key that it replaces, so the store has no running total.
+  if (count.next.empty()) {
+    count = {machine.revision(), {}, 0};
+  }
+  for (system::WorkLimit work(2'000);;) {
+    api::RangePart part =
+        kv::ReadRange(machine, {.from = count.next, .count_only = true, .counts_rest = true});
+    count.keys += part.count;
+    count.next = std::move(part.next);
+    if (count.next.empty()) {
+      keys_ = count.keys;
+    }
+    if (count.next.empty() || work.IsOver()) {
+      return;
+    }
+  }
+}
+
 void EtcdMetrics::Set(NodeId peer, const net::PeerTraffic& traffic) {
   Peer& row = peers_.at(peer);
   row.sent = traffic.sent;
@@ -122,6 +174,14 @@ void EtcdMetrics::AddServer(Exposition* all) const {
            own_->syncs());
   all->Add("etcd_disk_backend_commit_duration_seconds",
            "Time to apply decided blocks to the state, with any wait for its files.", applies_);
+  const auto counter = [all](const char* name, const char* help, const Number& value) {
+    all->Add(name, help, kCounter, static_cast<double>(value.load()));
+  };
+  counter("etcd_mvcc_put_total", "Puts that this node has applied.", puts_);
+  counter("etcd_mvcc_delete_total", "Deletes that this node has applied.", deletes_);
+  counter("etcd_mvcc_txn_total", "Transactions that this node has applied.", transactions_);
+  gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", keys_.load());
+  gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.", start_time_);
   gauge("process_open_fds", "Open file descriptors.", CountOpenDescriptors());
   if (rlimit most{}; ::getrlimit(RLIMIT_NOFILE, &most) == 0) {
     gauge("process_max_fds", "The limit of open file descriptors.", most.rlim_cur);

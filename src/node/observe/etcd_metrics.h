@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "api/status_report.h"
+#include "kv/state_machine.h"
 #include "net/peers/peer_network.h"
 #include "node/observe/exposition.h"
 #include "node/observe/metrics.h"
@@ -38,6 +39,8 @@ class EtcdMetrics {
 
   // The loop's.
   void Set(const api::StatusReport& report, const Beside& beside);
+  /// Takes the counts of applied operations. If `counts_keys`, it also counts keys for up to 2 ms.
+  void Set(const kv::StateMachine& machine, bool counts_keys);
   void Set(NodeId peer, const net::PeerTraffic& traffic);
   /// A heartbeat has come, which may echo one of this node. `began`: this life of the node. Both times are
   /// by the replica's clock.
@@ -63,6 +66,8 @@ class EtcdMetrics {
     Micros last_beat = 0;  // the loop's
   };
 
+  /// In seconds since 1970.
+  static double ProcessStartTime();
   void AddServer(Exposition* all) const;
   void AddPeers(Exposition* all) const;
 
@@ -74,6 +79,16 @@ class EtcdMetrics {
   Number size_ = 0;
   Number size_in_use_ = 0;
   Number quota_ = 0;
+  Number puts_ = 0;
+  Number deletes_ = 0;
+  Number transactions_ = 0;
+  Number keys_ = 0;
+  struct KeyCount {
+    Revision revision = 0;  // at which the last count began
+    std::string next;       // where the count continues; empty: it is finished
+    std::uint64_t keys = 0;
+  } key_count_;  // the loop's
+  const double start_time_ = ProcessStartTime();
   Distribution applies_{kFirstMicros, 1e-6};
   std::array<Peer, kMaxNodes + 1> peers_{};
 };
