@@ -185,7 +185,7 @@ api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api:
   return PartReader(table, range, limits).Read(at, nullptr);
 }
 
-api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded) {
+api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_cut) {
   Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
   if (!transaction.ok()) {
     return {Code::kUsage, transaction.status().message(), 0, {}};
@@ -194,6 +194,7 @@ api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded) {
     return {Code::kUsage, "a transaction with a put or a delete must be sent as a write", 0, {}};
   }
   const Applied read = machine->Read(std::move(transaction).value());
+  *is_cut = std::ranges::any_of(read.result.parts, &api::TxnPart::more);
   const bool has_run = read.code == Code::kOk || read.code == Code::kConditionFailed;
   return {.code = read.code,
           .message = api::DescribeOutcome(read.code),

@@ -26,6 +26,8 @@ struct ReadPoint {
                                        const PartLimits& limits = {});
 
 /// Returns the answer to RangeCall::transaction. Its code is kUsage if the transaction is invalid or writes.
-[[nodiscard]] api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded);
+/// Sets `is_cut` if the answer leaves entries out.
+[[nodiscard]] api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded,
+                                          bool* is_cut);
 
 }  // namespace cairn::kv

@@ -23,7 +23,9 @@ void TrackLeader(const api::ReplicaStatus& status, Micros now, door::NodeFacts* 
 }
 
 void DoorFacts::ReadImportTime() {
-  if (import_time_ || durable_->machine->applied() < kLastImportedSlot) {
+  // An imported cluster has a base from its first start on.
+  if (import_time_ || durable_->ledger->base() == 0 ||
+      durable_->machine->applied() < kLastImportedSlot) {
     return;
   }
   const Result<BlockPtr> block = durable_->ledger->Read(kLastImportedSlot);

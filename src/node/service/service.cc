@@ -234,11 +234,13 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
   }
   const Micros now = system::MonotonicNow();
   if (!range.transaction.empty()) {
-    if (range.goes_on) {
-      // Keeps this state for the entries that do not fit into the answer.
+    bool is_cut = false;
+    door_->Reply(call.address,
+                 kv::ReadTransaction(durable_->machine.get(), range.transaction, &is_cut));
+    if (range.goes_on && is_cut) {
+      // Keeps this state, from which the caller reads the missing entries.
       (void)snapshots_.ReadPresent({.from = "-", .to = "-", .goes_on = true}, now);
     }
-    door_->Reply(call.address, kv::ReadTransaction(durable_->machine.get(), range.transaction));
     return kMaxTxnResultBytes;
   }
   // As long as nothing has changed, the revision of a range's first part is the present one.

@@ -75,7 +75,8 @@ class MemoryNode {
   }
   api::ReplyBody Serve(const api::RangeCall& range) {
     if (!range.transaction.empty()) {
-      return kv::ReadTransaction(&machine_, range.transaction);
+      bool is_cut = false;
+      return kv::ReadTransaction(&machine_, range.transaction, &is_cut);
     }
     if (range.view == api::View::kPresent) {
       return kv::ReadRange(machine_, range);
