@@ -14,6 +14,7 @@
 #include "common/limits.h"
 #include "door/doors.h"
 #include "door/task.h"
+#include "keys/login_token.h"
 #include "ops/call.h"
 #include "ops/scan.h"
 #include "ops/write.h"
@@ -190,6 +191,25 @@ TEST(BridgeTest, WhoseTokenIsTakenAwayIsNobodyFromThenOn) {
   EXPECT_FALSE(api::CheckPermission(*who_asks(ann), api::Read{"key"}).ok());
   EXPECT_EQ(PayAll(&bridge), 0);
   EXPECT_EQ(postponed.End().code(), Code::kDenied);
+}
+
+TEST(BridgeTest, ALoginTokenNeedsThePasswordAndEndsWithIt) {
+  Bridge bridge({.has_keys = true});
+  const auto ann = std::make_shared<const api::Caller>(
+      api::Caller{.name = "ann.b", .token = chain::Sha256("secret")});
+  bridge.SetCallers({{keys::PublicKey{}, ann}}, false);
+  const std::string token = keys::MakeLoginToken(ann->name, "secret", ann->token);
+  EXPECT_EQ(token.find("secret"), std::string::npos);
+  EXPECT_EQ(bridge.WhoHasLogin(token), ann);
+  EXPECT_EQ(bridge.WhoHasLogin("secret"), ann);
+  EXPECT_EQ(bridge.WhoHas(token), nullptr) << "a token is no password";
+  for (const std::string& wrong :
+       {keys::MakeLoginToken(ann->name, "guess", ann->token), token + "0", token + "zz",
+        token.substr(1), std::string("ann.b."), std::string("."), ann->token.Hex()}) {
+    EXPECT_EQ(bridge.WhoHasLogin(wrong), nullptr) << wrong;
+  }
+  bridge.SetCallers({}, false);
+  EXPECT_EQ(bridge.WhoHasLogin(token), nullptr);
 }
 
 TEST(BridgeTest, ACertificateOutlastsATokenButNotItsTable) {

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import urllib.request
 
 from case import ProcessTest, steady_leader, with_one_leader
@@ -55,7 +56,14 @@ class EtcdMetricsAlone(_EtcdMetricsCase):
 
         self.assertEqual(self.ctl(node, "put", "key", "v" * 10_000).returncode, 0)
         self.assertIn("lease not found", self.ctl(node, "put", "key", "v", "--lease=1234").stderr)
+        self.assertEqual(self.ctl(node, "put", "gone", "v").returncode, 0)
+        self.assertEqual(self.ctl(node, "del", "gone").returncode, 0)
+        self.assertEqual(self.ctl(node, "get", "key").returncode, 0)
         for name, more in {
+            "etcd_mvcc_put_total": 2,
+            "etcd_mvcc_delete_total": 1,
+            "etcd_mvcc_txn_total": 1,
+            "etcd_mvcc_range_total": 1,
             f"grpc_server_started_total{{{PUT}}}": 2,
             f'grpc_server_handled_total{{grpc_code="OK",{PUT}}}': 1,
             f'grpc_server_handled_total{{grpc_code="NotFound",{PUT}}}': 1,
@@ -70,7 +78,11 @@ class EtcdMetricsAlone(_EtcdMetricsCase):
             "etcd_disk_backend_commit_duration_seconds_count": 1,
         }.items():
             self.reaches(node, name, lambda value, least=before.get(name, 0) + more: value >= least)
+        self.reaches(node, "etcd_debugging_mvcc_keys_total", lambda keys: keys == 1)
         now = self.series(node)
+        self.assertEqual(now['etcd_server_version{server_version="3.6.5"}'], 1)
+        self.assertEqual(now['etcd_cluster_version{cluster_version="3.6"}'], 1)
+        self.assertAlmostEqual(now["process_start_time_seconds"], time.time(), delta=3600)
         self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"],
                         now["etcd_server_quota_backend_bytes"])

@@ -5,6 +5,7 @@ import unittest
 
 from case import ProcessTest
 from cluster import wait_until
+from etcd_port import EtcdPort, b64
 from load import Shell, Writer, unique_puts
 from small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
 
@@ -18,7 +19,7 @@ def setUpModule():
 
 class _FullDiskCase(ProcessTest):
     def setUp(self):
-        self.cluster = self.make_cluster(3)
+        self.cluster = self.make_cluster(3, etcd=True)
         self.disks = {}
         for node in self.cluster.nodes.values():
             self.disks[node.id] = SmallDisk(node.data)
@@ -83,6 +84,20 @@ class FullDisk(_FullDiskCase):
         self.cluster.start()
         self.cluster.leader()
         self.assertIsNone(self.cluster.get("refused"))
+
+    def test_clients_of_etcd_see_nospace_while_writes_are_refused(self):
+        port = EtcdPort(self.cluster, 3)
+        self.fill(1, 2)
+        wait_until("two alarms", lambda: port.ctl("alarm", "list").stdout.count("NOSPACE") == 2)
+        self.assertEqual(port.call("/health"), {"health": "false", "reason": "ALARM NOSPACE"})
+        wait_until("a leader", lambda: port.call("/health?exclude=NOSPACE")["health"] == "true")
+        self.assertIn("NOSPACE", port.call("maintenance/status", {})["errors"][-1])
+        read = {"success": [{"request_range": {"key": b64("k")}}]}
+        self.assertTrue(port.call("kv/txn", read)["succeeded"])
+        for disk in self.disks.values():
+            disk.empty()
+        wait_until("it is healthy", lambda: port.call("/health")["health"] == "true")
+        self.assertEqual(port.ctl("alarm", "list").stdout, "")
 
     def test_a_node_that_is_killed_without_room_starts_and_serves_what_it_has(self):
         self.cluster.put("k", "before")

@@ -381,9 +381,9 @@ TEST_P(GatewayTest, TheStatusHasWhatNewerToolsRead) {
 }
 
 TEST_P(GatewayTest, OperatorsHearOfNoAlarmAndMayDefragment) {
-  for (const char* path : {"maintenance/alarm", "maintenance/defragment"}) {
-    EXPECT_EQ(Post(std::string("/v3/") + path, "{}").body, "{}") << path;
-  }
+  EXPECT_EQ(Post("/v3/maintenance/defragment", "{}").body, "{}");
+  const Json alarms = Json::parse(Post("/v3/maintenance/alarm", "{}").body);
+  EXPECT_TRUE(alarms.contains("header") && alarms.size() == 1) << alarms;
   EXPECT_EQ(Post("/v3/maintenance/alarm", R"({"action":"ACTIVATE"})").status, 501);
 }
 

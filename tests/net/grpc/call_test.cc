@@ -31,10 +31,15 @@ struct Tally {
 ///   /many    answers with ten thousand copies, each after there was room
 ///   /pieces  answers with one message of a hundred copies, each after there was room
 ///   /short, /long  state a length, and send less or more
+///   /idle    allows a late first message
 ///   /keep    keeps the messages, and answers nothing
 class Echo final : public Receiver {
  public:
-  Echo(std::shared_ptr<Call> call, Tally* tally) : call_(std::move(call)), tally_(tally) {}
+  Echo(std::shared_ptr<Call> call, Tally* tally) : call_(std::move(call)), tally_(tally) {
+    if (path_ == "/idle") {
+      call_->AllowIdleStart();
+    }
+  }
 
   void Receive(Message message) override {
     if (path_ == "/many") {
@@ -261,6 +266,18 @@ TEST_F(GrpcCallTest, AClientThatKeepsTheServerWaitingLosesTheStreamAndKeepsItsCo
   EXPECT_TRUE(client.Await(unread, IsOver).is_reset);
   client.EndRequest(quiet);
   EXPECT_EQ(client.Await(quiet, IsOver).code, "0");
+}
+
+TEST_F(GrpcCallTest, OnlyAStreamThatAllowsItMayWaitForItsFirstMessage) {
+  options_.patience = kSecond / 2;
+  GrpcClient client(Start());
+  const std::int32_t idle = client.Begin("/idle");
+  const std::int32_t late = client.Begin("/echo");
+  const auto has_head = [](const GrpcClient::Reply& reply) { return !reply.http_status.empty(); };
+  EXPECT_EQ(client.Await(late, has_head).http_status, "408");
+  client.Send(idle, Frame("hello"));
+  client.EndRequest(idle);
+  EXPECT_EQ(client.Await(idle, IsOver).code, "0");
 }
 
 TEST_F(GrpcCallTest, AServerThatStopsSendsGoAwayAndCancelsItsCalls) {

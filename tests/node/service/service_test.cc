@@ -149,6 +149,30 @@ TEST_F(ServiceTest, AWriteThatThisNodeNeverAppliesIsStillAnsweredAsApplied) {
   EXPECT_GT(answer.slot, memory_.machine->applied());
 }
 
+TEST_F(ServiceTest, AReadOnlyTransactionTakesNoBlockAndCannotWrite) {
+  const api::Answer put = Write(Op::kPut, "a", "1");
+  const auto read = [this](const api::Transaction& transaction) {
+    return Await<api::Answer>(
+        Send(api::RangeCall{.transaction = api::EncodeTransaction(transaction)}));
+  };
+  const api::Transaction reads{.compares = {api::ValueIs("a", "2")},
+                               .otherwise = {api::TxnGet{{"a"}}}};
+  const api::Answer answer = read(reads);
+  EXPECT_EQ(answer.code, Code::kConditionFailed);
+  EXPECT_EQ(answer.revision, put.revision);
+  EXPECT_EQ(api::DecodeResult(answer.value).value().parts.at(0).entries.at(0).value, "1");
+  EXPECT_EQ(read({.otherwise = {api::Transaction{.then = {api::TxnDelete{{"a"}}}}}}).code,
+            Code::kUsage);
+  EXPECT_EQ(read({.then = {api::TxnGet{.keys = {"a"}, .revision = put.revision + 1}}}).code,
+            Code::kFutureRevision);
+  EXPECT_EQ(Await<api::Answer>(Send(api::RangeCall{.transaction = "junk"})).code, Code::kUsage);
+  EXPECT_EQ(memory_.machine->applied(), put.slot);
+
+  caller_ = std::make_shared<api::Caller>(api::Caller{.name = "reader", .prefixes = {"a"}});
+  EXPECT_EQ(read(reads).code, Code::kConditionFailed);
+  EXPECT_EQ(read({.otherwise = {api::TxnGet{{"b"}}}}).code, Code::kDenied);
+}
+
 TEST_F(ServiceTest, ADoorHasTheFactsBeforeTheReplyThatRestsOnThem) {
   Write(Op::kPut, "a", "1");
   const api::Answer put = Write(Op::kPut, "a", "2");
