@@ -144,13 +144,16 @@ class TransferLoop {
       CAIRN_RETURN_IF_ERROR(CarryOut(transfer_->TakeEffects()));
     }
     while (const auto call = door_->Next()) {
-      door_->Reply(call->address,
-                   api::Answer{Code::kUnavailable,
-                               "this node is fetching blocks that its disk has lost, "
-                               "and serves nothing until it has them",
-                               0,
-                               {},
-                               0});
+      door_->Reply(
+          call->address,
+          api::Answer{Code::kUnavailable,
+                      missing_.blocks_from ? "this node is fetching blocks that its disk has lost, "
+                                             "and serves nothing until it has them"
+                                           : "this node is fetching a checkpoint that its disk has "
+                                             "lost, and serves nothing until it has it",
+                      0,
+                      {},
+                      0});
     }
     transfer_->Tick(system::MonotonicNow());
     return CarryOut(transfer_->TakeEffects());
