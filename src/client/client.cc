@@ -143,7 +143,8 @@ OperationResult Client::Execute(api::CallBody* call, NodeId node) {
 }
 
 OperationResult Client::Do(const Operation& operation) {
-  return operation.write ? Write(operation) : Get(operation.key);
+  const bool reads = !operation.write || ReadOnlyCallOf(operation);
+  return !reads ? Write(operation) : operation.write ? Run({operation})[0] : Get(operation.key);
 }
 
 OperationResult Client::Put(const std::string& key, const std::string& value) {
@@ -155,9 +156,6 @@ OperationResult Client::Del(const std::string& key) { return Write({Op::kDel, ke
 OperationResult Client::Write(const Operation& operation) {
   if (std::optional<OperationResult> wrong = Unsent(Check(operation))) {
     return *std::move(wrong);
-  }
-  if (ReadOnlyCallOf(operation)) {
-    return Run({operation}).front();
   }
   ops::Write write(FreshSession(), RequestOf(operation), kTerms);
   OperationResult result = Drive(write, nullptr);

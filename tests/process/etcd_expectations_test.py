@@ -88,7 +88,7 @@ class EtcdExpectations(ProcessTest):
         large = port.call("kv/txn", read_txn("app/0", range_end=b64("app0")))
         self.assertEqual(len(large["responses"][0]["response_range"]["kvs"]), 3)
         self.assertIn("permission denied", port.call("kv/txn", read_txn("other"))["error"])
-        get = b'{"then": [{"get": {"key": "app/1"}}]}\n'
+        get = b'{"then": [{"get": "app/1"}]}\n'
         for command in ("txn", "batch"):
             self.assertIn("vvv", self.ok(command, "--key", key_file, stdin=get).text)
         self.assertEqual(cluster.chain(1), chain)

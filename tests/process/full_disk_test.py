@@ -94,8 +94,7 @@ class FullDisk(_FullDiskCase):
         self.assertIn("NOSPACE", port.call("maintenance/status", {})["errors"][-1])
         read = {"success": [{"request_range": {"key": b64("k")}}]}
         self.assertTrue(port.call("kv/txn", read)["succeeded"])
-        for disk in self.disks.values():
-            disk.empty()
+        self.disks[1].empty()
         wait_until("it is healthy", lambda: port.call("/health")["health"] == "true")
         self.assertEqual(port.ctl("alarm", "list").stdout, "")
 
