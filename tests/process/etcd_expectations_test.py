@@ -2,7 +2,11 @@
 refusals with a reason."""
 
 import hashlib
+import re
 import shutil
+import socket
+import struct
+from pathlib import Path
 
 from case import ProcessTest
 from cluster import wait_until
@@ -100,3 +104,23 @@ class EtcdExpectations(ProcessTest):
         self.assertIn("permission denied", port.ctl(*user, "watch", "other").stderr)
         for words in (("user", "list"), ("role", "add", "r"), ("auth", "enable")):
             self.assertIn("[[client]]", port.ctl(*user, *words).stderr)
+
+    def test_transactions_whose_results_are_not_read_take_bounded_memory(self):
+        def frame(kind, flags, stream, payload=b""):
+            return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload
+
+        cluster = self.cluster = self.make_cluster(1, etcd=True).form()
+        self.ok("put", "k", "-", stdin=b"v" * 1_000_000)
+        fields = {b":method": b"POST", b":scheme": b"http", b":path": b"/etcdserverpb.KV/Txn",
+                  b":authority": b"localhost", b"content-type": b"application/grpc"}
+        head = b"".join(b"\0%c%s%c%s" % (len(name), name, len(value), value)
+                        for name, value in fields.items())
+        get_k = b"\0\0\0\0\7" + b"\x12\5\n\3\n\1k"
+        with socket.create_connection(("127.0.0.1", cluster.etcd_port(1))) as connection:
+            connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0) + frame(4, 1, 0))
+            for stream in range(1, 1800, 2):
+                connection.sendall(frame(1, 4, stream, head) + frame(0, 1, stream, get_k))
+            for _ in range(50):
+                cluster.put("other", "v")
+            status = Path(f"/proc/{cluster[1].process.pid}/status").read_text(encoding="ascii")
+        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024, 512)

@@ -39,9 +39,9 @@ std::vector<Compare> ComparesOf(const std::string& key, const Condition& conditi
   return compares;
 }
 
-std::string DecidedText(const client::OperationResult& result) {
-  return "decided at slot " + std::to_string(result.slot) + ", revision " +
-         std::to_string(result.revision);
+std::string DecidedText(const client::OperationResult& result, bool is_read = false) {
+  return (is_read ? "read at slot " : "decided at slot ") + std::to_string(result.slot) +
+         ", revision " + std::to_string(result.revision);
 }
 
 text::Json EntriesJson(const std::vector<api::Entry>& entries) {
@@ -304,7 +304,9 @@ int RunTxn(const Invocation& verb, const std::string& text) {
                           : transaction->compares.empty() ? ""
                                                           : "the condition holds; ")
                       << EffectText(transaction.value(), result.ok(), done.returned)
-                      << DecidedText(result) << (done.lost ? kLost : "") << "\n";
+                      << DecidedText(result, api::IsReadOnly(transaction.value()) &&
+                                                 api::CountOf(transaction.value()) > 0)
+                      << (done.lost ? kLost : "") << "\n";
   }
   return ExitCodeOfTxn(verb, transaction.value(), result);
 }

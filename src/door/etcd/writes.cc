@@ -174,8 +174,7 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   }
   const bool is_read = api::IsReadOnly(transaction);
   const bool is_stale = all.are_serializable && !all.shapes.empty();
-  Places* places =
-      !is_read && api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
+  Places* places = api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
   if (std::ranges::any_of(all.shapes, NeedsPlace)) {
     places = &job->port().sorts;
   }

@@ -235,8 +235,9 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
   const Micros now = system::MonotonicNow();
   if (!range.transaction.empty()) {
     bool is_cut = false;
-    door_->Reply(call.address,
-                 kv::ReadTransaction(durable_->machine.get(), range.transaction, &is_cut));
+    api::Answer answer = kv::ReadTransaction(durable_->machine.get(), range.transaction, &is_cut);
+    answer.leader = replica_->LeaderHint();
+    door_->Reply(call.address, std::move(answer));
     if (range.goes_on && is_cut) {
       // Keeps this state, from which the caller reads the missing entries.
       (void)snapshots_.ReadPresent({.from = "-", .to = "-", .goes_on = true}, now);
