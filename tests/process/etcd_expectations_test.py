@@ -117,7 +117,8 @@ class EtcdExpectations(ProcessTest):
                         for name, value in fields.items())
         get_k = b"\0\0\0\0\7" + b"\x12\5\n\3\n\1k"
         with socket.create_connection(("127.0.0.1", cluster.etcd_port(1))) as connection:
-            connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0) + frame(4, 1, 0))
+            connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+            connection.sendall(frame(4, 0, 0) + frame(4, 1, 0))
             for stream in range(1, 1800, 2):
                 connection.sendall(frame(1, 4, stream, head) + frame(0, 1, stream, get_k))
             for _ in range(50):
