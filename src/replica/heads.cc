@@ -153,7 +153,9 @@ void Heads::Run() {
   } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
     Begin();
   } else if (collection_ && core_.now >= collection_->asked_at + collection_->pause) {
-    Ask();
+    // Nobody can sign this size any more if pruning has dropped its hashes, so a stalled head is replaced.
+    const bool is_stalled = core_.now >= collection_->began + 2 * core_.AtLeast(kLongestHeadPause);
+    is_stalled && collection_->size < wish_.size && !succession_.MustKeep() ? Begin() : Ask();
   }
 }
 

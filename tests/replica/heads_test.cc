@@ -97,6 +97,24 @@ TEST_F(HeadsTest, AHeadIsWholeOnceAMajorityHasSigned) {
       << "witnesses sign only what the log has signed";
 }
 
+// Found by seed 69991.
+TEST_F(HeadsTest, AHeadThatNobodySignsIsReplacedByANewerOne) {
+  node_->heads().Want();
+  node_.Pass(20'000);
+  node_->Submit(1, PutOf(7, 1));
+  node_.Turns();
+  AcceptAll(node_, ballot_);
+  const auto size_asked_after = [this](int rounds) {
+    for (int i = 0; i < rounds; ++i) {
+      node_->heads().Want();
+      node_.Pass(500'000);
+    }
+    return node_.Said<AskHead>(2).back().size;
+  };
+  EXPECT_EQ(size_asked_after(4), 3U) << "slow signers get time";
+  EXPECT_EQ(size_asked_after(12), 4U);
+}
+
 TEST_F(HeadsTest, AnotherHistoryIsNamedAndNeverGathered) {
   node_->heads().Want();
   node_.Pass(20'000);
