@@ -233,7 +233,9 @@ def _flat_rows(results, show):
             ("p99_us", "ms", 1.1, "p99"),
             ("memory_mb", "MB", 1.1, "memory of a node"),
         ):
-            ratios = [long[run][field] / short[run][field] for run in short if run in long]
+            # On a busy machine, a very short run may finish no operation.
+            runs = [run for run in short if run in long and short[run][field]]
+            ratios = [long[run][field] / short[run][field] for run in runs]
             if not ratios:
                 continue
             ratio = statistics.median(ratios)
