@@ -136,7 +136,9 @@ void World::Start(NodeId id) {
   options.checkpoint_bytes = options_.checkpoint_bytes;
   options.base_patience = options_.base_patience;
   if (options_.keys_a_turn > 0) {
-    options.keys_a_turn = random_.Between(1, options_.keys_a_turn);
+    // A plan with long deletes raises the bound; one key in each turn would outlast its time limits.
+    const std::size_t least = std::max<std::size_t>(1, options_.keys_a_turn / 64 * 16);
+    options.keys_a_turn = random_.Between(least, options_.keys_a_turn);
   }
   node.replica = std::make_unique<replica::Replica>(
       options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
