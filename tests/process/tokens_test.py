@@ -126,6 +126,7 @@ class Tokens(WithTokens, ProcessTest):
         status, reply = call("auth/authenticate", login)
         self.assertEqual(status, 200)
         self.assertEqual(call("kv/put", put, reply["token"])[0], 200)
+        self.assertEqual(self.ask("/status", reply["token"])[0], 200)
         self.assertEqual(call("kv/put", {**put, "key": encoded("secret")}, reply["token"])[0], 403)
         self.assertEqual(self.cluster.get("billing/1"), b"1")
 

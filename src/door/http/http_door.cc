@@ -16,7 +16,7 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
       feed_(&http_facts_, runner()),
       site_watch_(runner(), [this](const Members& table) { TakeTable(table); }) {
   if (has_keys()) {
-    tokens_.who_has = [this](const std::string& token) { return WhoHas(token); };
+    tokens_.who_has = [this](const std::string& token) { return WhoHasLogin(token); };
     tokens_.who_shows = [this](const net::http::Request& request) { return WhoShows(request); };
     // Nothing in health, metrics and the files of the page is secret.
     tokens_.is_open = [](const net::http::Request& request) {
