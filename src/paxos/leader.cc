@@ -67,4 +67,13 @@ bool Leader::OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t numb
   return true;
 }
 
+bool Leader::IsConfirmedBy(NodeId node, Incarnation incarnation, const Ballot& promised,
+                           const Log& log) const {
+  const auto confirms = [&](const Member& voter) {
+    return (voter.id == node && voter.incarnation == incarnation) ||
+           (voter.id == ballot_.node && voter.incarnation == ballot_.incarnation);
+  };
+  return promised == ballot_ && Ready(log) && HasQuorum(log.members(), confirms);
+}
+
 }  // namespace cairn::paxos

@@ -44,6 +44,10 @@ class Leader {
   [[nodiscard]] std::uint64_t probe() const { return probe_; }
   /// True if this answer completes the round that is under way, by the voters that are decided now.
   bool OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t number, const Log& log);
+  /// Whether a read from that node needs no round: the node had still promised this ballot after the read
+  /// arrived, and the node and this leader are a quorum.
+  [[nodiscard]] bool IsConfirmedBy(NodeId node, Incarnation incarnation, const Ballot& promised,
+                                   const Log& log) const;
 
  private:
   Ballot ballot_;

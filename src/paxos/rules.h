@@ -34,7 +34,7 @@
 //     (election.h).
 // R9  A read is answered when a quorum has confirmed, after the read arrived, that the leader's
 //     ballot is the greatest that they have promised, and all that the leader adopted is decided
-//     (leader.h).
+//     (leader.h). The follower that forwards a read confirms with the same message.
 // R10 Requests are applied once (kv/sessions.h).  R11 Time enters through blocks only.
 // R12 The chain says who the members are (common/members.h). C(s) is the set of voters, each as (node,
 //     incarnation), by the chain up to and with block s; C(0) is the genesis' nodes in any life. D is

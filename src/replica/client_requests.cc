@@ -108,8 +108,10 @@ void ClientRequests::Forward(Token token) {
     } else if (waiting.manage && speaks < waiting.manage->needs()) {
       AnswerLocal(token, LeaderTooOld());
     } else {
-      core_.SendEarly(known_leader_, ForwardRead{token, waiting.request.key, waiting.lease,
-                                                 waiting.request.author, waiting.manage});
+      core_.SendEarly(
+          known_leader_,
+          ForwardRead{token, waiting.request.key, waiting.lease, waiting.request.author,
+                      waiting.manage, is_doubted_() ? Ballot{} : core_.acceptor.promised()});
     }
   } else if (!core_.leader) {
     Requeue({core_.options.self, token});  // this node stopped leading since the last tick
@@ -217,12 +219,17 @@ void ClientRequests::OnForwardWrite(NodeId from, const ForwardWrite& forward) {
   }
 }
 
-void ClientRequests::OnForwardRead(NodeId from, const ForwardRead& forward) {
+void ClientRequests::OnForwardRead(NodeId from, Incarnation incarnation,
+                                   const ForwardRead& forward) {
   const Origin origin{from, forward.token};
   if (!core_.leader) {
     Requeue(origin);
   } else if (const Status room = CheckRoom(reads_.load(), forward.author); !room.ok()) {
     Reject(origin, room);
+  } else if (!forward.lease && !forward.manage && core_.Formed() &&
+             core_.leader->IsConfirmedBy(from, incarnation, forward.promised, core_.log())) {
+    reads_.AddConfirmed({origin, forward.key, core_.now, {}, forward.author},
+                        core_.log().decided());
   } else {
     reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author, forward.manage});
   }

@@ -26,8 +26,14 @@ namespace cairn::replica {
 class ClientRequests {
  public:
   /// `core` and `disks` are not owned. `situation` tells why a request can't be served now.
-  ClientRequests(Core& core, const Disks& disks, std::function<api::Situation()> situation)
-      : core_(core), disks_(disks), situation_(std::move(situation)) {}
+  /// `is_doubted` tells whether a peer suspects this node's disk, so that it must not confirm reads (R7).
+  ClientRequests(
+      Core& core, const Disks& disks, std::function<api::Situation()> situation,
+      std::function<bool()> is_doubted = [] { return false; })
+      : core_(core),
+        disks_(disks),
+        situation_(std::move(situation)),
+        is_doubted_(std::move(is_doubted)) {}
 
   // At the node where the client is connected.
 
@@ -51,7 +57,7 @@ class ClientRequests {
   /// By whose prefixes the leader judges the ends of leases (lease_rights.h).
   void SetCallers(const std::vector<api::Caller>& callers) { lease_rights_.SetCallers(callers); }
   void OnForwardWrite(NodeId from, const ForwardWrite& forward);
-  void OnForwardRead(NodeId from, const ForwardRead& forward);
+  void OnForwardRead(NodeId from, Incarnation incarnation, const ForwardRead& forward);
   /// This node no longer leads: requests that are in no block go back to where they came from.
   void OnStopLeading();
   /// Refuse the writes that wait for a block, or all reads, because disks are full.
@@ -128,6 +134,7 @@ class ClientRequests {
   Core& core_;
   const Disks& disks_;
   std::function<api::Situation()> situation_;
+  std::function<bool()> is_doubted_;
   Waiting waiting_;
   Proposals proposals_;
   Reads reads_;

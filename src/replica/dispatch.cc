@@ -49,7 +49,7 @@ void Replica::Dispatch(const Inbound& inbound) {
             requests_.lease_times().OnTellAges(from, incarnation, message);
           },
           [&](const ForwardWrite& message) { requests_.OnForwardWrite(from, message); },
-          [&](const ForwardRead& message) { requests_.OnForwardRead(from, message); },
+          [&](const ForwardRead& message) { requests_.OnForwardRead(from, incarnation, message); },
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },
           [&](const AskHead& message) { heads_.OnAskHead(from, message); },
           [&](const Cosigned& message) { heads_.OnCosigned(from, message); },

@@ -42,6 +42,9 @@ struct ForwardRead {
   std::optional<api::LeaseCall> lease = {};
   Author author = {};  ///< Who asks.
   std::optional<api::ManageCall> manage = {};
+  /// The sender's promise after the read had arrived. It counts as a ProbeAck for this read (R9). None if
+  /// the sender may not vote, or runs an older release.
+  Ballot promised = {};
 };
 
 /// R7: "You remember more of me than I do: what is it, and which life does it accuse?" The sender

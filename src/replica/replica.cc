@@ -25,7 +25,8 @@ void MoveInto(std::vector<T>& from, std::vector<T>& to) {
 Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now)
     : core_(std::move(options), recovered, machine, now),
       disks_(core_),
-      requests_(core_, disks_, [this] { return Assess(); }),
+      requests_(
+          core_, disks_, [this] { return Assess(); }, [this] { return Doubted(); }),
       transfer_(core_, disks_, recovered, [this] { StepDown(); }),
       heads_(core_, recovered.heads),
       fencing_(core_, heads_, recovered,

@@ -204,6 +204,12 @@ void Reads::Add(Pending read) {
   }
 }
 
+void Reads::AddConfirmed(Pending read, Slot decided) {
+  load_.Add(read.author, SizeOf(read));
+  confirmed_[read.origin.node].push_back(std::move(read));
+  confirmed_slot_ = std::max(confirmed_slot_, decided);
+}
+
 std::size_t Reads::size() const {
   std::size_t size = waiting_.size() + of_leases_.size() + in_round_.size();
   for (const auto& [node, reads] : confirmed_) {
@@ -229,7 +235,7 @@ void Reads::EndRound() {
     confirmed_[read.origin.node].push_back(std::move(read));
   }
   in_round_.clear();
-  confirmed_slot_ = round_slot_;
+  confirmed_slot_ = std::max(confirmed_slot_, round_slot_);
 }
 
 NodeId Reads::NextReady(Slot applied, const Open& open) const {

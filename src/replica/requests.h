@@ -148,6 +148,8 @@ class Reads {
   using Open = std::function<bool(NodeId)>;
 
   void Add(Pending read);
+  /// Adds a read that needs no round. It reads at slot `decided` or later.
+  void AddConfirmed(Pending read, Slot decided);
   /// Whether calls about leases may join a round. They wait until a leader knows the leases' ages.
   void AdmitLeases(bool admitted) { admits_leases_ = admitted; }
   /// Whether a round would have reads.

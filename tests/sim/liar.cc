@@ -127,7 +127,10 @@ class Liar {
     ways_.emplace_back([&m] { m.bytes.resize(m.bytes.size() / 2); });
   }
   void operator()(replica::ForwardWrite& m) { Any(&m.token); }
-  void operator()(replica::ForwardRead& m) { Any(&m.token); }
+  void operator()(replica::ForwardRead& m) {
+    Any(&m.token);
+    Ballot(&m.promised);
+  }
   void operator()(replica::ForwardAnswer& m) { Any(&m.token); }
   void operator()(replica::AskMemory& m) { Any(&m.number); }
   void operator()(replica::TellMemory& m) {

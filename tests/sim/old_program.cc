@@ -15,6 +15,7 @@ bool PassFirstCodec(replica::Message* message) {
     beat->leaving = false;
   } else if (auto* read = std::get_if<replica::ForwardRead>(message)) {
     read->manage.reset();
+    read->promised = {};
   } else if (auto* probe = std::get_if<paxos::Probe>(message)) {
     probe->renewed.clear();
   } else if (const auto* write = std::get_if<replica::ForwardWrite>(message)) {

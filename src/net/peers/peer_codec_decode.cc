@@ -170,7 +170,8 @@ replica::ForwardRead Take(wire::ForwardRead* from, FieldCheck& check) {
                        : std::nullopt,
           .author = CheckedAuthor(from->author(), check),
           .manage = from->has_manage() ? std::optional(CheckedManage(from->manage(), check))
-                                       : std::nullopt};
+                                       : std::nullopt,
+          .promised = CheckedBallot(from->promised(), check)};
 }
 
 replica::ForwardAnswer Take(wire::ForwardAnswer* from, FieldCheck& check) {

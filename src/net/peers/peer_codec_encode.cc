@@ -188,6 +188,9 @@ void Put(const replica::ForwardRead& from, PeerMessage& message, BlockLoan& /*lo
   if (from.manage) {
     Fill(*from.manage, to->mutable_manage());
   }
+  if (!from.promised.IsNone()) {
+    Fill(from.promised, to->mutable_promised());
+  }
 }
 
 void Put(const replica::ForwardAnswer& from, PeerMessage& message, BlockLoan& /*loan*/) {

@@ -10,23 +10,23 @@ constexpr Micros kPatience = 2 * kSecond;
 
 }  // namespace
 
-void Ranges::Begin(replica::Token token, door::InboundCall range) {
-  asking_.emplace(token, Range{std::move(range), 0, 0});
+void Ranges::Ask(const std::function<replica::Token(const Author&)>& ask) {
+  for (auto& [author, ranges] : std::exchange(unasked_, {})) {
+    asking_.emplace(ask(author), std::move(ranges));
+  }
 }
 
 bool Ranges::Take(const replica::LocalAnswer& answer, Micros now) {
-  const auto asked = asking_.find(answer.token);
-  if (asked == asking_.end()) {
+  auto asked = asking_.extract(answer.token);
+  if (asked.empty()) {
     return false;
   }
-  Range range = std::move(asked->second);
-  asking_.erase(asked);
-  if (answer.answer.code == Code::kOk) {
-    range.point = answer.answer.slot;
-    range.since = now;
-    waiting_.push_back(std::move(range));
-  } else {
-    door_->Reply(range.call.address, answer.answer);
+  for (door::InboundCall& call : asked.mapped()) {
+    if (answer.answer.code == Code::kOk) {
+      waiting_.push_back({std::move(call), answer.answer.slot, now});
+    } else {
+      door_->Reply(call.address, answer.answer);
+    }
   }
   return true;
 }

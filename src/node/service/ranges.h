@@ -1,7 +1,10 @@
 #pragma once
 // When ranges are read. Any node serves linearizable ones from its own state: it asks for a read
-// point, which costs a quorum round (R9), and waits until it has applied that slot.
+// point, which costs a quorum round (R9), and waits until it has applied that slot. The ranges
+// that one client sends in one turn share a read point.
 
+#include <functional>
+#include <map>
 #include <unordered_map>
 #include <vector>
 
@@ -17,10 +20,15 @@ class Ranges {
   /// Does not own the door.
   explicit Ranges(door::Door* door) : door_(door) {}
 
-  /// Registers a range for which the caller asks the replica for a read point, under this token.
-  void Begin(replica::Token token, door::InboundCall range);
-  /// False if the token belongs to no range. Otherwise the range waits for the slot in the answer,
-  /// or its client is told why there is no read point.
+  /// Adds a range that needs a read point.
+  void Add(const Author& author, door::InboundCall range) {
+    unasked_[author].push_back(std::move(range));
+  }
+  /// Calls `ask` once for each author of the ranges that were added since the last call. `ask` requests a
+  /// read point, and returns the token of the request.
+  void Ask(const std::function<replica::Token(const Author&)>& ask);
+  /// False if the token belongs to no range. Otherwise its ranges wait for the slot in the answer,
+  /// or their clients are told why there is no read point.
   bool Take(const replica::LocalAnswer& answer, Micros now);
   /// `applied` is the slot that the state has reached. Ranges that waited for it are now owed to
   /// their clients as reads of the local state. A range that has waited too long is refused, and
@@ -35,7 +43,8 @@ class Ranges {
   };
 
   door::Door* door_;
-  std::unordered_map<replica::Token, Range> asking_;
+  std::map<Author, std::vector<door::InboundCall>> unasked_;
+  std::unordered_map<replica::Token, std::vector<door::InboundCall>> asking_;
   std::vector<Range> waiting_;
 };
 

@@ -212,6 +212,10 @@ void Service::AnswerQuestions() {
     const Past::TimeIsUp time_is_up = time_limit(kQuestionsTime / 2);
     door_->Pay([&](door::InboundCall& call) { return ServeOwed(call, time_is_up); }, time_is_up);
   }
+  ranges_.Ask([this](const Author& author) {
+    replica_->FindReadPoint(next_token_, author);
+    return next_token_++;
+  });
   door_->Flush();
 }
 
@@ -226,10 +230,8 @@ void Service::WorkAhead() {
 std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& time_is_up) {
   auto& range = std::get<api::RangeCall>(call.body);
   if (api::NeedsReadPoint(range, machine().revision())) {
-    const replica::Token token = next_token_++;
     const Author author = AuthorOf(call);
-    ranges_.Begin(token, std::move(call));
-    replica_->FindReadPoint(token, author);
+    ranges_.Add(author, std::move(call));
     return kAnswerBytes;
   }
   const Micros now = system::MonotonicNow();
