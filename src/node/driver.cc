@@ -9,6 +9,12 @@
 #include "system/clock.h"
 
 namespace cairn::node {
+namespace {
+
+/// Commits run in the background if they usually take this long.
+constexpr Micros kSlowCommit = 1'000;
+
+}  // namespace
 
 Result<paxos::Blocks> ReadBlocksToServe(const storage::Ledger& ledger,
                                         const replica::ServeBlocks& serve) {
@@ -30,9 +36,19 @@ Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetw
       door_(door),
       hooks_(std::move(hooks)),
       stops_(peers, hooks_.on_send),
+      background_(ledger),
       heartbeat_during_sync_([this] { RepeatBeats(); }) {}
 
 void Driver::Turn() {
+  const auto release = [this](replica::Effects* durable) {
+    replica_->OnDurable(durable);
+    Send(durable->after_sync);
+  };
+  if (syncing_ && (background_.is_durable() || replica_->AwaitsCommit())) {
+    FinishCommit(syncing_->write);
+    release(&*syncing_);
+    syncing_.reset();
+  }
   replica::Effects effects = replica_->TakeEffects();
   if (effects.era) {
     ledger_->SetEra(*effects.era);
@@ -40,34 +56,43 @@ void Driver::Turn() {
   }
   stops_.SendWhatIsDue();
   Send(effects.before_sync);
-  if (effects.write.needed) {
+  if (syncing_) {
+    RepeatBeatsIfDue();
+  } else if (IsWorthBackground(effects.write)) {
+    syncing_.emplace().write = std::exchange(effects.write, {});
+    syncing_->after_sync = std::exchange(effects.after_sync, {});
+    background_.Begin(syncing_->write, stops_.DiskDelay());
+  } else {
     Commit(effects.write);
+    if (effects.write.base) {
+      return;
+    }
+    release(&effects);
   }
-  if (effects.write.base) {
-    return;
-  }
-  replica_->OnDurable(&effects);
-  Send(effects.after_sync);
+  ApplyAndAnswer(&effects);
+}
+
+void Driver::ApplyAndAnswer(replica::Effects* effects) {
   for (const NodeId peer : peers_->peers()) {
     replica_->SetAnswerRoom(peer, peers_->AnswerRoom(peer));
   }
   const Micros began = system::MonotonicNow();
-  replica_->Apply(&effects);
-  if (!effects.applied.empty()) {
+  replica_->Apply(effects);
+  if (!effects->applied.empty()) {
     hooks_.on_applied(system::MonotonicNow() - began);
   }
   hooks_.on_apply();
-  Send(effects.after_apply);
-  for (replica::LocalAnswer& answer : effects.answers) {
+  Send(effects->after_apply);
+  for (replica::LocalAnswer& answer : effects->answers) {
     hooks_.on_answer(std::move(answer));
   }
-  if (!effects.answers.empty()) {
+  if (!effects->answers.empty()) {
     door_->Flush();
   }
-  Serve(effects.serve);
-  Send(hooks_.on_files(&effects));
-  if (!effects.applied.empty() || !effects.sign.empty() || !effects.keep.empty()) {
-    Send(hooks_.on_history(effects));
+  Serve(effects->serve);
+  Send(hooks_.on_files(effects));
+  if (!effects->applied.empty() || !effects->sign.empty() || !effects->keep.empty()) {
+    Send(hooks_.on_history(*effects));
   }
 }
 
@@ -77,14 +102,32 @@ void Driver::WhileBeating(const std::function<void()>& wait) {
   heartbeat_during_sync_.End();
 }
 
+bool Driver::IsWorthBackground(const replica::LedgerWrite& write) const {
+  return write.only_appends && (usual_commit_ >= kSlowCommit || stops_.slow_disk()) &&
+         !stops_.crashes();
+}
+
 void Driver::Commit(const replica::LedgerWrite& write) {
+  if (!write.needed) {
+    return;
+  }
   const Micros began = system::MonotonicNow();
   WhileBeating([this, &write] {
     stops_.BeforeCommit();
     ledger_->Commit(write);
     stops_.AfterCommit();
   });
-  const Micros took = system::MonotonicNow() - began;
+  NoteCommit(write, system::MonotonicNow() - began);
+}
+
+void Driver::FinishCommit(const replica::LedgerWrite& write) {
+  Micros took = 0;
+  WhileBeating([this, &took] { took = background_.Finish(); });
+  NoteCommit(write, took);
+}
+
+void Driver::NoteCommit(const replica::LedgerWrite& write, Micros took) {
+  usual_commit_ = (7 * usual_commit_ + std::min(took, 2 * kSlowCommit)) / 8;
   replica_->NoteSync(took);
   hooks_.on_commit(write, took);
 }
@@ -113,6 +156,15 @@ void Driver::RepeatBeats() {
   }
   peers_->StayAlive();
   door_->StayAlive();
+}
+
+void Driver::RepeatBeatsIfDue() {
+  const Micros now = system::MonotonicNow();
+  if (HeartbeatDuringSync::Repeats(now - background_.began()) &&
+      now - repeated_at_ >= HeartbeatDuringSync::kEvery) {
+    repeated_at_ = now;
+    RepeatBeats();
+  }
 }
 
 void Driver::Serve(const std::vector<replica::ServeBlocks>& wanted) {

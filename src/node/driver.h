@@ -2,15 +2,20 @@
 // Takes the replica's effects, commits them, and only then sends messages: the one place that
 // enforces the order of R6. A message leaves this node only after the data that it rests on are on
 // the disk. Turn guarantees this; the message handlers need not.
+//
+// On a slow disk, new blocks are committed in the background, one batch at a time. Reads, watches and the
+// answers for earlier blocks go on meanwhile. On a fast disk the hand-over would cost more than it saves.
 
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "door/door.h"
 #include "net/peers/peer_network.h"
+#include "node/background_commit.h"
 #include "node/faults/stops.h"
 #include "node/heartbeat_during_sync.h"
 #include "replica/replica.h"
@@ -55,6 +60,8 @@ class Driver {
   /// True if there is work that needs no further event: the caller must not sleep before the next
   /// Turn.
   [[nodiscard]] bool HasWork() const { return replica_->HasWork() || !serves_.empty(); }
+  /// The loop must also wait for this port, and call Turn when it is ready.
+  [[nodiscard]] net::Port* commit_port() { return &background_; }
   /// Runs a function that waits for the disk, and repeats the last heartbeats meanwhile.
   void WhileBeating(const std::function<void()>& wait);
   /// The stops that are in force on this node (stops.h).
@@ -68,12 +75,19 @@ class Driver {
     replica::Stamp stamp;
     replica::Seen seen;
   };
+  [[nodiscard]] bool IsWorthBackground(const replica::LedgerWrite& write) const;
   void Commit(const replica::LedgerWrite& write);
+  /// Waits for the commit in the background.
+  void FinishCommit(const replica::LedgerWrite& write);
+  void NoteCommit(const replica::LedgerWrite& write, Micros took);
+  /// Applies decided blocks, and carries out the rest of the effects.
+  void ApplyAndAnswer(replica::Effects* effects);
   void Serve(const std::vector<replica::ServeBlocks>& wanted);
   void ServeOne(const replica::ServeBlocks& serve);
   /// All messages of one call carry the same stamp, and those to one node go out together.
   void Send(const std::vector<replica::Outbound>& messages);
   void RepeatBeats();
+  void RepeatBeatsIfDue();
 
   replica::Replica* replica_;
   storage::Ledger* ledger_;
@@ -83,6 +97,11 @@ class Driver {
   std::deque<replica::ServeBlocks> serves_;  // to be read from the disk
   std::map<NodeId, Beat> beats_;
   Stops stops_;
+  std::optional<replica::Effects>
+      syncing_;  // the write in the background, and the messages that wait for it
+  BackgroundCommit background_;
+  Micros usual_commit_ = 0;  // how long a commit takes; a few slow ones hardly change it
+  Micros repeated_at_ = 0;   // when the loop last repeated the heartbeats
   HeartbeatDuringSync heartbeat_during_sync_;  // Declared last, so that its thread ends first.
 };
 

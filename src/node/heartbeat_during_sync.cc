@@ -8,10 +8,6 @@
 namespace cairn::node {
 namespace {
 
-constexpr std::chrono::milliseconds kEvery(40);  // the interval of heartbeats
-constexpr Micros kFrom = 80'000;
-// If the disk does not come back by then, the node falls silent like one that is down.
-constexpr Micros kUntil = 15'000'000;
 // After this many checks without a sync, the thread sleeps until the next one.
 constexpr int kLooksInVain = 25;
 
@@ -53,11 +49,11 @@ void HeartbeatDuringSync::Run() {
       news_.wait(lock, [&] { return leave_ || syncs_ != before; });
       asleep_ = false;
     } else {
-      news_.wait_for(lock, kEvery, [this] { return leave_; });
+      news_.wait_for(lock, std::chrono::microseconds(kEvery), [this] { return leave_; });
     }
     const Micros waits = waiting_since_ == 0 ? 0 : system::MonotonicNow() - waiting_since_;
     in_vain = syncs_ == before && waits == 0 ? in_vain + 1 : 0;
-    if (!leave_ && waits >= kFrom && waits < kUntil) {
+    if (!leave_ && Repeats(waits)) {
       beat_();
     }
   }

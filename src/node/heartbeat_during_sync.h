@@ -19,6 +19,14 @@ namespace cairn::node {
 
 class HeartbeatDuringSync {
  public:
+  /// The interval of the repeated heartbeats.
+  static constexpr Micros kEvery = 40'000;
+  /// Whether a node repeats its heartbeats when it has waited so long for its disk. In the end it stops, like a
+  /// node that is down.
+  [[nodiscard]] static bool Repeats(Micros waited) {
+    return waited >= 2 * kEvery && waited < 15 * kSecond;
+  }
+
   explicit HeartbeatDuringSync(std::function<void()> beat);
   ~HeartbeatDuringSync();
   HeartbeatDuringSync(const HeartbeatDuringSync&) = delete;

@@ -178,7 +178,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     return ListenOnly(fds);
   }
   const Micros began = system::ThreadTime();  // does not advance while the loop waits
-  const std::array<net::Port*, 2> ports = {peers_.get(), door_.get()};
+  const std::array<net::Port*, 3> ports = {peers_.get(), door_.get(), driver_.commit_port()};
   const int wait = WaitMs();
   const bool called = net::WaitFor(ports, wait, fds);
   const Micros now = system::MonotonicNow();

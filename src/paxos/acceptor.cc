@@ -205,7 +205,7 @@ void Acceptor::AdoptOwn() {
   CAIRN_CHECK(accepted_ < promised_, "R3: a ballot begins with one log");
   accepted_ = promised_;
   matched_ = log_.tip();
-  changed_ = true;
+  NoteChange();
 }
 
 void Acceptor::Extend(BlockPtr block) {
@@ -215,25 +215,35 @@ void Acceptor::Extend(BlockPtr block) {
 }
 
 Acceptor::Changes Acceptor::TakeChanges() {
-  Changes changes{changed_, promise_changed_, {}};
+  Changes changes{changed_, promise_changed_, {}, only_appended_};
   if (first_unwritten_ != 0) {
     changes.blocks = log_.From(first_unwritten_);
   }
   changed_ = promise_changed_ = false;
+  only_appended_ = true;
   first_unwritten_ = 0;
+  unwritten_bytes_ = 0;
   return changes;
+}
+
+void Acceptor::NoteChange() {
+  changed_ = true;
+  only_appended_ = false;
 }
 
 void Acceptor::SetDecided(Slot slot) {
   // The decided slot becomes durable with the next block, but decided members at once: after a
   // crash of all nodes, a majority must know by itself who may vote (R7, R12).
-  changed_ = log_.Decide(slot) || changed_;
+  if (log_.Decide(slot)) {
+    NoteChange();
+  }
 }
 
 void Acceptor::Raise(const Ballot& ballot) {
   if (ballot > promised_) {
     promised_ = ballot;
-    changed_ = promise_changed_ = true;
+    promise_changed_ = true;
+    NoteChange();
   }
 }
 
@@ -246,13 +256,14 @@ void Acceptor::ReplaceAfterDecided(std::span<const BlockPtr> blocks, Slot tip) {
     Append(block);
   }
   CutTo(std::max(tip, log_.decided()));
-  changed_ = true;
+  NoteChange();
 }
 
 void Acceptor::Append(BlockPtr block) {
   if (first_unwritten_ == 0) {
     first_unwritten_ = block->slot();
   }
+  unwritten_bytes_ += block->encoded.size();
   log_.Append(std::move(block));
   changed_ = true;
 }
@@ -263,7 +274,7 @@ void Acceptor::CutTo(Slot slot) {
   }
   log_.CutTo(slot);
   matched_ = std::min(matched_, slot);
-  changed_ = true;
+  NoteChange();
   if (first_unwritten_ > slot) {
     first_unwritten_ = 0;
   }

@@ -83,11 +83,19 @@ class Acceptor {
     bool any = false;
     bool promise = false;  ///< `promised` went up.
     std::vector<BlockPtr> blocks;
+    bool only_appends = false;  ///< See only_appended.
   };
   Changes TakeChanges();
   [[nodiscard]] bool changed() const { return changed_; }
+  /// Whether all changes since TakeChanges, if any, are new blocks on top of the log. Then the ballots, the
+  /// decided members and all other blocks are as they were.
+  [[nodiscard]] bool only_appended() const { return only_appended_; }
+  /// The size of the blocks that were added since TakeChanges.
+  [[nodiscard]] std::size_t unwritten_bytes() const { return unwritten_bytes_; }
 
  private:
+  /// Notes a change other than a new block.
+  void NoteChange();
   void SetDecided(Slot slot);
   void Raise(const Ballot& ballot);
   void ReplaceAfterDecided(std::span<const BlockPtr> blocks, Slot tip);
@@ -102,7 +110,9 @@ class Acceptor {
   // Volatile.
   Slot matched_ = 0;
   bool changed_ = false;
+  bool only_appended_ = true;
   bool promise_changed_ = false;
+  std::size_t unwritten_bytes_ = 0;
   Slot first_unwritten_ = 0;  // 0: none
 };
 

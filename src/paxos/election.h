@@ -17,6 +17,7 @@
 //
 // This class only keeps the records; the replica acts.
 
+#include <algorithm>
 #include <vector>
 
 #include "common/by_node.h"
@@ -54,6 +55,8 @@ class Election {
   void OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, Micros now);
   /// This node's own last sync took that long.
   void NoteSync(Micros took) { own_sync_ = took; }
+  /// This node's present sync has taken that long, and has not ended.
+  void NoteSyncSoFar(Micros took) { own_sync_ = std::max(own_sync_, took); }
   /// What a heartbeat to that node must carry, so that the node can measure the round trip.
   void Echo(NodeId to, Micros now, Micros* echo, Micros* held) const;
   /// The time in which a quorum mostly answers; 0 if that was not measured. At most

@@ -415,7 +415,7 @@ void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& 
   if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
       !Doubted()) {
     requests_.lease_times().Vouch(probe.renewed);
-    core_.Send(from, paxos::ProbeAck{probe.ballot, probe.number});
+    core_.SendPastBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
   } else {
     core_.refusal = api::Refusal::kOtherBallot;
   }

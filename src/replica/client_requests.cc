@@ -312,7 +312,7 @@ api::Answer ClientRequests::OutcomeAnswer(const Request& request,
 void ClientRequests::Reply(const Origin& origin, api::Answer answer) {
   if (origin.node != core_.options.self) {
     answer.leader = core_.options.self;
-    core_.Send(origin.node, ForwardAnswer{origin.token, std::move(answer)});
+    core_.SendPastBlocks(origin.node, ForwardAnswer{origin.token, std::move(answer)});
   } else if (waiting_.Find(origin.token) != nullptr) {
     Settle(origin.token, std::move(answer));
   }

@@ -255,4 +255,9 @@ void Core::SendEarly(NodeId to, Message message) {
   effects.before_sync.push_back({to, std::move(message)});
 }
 
+void Core::SendPastBlocks(NodeId to, Message message) {
+  (acceptor.only_appended() ? effects.before_sync : effects.after_sync)
+      .push_back({to, std::move(message)});
+}
+
 }  // namespace cairn::replica

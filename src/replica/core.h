@@ -120,6 +120,9 @@ struct Core {
   void Send(NodeId to, Message message);
   /// Sends a message that depends only on what is already durable: it leaves before the sync.
   void SendEarly(NodeId to, Message message);
+  /// Sends a message that depends on the ballots and the members, but on no new block. It waits for a sync
+  /// only if they have changed.
+  void SendPastBlocks(NodeId to, Message message);
   /// Stops the replica. Requires: it has not stopped yet.
   void Exit(ExitReason reason);
 

@@ -7,7 +7,9 @@
 //   4 let it apply decided blocks (Replica::Apply), then send `after_apply` and `answers`, and do
 //     what the other lists say
 //
-// R6 requires this order.
+// R6 requires this order. If the write `only_appends`, the driver may run step 4 and further turns during
+// step 2. The replica then returns no other write and no `after_sync` until step 3, and applies only the
+// blocks of earlier writes.
 
 #include <cstddef>
 #include <cstdint>
@@ -62,6 +64,8 @@ struct LedgerWrite {
   /// Writes its block, gives up the blocks below that, and strikes out the holes up to it. The block
   /// may be above the old tip. It must be above the old base, and head.decided must reach it.
   std::optional<NewBase> base = {};
+  /// It adds blocks on top of the ledger or raises head.decided, and changes nothing else.
+  bool only_appends = false;
 };
 
 /// Whether the write counts as a commit in a node's stamps. R7: peers recognize an old copy by that count,

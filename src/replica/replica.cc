@@ -13,6 +13,8 @@ namespace {
 
 /// How many times a failed election doubles the time for the next one.
 constexpr unsigned kMostDoublings = 3;
+/// With more messages waiting for the next write, the replica takes no further event.
+constexpr std::size_t kMostHeldMessages = 64;
 
 template <typename T>
 void MoveInto(std::vector<T>& from, std::vector<T>& to) {
@@ -33,6 +35,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                [this]() -> std::optional<Micros> {
                  return core_.leader && IsSatisfied() ? std::optional(leads_since_) : std::nullopt;
                }),
+      durable_(recovered.head),
       greatest_round_(core_.acceptor.promised().round) {}
 
 // --- the turn
@@ -41,6 +44,9 @@ void Replica::Advance(Micros now, Micros wall) {
   CAIRN_CHECK(now >= core_.now, "a monotonic clock does not go back");
   core_.now = now;
   core_.wall = wall;
+  if (writing_since_) {
+    core_.election.NoteSyncSoFar(now - *writing_since_);
+  }
   requests_.Advance();
 }
 
@@ -121,6 +127,12 @@ Effects Replica::TakeEffects() {
   SealBlocks();
   StartProbe();
   TellWatched();
+  if (writing_since_) {
+    CAIRN_CHECK(core_.acceptor.only_appended(), "R6: only new blocks collect during a commit");
+    Effects effects = std::exchange(core_.effects, {});
+    core_.effects.after_sync = std::exchange(effects.after_sync, {});
+    return effects;
+  }
   const bool must_write = transfer_.PrepareWrite();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
   if (changes.any || must_write) {
@@ -130,20 +142,38 @@ Effects Replica::TakeEffects() {
                                 core_.log().tip(), core_.log().decided()};
     core_.effects.write.blocks = std::move(changes.blocks);
     transfer_.CompleteWrite();
+    core_.effects.write.only_appends =
+        changes.only_appends && core_.Formed() && !Ended() && core_.effects.write.repaired.empty();
+    writing_since_ = core_.now;
   }
   return std::exchange(core_.effects, {});
 }
 
+bool Replica::AwaitsCommit() const {
+  return writing_since_ && (Ended() || !core_.acceptor.only_appended() ||
+                            core_.acceptor.unwritten_bytes() > kMaxBlockBytes ||
+                            core_.effects.after_sync.size() > kMostHeldMessages);
+}
+
 void Replica::OnDurable(Effects* effects) {
+  CAIRN_CHECK(effects->write.needed == writing_since_.has_value(),
+              "writes become durable in order");
+  writing_since_.reset();
   if (Ended()) {
+    effects->after_sync.clear();
     return;
   }
-  CAIRN_CHECK(!core_.acceptor.changed(), "a turn ends before the next one thinks");
+  CAIRN_CHECK(!core_.acceptor.changed() || effects->write.only_appends,
+              "a turn ends before the next one thinks, unless its write only appends");
   if (effects->write.needed) {
-    transfer_.OnDurable(effects->write.head.decided);
+    durable_ = effects->write.head;
+    transfer_.OnDurable(durable_.decided);
+  }
+  if (!core_.acceptor.only_appended()) {
+    return;  // This write describes an older log or ballot. The votes follow the next one.
   }
   if (core_.leader) {
-    core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, core_.log().tip());
+    core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, durable_.tip);
     CountVotes();
     TellWatched();
   }
@@ -154,14 +184,22 @@ void Replica::OnDurable(Effects* effects) {
         {candidate_->ballot(), core_.acceptor.accepted(), log.tip(), log.decided(), {}}, log);
     WeighPromises();
   }
-  // A node that has just become leader says nothing about a log that its next write replaces.
-  if (ack_to_ != 0 && !Doubted() && !core_.acceptor.changed()) {
-    accepted_.Said({core_.acceptor.accepted(), core_.acceptor.matched()}, RepeatAfter(), core_.now);
-    core_.Send(std::exchange(ack_to_, 0),
-               paxos::Accepted{core_.acceptor.accepted(), core_.acceptor.matched()});
-  }
+  Acknowledge();
   FollowMembers();
-  HandOver(effects, &effects->after_sync);
+  TakeMessages(&effects->after_sync);
+}
+
+void Replica::Acknowledge() {
+  // A node that has just become leader says nothing about a log that its next write replaces.
+  if (ack_to_ == 0 || Doubted() || !core_.acceptor.only_appended()) {
+    return;
+  }
+  const Slot tip = std::min(core_.acceptor.matched(), durable_.tip);
+  accepted_.Said({core_.acceptor.accepted(), tip}, RepeatAfter(), core_.now);
+  core_.SendEarly(ack_to_, paxos::Accepted{core_.acceptor.accepted(), tip});
+  if (tip == core_.acceptor.matched()) {
+    ack_to_ = 0;
+  }
 }
 
 void Replica::Apply(Effects* effects) {
@@ -179,17 +217,25 @@ void Replica::Apply(Effects* effects) {
   heads_.Run();
   ProposeMembers();
   core_.acceptor.Trim(core_.machine->applied(), core_.options.recent_blocks, kRecentBytes);
-  HandOver(effects, &effects->after_apply);
+  HandOver(effects);
 }
 
-void Replica::HandOver(Effects* effects, std::vector<Outbound>* messages) {
+void Replica::TakeMessages(std::vector<Outbound>* messages) {
+  if (core_.acceptor.only_appended()) {
+    MoveInto(core_.effects.before_sync, *messages);
+  }
+  if (!core_.acceptor.changed() && !writing_since_) {
+    MoveInto(core_.effects.after_sync, *messages);
+  }
+}
+
+void Replica::HandOver(Effects* effects) {
   // A discard that waited could meet a file that the driver has finished and reported meanwhile.
   MoveInto(core_.effects.discard, effects->discard);
-  if (core_.acceptor.changed()) {
+  if (!core_.acceptor.only_appended()) {
     return;  // a new leader must write its log first: the rest goes with the next turn
   }
-  MoveInto(core_.effects.before_sync, *messages);
-  MoveInto(core_.effects.after_sync, *messages);
+  TakeMessages(&effects->after_apply);
   MoveInto(core_.effects.serve, effects->serve);
   MoveInto(core_.effects.serve_parts, effects->serve_parts);
   MoveInto(core_.effects.file, effects->file);
@@ -207,12 +253,14 @@ bool Replica::HasWork() const {
   const bool can_probe = core_.leader && requests_.reads().waiting() &&
                          !core_.leader->ProbeUnderWay() && core_.leader->Ready(core_.log()) &&
                          core_.Formed();
-  return core_.acceptor.changed() || can_seal || can_probe || MustApply() ||
-         requests_.HasReadyRead() || !core_.effects.before_sync.empty() ||
-         !core_.effects.after_sync.empty() || !core_.effects.answers.empty() ||
-         !core_.effects.serve.empty() || !core_.effects.sign.empty() ||
-         !core_.effects.keep.empty() || !core_.effects.serve_parts.empty() ||
-         !core_.effects.file.empty() || !core_.effects.discard.empty() || transfer_.HasWork();
+  const bool needs_the_disk =
+      core_.acceptor.changed() || !core_.effects.after_sync.empty() || transfer_.HasWork();
+  return (writing_since_ ? AwaitsCommit() : needs_the_disk) || can_seal || can_probe ||
+         MustApply() || requests_.HasReadyRead() || !core_.effects.before_sync.empty() ||
+         !core_.effects.answers.empty() || !core_.effects.serve.empty() ||
+         !core_.effects.sign.empty() || !core_.effects.keep.empty() ||
+         !core_.effects.serve_parts.empty() || !core_.effects.file.empty() ||
+         !core_.effects.discard.empty();
 }
 
 bool Replica::IsIdle() const {
@@ -229,7 +277,7 @@ bool Replica::IsIdle() const {
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
          core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
-         requests_.empty() && !transfer_.busy() && has_its_role && !HasWork();
+         requests_.empty() && !transfer_.busy() && has_its_role && !writing_since_ && !HasWork();
 }
 
 bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
@@ -435,6 +483,13 @@ paxos::Heartbeat Replica::Beat() const {
 }
 
 void Replica::SendHeartbeats() {
+  if (writing_since_) {
+    // Heartbeats wait for the disk, which shows a stall to the peers. Only the newest ones are kept.
+    std::erase_if(core_.effects.after_sync, [](const Outbound& held) {
+      const auto* const beat = std::get_if<paxos::Heartbeat>(&held.message);
+      return beat != nullptr && !beat->behind_blocks;
+    });
+  }
   was_satisfied_ = IsSatisfied();
   paxos::Heartbeat beat = Beat();
   core_.beat_at = core_.now;

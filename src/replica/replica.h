@@ -18,6 +18,9 @@
 //     serve effects.serve_parts, store effects.file                         checkpoint files
 //     effects.discard, effects.take, transfer().BaseToMove()                prune
 //
+// While a write that only appends is being committed, further turns may run. They skip the commit and
+// OnDurable, and end when the commit does, or when AwaitsCommit says so.
+//
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), describe.cc (what people are told),
@@ -26,6 +29,7 @@
 // peers and prunes, Fencing decides which senders count, Heads gathers signatures of the history, Handover
 // finds a successor, MemberChanges adds and removes members. They share Core and Disks (which disks are full).
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <span>
@@ -142,7 +146,15 @@ class Replica {
   void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
 
   [[nodiscard]] Effects TakeEffects();
+  /// The write of `effects`, if it has one, is durable. Adds to `effects->after_sync`.
   void OnDurable(Effects* effects);
+  /// Whether a write is being committed, and TakeEffects must not be called before its OnDurable: a ballot,
+  /// the members or an older block has changed meanwhile, or too much has collected for the next write.
+  [[nodiscard]] bool AwaitsCommit() const;
+  /// The newest decided slot up to which the ledger has the decided blocks.
+  [[nodiscard]] Slot DecidedOnDisk() const {
+    return core_.acceptor.only_appended() ? LastToApply() : durable_.decided;
+  }
   void Apply(Effects* effects);
   /// Set once the replica has stopped. The driver must then act on it, and restart the node.
   [[nodiscard]] const std::optional<ExitReason>& exit_reason() const { return core_.exit_reason; }
@@ -193,7 +205,11 @@ class Replica {
   /// Acts on the verdict of Fencing, and returns whether the message is accepted.
   [[nodiscard]] bool Accepts(const Inbound& inbound);
   void Dispatch(const Inbound& inbound);
-  void HandOver(Effects* effects, std::vector<Outbound>* messages);
+  /// Moves the messages that depend on no unwritten change to `messages`.
+  void TakeMessages(std::vector<Outbound>* messages);
+  void HandOver(Effects* effects);
+  /// Sends Accepted for the durable blocks, if the leader waits for it.
+  void Acknowledge();
   void HandOnRequests();
   void FollowMembers();
   /// Whether this life is over: the replica sends and does nothing.
@@ -269,12 +285,14 @@ class Replica {
   void SealBlocks();
   /// Whether clients of the node wait for changes.
   [[nodiscard]] bool IsWatched(NodeId node) const;
-  /// Tells watched followers what is decided, unless a block is under way or is sealed now.
+  /// Tells watched followers what is decided, unless the next block or decision does so in a moment.
   void TellWatched();
   void StartProbe();
   /// Applies as many decided blocks as fit into a turn. It stops behind a checkpoint that is to be taken.
   void ApplyDecided(Effects* effects);
-  [[nodiscard]] bool MustApply() const { return core_.machine->applied() < core_.log().decided(); }
+  /// R6: a block is applied only when it is decided and durable here.
+  [[nodiscard]] Slot LastToApply() const { return std::min(core_.log().decided(), durable_.tip); }
+  [[nodiscard]] bool MustApply() const { return core_.machine->applied() < LastToApply(); }
 
   // For people (describe.cc).
   [[nodiscard]] api::Situation Assess() const;
@@ -290,6 +308,8 @@ class Replica {
   Handover handover_{core_, disks_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
+  LedgerHead durable_;                   // of the last write that is durable
+  std::optional<Micros> writing_since_;  // set from TakeEffects with a write until its OnDurable
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;
   ThriftyQuorum probe_quorum_;

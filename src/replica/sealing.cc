@@ -20,8 +20,9 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
-  return core_.leader && !handover_.active() && !changes_.HoldsBlocks() && core_.Formed() &&
-         requests_.queued() && disks_.MayLead() &&
+  // During a commit, requests collect for one larger block: it could not be decided any sooner.
+  return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
+         core_.Formed() && requests_.queued() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          !core_.machine->paused() &&
          log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
@@ -46,6 +47,7 @@ void Replica::SealBlocks() {
     }
     core_.acceptor.Extend(Seal(std::move(batch)));
     SpreadBlocks();
+    told_decided_ = log.decided();
     bytes += log.tip_block().encoded.size();
   }
 }
@@ -57,8 +59,9 @@ bool Replica::IsWatched(NodeId node) const {
 
 void Replica::TellWatched() {
   const paxos::Log& log = core_.log();
-  if (!core_.leader || log.decided() == told_decided_ || log.tip() != log.decided() ||
-      (MaySeal() && !requests_.IsBatching()) ||
+  const bool follows_soon =
+      !writing_since_ && (log.tip() != log.decided() || (MaySeal() && !requests_.IsBatching()));
+  if (!core_.leader || log.decided() == told_decided_ || follows_soon ||
       core_.acceptor.changed()) {  // R6: not before it is durable
     return;
   }
@@ -80,7 +83,7 @@ void Replica::ApplyDecided(Effects* effects) {
   std::size_t bytes = 0;
   kv::KeyBudget keys(core_.options.keys_a_turn);
   // What has waited for a block gets its turn before the next one can pause.
-  const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : core_.log().decided();
+  const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
   while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
          !keys.IsSpent()) {
     const BlockPtr block = core_.log().At(core_.machine->applied() + 1);

@@ -118,6 +118,11 @@ class Ledger {
   /// must descend from it. Only undecided ones that a hole separates from the base may turn out not to:
   /// the repair that closes the hole then cuts the tip back to the base.
   void Commit(const replica::LedgerWrite& write);
+  /// Like Commit, but the ledger's own thread writes and syncs, and then calls `on_synced`. Until FinishCommit
+  /// the ledger shows the old head, and may be read. Requires: write.only_appends.
+  void BeginCommit(const replica::LedgerWrite& write, std::function<void()> on_synced);
+  /// Waits for the commit that was begun, if any, and makes it visible. Every other write does this first.
+  void FinishCommit();
 
   /// Prunes the blocks below `slot` in one commit, and strikes out the holes among them. It is durable
   /// on return; on any error the process ends. Requires: base() < slot <= head().decided; the slot is in

@@ -77,6 +77,7 @@ Status Ledger::Impl::Reclaimed(const rocksdb::Status& status) {
 }
 
 void Ledger::MoveBase(Slot slot, const Hash& digest) {
+  FinishCommit();
   CAIRN_CHECK(slot > base() && slot <= head().decided, "a base rises to a decided slot");
   CAIRN_CHECK(HoleAt(impl_->holes, slot) == nullptr, "the block of a base is not lost");
   CAIRN_CHECK(version() >= kSecondVersion, "a cluster of version 1 has no base");
@@ -92,6 +93,7 @@ void Ledger::MoveBase(Slot slot, const Hash& digest) {
 }
 
 void Ledger::SetKeptBlocks(KeptBlocks kept) {
+  FinishCommit();
   impl_->kept = std::move(kept);
   const replica::Hole* hole = HoleAt(impl_->holes, base());
   if (!impl_->kept || !impl_->guard || hole == nullptr || hole->last != base()) {

@@ -93,6 +93,7 @@ void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
 }
 
 Ledger::Impl::~Impl() {
+  committer.Await();
   reclaimer.reset();
   std::uint64_t errors = 0;
   // RocksDB aborts when a database is closed after an I/O error. All committed data is on disk
@@ -126,6 +127,11 @@ void Ledger::Impl::StopCommit(const rocksdb::Status& status) const {
 
 void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next,
                                 bool sync_guard) {
+  SyncOrStop(batch, next, sync_guard);
+  record = next;
+}
+
+void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next, bool sync_guard) {
   CheckBatch(batch->Put(ToSlice(HeadKey()), EncodeHead(next)));
   rocksdb::WriteOptions synced;
   synced.sync = true;
@@ -144,7 +150,6 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
       Stop(status.message(), false);
     }
   }
-  record = next;
 }
 
 Hash Ledger::Impl::TipHashAfter(const replica::LedgerWrite& write) const {
@@ -209,57 +214,90 @@ BlockPtr Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, const replica::Le
   return nullptr;
 }
 
-void Ledger::Commit(const replica::LedgerWrite& write) {
-  if (!write.needed) {
-    return;
-  }
-  CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
-  CheckWrite(impl_->record, write);
-  HeadRecord next = impl_->record;
-  rocksdb::WriteBatch& batch = impl_->kept_batch;
+Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
+  CAIRN_CHECK(guard.has_value(), "a ledger that was opened read-only is not written");
+  CheckWrite(record, write);
+  HeadRecord next = record;
+  rocksdb::WriteBatch& batch = kept_batch;
   batch.Clear();
-  std::vector<replica::Hole> left = impl_->holes;
+  std::vector<replica::Hole> left = holes;
   if (write.base) {
-    impl_->CheckNewBase(write, *write.base->block);
+    CheckNewBase(write, *write.base->block);
     next.lifecycle.base = write.base->block->slot();
     next.lifecycle.digest = write.base->digest;
-    Impl::PutBlock(&batch, *write.base->block);
+    PutBlock(&batch, *write.base->block);
     StrikeOut(&left, next.lifecycle.base, write.head.tip);
   }
   next.head = write.head;
-  next.tip_hash = impl_->TipHashAfter(write);
+  next.tip_hash = TipHashAfter(write);
   next.lifecycle.version = replica::HeadVersionAfter(write, next.lifecycle.version);
   for (const BlockPtr& block : write.blocks) {
     if (block->slot() > next.lifecycle.base) {
-      Impl::PutBlock(&batch, *block);
+      PutBlock(&batch, *block);
     }
   }
-  if (const BlockPtr base_block = impl_->PutRepaired(&batch, write, &left)) {
+  if (const BlockPtr base_block = PutRepaired(&batch, write, &left)) {
     next.head.tip = base_block->slot();
     next.tip_hash = base_block->hash;
     left.clear();
   }
-  next.commits += replica::CountsAsCommit(write, head()) || next.head != head() ? 1 : 0;
-  for (Slot slot = next.head.tip + 1; slot <= std::max(head().tip, write.head.tip); ++slot) {
+  next.commits += replica::CountsAsCommit(write, record.head) || next.head != record.head ? 1 : 0;
+  for (Slot slot = next.head.tip + 1; slot <= std::max(record.head.tip, write.head.tip); ++slot) {
     CheckBatch(batch.Delete(BlockKey(slot)));
   }
-  if (left != impl_->holes) {
+  if (left != holes) {
     CheckBatch(left.empty() ? batch.Delete(ToSlice(HolesKey()))
                             : batch.Put(ToSlice(HolesKey()), EncodeHoles(left)));
   }
-  impl_->CommitOrStop(&batch, next, write.promise);
+  return {next, std::move(left)};
+}
+
+void Ledger::Impl::Publish(Staged staged) {
+  record = staged.record;
   // The base first: a reader that no longer sees a hole must see that its slots are pruned.
-  *impl_->base = next.lifecycle.base;
-  {
-    const std::lock_guard<std::mutex> lock(impl_->holes_mutex);
-    impl_->holes = std::move(left);
+  *base = record.lifecycle.base;
+  const std::lock_guard<std::mutex> lock(holes_mutex);
+  holes = std::move(staged.holes);
+}
+
+void Ledger::Commit(const replica::LedgerWrite& write) {
+  if (!write.needed) {
+    return;
   }
+  FinishCommit();
+  Impl::Staged staged = impl_->Stage(write);
+  impl_->SyncOrStop(&impl_->kept_batch, staged.record, write.promise);
+  impl_->Publish(std::move(staged));
   if (write.base) {
     impl_->Reclaim();
   }
 }
 
+void Ledger::BeginCommit(const replica::LedgerWrite& write, std::function<void()> on_synced) {
+  CAIRN_CHECK(write.only_appends, "readers of the old head must not see an old block change");
+  FinishCommit();
+  const HeadRecord& next = impl_->begun.emplace(impl_->Stage(write)).record;
+  const auto sync = [impl = impl_.get(), &next, on_synced = std::move(on_synced)] {
+    impl->SyncOrStop(&impl->kept_batch, next, false);
+    on_synced();
+  };
+  if (impl_->committer.Start()) {
+    impl_->committer.Post(sync);
+  } else {
+    sync();
+  }
+}
+
+void Ledger::FinishCommit() {
+  if (std::optional<Impl::Staged>& begun = impl_->begun) {
+    impl_->committer.Await();
+    impl_->Publish(*std::move(begun));
+    begun.reset();
+  }
+}
+
 void Ledger::SetEra(const Hash& era) {
+  FinishCommit();
   HeadRecord next = impl_->record;
   next.lifecycle.era = era;
   rocksdb::WriteBatch batch;
@@ -267,6 +305,7 @@ void Ledger::SetEra(const Hash& era) {
 }
 
 void Ledger::BeginAnew(Incarnation incarnation) {
+  FinishCommit();
   HeadRecord next = impl_->record;
   next.incarnation = incarnation;
   next.head.promised = next.head.accepted = {};

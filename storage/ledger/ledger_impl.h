@@ -20,10 +20,17 @@
 #include "storage/ledger/reclaimer.h"
 #include "storage/ledger/schema.h"
 #include "storage/ledger/torn_tail.h"
+#include "system/worker.h"
 
 namespace cairn::storage {
 
 struct Ledger::Impl {
+  /// The head and the holes after the commit of `kept_batch`.
+  struct Staged {
+    HeadRecord record;
+    std::vector<replica::Hole> holes;
+  };
+
   std::string directory;  // Absolute, like all paths here.
   std::string path;       // The database.
   std::string guard_path;
@@ -46,6 +53,8 @@ struct Ledger::Impl {
   KeptBlocks kept;
   std::function<void(const Status&)> on_reclaim_failure;
   std::unique_ptr<Reclaimer> reclaimer;  // Null without a base, and if read-only.
+  std::optional<Staged> begun;  // While it is set, `committer` owns `kept_batch` and `guard`.
+  system::Worker committer;
 
   ~Impl();
 
@@ -69,6 +78,11 @@ struct Ledger::Impl {
   Status CheckStrangers(const Options& options) const;
 
   // ledger_commit.cc
+  /// Checks the write, and puts it into `kept_batch`.
+  [[nodiscard]] Staged Stage(const replica::LedgerWrite& write);
+  /// Makes the batch and the head durable. It leaves `record` as it is.
+  void SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next, bool sync_guard);
+  void Publish(Staged staged);
   void CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next, bool sync_guard);
   [[noreturn]] void Stop(const std::string& what, bool damage) const;
   [[noreturn]] void StopCommit(const rocksdb::Status& status) const;

@@ -134,7 +134,7 @@ TEST_F(ClientRequestsTest, WhoLeadsNoMoreHandsBackWhatIsInNoBlock) {
   requests_.OnForwardWrite(2, {9, PutOf(kClient, 1)});
   (void)requests_.TakeBatch(4);
   requests_.OnForwardWrite(2, {10, PutOf(kClient, 2)});
-  requests_.OnForwardRead(2, {11, "key"});
+  requests_.OnForwardRead(2, 0, {11, "key"});
   node_->leader.reset();
   requests_.OnStopLeading();
   requests_.OnForwardWrite(2, {12, PutOf(kClient, 3)});
@@ -149,7 +149,7 @@ TEST_F(ClientRequestsTest, WhoLeadsNoMoreHandsBackWhatIsInNoBlock) {
 
 TEST_F(ClientRequestsTest, AReadIsAnsweredWhenAQuorumHasSpokenAndItsNodeTakesAnswers) {
   node_.Lead();
-  requests_.OnForwardRead(2, {9, "key"});
+  requests_.OnForwardRead(2, 0, {9, "key"});
   requests_.reads().BeginRound(3);
   requests_.ServeReads();
   EXPECT_TRUE(node_.TakeSaid<ForwardAnswer>(2).empty());

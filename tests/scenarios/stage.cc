@@ -291,7 +291,7 @@ void Stage::Check(NodeId id) {
   const Node& node = nodes_.at(id);
   for (const auto& breach :
        {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
-        invariants_.DecidedNeverChanges(id, node.replica->acceptor(), node.disk),
+        invariants_.DecidedNeverChanges(id, node.replica->acceptor().log().decided(), node.disk),
         invariants_.OneLeaderABallot(id, *node.replica)}) {
     if (breach) {
       Tell("BROKEN " + *breach);

@@ -43,9 +43,21 @@ void Invariants::BeginWith(const std::vector<BlockPtr>& chain) {
   formed_ = true;
 }
 
-Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, const paxos::Acceptor& acceptor,
-                                                   const Disk& disk) {
-  const Slot decided = acceptor.log().decided();
+Invariants::Breach Invariants::UsedOnlyWhatIsDurable(NodeId node, const replica::Replica& replica,
+                                                     Slot applied, const Disk& disk) {
+  const Slot tip = disk.head().tip;
+  if (applied > tip) {
+    return "R6: " + NodeName(node) + " has applied slot " + std::to_string(applied) +
+           " before it was durable";
+  }
+  if ((replica.AcceptedBy(tip + 1) >> node & 1U) != 0) {
+    return "R5: " + NodeName(node) + " counts its own vote for slot " + std::to_string(tip + 1) +
+           " before it is durable";
+  }
+  return std::nullopt;
+}
+
+Invariants::Breach Invariants::DecidedNeverChanges(NodeId node, Slot decided, const Disk& disk) {
   Slot& seen = seen_decided_[node];
   for (Slot slot = std::min(seen, decided); slot <= decided; ++slot) {
     const BlockPtr& block = disk.Read(slot);

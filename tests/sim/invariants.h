@@ -28,7 +28,10 @@ class Invariants {
   Breach AcceptsNothingBelowItsPromise(NodeId node, const paxos::Acceptor& acceptor);
   /// R5: each slot has one block, on all nodes, forever; its parent is the block before it.
   /// R12: it changes the members only as roll.h allows.
-  Breach DecidedNeverChanges(NodeId node, const paxos::Acceptor& acceptor, const Disk& disk);
+  Breach DecidedNeverChanges(NodeId node, Slot decided, const Disk& disk);
+  /// R5, R6: the node has neither applied a block that its disk lacks, nor counted its own vote for one.
+  static Breach UsedOnlyWhatIsDurable(NodeId node, const replica::Replica& replica, Slot applied,
+                                      const Disk& disk);
   /// R7: block 1 is decided only after it has been on the disk of every node. Call it after
   /// DecidedNeverChanges.
   Breach FormedByAll(NodeId node, const Disk& disk);

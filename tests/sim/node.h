@@ -72,9 +72,13 @@ struct SimulatedNode {
   bool was_leading = false;
   bool terminates = false;
   std::optional<replica::Effects> syncing;  // a write is under way
-  Inbox inbox;                              // waits for the write or the pause
-  Micros worked = 0;                        // processor time used in this turn
-  std::size_t questions = 0;                // requests for the chain that were taken
+  std::optional<replica::Effects>
+      background;  // a write is under way, or has just ended, beside the turns
+  Micros background_until = 0;
+  bool background_is_durable = false;
+  Inbox inbox;                // waits for the write or the pause
+  Micros worked = 0;          // processor time used in this turn
+  std::size_t questions = 0;  // requests for the chain that were taken
   std::size_t questions_open = 0;
   std::map<replica::Token, std::function<void(const api::Answer&)>> calls;
   std::optional<bool> kill_at_commit;  // true: before the write

@@ -190,6 +190,9 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
     Step(id, *first);
   }
   HandleWaiting(node);
+  if (node.background && !FollowBackgroundCommit(id)) {
+    return;
+  }
   node.syncing = node.replica->TakeEffects();
   if (!TakesEra(id)) {
     return;
@@ -209,6 +212,13 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
     sync += node.slow_sync;
     situations_.Note(Situation::kSyncTookLongWhileOthersWentOn);
   }
+  if (!IsCopy(id)) {
+    NoteFollowersAsked(node);
+  }
+  // A node changes between the two ways, and some nodes have a fast disk throughout.
+  if (node.syncing->write.only_appends && (options_.seed + id) % 4 != 0 && random_.Chance(0.9)) {
+    return ApplyAndSpeak(id, BeginBackgroundCommit(id, sync));
+  }
   RepeatBeats(id, sync);
   At(now_ + std::exchange(node.worked, 0) + sync, [this, id, life = ShortLife(node.life)] {
     if (nodes_.at(id).replica && ShortLife(nodes_.at(id).life) == life) {
@@ -219,20 +229,8 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
 
 void World::FinishTurn(NodeId id) {
   Node& node = nodes_.at(id);
-  if (node.syncing->write.needed) {
-    if (node.kill_at_commit) {
-      if (!*node.kill_at_commit) {
-        Commit(id);
-        node.syncing.reset();
-        situations_.Note(Situation::kCrashBetweenSyncAndWords);
-      }
-      Kill(id);
-      return;
-    }
-    if (!IsCopy(id)) {
-      NoteWrite(node);
-    }
-    Commit(id);
+  if (node.syncing->write.needed && !Sync(id, node.syncing->write)) {
+    return;
   }
   if (const auto& reason = node.replica->exit_reason()) {
     switch (reason->kind) {
@@ -247,14 +245,26 @@ void World::FinishTurn(NodeId id) {
   }
   replica::Effects effects = *std::move(node.syncing);
   node.syncing.reset();
-  node.replica->OnDurable(&effects);
+  if (!node.background) {
+    node.replica->OnDurable(&effects);
+  }
+  ApplyAndSpeak(id, std::move(effects));
+}
+
+void World::ApplyAndSpeak(NodeId id, replica::Effects effects) {
+  Node& node = nodes_.at(id);
   if (!IsCopy(id)) {
-    CheckRules(id);
+    CheckRules(id, node.background ? node.replica->DecidedOnDisk()
+                                   : node.replica->acceptor().log().decided());
     NoteRoles(id);
   }
   SayAll(id, effects.after_sync);
   const Slot applied = node.machine->applied();
   node.replica->Apply(&effects);
+  if (const auto breach = Invariants::UsedOnlyWhatIsDurable(IdOf(id), *node.replica,
+                                                            node.machine->applied(), node.disk)) {
+    return Fail(*breach);
+  }
   WorkOnApplied(node, applied);
   if (node.machine->paused()) {
     RestInABlock(id);
@@ -280,12 +290,12 @@ void World::FinishTurn(NodeId id) {
   }
 }
 
-void World::CheckRules(NodeId id) {
+void World::CheckRules(NodeId id, Slot decided) {
   const Node& node = nodes_.at(id);
   for (const auto& breach :
        {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
         invariants_.AcceptsNothingBelowItsPromise(id, node.replica->acceptor()),
-        invariants_.DecidedNeverChanges(id, node.replica->acceptor(), node.disk),
+        invariants_.DecidedNeverChanges(id, decided, node.disk),
         invariants_.FormedByAll(id, node.disk), invariants_.LogIsTheLeaders(id, node.disk),
         invariants_.OneLeaderABallot(id, *node.replica)}) {
     if (breach) {
@@ -456,7 +466,8 @@ bool World::Converged() const {
              return false;
            }
            const paxos::Log& log = node.replica->acceptor().log();
-           const bool at_rest = !node.syncing && !node.replica->acceptor().changed();
+           const bool at_rest =
+               !node.syncing && !node.background && !node.replica->acceptor().changed();
            return at_rest && log.tip() == log.decided() &&
                   log.tip_hash() == first.replica->acceptor().log().tip_hash() &&
                   node.machine->applied() == log.tip() && (learns || node.replica->IsVoter()) &&

@@ -306,6 +306,13 @@ class World {
   /// `first`: a message that need not wait in the inbox.
   void Turn(NodeId id, const replica::Inbound* first = nullptr);
   void FinishTurn(NodeId id);
+  void ApplyAndSpeak(NodeId id, replica::Effects effects);
+  /// Lets the write of this turn run beside the next turns, and returns the rest of the turn's effects.
+  replica::Effects BeginBackgroundCommit(NodeId id, Micros sync);
+  /// Tells the replica if that write has ended. False if the turn must first wait for it.
+  bool FollowBackgroundCommit(NodeId id);
+  /// Makes the write durable, unless the node is to die at it. False if the node has died.
+  bool Sync(NodeId id, const replica::LedgerWrite& write);
   /// Like node/heartbeat_during_sync.h.
   void RepeatBeats(NodeId id, Micros sync);
   /// Like Node::TellOfStrangers.
@@ -333,8 +340,6 @@ class World {
   bool MayStart(NodeId id);
   /// Once a disk needs a newer program than a node has, that node gets the newest one.
   void MendPrograms();
-  /// Commits the write of the node's replica.
-  void Commit(NodeId id);
   /// Commits a write, and checks the version in the node's head.
   void CommitWrite(NodeId id, const replica::LedgerWrite& write);
   /// The node writes or sends these blocks.
@@ -358,11 +363,13 @@ class World {
   /// R11: one broken clock does not move the time of blocks.
   void CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks);
   void NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_t life);
-  void NoteWrite(const Node& node);
+  void NoteWrite(const Node& node, const replica::LedgerWrite& write);
+  void NoteFollowersAsked(const Node& node);
   void NoteRoles(NodeId id);
   void NoteAnswer(const api::Answer& answer, Slot decided_before);
   [[nodiscard]] NodeId PlaceOf(NodeId speaker, NodeId to) const;
-  void CheckRules(NodeId id);
+  /// `decided`: the disk must have the decided blocks up to this slot.
+  void CheckRules(NodeId id, Slot decided);
   [[nodiscard]] std::size_t Forgetful() const;
   [[nodiscard]] bool HasForgotten(NodeId id) const;
   /// Whether a majority remains if the node loses its disk.

@@ -14,6 +14,9 @@ void World::Kill(NodeId id) {
   if (node.syncing && node.syncing->write.needed) {
     situations_.Note(Situation::kCrashBetweenWriteAndSync);
   }
+  if (node.background) {
+    situations_.Note(Situation::kCrashDuringBackgroundCommit);
+  }
   if (node.machine && node.machine->paused()) {
     situations_.Note(Situation::kKilledInAPause);
   } else if (node.machine && !IsCopy(id)) {
@@ -30,6 +33,7 @@ void World::Kill(NodeId id) {
   node.machine.reset();
   node.table.reset();
   node.syncing.reset();
+  node.background.reset();
   node.fetching.reset();
   node.taking.reset();
   node.move_at.reset();

@@ -53,14 +53,17 @@ void World::NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_
   }
 }
 
-void World::NoteWrite(const Node& node) {
+void World::NoteFollowersAsked(const Node& node) {
   if (HoldsBack(ids_, *node.replica, *node.syncing)) {
     situations_.Note(Situation::kFollowerAskedLater);
   }
-  if (!node.syncing->write.repaired.empty()) {
+}
+
+void World::NoteWrite(const Node& node, const replica::LedgerWrite& write) {
+  if (!write.repaired.empty()) {
     situations_.Note(Situation::kBlockRepaired);
   }
-  for (const BlockPtr& block : node.syncing->write.blocks) {
+  for (const BlockPtr& block : write.blocks) {
     const BlockPtr& before = node.disk.Read(block->slot());
     if (before != nullptr && before->hash != block->hash) {
       situations_.Note(Situation::kUndecidedBlockReplaced);

@@ -82,14 +82,6 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
   }
 }
 
-void World::Commit(NodeId id) {
-  const replica::LedgerWrite& write = nodes_.at(id).syncing->write;
-  if (write.base) {
-    CheckNewBase(id, write);
-  }
-  CommitWrite(id, write);
-}
-
 void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
   Node& node = nodes_.at(id);
   const ClusterVersion before = node.disk.version();

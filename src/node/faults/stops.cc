@@ -193,9 +193,11 @@ void Stops::BeforeCommit() const { DieAt(Crash::kBeforeCommit); }
 
 void Stops::AfterCommit() const {
   DieAt(Crash::kAfterCommit);
-  if (slow_disk()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(slow_disk_ms_));
-  }
+  DiskDelay()();
+}
+
+std::function<void()> Stops::DiskDelay() const {
+  return [ms = slow_disk_ms_] { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); };
 }
 
 void Stops::DieAt(Crash when) const {

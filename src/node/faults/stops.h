@@ -42,6 +42,11 @@ class Stops {
   void BeforeCommit() const;
   void AfterCommit() const;
 
+  /// True if the node dies at its next commit.
+  [[nodiscard]] bool crashes() const { return crash_ != Crash::kNever; }
+  /// Returns what AfterCommit does for a slow disk, as a function that any thread may run.
+  [[nodiscard]] std::function<void()> DiskDelay() const;
+
   /// True if messages wait here, or would.
   [[nodiscard]] bool late() const { return !late_.Idle(); }
   /// True if the node only listens to its console, to calls about the node itself, and to faults.

@@ -99,6 +99,7 @@ void MemoryWatch::OnWrongState(Slot slot) {
 
 void MemoryWatch::Wipe() {
   const std::string why = "this node was told to wipe its disk";
+  memory_->ledger->FinishCommit();
   Status wiped = storage::Forget(&memory_->directory, why,
                                  [](const std::string& line) { spdlog::warn(line); });
   if (wiped.ok()) {

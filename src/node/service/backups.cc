@@ -127,10 +127,7 @@ Result<api::BackupPart> Backups::Blocks(Slot first, Slot last) const {
   if (first < durable_->ledger->base()) {
     return Status(Code::kCompacted, WordsOfPrunedBlocks(*durable_));
   }
-  // A replica that is ahead of its ledger may know another block as decided than the ledger has.
-  const paxos::Acceptor& acceptor = replica_->acceptor();
-  const Slot decided =
-      acceptor.changed() ? durable_->ledger->head().decided : acceptor.log().decided();
+  const Slot decided = replica_->DecidedOnDisk();
   if (first > decided) {
     return Status::Unavailable("this node has not reached slot " + std::to_string(first) +
                                "; its newest is " + std::to_string(decided));

@@ -373,12 +373,9 @@ api::ReplyBody Service::Serve(const api::StaleRead& call) const {
 api::ReplyBody Service::Serve(const api::StatusCall& /*call*/) const { return hooks_.report(); }
 
 api::ReplyBody Service::Serve(const api::ChainCall& call) const {
-  // Shows only what is on the disk. The replica may be a turn ahead of it, and may know another
-  // block as decided than the disk has at that slot.
+  // Shows only what is on the disk. The replica may be ahead of it.
   const Slot tip = ledger().head().tip;
-  const Slot decided = replica_->acceptor().changed() ? ledger().head().decided
-                                                      : replica_->acceptor().log().decided();
-  api::ChainPart part{{}, tip, std::min(decided, tip), ledger().base()};
+  api::ChainPart part{{}, tip, replica_->DecidedOnDisk(), ledger().base()};
   if (call.first < part.base && call.first <= call.last) {
     // The few blocks that are kept below the base are no chain, so each must be asked for alone.
     const Result<BlockPtr> kept =
