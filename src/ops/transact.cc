@@ -98,7 +98,7 @@ void Transact::Send() {
     const bool needs_all = shape.counts || shape.count_only || shape.descending ||
                            shape.sort != SortBy::kKey || shape.filter != api::RevisionFilter{};
     gets_[i]->limit = needs_all ? 0 : shape.limit;
-    gets_[i]->keys_only = shape.keys_only && shape.sort != SortBy::kValue;
+    gets_[i]->keys_only = defers_values_ || (shape.keys_only && shape.sort != SortBy::kValue);
     gets_[i]->count_only = shape.count_only;
   }
   Status valid = api::CheckTransaction(transaction_);
@@ -177,7 +177,8 @@ void Transact::Begin(const Ran& ran) {
   const bool is_cut_as_asked =
       get != nullptr && get->limit != 0 &&
       (get->count_only ? ran.part.count : ran.part.entries.size()) == get->limit;
-  if (ran.part.more && !is_cut_as_asked && (put == nullptr || put->previous)) {
+  const bool lacks_values = defers_values_ && get != nullptr && !ran.part.entries.empty();
+  if (lacks_values || (ran.part.more && !is_cut_as_asked && (put == nullptr || put->previous))) {
     scan_ = std::make_unique<Scan>(QueryOf(ran), terms());
     return Await(scan_.get());
   }

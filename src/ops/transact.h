@@ -46,6 +46,9 @@ class Transact final : public Compound {
   /// Runs the transaction as a read, which takes no block and needs no right to write. `stale`: as in
   /// api::RangeCall. Requires: api::IsReadOnly, and the op has not begun.
   void RunAsRead(bool stale) { stale_read_ = stale; }
+  /// Leaves the values of the gets out of the node's result, which is then small, and reads them after the
+  /// commit. Requires: the op has not begun, and has a shape for each get.
+  void DeferValues() { defers_values_ = true; }
 
   /// With an output.
   [[nodiscard]] const Piece& piece() const { return piece_; }
@@ -87,6 +90,7 @@ class Transact final : public Compound {
   std::optional<bool> stale_read_;  // set by RunAsRead
   std::optional<Call> read_;
   api::Answer answer_;
+  bool defers_values_ = false;
   bool applied_ = false;
   bool forgotten_ = false;  // the node no longer had the result
   bool is_lost_ = false;    // and the past does not tell it

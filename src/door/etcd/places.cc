@@ -27,8 +27,13 @@ void Places::Leave(Ticket ticket) {
   }
 }
 
+bool Places::HasRoom(const api::Caller* caller, const void* connection) const {
+  const auto taken = taken_.find(connection);
+  return budget_.Allows(caller) && (taken == taken_.end() || taken->second < count_ - count_ / 4);
+}
+
 bool Places::Grant(Ticket ticket) {
-  if (!budget_.Allows(ticket->caller.get()) || taken_[ticket->connection] == count_ - count_ / 4) {
+  if (!HasRoom(ticket->caller.get(), ticket->connection)) {
     return false;
   }
   ++taken_[ticket->connection];

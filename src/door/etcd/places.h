@@ -26,6 +26,8 @@ class Places {
   /// Runs `begin` when there is a place, which may be now. It must not call Take or Leave.
   [[nodiscard]] Ticket Take(std::shared_ptr<const api::Caller> caller, const void* connection,
                             std::function<void()> begin);
+  /// Whether Take would run `begin` at once.
+  [[nodiscard]] bool HasRoom(const api::Caller* caller, const void* connection) const;
   /// Gives the place back, or stops waiting for it.
   void Leave(Ticket ticket);
 

@@ -154,6 +154,11 @@ bool ReturnsEntries(const api::TxnOperation& operation) {
          (del != nullptr && del->previous);
 }
 
+bool ReturnsOtherThanOneKey(const api::TxnOperation& operation) {
+  const auto* const get = std::get_if<api::TxnGet>(&operation);
+  return get != nullptr ? get->keys.to.has_value() : ReturnsEntries(operation);
+}
+
 }  // namespace
 
 Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
@@ -178,8 +183,16 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   if (std::ranges::any_of(all.shapes, NeedsPlace)) {
     places = &job->port().sorts;
   }
+  // Each update of Kubernetes gets its key if the comparison fails, which is rare. It need not wait for a place.
+  const bool defers_values = places == &job->port().results && !is_read &&
+                             !places->HasRoom(job->caller().get(), job->context().connection) &&
+                             !api::AnyOperation(transaction, ReturnsOtherThanOneKey);
   auto* const op =
       job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
+  if (defers_values) {
+    op->DeferValues();
+    places = nullptr;
+  }
   if (is_read) {
     op->RunAsRead(is_stale);
   }
