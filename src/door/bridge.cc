@@ -154,8 +154,11 @@ Result<CallerPtr> Bridge::WhoShows(const net::http::Request& request) const {
 Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
                             Receiver* receiver) {
   LoopSide& side = loop_side_;
-  InboundCall inbound{
-      .address = {}, .body = call, .caller = caller, .awaits_apply = options_.awaits_apply};
+  InboundCall inbound{.address = {},
+                      .body = call,
+                      .caller = caller,
+                      .awaits_apply = options_.awaits_apply,
+                      .is_etcd = options_.is_etcd};
   if (side.free.empty()) {
     side.open.emplace_back();
     side.free.push_back(side.open.size() - 1);

@@ -36,6 +36,7 @@ class Bridge : public Door {
   struct Options {
     bool has_keys = false;                                 ///< Only known clients may ask.
     bool awaits_apply = false;                             ///< For all writes, as in InboundCall.
+    bool is_etcd = false;                                  ///< For all calls, as in InboundCall.
     std::size_t most_write_bytes = std::size_t{32} << 20;  ///< Of the writes that the node has.
     std::size_t most_reply_bytes = std::size_t{64}
                                    << 20;  ///< Of the replies that are not released.

@@ -51,7 +51,11 @@ struct InboundCall {
   bool awaits_apply = false;
   /// The client names a block 1, and the node does not know its own yet: it may be of another cluster.
   bool may_be_astray = false;
+  /// The call is of etcd's API. Its replies cross no network as they are, so lists and events with previous
+  /// values come in parts of kLargePartBytes. Older versions need neither time nor author.
+  bool is_etcd = false;
 };
+inline constexpr std::size_t kLargePartBytes = std::size_t{1} << 20;
 
 /// The state of a node that a door reports in the headers of its responses.
 struct NodeFacts {

@@ -6,7 +6,8 @@
 // Recent changes need no index, so that a watch costs the puts of other keys almost nothing. A block has
 // all of a change but the age of its key (record.h). That is counted back from the state: from what the
 // key has now, or had when it was next deleted, less the puts since. What a change has
-// replaced needs no index either if a recent block has put it, or if that put created the key.
+// replaced needs no index either if a recent block has put it, or if that put created the key. The undo log
+// (undo_log.h), if it is on, spares both the counting and the search.
 //
 // An older value is read alone if the index has its place, and else with its whole block.
 //
@@ -91,6 +92,10 @@ class History {
     std::optional<Place> place = {};
   };
 
+  [[nodiscard]] static Status IndexLags();
+  [[nodiscard]] static std::size_t SizeOf(const Entry& entry);
+  /// Leaves the value out if the call wants none.
+  [[nodiscard]] static Entry Shown(const api::RangeCall& call, Entry entry);
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
   /// Gives the entries at these places the values that the state has. Returns how many entries fit a part.
   [[nodiscard]] std::size_t TakePresentValues(const std::vector<std::size_t>& places,
@@ -103,6 +108,8 @@ class History {
   /// Gives the entries of these changes their previous ones, and ends the part where that is too much.
   [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
                                    api::RangePart* part);
+  /// Null if the undo log lacks the change.
+  [[nodiscard]] const UndoLog::Undo* UndoOf(const Change& change) const;
   /// Looks for what the changes have replaced, in their blocks and then back towards the end of the
   /// index. Returns the earliest block that it has searched.
   [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<Found>& found,

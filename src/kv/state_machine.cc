@@ -174,6 +174,7 @@ void StateMachine::BeginBlock(const Block& block) {
 bool StateMachine::ApplyRequests(const Block& block, KeyBudget* budget) {
   for (std::size_t place = outcomes_.size(); place < block.requests.size(); ++place) {
     const Request& request = block.requests[place];
+    store_.undo_log().BeginRevision(revision_ + 1);
     std::optional<Outcome> outcome =
         transaction_ || ending_ ? std::nullopt : ApplyRequest(request, place, block);
     if (!outcome) {

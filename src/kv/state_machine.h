@@ -115,6 +115,8 @@ class StateMachine {
     return store_;
   }
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const { return store().Get(key); }
+  /// See UndoLog::SetLimit.
+  void SetUndoLimit(std::size_t bytes) { store_.undo_log().SetLimit(bytes); }
   /// Runs a transaction on the present store, without a block. Requires: api::IsReadOnly, and not paused.
   [[nodiscard]] Applied Read(api::Transaction transaction);
   [[nodiscard]] const Leases& leases() const { return leases_; }

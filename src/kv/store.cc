@@ -63,7 +63,9 @@ std::string_view Store::TableKey(std::string_view key) {
 
 void Store::Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at) {
   gaps_.Fill(key);
-  table_->Merge(TableKey(key),
+  const std::string_view row = TableKey(key);
+  undo_log_.Note(*table_, row, /*is_put=*/true);
+  table_->Merge(row,
                 {.continues = true,
                  .slot = at.slot,
                  .revision = at.revision,
@@ -71,6 +73,12 @@ void Store::Put(std::string_view key, std::string_view value, std::uint64_t leas
                  .version = 1,
                  .lease = lease},
                 value);
+}
+
+void Store::Erase(std::string_view key) {
+  const std::string_view row = TableKey(key);
+  undo_log_.Note(*table_, row, /*is_put=*/false);
+  table_->Erase(row);
 }
 
 std::optional<Age> Store::Delete(std::string_view key) {

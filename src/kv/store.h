@@ -13,6 +13,7 @@
 #include "kv/key_budget.h"
 #include "kv/record.h"
 #include "kv/table.h"
+#include "kv/undo_log.h"
 
 namespace cairn::kv {
 
@@ -59,7 +60,7 @@ class Store {
   /// Returns how old the key was; nothing if there is no such key.
   std::optional<Age> Delete(std::string_view key);
   /// Deletes a key without a look at its entry.
-  void Erase(std::string_view key) { table_->Erase(TableKey(key)); }
+  void Erase(std::string_view key);
   /// Deletes the entries of the span in order, until `admit` refuses one. False if it has paused, because
   /// the budget is spent: then the span is what is left.
   bool DeleteSome(api::KeySpan* keys, KeyBudget* budget,
@@ -76,6 +77,8 @@ class Store {
   /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
   [[nodiscard]] std::optional<Entry> GetLatest(std::string_view key) const;
   [[nodiscard]] const Table& table() const { return *table_; }
+  [[nodiscard]] const UndoLog& undo_log() const { return undo_log_; }
+  [[nodiscard]] UndoLog& undo_log() { return undo_log_; }
   /// As ScanEntries.
   void Scan(std::string_view from, std::string_view to,
             const std::function<bool(const Entry& entry)>& visit) const {
@@ -99,6 +102,7 @@ class Store {
 
   Table* table_;
   mutable Gaps gaps_;
+  UndoLog undo_log_;
   std::string key_;  // Kept only to reuse its memory.
 };
 

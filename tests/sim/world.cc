@@ -1,6 +1,7 @@
 #include "sim/world.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -14,6 +15,8 @@ namespace {
 constexpr Micros kTick = 10'000;
 constexpr Micros kShortWait = 1'000;
 constexpr Micros kWallStart = 1'700'000'000'000'000;
+/// A node's undo log is off, holds a few changes, or holds nearly all.
+constexpr std::array<std::size_t, 4> kUndoLimits = {0, 0, 2'000, 1'000'000};
 
 /// With it, the closure of a frequent event is small enough to need no allocation.
 std::uint32_t ShortLife(std::uint64_t life) { return static_cast<std::uint32_t>(life); }
@@ -92,6 +95,7 @@ void World::LoadState(Node& node) {
   }
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
                                                     options_.session_rest, options_.piece_keys);
+  node.machine->SetUndoLimit(kUndoLimits.at((options_.seed + node.life) % kUndoLimits.size()));
   while (node.machine->applied() < node.disk.head().decided) {
     CAIRN_CHECK(!node.disk.IsRotten(node.machine->applied() + 1), "a replay reads no rotten block");
     node.machine->Apply(*node.disk.Read(node.machine->applied() + 1));

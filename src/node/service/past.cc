@@ -9,6 +9,7 @@
 #include "common/fatal.h"
 #include "common/limits.h"
 #include "node/service/access.h"
+#include "node/service/ranges.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
 #include "storage/files/files.h"
@@ -302,7 +303,9 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   const bool is_watch = range.view == api::View::kChanges;
   follows_until_ = is_watch ? now + kFollowFor : follows_until_;
   const VisibleRange visible(call);
-  const auto read = [this](const api::RangeCall& one) { return history_->Read(one); };
+  const auto read = [this, limits = LimitsFor(call)](const api::RangeCall& one) {
+    return history_->Read(one, limits);
+  };
   Result<api::RangePart> part = counts_.Read(visible.range(), range.revision, read);
   // Previous values that have needed the index once will probably need it again.
   if (range.reads_previous ||

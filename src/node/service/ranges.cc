@@ -10,6 +10,17 @@ constexpr Micros kPatience = 2 * kSecond;
 
 }  // namespace
 
+kv::PartLimits LimitsFor(const door::InboundCall& call) {
+  const auto& range = std::get<api::RangeCall>(call.body);
+  kv::PartLimits limits;
+  // Each part waits for a turn of the loop, so small parts fall behind busy writers.
+  if (call.is_etcd && (range.counts_rest || range.with_previous)) {
+    limits.bytes = door::kLargePartBytes;
+    limits.block_bytes = 2 * door::kLargePartBytes;
+  }
+  return limits;
+}
+
 void Ranges::Ask(const std::function<replica::Token(const Author&)>& ask) {
   for (auto& [author, ranges] : std::exchange(unasked_, {})) {
     asking_.emplace(ask(author), std::move(ranges));

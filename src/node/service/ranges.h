@@ -11,9 +11,13 @@
 #include "api/answer.h"
 #include "api/call.h"
 #include "door/door.h"
+#include "kv/part_limits.h"
 #include "replica/effects.h"
 
 namespace cairn::node {
+
+/// The limits for one part of the reply. Requires: the call is an api::RangeCall.
+[[nodiscard]] kv::PartLimits LimitsFor(const door::InboundCall& call);
 
 class Ranges {
  public:

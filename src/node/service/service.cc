@@ -53,6 +53,16 @@ bool AwaitsALeader(const api::CallBody& call) {
          std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
 }
 
+/// Whether the caller will probably read what the next changes replace: previous values, the result of a
+/// transaction, or further pages of a list.
+bool LeadsToRecentReads(const door::InboundCall& call) {
+  if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
+    return range->with_previous || (call.is_etcd && range->limit > 1);
+  }
+  const auto* const write = std::get_if<api::Write>(&call.body);
+  return call.is_etcd && write != nullptr && write->request.op == Op::kTxn;
+}
+
 /// Hides what the caller may not see of blocks.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -129,6 +139,9 @@ void Service::Handle(door::InboundCall&& call) {
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
     return;
+  }
+  if (LeadsToRecentReads(call)) {
+    snapshots_.ExpectRecentReads(system::MonotonicNow());
   }
   if (auto* write = std::get_if<api::Write>(&call.body)) {
     replica_->Submit(Begin(call, Asked::kWrite), std::move(write->request));
@@ -254,17 +267,19 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
     return kMaxRangeBytes;
   }
   const VisibleRange visible(call);
+  const kv::PartLimits limits = LimitsFor(call);
   std::optional<api::RangePart> part;
   if (is_present) {
-    part = snapshots_.ReadPresent(visible.range(), now);
+    part = snapshots_.ReadPresent(visible.range(), now, limits);
   } else if (range.view == api::View::kAt) {
-    part = snapshots_.ReadKept(visible.range(), now);
+    part = call.is_etcd ? snapshots_.ReadRecent(visible.range(), now, limits)
+                        : snapshots_.ReadKept(visible.range(), now, limits);
   }
   if (!part) {
     return past_.Serve(call, now, time_is_up);
   }
   door_->HandOver(call.address, visible.Continued(*std::move(part)));
-  return kMaxRangeBytes;
+  return limits.bytes;
 }
 
 std::size_t Service::ServeBackup(door::InboundCall& call) {

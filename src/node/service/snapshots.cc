@@ -1,6 +1,7 @@
 #include "node/service/snapshots.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -14,6 +15,10 @@ namespace {
 constexpr std::size_t kMostGenerations = 4;
 constexpr std::size_t kMostStates = 256;
 constexpr Micros kUnreadFor = 10 * kSecond;
+constexpr Micros kUndoFor = 60 * kSecond;
+constexpr std::size_t kUndoBytes = std::size_t{32} << 20;
+/// Of the undo log's records that the kept states hold on to.
+constexpr std::size_t kMostRewoundBytes = 2 * kUndoBytes;
 
 }  // namespace
 
@@ -22,9 +27,12 @@ Snapshots::Kept* Snapshots::Find(Revision revision) {
   return kept == kept_.end() ? nullptr : &*kept;
 }
 
-api::RangePart Snapshots::ReadPresent(const api::RangeCall& range, Micros now) {
+api::RangePart Snapshots::ReadPresent(const api::RangeCall& range, Micros now,
+                                      const kv::PartLimits& limits) {
   const kv::StateMachine& machine = *durable_->machine;
-  const auto read = [&](const api::RangeCall& call) { return kv::ReadRange(machine, call); };
+  const auto read = [&](const api::RangeCall& call) {
+    return kv::ReadRange(machine, call, limits);
+  };
   api::RangePart part = counts_.Read(range, machine.revision(), read).value();
   Kept* const kept = Find(machine.revision());
   if (kept != nullptr) {
@@ -64,18 +72,21 @@ bool Snapshots::MakeRoom() {
   return true;
 }
 
-std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, Micros now) {
+std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, Micros now,
+                                                  const kv::PartLimits& limits) {
   const kv::StateMachine& machine = *durable_->machine;
   // The base needs no check here, because Forget has dropped the states before it.
   const bool may_read =
       range.goes_on || (range.counts_rest && kv::CheckReadable(machine, {}, range).ok());
   Kept* const kept = may_read ? Find(range.revision) : nullptr;
-  if (kept == nullptr) {
+  // The undo log rewinds the entries only, not the keys of a lease.
+  if (kept == nullptr || (kept->rewound != nullptr && range.lease != 0)) {
     return std::nullopt;
   }
   const kv::ReadPoint at{machine.applied(), kept->revision, machine.compacted()};
   const auto read = [&](const api::RangeCall& call) {
-    return kv::ReadRange(*kept->state, at, call);
+    return kv::ReadRange(kept->rewound != nullptr ? *kept->rewound : *kept->state, at, call,
+                         limits);
   };
   api::RangePart part = counts_.Read(range, kept->revision, read).value();
   kept->used = now;
@@ -83,10 +94,71 @@ std::optional<api::RangePart> Snapshots::ReadKept(const api::RangeCall& range, M
   return part;
 }
 
+std::optional<api::RangePart> Snapshots::ReadRecent(const api::RangeCall& range, Micros now,
+                                                    const kv::PartLimits& limits) {
+  const kv::StateMachine& machine = *durable_->machine;
+  if (Find(range.revision) != nullptr || range.revision > machine.revision() || range.lease != 0 ||
+      !kv::CheckReadable(machine, durable_->base->past(), range).ok()) {
+    return ReadKept(range, now, limits);
+  }
+  if (range.to != api::KeyAfter(range.from)) {
+    if (range.goes_on || range.counts_rest) {
+      KeepRewound(range.revision, now);
+    }
+    return ReadKept(range, now, limits);
+  }
+  auto changed =
+      machine.store().undo_log().ChangedSince(range.revision, kv::kEntryPrefix + range.from);
+  if (!changed) {
+    return std::nullopt;
+  }
+  return kv::ReadRange(kv::RewoundTable(&machine.store().table(), *std::move(changed)),
+                       {machine.applied(), range.revision, machine.compacted()}, range, limits);
+}
+
+void Snapshots::KeepRewound(Revision revision, Micros now) {
+  const kv::StateMachine& machine = *durable_->machine;
+  std::optional<kv::UndoLog::Changed> changed = machine.store().undo_log().ChangedSince(revision);
+  if (!changed) {
+    return;
+  }
+  std::size_t bytes = 0;
+  for (const auto& [key, undo] : *changed) {
+    bytes += undo->bytes();
+  }
+  std::size_t all = bytes;
+  for (const Kept& kept : kept_) {
+    all += kept.rewound_bytes;
+  }
+  for (auto kept = kept_.begin(); all > kMostRewoundBytes && kept != kept_.end();) {
+    const bool drops = kept->is_spare && kept->rewound != nullptr;
+    all -= drops ? kept->rewound_bytes : 0;
+    kept = drops ? kept_.erase(kept) : std::next(kept);
+  }
+  if (all > kMostRewoundBytes || !MakeRoom()) {
+    return;
+  }
+  Kept kept{
+      revision,         durable_->state->generation(), durable_->state->Snapshot(), now, false,
+      machine.applied()};
+  kept.rewound = std::make_unique<kv::RewoundTable>(kept.state.get(), *std::move(changed));
+  kept.rewound_bytes = bytes;
+  kept_.push_back(std::move(kept));
+}
+
+void Snapshots::ExpectRecentReads(Micros now) {
+  undo_until_ = now + kUndoFor;
+  durable_->machine->SetUndoLimit(kUndoBytes);
+}
+
 void Snapshots::Forget(Micros now) {
+  if (now >= undo_until_) {
+    durable_->machine->SetUndoLimit(0);
+  }
   // A state from before the base may name values in blocks that are pruned.
   std::erase_if(kept_, [&](const Kept& one) {
-    return now - one.used >= kUnreadFor || one.slot < durable_->ledger->base();
+    return now - one.used >= kUnreadFor || one.slot < durable_->ledger->base() ||
+           (one.rewound != nullptr && one.revision < durable_->base->past().revision);
   });
 }
 
