@@ -44,6 +44,13 @@ std::size_t ValueSize(std::string_view record) {
 MergedRecord::MergedRecord(std::optional<std::string_view> older, std::string_view newer)
     : head_(Merge(older, newer)) {}
 
+std::string MergedRecord::Text() const {
+  std::string text;
+  text.reserve(head().size() + value_.size());
+  text.append(head()).append(value_);
+  return text;
+}
+
 RecordHead MergedRecord::Merge(std::optional<std::string_view> older, std::string_view newer) {
   RecordHead head = DecodeRecord(newer, &value_);
   if (head.continues) {

@@ -72,7 +72,7 @@ class MergedRecord {
   [[nodiscard]] std::string_view head() const { return head_.view(); }
   [[nodiscard]] std::string_view value() const { return value_; }
   [[nodiscard]] bool continues() const { return continues_; }
-  [[nodiscard]] std::string Text() const { return std::string(head()).append(value_); }
+  [[nodiscard]] std::string Text() const;
 
  private:
   /// Sets value_ and continues_.

@@ -124,7 +124,7 @@ std::optional<std::string> State::Impl::Get(std::string_view key) {
   }
   const Overlay::Entry* const older = frozen == nullptr ? nullptr : frozen->Find(key);
   const bool known = older != nullptr && !older->merges();
-  return On(On(known ? std::nullopt : TextOf(InDatabase(key)->value()), older), newest);
+  return Merged(known ? std::nullopt : InDatabase(key)->value(), older, newest);
 }
 
 /// Drops the cached reads from RocksDB.

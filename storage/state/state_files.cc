@@ -1,6 +1,7 @@
 #include "storage/state/state_files.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -22,16 +23,30 @@ constexpr std::uint64_t kMostSteps = 16;
 /// An overlay that is flushed must not be cut in two (state_writer.h).
 constexpr std::size_t kMoreThanAnOverlay = std::size_t{256} << 20;
 
-/// Merges the records of a key (kv/record.h).
-class RecordMerge final : public rocksdb::AssociativeMergeOperator {
+/// Merges the records of a key, oldest first (kv/record.h). Only the last value is copied.
+void MergeRecords(std::optional<std::string_view> oldest, const std::vector<rocksdb::Slice>& newer,
+                  std::string* merged) {
+  std::string_view value;
+  for (const rocksdb::Slice& record : newer) {
+    const kv::MergedRecord step(oldest, record.ToStringView());
+    value = step.value();
+    oldest = merged->assign(step.head());
+  }
+  merged->append(value);
+}
+
+class RecordMerge final : public rocksdb::MergeOperator {
  public:
-  bool Merge(const rocksdb::Slice& /*key*/, const rocksdb::Slice* older,
-             const rocksdb::Slice& newer, std::string* merged,
-             rocksdb::Logger* /*logger*/) const override {
-    *merged =
-        kv::MergedRecord(older == nullptr ? std::nullopt : std::optional(older->ToStringView()),
-                         newer.ToStringView())
-            .Text();
+  bool FullMergeV2(const MergeOperationInput& input, MergeOperationOutput* output) const override {
+    const rocksdb::Slice* const oldest = input.existing_value;
+    MergeRecords(oldest == nullptr ? std::nullopt : std::optional(oldest->ToStringView()),
+                 input.operand_list, &output->new_value);
+    return true;
+  }
+  bool PartialMergeMulti(const rocksdb::Slice& /*key*/, const std::deque<rocksdb::Slice>& records,
+                         std::string* merged, rocksdb::Logger* /*logger*/) const override {
+    MergeRecords(records.front().ToStringView(), std::vector(records.begin() + 1, records.end()),
+                 merged);
     return true;
   }
   [[nodiscard]] const char* Name() const override { return "cairn.record"; }

@@ -112,11 +112,19 @@ std::optional<std::string> TextOf(std::optional<std::string_view> value) {
   return value ? std::optional<std::string>(*value) : std::nullopt;
 }
 
-std::optional<std::string> On(std::optional<std::string> below, const Overlay::Entry* entry) {
-  if (entry == nullptr) {
-    return below;
+std::optional<std::string> Merged(std::optional<std::string_view> written,
+                                  const Overlay::Entry* frozen, const Overlay::Entry* active) {
+  std::optional<std::string_view> below = written;
+  std::optional<kv::MergedRecord> middle;
+  if (frozen != nullptr) {
+    // A merge needs only the head of the older record, so no value is copied for it.
+    below = frozen->merges() ? middle.emplace(written, *frozen->value()).head() : frozen->value();
   }
-  return entry->merges() ? kv::MergedRecord(below, *entry->value()).Text() : TextOf(entry->value());
+  if (active == nullptr) {
+    return middle ? middle->Text() : TextOf(below);
+  }
+  return active->merges() ? kv::MergedRecord(below, *active->value()).Text()
+                          : TextOf(active->value());
 }
 
 rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::string_view from,
@@ -160,7 +168,7 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
     const Overlay::Entry* const top = active.IsAt(*key) ? active.at() : nullptr;
     const Overlay::Entry* const middle = frozen.IsAt(*key) ? frozen.at() : nullptr;
     const std::optional<std::string> value =
-        On(On(in_written ? TextOf(written.value()) : std::nullopt, middle), top);
+        Merged(in_written ? std::optional(written.value()) : std::nullopt, middle, top);
     if (value && !visit(*key, *value)) {
       return rocksdb::Status::OK();
     }

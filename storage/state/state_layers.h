@@ -21,9 +21,10 @@ struct StateLayers {
 };
 
 [[nodiscard]] std::optional<std::string> TextOf(std::optional<std::string_view> value);
-/// What the key has when `entry` (null: none) lies on top of `below`.
-[[nodiscard]] std::optional<std::string> On(std::optional<std::string> below,
-                                            const Overlay::Entry* entry);
+/// What a key has when the entries of the overlays (null: none) lie on top of its record in RocksDB.
+[[nodiscard]] std::optional<std::string> Merged(std::optional<std::string_view> written,
+                                                const Overlay::Entry* frozen,
+                                                const Overlay::Entry* active);
 /// As kv::TableView::ScanSome, of heads; `take` requires tallies. Sets `rest` if it gives up. Returns an
 /// error of RocksDB.
 [[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
