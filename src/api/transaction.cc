@@ -171,7 +171,9 @@ std::size_t CountOf(const Transaction& transaction) {
 }
 
 bool WritesTwice(const std::vector<TxnOperation>& branch, bool or_deletes) {
-  return !Writes(or_deletes).Add(branch);
+  const bool is_one_operation =
+      branch.size() == 1 && !std::holds_alternative<Transaction>(branch.front());
+  return !is_one_operation && !Writes(or_deletes).Add(branch);
 }
 
 Status CheckTransaction(const Transaction& transaction) {

@@ -1,6 +1,7 @@
 #include "chain/block_format.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,9 +58,9 @@ Status Newer(std::uint32_t version) {
                            ": it was written by another version of cairn, or it is damaged");
 }
 
-Status DecodeRequest(std::string_view record, Slot slot, Request* request) {
+Status DecodeRequest(std::string_view record, Slot slot, Request* request, std::string* committed) {
   Status decoded = DecodeRecordInto(record, request);
-  return decoded.ok() ? CheckRequest(*request, slot) : decoded;
+  return decoded.ok() ? CheckRequest(*request, slot, committed) : decoded;
 }
 
 /// Decodes the requests into reused memory, and returns the Merkle root of their records. `masked`:
@@ -86,10 +87,11 @@ Result<Hash> DecodeRequests(const BlockHeader& header, std::string_view bytes, b
       records.push_back({record});
       continue;
     }
-    if (Status status = DecodeRequest(record, header.slot, &request); !status.ok()) {
+    std::string committed;
+    if (Status status = DecodeRequest(record, header.slot, &request, &committed); !status.ok()) {
       return status;
     }
-    records.push_back({record, request.value.size(), CommittedForm(request)});
+    records.push_back({record, request.value.size(), std::move(committed)});
   }
   if (!r.AtEnd()) {
     return Status::Integrity("the block has bytes after its last request");
@@ -108,15 +110,16 @@ std::string EncodeRequests(const std::vector<Request>& requests) {
   return w.Take();
 }
 
-std::vector<PlacedRecord> RecordsOf(const std::vector<Request>& requests,
-                                    std::string_view encoded) {
+std::vector<PlacedRecord> RecordsOf(
+    const std::vector<Request>& requests, std::string_view encoded,
+    const std::function<std::string(const Request&)>& committed_form = CommittedForm) {
   std::vector<PlacedRecord> records;
   records.reserve(requests.size());
   std::size_t at = kHeaderBytes;
   for (const Request& request : requests) {
     const std::size_t size = EncodedSize(request);
     records.push_back({encoded.substr(at + kLengthBytes, size - kLengthBytes), request.value.size(),
-                       CommittedForm(request)});
+                       committed_form(request)});
     at += size;
   }
   return records;
@@ -220,7 +223,6 @@ BlockPtr Seal(Slot slot, const Hash& parent, Micros time, std::vector<Request> r
   CAIRN_CHECK(requests.size() <= kMaxBlockRequests, "a block holds no more requests than allowed");
   std::size_t size = kHeaderBytes;
   for (const Request& request : requests) {
-    CAIRN_CHECK(CheckRequest(request, slot).ok(), "a block holds what others will decode");
     size += EncodedSize(request);
   }
   CAIRN_CHECK(size <= kMaxEncodedBlockBytes, "a block is no longer than allowed");
@@ -231,7 +233,13 @@ BlockPtr Seal(Slot slot, const Hash& parent, Micros time, std::vector<Request> r
   block->header.version = kBlockVersion;
   block->header.slot = slot;
   block->header.parent = parent;
-  block->header.requests_root = RequestsRoot(RecordsOf(requests, block->encoded));
+  const auto checked_form = [slot](const Request& request) {
+    std::string committed;
+    CAIRN_CHECK(CheckRequest(request, slot, &committed).ok(),
+                "a block holds what others will decode");
+    return committed;
+  };
+  block->header.requests_root = RequestsRoot(RecordsOf(requests, block->encoded, checked_form));
   block->header.time = time;
   block->header.request_count = static_cast<std::uint32_t>(requests.size());
   const Found found = FindNonce(EncodeHeader(block->header));

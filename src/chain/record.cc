@@ -31,6 +31,13 @@ Status DecodeAuthor(Reader& r, Request* request) {
                                   : Status::Ok();
 }
 
+std::string WithDigests(const api::Transaction& transaction) {
+  return api::EncodeTransaction(transaction, [](const std::string& value) {
+    const Hash digest = Sha256(value);
+    return std::string(digest.bytes.begin(), digest.bytes.end());
+  });
+}
+
 }  // namespace
 
 void AppendRecord(Writer& writer, const Request& request, std::string_view value) {
@@ -105,7 +112,7 @@ bool IsHidden(std::string_view record) {
 
 Hash LeafOfHidden(std::string_view record) { return Reader(record.substr(1)).Digest(); }
 
-Status CheckRequest(const Request& request, Slot slot) {
+Status CheckRequest(const Request& request, Slot slot, std::string* committed) {
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr) {
     return Status::Integrity("operation " + std::to_string(static_cast<int>(request.op)) +
@@ -121,6 +128,14 @@ Status CheckRequest(const Request& request, Slot slot) {
   if (request.value.size() > kMaxValueBytes) {
     return TooLong("value", request.value.size(), kMaxValueBytes);
   }
+  if (committed != nullptr && api::IsTransaction(request.op)) {
+    const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+    if (!transaction.ok()) {
+      return Status::Integrity(transaction.status().message());
+    }
+    *committed = WithDigests(transaction.value());
+    return Status::Ok();
+  }
   const Status body =
       row->of_clients && !row->has_key ? api::CheckBody(request.op, request.value) : Status::Ok();
   return body.ok() ? Status::Ok() : Status::Integrity(body.message());
@@ -132,10 +147,7 @@ std::string CommittedForm(const Request& request) {
   }
   const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
   CAIRN_CHECK(transaction.ok(), "a block holds checked requests only");
-  return api::EncodeTransaction(transaction.value(), [](const std::string& value) {
-    const Hash digest = Sha256(value);
-    return std::string(digest.bytes.begin(), digest.bytes.end());
-  });
+  return WithDigests(transaction.value());
 }
 
 Hash DigestOf(const Request& request) {

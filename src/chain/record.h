@@ -49,7 +49,9 @@ void AppendRecord(Writer& writer, const Request& request, std::string_view value
 [[nodiscard]] Hash DigestOf(const Request& request);
 
 /// Whether the request may stand in a block at `slot`: its operation is known and belongs there,
-/// and key and value are within the limits. Integrity with a sentence if not.
-[[nodiscard]] Status CheckRequest(const Request& request, Slot slot);
+/// and key and value are within the limits. Integrity with a sentence if not. It also returns the
+/// CommittedForm in `committed`, unless that is null, so that a transaction is decoded only once.
+[[nodiscard]] Status CheckRequest(const Request& request, Slot slot,
+                                  std::string* committed = nullptr);
 
 }  // namespace cairn::chain
