@@ -64,6 +64,7 @@ bool Leases::Grant(const api::LeaseGrant& grant, Slot slot, const Author& owner)
       leases_.try_emplace(grant.id, Lease{grant.seconds, 0, slot, 0, owner});
   if (added) {
     ++owned_[owner];
+    ++generation_;
     Save(grant.id, place->second);
   }
   return added;
@@ -200,6 +201,7 @@ bool Leases::End(api::LeaseId id, Store* store, Effects* effects, KeyBudget* bud
       owned_.erase(lease->second.owner);
     }
     leases_.erase(lease);
+    ++generation_;
   }
   table_->Erase(LeaseKey(id));
   return true;

@@ -67,6 +67,8 @@ class Leases {
   bool End(api::LeaseId id, Store* store, Effects* effects, KeyBudget* budget);
 
   [[nodiscard]] const std::map<api::LeaseId, Lease>& all() const { return leases_; }
+  /// Increases whenever a lease is granted or ends. It is not stored.
+  [[nodiscard]] std::uint64_t generation() const { return generation_; }
 
  private:
   /// `head`: null if the key belongs to the lease no longer.
@@ -82,6 +84,7 @@ class Leases {
   std::optional<std::string> next_member_;  // Set while a walk is paused.
   std::map<api::LeaseId, Lease> leases_;
   std::map<Author, std::size_t> owned_;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace cairn::kv

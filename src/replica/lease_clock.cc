@@ -1,6 +1,8 @@
 #include "replica/lease_clock.h"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 #include "common/limits.h"
 
@@ -22,7 +24,15 @@ LeaseClock::Age& LeaseClock::Age::For(const kv::Leases::Lease& lease, Micros now
   return *this;
 }
 
+void LeaseClock::NoteTime(Micros now) {
+  if (now < latest_) {
+    scans_.clear();
+  }
+  latest_ = std::max(latest_, now);
+}
+
 void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
+  scans_.clear();
   std::erase_if(ages_, [&](const auto& age) {
     return age.second.ended_in == term_ && !is_sealed(age.first);
   });
@@ -30,6 +40,16 @@ void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
 
 std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now,
                                             std::size_t most) {
+  NoteTime(now);
+  if (std::exchange(generation_, leases.generation()) != leases.generation()) {
+    scans_.clear();
+  }
+  Scan& scan = scans_[next_];
+  if (now < scan.due) {
+    next_ = scan.next;
+    return {};
+  }
+  scan.due = std::numeric_limits<Micros>::max();
   std::vector<api::LeaseEnd> overdue;
   auto lease = leases.all().lower_bound(next_);
   auto known = ages_.lower_bound(next_);  // Both are in the order of ids, so nothing is searched.
@@ -46,8 +66,11 @@ std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now
       age.ended_in = term_;
       overdue.push_back({lease->first, age.granted});
     }
+    if (age.ended_in != term_) {
+      scan.due = std::min(scan.due, age.since + TimeOf(lease->second));
+    }
   }
-  next_ = lease == leases.all().end() ? 0 : lease->first;
+  next_ = scan.next = lease == leases.all().end() ? 0 : lease->first;
   if (next_ == 0) {
     ages_.erase(known, ages_.end());
   }
@@ -56,6 +79,7 @@ std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now
 
 std::vector<api::LeaseState> LeaseClock::Answer(const api::LeaseCall& call,
                                                 const kv::Leases& leases, Micros now) {
+  NoteTime(now);
   std::vector<api::LeaseState> found;
   const auto add = [&](api::LeaseId id, const kv::Leases::Lease& lease) {
     Age& age = ages_[id].For(lease, now);
@@ -79,16 +103,20 @@ std::vector<api::LeaseState> LeaseClock::Answer(const api::LeaseCall& call,
 }
 
 void LeaseClock::Renew(api::LeaseId id, Micros now) {
+  NoteTime(now);
   if (const auto known = ages_.find(id); known != ages_.end()) {
     known->second.since = now;
   }
 }
 
 void LeaseClock::Set(const LeaseAge& lease, Micros now) {
+  NoteTime(now);
+  scans_.clear();
   ages_.insert_or_assign(lease.id, Age{lease.granted, now - lease.age});
 }
 
 void LeaseClock::Credit(api::LeaseId id, Micros time, Micros now) {
+  NoteTime(now);
   if (const auto known = ages_.find(id); known != ages_.end()) {
     known->second.since = std::min(now, known->second.since + time);
   }

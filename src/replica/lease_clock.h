@@ -11,6 +11,8 @@
 // first sees it. At cluster version 1 only the leader keeps ages, and a new leader knows none. From
 // version 2 on all nodes keep them; lease_times.h says how, and why no lease ends early.
 //
+// A look at the leases remembers their earliest deadline, so that idle leases cost nothing until then.
+//
 // `now` is the node's lease time (lease_times.h) throughout.
 
 #include <functional>
@@ -26,9 +28,15 @@ namespace cairn::replica {
 class LeaseClock {
  public:
   /// Forgets all ages.
-  void Forget() { ages_.clear(); }
+  void Forget() {
+    ages_.clear();
+    scans_.clear();
+  }
   /// This node no longer leads: it keeps the ages, and forgets which ends it has proposed.
-  void StepDown() { ++term_; }
+  void StepDown() {
+    ++term_;
+    scans_.clear();
+  }
   /// Proposed ends were dropped: their leases have their full time again. An end that `is_sealed` may
   /// still be decided, so its lease stays as good as gone.
   void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed);
@@ -61,6 +69,18 @@ class LeaseClock {
     [[nodiscard]] Micros At(Micros now) const { return now > since ? now - since : 0; }
   };
 
+  /// The result of a scan by Look. Repeating the scan before `due` would only advance next_.
+  struct Scan {
+    Micros due = 0;
+    api::LeaseId next = 0;
+  };
+
+  /// Discards scans_ if the lease time has gone back, because a renewal can then bring a deadline forward.
+  void NoteTime(Micros now);
+
+  std::map<api::LeaseId, Scan> scans_;  // by the id at which the scan began
+  std::uint64_t generation_ = 0;        // of the leases, when scans_ was filled
+  Micros latest_ = 0;                   // the greatest lease time so far
   std::map<api::LeaseId, Age> ages_;
   api::LeaseId next_ = 0;   // where the next look begins
   std::uint64_t term_ = 1;  // counts this node's terms as a leader

@@ -89,5 +89,15 @@ TEST_F(LeaseClockTest, AnIdThatIsGrantedAgainHasATimeOfItsOwn) {
   EXPECT_EQ(clock_.Answer({1, false}, leases_, 5 * kSecond).at(0).left, 59 * kSecond);
 }
 
+TEST_F(LeaseClockTest, ADeadlineThatMovesForwardIsNotMissed) {
+  EXPECT_EQ(Overdue(100 * kSecond), Ids{});
+  clock_.Set({2, 5, 10 * kSecond}, 100 * kSecond);
+  EXPECT_EQ(Overdue(100 * kSecond), Ids{2});
+  clock_.StepDown();
+  EXPECT_EQ(Overdue(100 * kSecond), Ids{2}) << "a new term proposes the end again";
+  clock_.Renew(1, 98 * kSecond);  // The lease time has gone back.
+  EXPECT_EQ(Overdue(100 * kSecond), Ids{1});
+}
+
 }  // namespace
 }  // namespace cairn::replica
