@@ -92,14 +92,7 @@ class History {
     std::optional<Place> place = {};
   };
 
-  [[nodiscard]] static Status IndexLags();
-  [[nodiscard]] static std::size_t SizeOf(const Entry& entry);
-  /// Leaves the value out if the call wants none.
-  [[nodiscard]] static Entry Shown(const api::RangeCall& call, Entry entry);
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
-  /// Gives the entries at these places the values that the state has. Returns how many entries fit a part.
-  [[nodiscard]] std::size_t TakePresentValues(const std::vector<std::size_t>& places,
-                                              std::vector<Entry>* entries) const;
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
   /// Finds the changes of the first part, and sets where the part ends.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
+
 namespace cairn::kv {
 namespace {
 
@@ -182,6 +184,31 @@ void Store::ScanViews(const api::KeySpan& keys,
   } else if (keys.to->empty() || keys.from < *keys.to) {
     ScanBetweenGaps(keys.from, *keys.to, visit);
   }
+}
+
+std::size_t Store::FillValues(const std::vector<std::size_t>& places, std::size_t most_bytes,
+                              std::vector<Entry>* entries) const {
+  std::vector<Entry>& all = *entries;
+  if (places.empty()) {
+    return all.size();
+  }
+  auto place = places.begin();
+  std::size_t bytes = 0;
+  ScanViews({all[*place].key, api::KeyAfter(all[places.back()].key)},
+            [&](const EntryView& present) {
+              bytes += present.bytes();  // It may have been read, wanted or not.
+              if (present.key == all[*place].key) {
+                all[*place++].value = present.Copy().value;
+              }
+              return place != places.end() && bytes < most_bytes;
+            });
+  CAIRN_CHECK(place != places.begin(), "the state has the newest version of a key");
+  const std::size_t known = place == places.end() ? all.size() : *place;
+  std::size_t fitting = 0;
+  for (bytes = 0; fitting < known && bytes < most_bytes; ++fitting) {
+    bytes += all[fitting].key.size() + all[fitting].value.size();
+  }
+  return fitting;
 }
 
 bool Store::PassErased(std::string_view from, std::string_view to, std::size_t most) const {

@@ -88,6 +88,10 @@ class Store {
   /// Like Scan, but it copies no entry, and skips the known gaps.
   void ScanViews(const api::KeySpan& keys,
                  const std::function<bool(const EntryView& entry)>& visit) const;
+  /// Gives the entries at these places their present values. Returns how many of all entries fit into about
+  /// `most_bytes`; later ones may lack their values. Requires: the keys at the places ascend and exist.
+  [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& places,
+                                       std::size_t most_bytes, std::vector<Entry>* entries) const;
   /// Steps over about `most` erased entries before the first entry of the span, and remembers them, so that
   /// ScanViews need not. False if there are more.
   [[nodiscard]] bool PassErased(std::string_view from, std::string_view to, std::size_t most) const;

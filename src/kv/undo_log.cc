@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kv/store.h"
+
 namespace cairn::kv {
 namespace {
 
@@ -13,6 +15,18 @@ constexpr std::size_t kMostUndosOfARevision = 512;
 Revision RevisionOfUndo(const std::shared_ptr<const UndoLog::Undo>& undo) { return undo->revision; }
 
 }  // namespace
+
+api::Entry UndoLog::Undo::EntryBefore() const {
+  return record ? EntryView{std::string_view(key).substr(1), *record}.Copy() : api::Entry{};
+}
+
+Age UndoLog::Undo::AgeAfterPut() const {
+  if (!record) {
+    return {revision, 1};
+  }
+  const RecordHead before = EntryView{{}, *record}.Head();
+  return {before.created, before.version + 1};
+}
 
 void UndoLog::SetLimit(std::size_t bytes) {
   limit_ = bytes;
