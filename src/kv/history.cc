@@ -325,7 +325,7 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>
       break;
     }
     Result<Entry> previous =
-        is_logged ? undos[n]->EntryBefore() : PreviousOf(found[n], replaced[n], searched.value());
+        is_logged ? EntryBefore(*undos[n]) : PreviousOf(found[n], replaced[n], searched.value());
     if (!previous.ok() && n == 0) {
       return previous.status();
     }

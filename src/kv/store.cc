@@ -39,6 +39,11 @@ Entry EntryView::Copy() const { return EntryOf(*this, true); }
 
 Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
 
+Entry EntryBefore(const UndoLog::Undo& change) {
+  return change.record ? EntryView{std::string_view(change.key).substr(1), *change.record}.Copy()
+                       : Entry{};
+}
+
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView&)>& visit) {
   const auto see = [&](std::string_view key, std::string_view record) {

@@ -35,6 +35,8 @@ struct EntryView {
   }
   [[nodiscard]] std::size_t bytes() const { return key.size() + record.size(); }
 };
+/// The entry that the change has replaced. It has no key if the change has created its key.
+[[nodiscard]] Entry EntryBefore(const UndoLog::Undo& change);
 /// Every key of the store in that table with from <= key < to (an empty `to`: to the end) in order,
 /// until visit returns false. `visit` must not change the table.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "kv/store.h"
-
 namespace cairn::kv {
 namespace {
 
@@ -16,15 +14,12 @@ Revision RevisionOfUndo(const std::shared_ptr<const UndoLog::Undo>& undo) { retu
 
 }  // namespace
 
-api::Entry UndoLog::Undo::EntryBefore() const {
-  return record ? EntryView{std::string_view(key).substr(1), *record}.Copy() : api::Entry{};
-}
-
 Age UndoLog::Undo::AgeAfterPut() const {
   if (!record) {
     return {revision, 1};
   }
-  const RecordHead before = EntryView{{}, *record}.Head();
+  std::string_view value;
+  const RecordHead before = DecodeRecord(*record, &value);
   return {before.created, before.version + 1};
 }
 

@@ -13,7 +13,6 @@
 #include <string_view>
 #include <utility>
 
-#include "api/range.h"
 #include "common/types.h"
 #include "kv/table.h"
 
@@ -27,8 +26,6 @@ class UndoLog {
     std::string key;                    ///< In the table.
     std::optional<std::string> record;  ///< What the key had before the change (record.h).
 
-    /// Has no key if the change has created its key.
-    [[nodiscard]] api::Entry EntryBefore() const;
     /// Requires: is_put.
     [[nodiscard]] Age AgeAfterPut() const;
     [[nodiscard]] std::size_t bytes() const {
