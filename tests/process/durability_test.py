@@ -1,5 +1,6 @@
 """Durable before any reply (R6), proved from outside with strace."""
 
+import re
 import shutil
 import time
 import unittest
@@ -106,7 +107,11 @@ class Judge(unittest.TestCase):
 class Durability(ProcessTest):
     def test_no_promise_accepted_or_reply_leaves_before_the_sync_that_it_rests_on(self):
         cluster = self.make_cluster(3)
-        cluster.form(wrap_of=traced(cluster.directory))
+        # Nodes 1 and 2 commit on the background thread, because their syncs take over 1 ms. The
+        # delay precedes the sync, so a message that does not wait for it leaves visibly early.
+        slow = traced(cluster.directory, "-e", "inject=fdatasync:delay_enter=2000")
+        plain = traced(cluster.directory)
+        cluster.form(wrap_of=lambda node: slow(node) if node.id < 3 else plain(node))
         leader = cluster.leader()
         writers = [
             Writer(cluster, node_id, unique_puts(f"w{node_id}-{n}"))
@@ -131,6 +136,12 @@ class Durability(ProcessTest):
         self.assertGreaterEqual(words.seen["promise"], 2, words.seen)
         for verb in ("accepted", "forward_answer", "answer"):
             self.assertGreaterEqual(words.seen[verb], 50, words.seen)
+        for node_id in (1, 2):
+            threads = [call.thread for call in calls[node_id]
+                       if call.name == "fdatasync" and re.search(trace.LEDGER, call.where)]
+            on_main_thread = threads.count(cluster[node_id].process.pid)
+            self.assertGreater(on_main_thread, 0, threads)
+            self.assertGreaterEqual(len(threads) - on_main_thread, 10, threads)
 
         # The judge is no yes-man: with every sync half a second later, all of it is too early.
         for calls_of_node in calls.values():

@@ -54,6 +54,13 @@ class EtcdClient:
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True,
                               text=True, timeout=4 * PATIENCE, check=False)
 
+    def assert_bounded_memory(self):
+        status = pathlib.Path(f"/proc/{self.cluster[1].process.pid}/status").read_bytes()
+        peak = int(re.search(rb"VmHWM:\s+(\d+) kB", status).group(1)) * 1024
+        # A sanitizer multiplies the memory.
+        if not re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()):
+            self.assertLess(peak, 512 * MEGABYTE)
+
 
 class EtcdAbandonedWrites(EtcdClient, ProcessTest):
     def test_a_write_whose_client_has_given_up_never_overtakes_the_next(self):
@@ -110,13 +117,6 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
         for key in keys:
             self.put(key, "v" * size)
         return keys
-
-    def assert_bounded_memory(self):
-        status = pathlib.Path(f"/proc/{self.cluster[1].process.pid}/status").read_bytes()
-        peak = int(re.search(rb"VmHWM:\s+(\d+) kB", status).group(1)) * 1024
-        # A sanitizer multiplies the memory.
-        if not re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()):
-            self.assertLess(peak, 512 * MEGABYTE)
 
     def test_a_transaction_answers_with_a_range_between_its_writes(self):
         self.fill("t/", 3, 100_000)

@@ -132,12 +132,16 @@ class PowerLoss(ProcessTest):
         self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
 
     def test_all_nodes_lose_power_at_once_and_nothing_acknowledged_is_gone(self):
-        """From the second time on, they have a base."""
+        """From the second time on, they have a base. In every second round, slowDisk moves their
+        commits to the background thread."""
         cluster = self.make_cluster(3)
         cluster.wrap_of = power_loss.wrap
         cluster.form()
         acknowledged, lost = [], {}
         for number in range(4):
+            if number % 2 == 1:
+                for node in cluster.nodes.values():
+                    node.answers("slowDisk 1", "1 ms longer")
             writers = [
                 Writer(cluster, node_id, unique_puts(f"{number}-{node_id}"), 1)
                 for node_id in cluster.nodes

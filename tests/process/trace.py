@@ -50,6 +50,7 @@ class Call:
     begin: int
     end: int = NEVER  # it was cut off by the node's death
     result: int = -1
+    thread: int = 0  # The id of the main thread is the process id.
 
 
 @dataclasses.dataclass
@@ -75,6 +76,7 @@ def calls(path, process):
         begun = _BEGIN.match(rest)
         if begun:
             open_calls[thread] = _call(begun, int(seconds + fraction))
+            open_calls[thread].thread = int(thread)
             found.append(open_calls[thread])
         ended = _RESULT.search(rest)
         if ended and thread in open_calls:
