@@ -150,9 +150,11 @@ Effects Replica::TakeEffects() {
 }
 
 bool Replica::AwaitsCommit() const {
-  return writing_since_ && (Ended() || !core_.acceptor.only_appended() ||
-                            core_.acceptor.unwritten_bytes() > kMaxBlockBytes ||
-                            core_.effects.after_sync.size() > kMostHeldMessages);
+  // A disk that stalls must stop the loop, too: the health checks and the watchdog look at its turns.
+  return writing_since_ &&
+         (Ended() || core_.now - *writing_since_ >= core_.options.timing.stall ||
+          !core_.acceptor.only_appended() || core_.acceptor.unwritten_bytes() > kMaxBlockBytes ||
+          core_.effects.after_sync.size() > kMostHeldMessages);
 }
 
 void Replica::OnDurable(Effects* effects) {
