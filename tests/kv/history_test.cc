@@ -144,6 +144,14 @@ class HistoryTest : public ::testing::Test {
   std::map<Revision, std::map<std::string, Entry>> past_;
 };
 
+TEST_F(HistoryTest, TheUndoLogGivesTheSameChangesAndPreviousValues) {
+  machine_.SetUndoLimit(std::size_t{1} << 20);
+  indexed_ = 0;
+  limits_.entries = 3;
+  Build(4, 300);
+  ExpectPrevious();
+}
+
 TEST_F(HistoryTest, TheStoreIsAtEachRevisionAsItWas) {
   Build(1, 300);
   EXPECT_EQ(machine_.revision(), model_.revision());

@@ -126,7 +126,7 @@ class RandomMessages {
         paxos::Probe{Ballot(), Wide(), {Wide(), Wide()}},
         paxos::ProbeAck{Ballot(), Wide()},
         replica::ForwardWrite{Wide(), AnyRequest()},
-        replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor()},
+        replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor(), {}, {7, Node(), Wide()}},
         replica::ForwardRead{Wide(), "", api::LeaseCall{Wide(), true, AnyAuthor()}},
         replica::ForwardRead{Wide(), "", {}, AnyAuthor(), api::ManageCall{.node = Node()}},
         replica::ForwardAnswer{Wide(), Answer()},
@@ -413,7 +413,7 @@ inline auto Fields(const replica::Cosigned& m) {
 }
 inline auto Fields(const replica::KeptHead& m) { return std::tie(m.note); }
 inline auto Fields(const replica::ForwardRead& m) {
-  return std::tie(m.token, m.key, m.lease, m.author, m.manage);
+  return std::tie(m.token, m.key, m.lease, m.author, m.manage, m.promised);
 }
 inline auto Fields(const replica::ForwardAnswer& m) {
   return std::tuple_cat(std::tie(m.token), Fields(m.answer));

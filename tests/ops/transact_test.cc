@@ -45,6 +45,22 @@ TEST(Transact, RebuildsARangeBetweenTwoChanges) {
   EXPECT_EQ(node.writes, 1);
 }
 
+TEST(Transact, ReadsDeferredValuesAsTheTransactionSawThem) {
+  FakeNode node;
+  FillT(&node);
+  const std::vector<api::Entry> before = node.Present("t/1", "t/2");
+  Transact transact(
+      &node.session,
+      {.then = {api::TxnGet{{"t/1"}}, api::TxnPut{"t/1", "new"}, api::TxnGet{{"absent"}}}},
+      {{.counts = true}, {.counts = true}});
+  transact.DeferValues();
+  const std::vector<api::TxnPart> parts = PartsOf(&node, &transact);
+  ASSERT_TRUE(transact.status().ok());
+  EXPECT_TRUE(parts.at(0).entries == before);
+  EXPECT_EQ(parts.at(0).count, 1U);
+  EXPECT_TRUE(parts.at(2) == api::TxnPart{});
+}
+
 TEST(Transact, KeepsTryingAfterTheCommitAndNeverSaysUnavailable) {
   for (const Micros outage : {60 * kSecond, 6000 * kSecond}) {
     FakeNode node;
