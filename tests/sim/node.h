@@ -57,8 +57,9 @@ struct SimulatedNode {
   bool old = false;          // its disk was replaced by an old one
   bool holes_known = false;  // this life knows that a block has rotted
   Micros full_until = 0;
-  std::size_t reserve = 0;                    // bytes, while the disk is full
-  replica::Room room = replica::Room::kFree;  // as the replica knows it
+  std::size_t reserve = 0;                               // bytes, while the disk is full
+  replica::Room room = replica::Room::kFree;             // as the replica knows it
+  replica::Room room_when_taken = replica::Room::kNone;  // the last block that waits for a write
   Micros clock_offset = 0;
   Micros clock = 0;      // of the replica, when it was last read
   Micros looked_at = 0;  // the time of that reading

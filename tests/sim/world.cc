@@ -189,11 +189,18 @@ void World::Happen(NodeId id, std::function<void(replica::Replica&)> event, Shar
 void World::Turn(NodeId id, const replica::Inbound* first) {
   Node& node = nodes_.at(id);
   const replica::Room before = node.room;
+  const auto blocks_taken = [&replica = *node.replica] {
+    return std::pair(replica.acceptor().unwritten_bytes(), replica.transfer().learner().restored());
+  };
+  const auto taken = blocks_taken();
   node.replica->Advance(Clock(node), kWallStart + now_ + node.clock_offset);
   if (first != nullptr) {
     Step(id, *first);
   }
   HandleWaiting(node);
+  if (blocks_taken() != taken) {
+    node.room_when_taken = std::min(before, node.room);
+  }
   if (node.background && !FollowBackgroundCommit(id)) {
     return;
   }
@@ -205,7 +212,10 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
     CheckGate(id, node.syncing->write.blocks);
   }
   CheckBlockTimes(id, node.syncing->write.blocks);
-  TakeFromReserve(id, before, node.syncing->write);
+  if (node.syncing->write.needed) {
+    TakeFromReserve(id, std::min(before, std::exchange(node.room_when_taken, replica::Room::kNone)),
+                    node.syncing->write);
+  }
   SayAll(id, node.syncing->before_sync);
   if (!node.syncing->write.needed) {
     FinishTurn(id);
