@@ -234,7 +234,7 @@ void Replica::TakeMessages(std::vector<Outbound>* messages) {
 void Replica::HandOver(Effects* effects) {
   // A discard that waited could meet a file that the driver has finished and reported meanwhile.
   MoveInto(core_.effects.discard, effects->discard);
-  if (!core_.acceptor.only_appended()) {
+  if (writing_since_ ? !core_.acceptor.only_appended() : core_.acceptor.changed()) {
     return;  // a new leader must write its log first: the rest goes with the next turn
   }
   TakeMessages(&effects->after_apply);

@@ -206,8 +206,8 @@ void Reads::Add(Pending read) {
 
 void Reads::AddConfirmed(Pending read, Slot decided) {
   load_.Add(read.author, SizeOf(read));
+  read.slot = decided;
   confirmed_[read.origin.node].push_back(std::move(read));
-  confirmed_slot_ = std::max(confirmed_slot_, decided);
 }
 
 std::size_t Reads::size() const {
@@ -232,16 +232,16 @@ void Reads::BeginRound(Slot decided) {
 
 void Reads::EndRound() {
   for (Pending& read : in_round_) {
+    read.slot = round_slot_;
     confirmed_[read.origin.node].push_back(std::move(read));
   }
   in_round_.clear();
-  confirmed_slot_ = std::max(confirmed_slot_, round_slot_);
 }
 
 NodeId Reads::NextReady(Slot applied, const Open& open) const {
   NodeId first = 0;
   for (const auto& [node, reads] : confirmed_) {
-    if (applied < confirmed_slot_ || !open(node)) {
+    if (applied < reads.front().slot || !open(node)) {
       continue;
     }
     if (node > served_) {

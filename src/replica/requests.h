@@ -143,6 +143,7 @@ class Reads {
     std::optional<api::LeaseCall> lease = {};
     Author author = {};
     std::optional<api::ManageCall> manage = {};
+    Slot slot = 0;  ///< Once it is confirmed: the state must have reached this slot.
   };
   /// Whether answers may be sent to the node now.
   using Open = std::function<bool(NodeId)>;
@@ -189,7 +190,6 @@ class Reads {
   NodeId served_ = 0;                                // the node that was served last
   QueueLoad load_;
   Slot round_slot_ = 0;
-  Slot confirmed_slot_ = 0;
 };
 
 }  // namespace cairn::replica

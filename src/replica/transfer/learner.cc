@@ -136,7 +136,8 @@ void Learner::Serve(const ServeBlocks& serve) {
         paxos::Blocks{serve.by_hash ? log.Part(serve.from, serve.last, most, kMaxCatchUpBytes)
                                     : log.DecidedFrom(serve.from, most, kMaxCatchUpBytes),
                       serve.decided, serve.by_hash});
-  } else if (serve.last > log.decided()) {  // A hole is filled from its upper end.
+  } else if (serve.by_hash && serve.last > core_.machine->applied()) {
+    // A hole is filled from its upper end, and this block may not be on the disk yet.
     core_.Send(serve.to, paxos::Blocks{{log.At(serve.last)}, serve.decided, serve.by_hash});
   } else {
     core_.effects.serve.push_back(serve);
