@@ -154,9 +154,18 @@ bool ReturnsEntries(const api::TxnOperation& operation) {
          (del != nullptr && del->previous);
 }
 
-bool ReturnsOtherThanOneKey(const api::TxnOperation& operation) {
-  const auto* const get = std::get_if<api::TxnGet>(&operation);
-  return get != nullptr ? get->keys.to.has_value() : ReturnsEntries(operation);
+/// Whether it returns entries only if its comparisons fail, and then only gets single keys. So if the read of
+/// their values fails, the transaction has changed nothing.
+bool IsCompareAndSwap(const api::Transaction& transaction) {
+  const auto may_return_entries = [](const api::TxnOperation& operation) {
+    return ReturnsEntries(operation) || std::holds_alternative<api::Transaction>(operation);
+  };
+  const auto gets_one_key = [](const api::TxnOperation& operation) {
+    const auto* const get = std::get_if<api::TxnGet>(&operation);
+    return get != nullptr && !get->keys.to;
+  };
+  return std::ranges::none_of(transaction.then, may_return_entries) &&
+         std::ranges::all_of(transaction.otherwise, gets_one_key);
 }
 
 }  // namespace
@@ -186,7 +195,7 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   // Each update of Kubernetes gets its key if the comparison fails, which is rare. It need not wait for a place.
   const bool defers_values = places == &job->port().results && !is_read &&
                              !places->HasRoom(job->caller().get(), job->context().connection) &&
-                             !api::AnyOperation(transaction, ReturnsOtherThanOneKey);
+                             IsCompareAndSwap(transaction);
   auto* const op =
       job->Make<ops::Transact>(job->session(), std::move(transaction), std::move(all.shapes));
   if (defers_values) {

@@ -1,7 +1,8 @@
 #include "node/service/snapshots.h"
 
 #include <algorithm>
-#include <iterator>
+#include <functional>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -107,8 +108,12 @@ std::optional<api::RangePart> Snapshots::ReadRecent(const api::RangeCall& range,
     }
     return ReadKept(range, now, limits);
   }
+  // A key that has not been put since needs no undo log.
+  const std::optional<kv::RecordHead> head = machine.store().GetHead(range.from);
   auto changed =
-      machine.store().undo_log().ChangedSince(range.revision, kv::kEntryPrefix + range.from);
+      head && head->revision <= range.revision
+          ? kv::UndoLog::Changed()
+          : machine.store().undo_log().ChangedSince(range.revision, kv::kEntryPrefix + range.from);
   if (!changed) {
     return std::nullopt;
   }
@@ -118,25 +123,25 @@ std::optional<api::RangePart> Snapshots::ReadRecent(const api::RangeCall& range,
 
 void Snapshots::KeepRewound(Revision revision, Micros now) {
   const kv::StateMachine& machine = *durable_->machine;
+  const auto is_spare = [](const Kept& one) { return one.is_spare && one.rewound != nullptr; };
+  const auto rewound_bytes = [this] {
+    return std::transform_reduce(kept_.begin(), kept_.end(), std::size_t{0}, std::plus(),
+                                 std::mem_fn(&Kept::rewound_bytes));
+  };
+  // The new state holds on to kUndoBytes at most.
+  if (rewound_bytes() + kUndoBytes > kMostRewoundBytes) {
+    std::erase_if(kept_, is_spare);
+  }
+  if (rewound_bytes() + kUndoBytes > kMostRewoundBytes) {
+    return;
+  }
   std::optional<kv::UndoLog::Changed> changed = machine.store().undo_log().ChangedSince(revision);
-  if (!changed) {
+  if (!changed || !MakeRoom()) {
     return;
   }
   std::size_t bytes = 0;
   for (const auto& [key, undo] : *changed) {
     bytes += undo->bytes();
-  }
-  std::size_t all = bytes;
-  for (const Kept& kept : kept_) {
-    all += kept.rewound_bytes;
-  }
-  for (auto kept = kept_.begin(); all > kMostRewoundBytes && kept != kept_.end();) {
-    const bool drops = kept->is_spare && kept->rewound != nullptr;
-    all -= drops ? kept->rewound_bytes : 0;
-    kept = drops ? kept_.erase(kept) : std::next(kept);
-  }
-  if (all > kMostRewoundBytes || !MakeRoom()) {
-    return;
   }
   Kept kept{
       revision,         durable_->state->generation(), durable_->state->Snapshot(), now, false,
