@@ -96,6 +96,26 @@ class EtcdConditionalUpdates(_ConcurrencyCase):
                          [b"updated", b"new", None])
         self.assertEqual(self.version_indexes(), [])
 
+    def test_an_unchanged_key_needs_no_index_after_a_delete_that_empties_the_undo_log(self):
+        leader = self.form(2)
+        follower = self.cluster[self.cluster.follower()]
+        connection = self.connect(leader)
+        connection.responses([connection.send("Put", put_request(f"many/{i}", "v"))
+                              for i in range(600)])
+        self.write("key", "old", leader)
+
+        follower.answers("hold accepted", "holds back")
+        streams = [connection.send("Txn", update_request("key", 1)) for _ in range(60)]
+        self.wait_for_open_requests(leader, len(streams))
+        delete = connection.send("DeleteRange", field(1, b"many/") + field(2, b"many0"))
+        self.wait_for_open_requests(leader, len(streams) + 1)
+        follower.answers("release", "no longer holds")
+
+        for response in connection.responses([*streams, delete])[:-1]:
+            entry = fields_of(fields_of(fields_of(fields_of(response)[3])[1])[2])
+            self.assertEqual(entry[5], b"old")
+        self.assertEqual(self.version_indexes(), [])
+
     def test_failed_updates_whose_responses_are_not_read_take_bounded_memory(self):
         self.form(1)
         stale = self.write("large", "old")
