@@ -100,9 +100,13 @@ class PartReader {
     }
     const bool is_admitted = !IsFull() && Admits(entry);
     const bool is_sent = is_admitted && !range_.count_only;
+    // A part with a raised limit takes no more memory than that limit, or than a usual part.
+    const bool has_enough_bytes =
+        sent_bytes_ >= limits_.bytes ||
+        (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + entry.bytes() > limits_.bytes);
     if (part_.count >= kCountedPerSent * limits_.entries ||
         passed_bytes_ >= kCountedPerSent * limits_.bytes ||
-        (is_sent && (sent_bytes_ >= limits_.bytes || part_.entries.size() == limits_.entries))) {
+        (is_sent && (has_enough_bytes || part_.entries.size() == limits_.entries))) {
       part_.next = entry.key;
       return false;
     }

@@ -303,9 +303,8 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   const bool is_watch = range.view == api::View::kChanges;
   follows_until_ = is_watch ? now + kFollowFor : follows_until_;
   const VisibleRange visible(call);
-  const auto read = [this, limits = LimitsFor(call)](const api::RangeCall& one) {
-    return history_->Read(one, limits);
-  };
+  const auto read = [this, limits = is_watch ? LimitsFor(call) : kv::PartLimits()](
+                        const api::RangeCall& one) { return history_->Read(one, limits); };
   Result<api::RangePart> part = counts_.Read(visible.range(), range.revision, read);
   // Previous values that have needed the index once will probably need it again.
   if (range.reads_previous ||
