@@ -10,6 +10,13 @@ constexpr std::size_t kMostUndos = 16'384;
 /// A longer delete empties the log: it must not read each of its keys again.
 constexpr std::size_t kMostUndosOfARevision = 512;
 
+/// A large record counts several times its size, because writes of large values already take a node close
+/// to its bound of memory.
+std::size_t WeightOf(const UndoLog::Undo& undo) {
+  constexpr std::size_t kLargeRecord = std::size_t{64} << 10;
+  return undo.bytes() * (undo.bytes() > kLargeRecord ? 8 : 1);
+}
+
 Revision RevisionOfUndo(const std::shared_ptr<const UndoLog::Undo>& undo) { return undo->revision; }
 
 }  // namespace
@@ -48,7 +55,7 @@ void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
   }
   log_.push_back(
       std::make_shared<const Undo>(Undo{revision_, is_put, std::string(key), table.Get(key)}));
-  bytes_ += log_.back()->bytes();
+  bytes_ += WeightOf(*log_.back());
   while (bytes_ > limit_ || log_.size() > kMostUndos) {
     DropOldest();
   }
@@ -56,7 +63,7 @@ void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
 
 void UndoLog::DropOldest() {
   floor_ = log_.front()->revision;
-  bytes_ -= log_.front()->bytes();
+  bytes_ -= WeightOf(*log_.front());
   log_.pop_front();
 }
 
