@@ -345,7 +345,9 @@ void World::Speak(NodeId id, const replica::Effects& effects) {
     if (serve.from < node.disk.base_slot()) {
       continue;  // the base has moved since
     }
-    const Slot count = std::min<Slot>(serve.last + 1 - serve.from, options_.catch_up_blocks);
+    // Like Ledger::ReadRange, which ends at the tip. Newer decided blocks may still be on their way to the disk.
+    const Slot last = serve.by_hash ? serve.last : std::min(serve.last, node.disk.head().tip);
+    const Slot count = std::min<Slot>(last + 1 - serve.from, options_.catch_up_blocks);
     const auto slot = [&serve](Slot i) { return serve.by_hash ? serve.last - i : serve.from + i; };
     situations_.Note(Situation::kBlocksServedFromDisk);
     paxos::Blocks blocks{{}, serve.decided, serve.by_hash};
