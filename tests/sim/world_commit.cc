@@ -37,7 +37,9 @@ replica::Effects World::BeginBackgroundCommit(NodeId id, Micros sync) {
   node.background->after_sync = std::exchange(effects.after_sync, {});
   node.background_is_durable = false;
   node.background_until = now_ + node.worked + sync;
-  const auto is_alive = [this, id, life = node.life] { return nodes_.at(id).replica && nodes_.at(id).life == life; };
+  const auto is_alive = [this, id, life = node.life] {
+    return nodes_.at(id).replica && nodes_.at(id).life == life;
+  };
   constexpr Micros kEvery = node::HeartbeatDuringSync::kEvery;
   for (Micros after = 2 * kEvery; after < sync; after += kEvery) {
     At(now_ + after, [this, id, is_alive] {
