@@ -99,12 +99,12 @@ class EtcdConditionalUpdates(_ConcurrencyCase):
     def test_an_unchanged_key_needs_no_index_after_a_delete_that_empties_the_undo_log(self):
         leader = self.form(2)
         follower = self.cluster[self.cluster.follower()]
-        connection = self.connect(leader)
-        connection.responses([connection.send("Put", put_request(f"many/{i}", "v"))
-                              for i in range(600)])
+        filler = self.connect(leader)
+        filler.responses([filler.send("Put", put_request(f"many/{i}", "v")) for i in range(600)])
         self.write("key", "old", leader)
 
         follower.answers("hold accepted", "holds back")
+        connection = self.connect(leader)
         streams = [connection.send("Txn", update_request("key", 1)) for _ in range(60)]
         self.wait_for_open_requests(leader, len(streams))
         delete = connection.send("DeleteRange", field(1, b"many/") + field(2, b"many0"))

@@ -56,7 +56,7 @@ class GrpcConnection:
 
     def responses(self, streams):
         """Reads until these streams, which must be all open ones, have ended. Returns their
-        response messages. The message of a failed call is empty."""
+        response messages. The message of a failed call is empty. Call it once for a connection."""
         window = struct.pack(">HI", _INITIAL_WINDOW_SIZE, _LARGE_WINDOW)
         self._socket.sendall(_frame(_SETTINGS, 0, 0, window)
                              + _frame(_WINDOW_UPDATE, 0, 0, struct.pack(">I", _LARGE_WINDOW)))
