@@ -291,7 +291,7 @@ void Ledger::BeginCommit(const replica::LedgerWrite& write, std::function<void()
 void Ledger::FinishCommit() {
   if (std::optional<Impl::Staged>& begun = impl_->begun) {
     impl_->committer.Await();
-    impl_->Publish(*std::move(begun));
+    impl_->Publish(std::move(*begun));
     begun.reset();
   }
 }
