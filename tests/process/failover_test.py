@@ -3,7 +3,7 @@
 import signal
 import time
 
-from case import ProcessTest, steady_leader
+from case import ProcessTest, report_of, steady_leader
 from cluster import Node, wait_until
 from load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
 
@@ -121,9 +121,12 @@ class FailoverAlone(_FailoverCase):
         cluster = self.cluster
         writer = Writer(cluster, cluster.leader(), unique_puts("w"))
 
+        def common_ballot():
+            # Asks the leader, because a restarted node reports no ballot while it misses the leader.
+            return report_of(cluster, steady_leader(cluster))["ballot"]
+
         def ballots_stay():
-            steady_leader(cluster)
-            before = self.ballots()
+            before = common_ballot()
             follower = cluster.follower()
             for end in (Node.kill, Node.stop):
                 writer.wait_for(20)
@@ -132,8 +135,7 @@ class FailoverAlone(_FailoverCase):
                 cluster[follower].start()
                 writer.wait_for(20)
                 cluster[follower].says(r"node \d leads")
-            steady_leader(cluster)  # a node reports no ballot until it hears the leader itself
-            return len(before) == 1 and self.ballots() == before
+            return before is not None and common_ballot() == before
 
         self.undisturbed(ballots_stay)
         writer.finish()
