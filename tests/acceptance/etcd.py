@@ -278,6 +278,8 @@ def compare(options, cluster, etcd):
         expected = theirs.end()
         revision = int(expected.get("header", {}).get("revision", 0))
         expected = expected if by_http else theirs.shown(kind, step, expected)
+        if kind == "alarm":  # etcd 3.4 sends no header here; cairn does, as etcd 3.6.
+            expected = {"header": {"revision": str(requests.revision)}, **expected}
         answer = door.end() if by_http else ours.end(kind, step)
         if answer != expected if by_http else not same(kind, answer, expected):
             print(f"request {number} of seed {options.seed}: {kind} {step}\n"
