@@ -149,7 +149,8 @@ class Replica {
   /// The write of `effects`, if it has one, is durable. Adds to `effects->after_sync`.
   void OnDurable(Effects* effects);
   /// Whether a write is being committed, and TakeEffects must not be called before its OnDurable: a ballot,
-  /// the members or an older block has changed meanwhile, or too much has collected for the next write.
+  /// the members or an older block has changed meanwhile, too much has collected for the next write,
+  /// or the commit has taken Timing::stall.
   [[nodiscard]] bool AwaitsCommit() const;
   /// The newest decided slot up to which the ledger has the decided blocks.
   [[nodiscard]] Slot DecidedOnDisk() const {
