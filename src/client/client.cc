@@ -252,7 +252,7 @@ Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool 
 Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool repeat) {
   const Micros began = environment_.now();
   const Micros deadline = began + options_.timeout;
-  const Micros connect_timeout = began + std::min(kConnectTime, options_.timeout);
+  Micros connect_timeout = began + std::min(kConnectTime, options_.timeout);
   Micros next_send = began;
   std::set<std::uint64_t> sent;
   for (Micros now = began; now < deadline; now = environment_.now()) {
@@ -267,19 +267,19 @@ Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool
       Status sender = link.CheckSender(*reply);
       return sender.ok() ? Result<api::ReplyBody>(reply->body) : std::move(sender);
     }
-    if (!reply && !link.Connected() &&
-        (environment_.now() >= connect_timeout || (!repeat && !sent.empty()))) {
-      break;
+    const bool has_waited = environment_.now() >= connect_timeout;
+    if (!reply && !link.Connected() && (has_waited || (!repeat && !sent.empty()))) {
+      // A node that waits for its disk completes no handshake, but it does listen.
+      if (!has_waited || !link.IsListening()) {
+        break;
+      }
+      connect_timeout = deadline;
     }
   }
-  const bool connected = link.Connected();
-  if (!repeat && !connected) {
+  if (!repeat && !link.Connected()) {
     link.Close();  // A queued call must not reach the node's next life.
   }
-  return Status::Unavailable(config::NodeText(link.address()) +
-                             (connected ? " is connected but does not answer"
-                                        : " does not answer; is `cairn server " +
-                                              std::to_string(link.node()) + "` running there?"));
+  return link.NoAnswer();
 }
 
 bool IsNotReady(const Result<api::ReplyBody>& reply) {

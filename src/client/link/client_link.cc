@@ -393,6 +393,8 @@ bool ClientLink::Connected() {
 
 bool ClientLink::IsResolving() const { return impl_->lookup->IsPending(); }
 
+bool ClientLink::IsListening() const { return net::IsListening(impl_->dialed, impl_->port); }
+
 void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
                             std::chrono::microseconds longest) {
   // zmq_poll counts in milliseconds, which is too coarse for a caller that sends at a given

@@ -71,6 +71,8 @@ class ClientLink {
   [[nodiscard]] bool Connected();
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] bool IsResolving() const;
+  /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
+  [[nodiscard]] bool IsListening() const;
 
   /// Waits until a reply may have come on one of the links, at most for `longest`; it may end
   /// early. If it saw that a link has no reply, the next Receive(0) of that link does not check

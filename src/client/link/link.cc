@@ -157,6 +157,13 @@ bool Link::IsBroken() { return was_greeted_ && !Connected(); }
 
 bool Link::Connected() { return transport_ != nullptr && transport_->Connected(); }
 
+Status Link::NoAnswer() {
+  return Status::Unavailable(config::NodeText(address_) +
+                             (Connected() ? " is connected but does not answer"
+                                          : " does not answer; is `cairn server " +
+                                                std::to_string(node()) + "` running there?"));
+}
+
 void Link::Close() {
   transport_.reset();
   was_greeted_ = false;

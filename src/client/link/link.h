@@ -53,6 +53,12 @@ class Link {
   [[nodiscard]] bool IsResolving() const {
     return transport_ != nullptr && transport_->IsResolving();
   }
+  /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
+  [[nodiscard]] bool IsListening() const {
+    return transport_ != nullptr && transport_->IsListening();
+  }
+  /// The error for a call that got no reply.
+  [[nodiscard]] Status NoAnswer();
   /// Looks whether the node has answered on this link before, and its connection is gone now.
   [[nodiscard]] bool IsBroken();
   /// Closes the connection; the next Send opens a new one. Replies to earlier calls are lost.

@@ -31,6 +31,8 @@ class Transport {
   [[nodiscard]] virtual bool Connected() = 0;
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] virtual bool IsResolving() const { return false; }
+  /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
+  [[nodiscard]] virtual bool IsListening() const { return false; }
   /// Later calls name the cluster by the hash of its block 1.
   virtual void MeantFor(const Hash& formed) = 0;
 };

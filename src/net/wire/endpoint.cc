@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -45,6 +46,26 @@ Result<std::string> ResolveAddress(const std::string& host) {
     return Unresolved(host, error);
   }
   return std::string(text.data());
+}
+
+bool IsListening(const std::string& address, std::uint16_t port) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) {
+    return false;
+  }
+  const std::unique_ptr<addrinfo, FreeAddresses> list(found);
+  const int probe = ::socket(list->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (probe < 0) {
+    return false;
+  }
+  const timeval limit{.tv_sec = 0, .tv_usec = 200'000};
+  const bool connects = ::setsockopt(probe, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+                        ::connect(probe, list->ai_addr, list->ai_addrlen) == 0;
+  ::close(probe);
+  return connects;
 }
 
 std::string Endpoint(const std::string& host, std::uint16_t port) {

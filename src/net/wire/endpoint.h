@@ -31,6 +31,10 @@ struct DialKeys {
 /// Other, with what to do, if the name is unknown.
 [[nodiscard]] Result<std::string> ResolveAddress(const std::string& host);
 
+/// Whether the IP address accepts a TCP connection within 200 ms. The kernel accepts it even while the
+/// listening process is stalled.
+[[nodiscard]] bool IsListening(const std::string& address, std::uint16_t port);
+
 /// "tcp://127.0.0.1:5101", "tcp://[::1]:5101".
 [[nodiscard]] std::string Endpoint(const std::string& host, std::uint16_t port);
 
