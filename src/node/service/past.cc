@@ -28,8 +28,6 @@ constexpr Micros kIndexNeededFor = 600 * kSecond;
 constexpr Micros kLookEvery = kSecond / 20;
 /// A node follows the changes for so long after a call for them, because its client will ask again.
 constexpr Micros kFollowFor = 5 * kSecond;
-/// Bytes of a reply without entries, and of an entry without key and value; rounded up.
-constexpr std::size_t kSmallReply = 256;
 /// Calls that wait here at once, at most: each may hold two keys.
 constexpr std::size_t kMostWaiting = 20'000;
 /// 4 MiB. With ten million keys the filter still spares four of five searches.
@@ -60,16 +58,6 @@ storage::State::Options TableOptions(const DurableState* durable) {
             }
             StopNow(Status::Integrity(why));
           }};
-}
-
-std::size_t BytesOf(const api::RangePart& part) {
-  std::size_t bytes = kSmallReply;
-  for (const auto* entries : {&part.entries, &part.previous}) {
-    for (const api::Entry& entry : *entries) {
-      bytes += kSmallReply + entry.key.size() + entry.value.size();
-    }
-  }
-  return bytes;
 }
 
 }  // namespace

@@ -21,6 +21,16 @@ kv::PartLimits LimitsFor(const door::InboundCall& call) {
   return limits;
 }
 
+std::size_t BytesOf(const api::RangePart& part) {
+  std::size_t bytes = kSmallReply;
+  for (const auto* entries : {&part.entries, &part.previous}) {
+    for (const api::Entry& entry : *entries) {
+      bytes += kSmallReply + entry.key.size() + entry.value.size();
+    }
+  }
+  return bytes;
+}
+
 void Ranges::Ask(const std::function<replica::Token(const Author&)>& ask) {
   for (auto& [author, ranges] : std::exchange(unasked_, {})) {
     asking_.emplace(ask(author), std::move(ranges));

@@ -16,6 +16,12 @@
 
 namespace cairn::node {
 
+/// Bytes of a reply without entries, and of an entry without key and value; rounded up.
+inline constexpr std::size_t kSmallReply = 256;
+
+/// The size of the reply, rounded up.
+[[nodiscard]] std::size_t BytesOf(const api::RangePart& part);
+
 /// The limits for one part of the reply. Requires: the call is an api::RangeCall.
 [[nodiscard]] kv::PartLimits LimitsFor(const door::InboundCall& call);
 

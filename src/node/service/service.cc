@@ -278,8 +278,9 @@ std::size_t Service::ServeRange(door::InboundCall& call, const Past::TimeIsUp& t
   if (!part) {
     return past_.Serve(call, now, time_is_up);
   }
+  const std::size_t bytes = BytesOf(*part);
   door_->HandOver(call.address, visible.Continued(*std::move(part)));
-  return limits.bytes;
+  return bytes;
 }
 
 std::size_t Service::ServeBackup(door::InboundCall& call) {
