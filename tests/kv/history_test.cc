@@ -147,9 +147,11 @@ class HistoryTest : public ::testing::Test {
 TEST_F(HistoryTest, TheUndoLogGivesTheSameChangesAndPreviousValues) {
   machine_.SetUndoLimit(std::size_t{1} << 20);
   indexed_ = 0;
-  limits_.entries = 3;
-  Build(4, 300);
+  Build(13, 300);
+  // Without the log, these limits make the history ask for the index.
+  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .kept_bytes = 0};
   ExpectPrevious();
+  EXPECT_EQ(index_.slot(), 0U) << "the index was needed";
 }
 
 TEST_F(HistoryTest, TheStoreIsAtEachRevisionAsItWas) {
