@@ -138,7 +138,7 @@ set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIE
                             SKIP_UNITY_BUILD_INCLUSION ON)
 cairn_library(door FOLDERS src/door USES cairn_net cairn_etcd_proto)
 # The page is part of the program.
-file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/*)
+file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/* src/verifiers/verify.mjs)
 string(REPLACE ";" "," page_list "${page_files}")
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
                    COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/page_files.cc
@@ -147,6 +147,10 @@ add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
 target_sources(cairn_door PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
 set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
+# build/verify.html verifies proofs from the disk, so it contains its script.
+file(READ src/verifiers/verify.mjs verifier)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/verifiers/verify.mjs)
+configure_file(src/verifiers/verify.html.in verify.html @ONLY)
 cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
 cairn_library(load FOLDERS src/load USES cairn_client)
 cairn_library(node FOLDERS src/node USES cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)

@@ -17,7 +17,8 @@ if grep -qs '^12\.' /etc/debian_version; then promtool_package=prometheus; fi
 # Also needed to test it. clang-format and clang-tidy are named with their version, the same on
 # Debian 12 and 13, because each version has its own verdicts.
 test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch procps xz-utils openssl
-  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db libfaketime)
+  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db libfaketime
+  python3-cryptography nodejs)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
 sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-19)
 
@@ -34,7 +35,8 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
-  [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man)
+  [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
+  [nodejs]=node)
 
 # The units that Debian enables and starts when it installs a package.
 declare -A unit_of=([etcd-server]=etcd.service [prometheus]=prometheus.service [man-db]=man-db.timer)

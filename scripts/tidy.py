@@ -25,6 +25,8 @@ import sys
 TOP_LEVEL = ("CMakeLists.txt", "CMakePresets.json", "README.md", "src", "storage", "proto", "tests",
              "scripts", "data", "docs")
 MAX_LINES = 600
+# Auditors copy this program as one file, so it can't be split.
+SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # These classes span several sources. No other class may: give a part of its state to a second class.
 SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State")
 
@@ -212,7 +214,7 @@ def check_lengths(root):
     tops = ("src", "storage", "proto", "tests", "scripts")
     for path in files_below(root, tops, COUNTED):
         count = len(lines_of(root, path))
-        if count > MAX_LINES:
+        if count > MAX_LINES and str(path) not in SINGLE_FILES:
             yield path, count, f"{count} lines are more than {MAX_LINES}: split it by job"
 
 

@@ -10,7 +10,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
-import oracle  # noqa: E402
+import verifiers  # noqa: E402
 from case import ProcessTest, SharedClusterTest  # noqa: E402
 from chain import Chain  # noqa: E402
 from cluster import PATIENCE, run_cairn  # noqa: E402
@@ -211,7 +211,7 @@ class SavedFiles(ProcessTest):
             done = run_cairn("head", "join", path, self.keep("l", line(number)))
             self.assertEqual(done.code, 0, done)
         good = path.read_bytes()
-        self.assertEqual((self.verify(path).code, oracle.judge(good, self.chain.origin)), (0, None))
+        self.assertEqual((self.verify(path).code, verifiers.holds(good, self.chain.origin)), (0, True))
         forged = self.chain.line(40, 5, "5", mangle=lambda signature: signature[::-1])
         for lines in (line(16, 150000), forged, "", "<html>\n"):
             done = run_cairn("head", "join", path, self.keep("l", lines))

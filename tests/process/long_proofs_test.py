@@ -1,13 +1,8 @@
 """Proofs and backups after a thousand changes of keys, which takes minutes to reach."""
 
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
-
-import oracle  # noqa: E402
-from case import ProcessTest  # noqa: E402
-from cluster import wait_until  # noqa: E402
+import verifiers
+from case import ProcessTest
+from cluster import wait_until
 
 
 def newest_head(node):
@@ -42,9 +37,8 @@ class LongProofsSoak(ProcessTest):
             self.assertEqual((refused.code, value in refused.err), (6, True), refused)
             done = cluster.cairn(*words, "--cluster-key", key, "--accept-recovery", value)
             self.assertEqual(done.code, 0, done)
-        slot, block = value.split(":")
-        accepted = [(int(slot), bytes.fromhex(block))]
-        self.assertIsNone(oracle.judge(receipt.read_bytes(), key, accepted))
+        self.assertTrue(verifiers.holds(receipt.read_bytes(), key, [value]))
+        self.assertFalse(verifiers.holds(receipt.read_bytes(), key))
         self.assertNotIn("changes of keys", cluster.cairn("status").text)
         return value
 

@@ -1,15 +1,11 @@
 """Signing keys that rot or are gone: the cluster goes on proving, or says that it can't."""
 
-import pathlib
 import shutil
-import sys
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
-
-import oracle  # noqa: E402
-from case import ProcessTest  # noqa: E402
-from cluster import clean_environment, run_cairn, wait_until  # noqa: E402
+import verifiers
+from case import ProcessTest
+from cluster import clean_environment, run_cairn, wait_until
 
 
 class LostKeys(ProcessTest):
@@ -49,10 +45,9 @@ class LostKeys(ProcessTest):
         self.assertEqual(refused.code, 6, refused)
         self.assertIn("--accept-recovery " + word, refused.err)
         self.assertEqual(self.verdict(self.new, "--accept-recovery", word).code, 0)
-        slot, block = word.split(":")
         file = self.new.read_bytes()
-        self.assertIsNone(oracle.judge(file, self.key, [(int(slot), bytes.fromhex(block))]))
-        self.assertIsNotNone(oracle.judge(file, self.key))
+        self.assertTrue(verifiers.holds(file, self.key, [word]))
+        self.assertFalse(verifiers.holds(file, self.key))
         self.assertEqual(self.verdict(self.old).code, 0)
 
     def test_a_flipped_bit_in_the_keys_of_two_of_three_nodes_costs_nothing(self):

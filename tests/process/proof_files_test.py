@@ -1,47 +1,35 @@
-"""`cairn prove verify` and an independent program (../proofs/oracle.py) judge proof files alike."""
+"""The three verifiers judge proof files alike."""
 
+import base64
+import json
 import pathlib
 import random
+import subprocess
 import sys
+import tarfile
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
 import attacks  # noqa: E402
-import oracle  # noqa: E402
 from case import ProcessTest  # noqa: E402
-from chain import Chain  # noqa: E402
-from cluster import clean_environment, run_cairn  # noqa: E402
+from chain import PUT, TXN, Chain, record, text, u8, u32  # noqa: E402
+from cluster import PROGRAM, clean_environment  # noqa: E402
+from verifiers import ROOT, judge, python_verifier  # noqa: E402
 
 SOME = 3000
 
 
 class ProofFiles(ProcessTest):
-    def judge(self, files, cluster_key, *words):
-        """The verdict of the program on each of the files: what is wrong, or nothing."""
-        with tempfile.TemporaryDirectory() as folder:
-            paths = [pathlib.Path(folder) / str(number) for number in range(len(files))]
-            for path, file in zip(paths, files):
-                path.write_bytes(file)
-            done = run_cairn(
-                *("prove", "verify", "--json", "--cluster-key", cluster_key, *words),
-                *map(str, paths),
-                environment=clean_environment(),
-            )
-        verdicts = [None if line["ok"] else line["message"] for line in done.lines]
-        self.assertEqual(len(verdicts), len(files), done)
-        self.assertEqual(done.code, 6 if any(verdicts) else 0, done)
-        return verdicts
-
     def test_what_is_right_holds_and_every_attack_is_refused(self):
-        cases = attacks.check()
+        cases = list(attacks.all_cases())
         for cluster_key in {case[2] for case in cases}:
             some = [case for case in cases if case[2] == cluster_key]
-            verdicts = self.judge([file.encode() for _, file, _, _ in some], cluster_key)
-            for (name, _, _, holds), why in zip(some, verdicts):
-                self.assertEqual(why is None, holds, f"{name}: {why}")
+            verdicts = judge([file.encode() for _, file, _, _ in some], cluster_key)
+            for (name, _, _, holds), verdict in zip(some, verdicts):
+                self.assertEqual(verdict["ok"], holds, f"{name}: {verdict}")
 
-    def test_both_programs_agree_on_files_with_one_changed_bit(self):
+    def test_they_agree_on_files_with_one_changed_bit(self):
         chain, chance = Chain(), random.Random(6962)
         samples = [file.encode() for file in attacks.right(chain).values()]
         changed = []
@@ -49,13 +37,75 @@ class ProofFiles(ProcessTest):
             file = bytearray(chance.choice(samples))
             file[chance.randrange(len(file))] ^= 1 << chance.randrange(8)
             changed.append(bytes(file))
-        for file, why in zip(changed, self.judge(changed, chain.origin)):
-            expected = oracle.judge(file, chain.origin)
-            self.assertEqual(why is None, expected is None, f"{why}, {expected}\n{file}")
+        refused = [verdict for verdict in judge(changed, chain.origin) if not verdict["ok"]]
+        self.assertGreater(len(refused), 0.9 * SOME)
 
     def test_a_recovery_holds_only_for_those_who_name_its_block(self):
         chain = Chain()
         file = chain.recovered().encode()
         word = "90:" + chain.blocks[90].hash.hex()
-        self.assertIn("--accept-recovery " + word, self.judge([file], chain.origin)[0])
-        self.assertEqual(self.judge([file], chain.origin, "--accept-recovery", word), [None])
+        self.assertIn("--accept-recovery " + word, judge([file], chain.origin)[0]["message"])
+        self.assertTrue(judge([file], chain.origin, [word])[0]["ok"])
+
+    def test_the_receipts_of_older_releases_hold(self):
+        archives = sorted((ROOT / "tests/upgrade/clusters").glob("*.tar.xz"))
+        self.assertGreaterEqual(len(archives), 5)
+        for path in archives:
+            with self.subTest(path.name), tarfile.open(path) as archive:
+                wanted = {pathlib.Path(each.name).name: each for each in archive}
+                receipt = archive.extractfile(wanted["contract.proof"]).read()
+                recorded = json.load(archive.extractfile(wanted["recorded.json"]))
+                accepted = recorded.get("accepted", [])[1::2]
+                (verdict,) = judge([receipt], recorded["cluster_key"], accepted)
+                self.assertTrue(verdict["ok"], verdict)
+
+    def test_files_from_mail_and_editors_hold(self):
+        chain = Chain()
+        file = chain.early()
+        forms = [file.encode(name) for name in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be")]
+        forms += [file.replace("\n", end).encode() for end in ("\r", " \t\n  ")]
+        forms += [file.rstrip().encode(), f"\n\n{file}\n\n".encode()]
+        for verdict in judge(forms, chain.origin):
+            self.assertTrue(verdict["ok"], verdict)
+
+    def test_cut_and_oversized_files_are_refused(self):
+        chain = Chain()
+        file, header = chain.early().encode(), chain.blocks[20].header
+        nested = b"\1" + (u32(0) + u32(1) + u8(4)) * 100_000
+        item = header + u32(3) + u8(1) + text(record(TXN, b"", nested)) + u8(0)
+        files = [file[:size] for size in range(0, file.index("— ".encode()), 7)]
+        files += [file + filler * (5 << 20) for filler in (b"x\n", b"xx", b" x")]
+        files += [chain.early(item=item).encode(), chain.early(path=[bytes(32)] * 60_000).encode()]
+        self.assertEqual([each for each in judge(files, chain.origin) if each["ok"]], [])
+
+    def test_the_python_command_has_the_options_and_exit_codes_of_prove_verify(self):
+        chain = Chain()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        files = {"put": chain.early(), "txn": chain.early(slot=21), "head": chain.head_file(40),
+                 "green": "green", "red": "red"}
+        for name, content in files.items():
+            (folder / name).write_text(content, "utf-8")
+        name, key = f"{chain.origin}/1".encode(), attacks.public("1")
+        typed, key_id = base64.b64encode(b"\4" + key), attacks.sha(name, b"\n\4", key)[:4].hex()
+        signer = f"{name.decode()}+{key_id}+{typed.decode()}"
+        for line, code in (
+            ("put --key color --value green --slot 20", 0), ("put --key colour", 6),
+            ("put --value red", 6), ("put --value absent", 2), ("put --slot 21", 6),
+            ("put --author nobody", 6), ("put --max-age 9999999999", 0), ("put --max-age 0", 6),
+            (f"put --witness {signer}", 0), ("put --witness nonsense", 2),
+            ("put --accept-recovery 9", 2), ("put --cluster-key cairn/12", 2),
+            ("txn --key color", 2), ("head --key color", 2), ("head", 0), ("absent", 2),
+            ("put green absent", 6),
+        ):
+            for command in ([PROGRAM, "prove", "verify"], python_verifier()):
+                done = subprocess.run([*command, *line.split()], cwd=folder, capture_output=True,
+                                      env=clean_environment(CAIRN_CLUSTER_KEY=chain.origin))
+                self.assertEqual(done.returncode, code, (command, line, done.stderr))
+
+    def test_a_value_stays_text(self):
+        value = "\x1b[2J\n\"<b>\u202e\u0085é😀".encode() + b"\xff\xe2\x80"
+        chain = Chain(color=value)
+        self.assertIn(record(PUT, b"color", value, 77, 203), chain.blocks[20].records)
+        (verdict,) = judge([chain.early().encode()], chain.origin)
+        self.assertEqual(verdict["request"]["text"],
+                         r'put "color" = "\x1b[2J\x0a\"<b>\xe2\x80\xae\xc2\x85é😀\xff\xe2\x80"')

@@ -1,14 +1,8 @@
-#!/usr/bin/env python3
-"""Proof files that are right, and every attack on them that we know of. Run alone, it shows what the
-oracle says of each, and with --write DIR it also writes the files."""
-
-import pathlib
-import sys
+"""Proof files that are right, and every attack on them that we know of."""
 
 import ed25519
-import oracle
 from chain import (
-    PUT, Block, Chain, b64, hashes, public, record, sha, signers, text, u8, u32, u64, with_digest,
+    IDENTIFY, PUT, Block, Chain, b64, hashes, public, record, sha, signers, text, u8, u32, u64, with_digest,
 )  # fmt: skip
 
 IDENTITY = b"\1" + bytes(31)  # a key of small order: one "signature" holds for every message
@@ -114,7 +108,7 @@ def on_heads(c):
 
 def on_members(c, fork):
     b20, first = c.blocks[20], c.leg(c.head(61, "2", "3b", "4", "5"), (2, 40, 60), 61)
-    evil = record(oracle.IDENTIFY, b"", signers(2, [(n, f"{n}e") for n in (1, 2, 3)]))
+    evil = record(IDENTIFY, b"", signers(2, [(n, f"{n}e") for n in (1, 2, 3)]))
     step = Block(59, c.blocks[58].hash, 1790000000000060, [evil])
     way = hashes(c.history.inclusion(59, 61))
     unlogged = text(c.head(61, "2", "4", "5").encode()) + hashes([]) + u32(2)
@@ -170,6 +164,8 @@ def on_bytes(c):
 def all_cases():
     """Name, file, cluster key, and whether the file is right."""
     c, fork = Chain(), Chain(color=b"black")
+    assert c.blocks[0].hash.hex().startswith("6091fbffa2aa"), "the genesis block is not cairn's"
+    assert ed25519.verify(IDENTITY, b"whatever", IDENTITY + bytes(32))
     other = Chain([(n, f"{n}x") for n in range(1, 6)])
     forger = Chain([(n, f"{n}e") for n in range(1, 6)])
     weak = Chain([(1, "1"), (2, "2"), (3, IDENTITY), (4, "4"), (5, "5")])
@@ -193,26 +189,3 @@ def all_cases():
     ):  # fmt: skip
         yield name, file, key, False
     assert forger_key != c.origin
-
-
-def check():
-    """The oracle's verdicts are those that they must be. Returns all cases."""
-    c = Chain()
-    assert c.blocks[0].hash.hex().startswith("6091fbffa2aa"), "the genesis block is not cairn's"
-    assert ed25519.verify(IDENTITY, b"whatever", IDENTITY + bytes(32)) and public("1")
-    named = {(90, c.blocks[90].hash)}
-    assert oracle.judge(c.recovered().encode(), c.origin, named) is None
-    cases = list(all_cases())
-    for name, file, key, good in cases:
-        why = oracle.judge(file.encode(), key)
-        assert (why is None) == good, f"{name}: {why}"
-    return cases
-
-
-if __name__ == "__main__":
-    for number, (title, proof, cluster_key, holds) in enumerate(check()):
-        verdict = oracle.judge(proof.encode(), cluster_key)
-        print(f"{title:45} {'holds' if holds else verdict}")
-        if "--write" in sys.argv:
-            folder = pathlib.Path(sys.argv[sys.argv.index("--write") + 1])
-            (folder / f"{number}.tlog-proof").write_bytes(proof.encode())

@@ -2,12 +2,21 @@
 
 import base64
 import functools
+import hashlib
 import struct
 
 import ed25519
-from oracle import IDENTIFY, PUT, TXN, Reader, sha, split
 
-GENESIS, FORM = 16, 17
+PUT, TXN, GENESIS, FORM, IDENTIFY = 1, 3, 16, 17, 20
+
+
+def sha(*parts):
+    return hashlib.sha256(b"".join(parts)).digest()
+
+
+def split(n):
+    """The largest power of two below n."""
+    return 1 << (n - 1).bit_length() - 1
 
 
 def u8(value):
@@ -70,9 +79,8 @@ def record(op, key, value, client=0, sequence=0, author=None):
 
 
 def value_of(rec):
-    reader = Reader(rec[34 + 17 * (rec[0] - 1) :])
-    reader.text()
-    return reader.text()
+    key_at = 34 + 17 * (rec[0] - 1)
+    return rec[key_at + 4 + struct.unpack_from("<I", rec, key_at)[0] + 4 :]
 
 
 def with_digest(rec):

@@ -146,6 +146,7 @@ std::string ProvenText(const std::string& path, const ProofFile& file) {
   std::string text = path + " holds\n";
   if (proven.request) {
     text += "  request  " + WhatText(file) + "\n";
+    text += "           this receipt shows that the request was decided, not that it took effect\n";
   }
   return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
          text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +

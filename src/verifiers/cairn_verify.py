@@ -1,0 +1,657 @@
+#!/usr/bin/env python3
+"""Verifies cairn's receipts and heads offline. It needs only the package `cryptography`.
+
+    python3 cairn_verify.py FILE... --cluster-key cairn/...
+
+    import cairn_verify
+    proven = cairn_verify.verify(data, "cairn/...")    # raises ProofError
+
+The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
+The format is defined in cairn's src/chain/proof.h, and the rules in src/chain/proof_check.h.
+"""
+
+import argparse
+import base64
+import binascii
+import codecs
+import datetime
+import hashlib
+import json
+import os
+import re
+import sys
+import time
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any, Optional
+
+try:
+    from cryptography.exceptions import InvalidSignature
+    from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+except ImportError as missing:
+    if __name__ != "__main__":
+        raise
+    sys.exit(f"cairn_verify.py: {missing}; install python3-cryptography, or use pip")
+
+MAX_PROOF_BYTES = 8 << 20
+MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # UTF-16 takes two bytes for one.
+MAX_LINES = 1 << 16
+MAX_LEGS = 20_000
+MAX_SIGNATURE_BYTES = 256 << 10
+MAX_KEY_BYTES = 4 << 10
+MAX_VALUE_BYTES = 1552 << 10
+MAX_OPERATIONS = 128
+MAX_NODES = 9
+QUOTED_BYTES = 200
+CAVEAT = "this receipt shows that the request was decided, not that it took effect"
+
+RECEIPT, HEAD = 1, 3
+PUT, DELETE, TXN, IDENTIFY = 1, 2, 3, 20
+OPERATIONS = dict(enumerate("put del txn lease revoke compact".split(), 1)) | dict(enumerate(
+    "genesis form readmit recover identify version members retain checkpoint prune skip".split(),
+    16))
+FIELDS = dict(enumerate("value version created revision lease".split(), 1))
+RELATIONS = dict(enumerate("= != < >".split(), 1))
+# The y coordinates of the Ed25519 keys of small order, with which anybody can sign.
+WEAK_KEYS = {0, 1, 2**255 - 20, 2**255 - 19, 2**255 - 18} | {
+    int.from_bytes(bytes.fromhex(y), "little")
+    for y in ("c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+              "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05")}
+
+
+class ProofError(Exception):
+    """The file does not hold. `recovery` is a SLOT:HASH that the user may have to accept."""
+
+    def __init__(self, message: str, recovery: Optional[str] = None) -> None:
+        super().__init__(message)
+        self.recovery = recovery
+
+
+class UsageError(ValueError):
+    """An argument is wrong, so nothing is known about the file."""
+
+
+@dataclass(frozen=True)
+class Block:
+    slot: int
+    hash: bytes
+    time: int  # The leader's clock, in microseconds since 1970.
+    root: bytes
+    count: int
+
+
+@dataclass(frozen=True)
+class Request:
+    index: int
+    op: int
+    key: bytes
+    value: Optional[bytes]  # None if the receipt has only the digest.
+    digest: bytes
+    client: int
+    author: bytes
+    text: str  # Safe to print.
+
+
+@dataclass(frozen=True)
+class Head:
+    size: int
+    root: bytes
+    signed: dict[int, int]  # When each node signed, in seconds since 1970.
+    members: int
+    note: str
+
+    @property
+    def time(self) -> int:
+        """The median of the signers' clocks."""
+        return sorted(self.signed.values())[(len(self.signed) - 1) // 2]
+
+
+@dataclass(frozen=True)
+class Proven:
+    block: Block
+    request: Optional[Request]  # None for the proof of a head.
+    head: Head
+
+
+def _need(condition: object, message: str) -> None:
+    if not condition:
+        raise ProofError(message)
+
+
+def _sha(*parts: bytes) -> bytes:
+    return hashlib.sha256(b"".join(parts)).digest()
+
+
+def _base64(text: str) -> bytes:
+    try:
+        data = base64.b64decode(text.encode(), validate=True)
+    except binascii.Error:
+        data = b""
+    _need(base64.b64encode(data).decode() == text,
+          "a line is malformed; if a mail program has wrapped it, get the file as an attachment")
+    return data
+
+
+def _number(text: str) -> int:
+    _need(re.fullmatch("0|[1-9][0-9]{0,19}", text) and int(text) < 1 << 64, "a number is malformed")
+    return int(text)
+
+
+def _decode(data: bytes, encoding: str = "utf-8") -> str:
+    try:
+        return data.decode(encoding)
+    except UnicodeDecodeError:
+        raise ProofError("this is not a proof file: it is not text") from None
+
+
+def quote(data: bytes) -> str:
+    """Returns untrusted bytes in quotes, shortened and without control characters."""
+    def safe(char: str) -> str:
+        if char in '"\\':
+            return "\\" + char
+        escaped = (f"\\x{byte:02x}" for byte in char.encode(errors="surrogateescape"))
+        return char if char.isprintable() else "".join(escaped)
+
+    text = "".join(map(safe, data[:QUOTED_BYTES].decode(errors="surrogateescape")))
+    return f'"{text}"' + (f"... ({len(data)} bytes)" if len(data) > QUOTED_BYTES else "")
+
+
+class _Reader:
+    """Reads little-endian numbers, and byte strings that begin with their length."""
+
+    def __init__(self, data: bytes) -> None:
+        self.data, self.at = data, 0
+
+    def raw(self, size: int) -> bytes:
+        self.at += size
+        _need(self.at <= len(self.data), "the proof is cut off or malformed")
+        return self.data[self.at - size:self.at]
+
+    def number(self, size: int) -> int:
+        return int.from_bytes(self.raw(size), "little")
+
+    def flag(self) -> bool:
+        value = self.number(1)
+        _need(value < 2, "the proof has a flag that this verifier does not know")
+        return value == 1
+
+    def string(self) -> bytes:
+        return self.raw(self.number(4))
+
+    def path(self) -> list[bytes]:
+        return [self.raw(32) for _ in range(self.number(1))]
+
+    def end(self) -> None:
+        _need(self.at == len(self.data), "the proof has bytes left over")
+
+
+class _Transaction(_Reader):
+    """A block commits to a transaction in which each value is replaced by its digest."""
+
+    def __init__(self, data: bytes) -> None:
+        super().__init__(data)
+        self.committed, self.copied = hashlib.sha256(), 0
+        _need(self.number(1) in (1, 2), "the transaction is newer than this verifier")
+        self.text = self.branches(0)
+        self.end()
+        self.committed.update(data[self.copied:])
+
+    def value(self) -> str:
+        self.committed.update(self.data[self.copied:self.at])
+        value = self.string()
+        self.committed.update(b"\x20\0\0\0" + _sha(value))
+        self.copied = self.at
+        return quote(value)
+
+    def keys(self) -> str:
+        is_range, first = self.flag(), quote(self.string())
+        if not is_range:
+            return first
+        end = self.string()
+        return f"from {first} to {quote(end) if end else 'the end'}"
+
+    def comparison(self) -> str:
+        keys, field, relation = self.keys(), self.number(1), self.number(1)
+        _need(field in FIELDS and relation in RELATIONS, "the transaction is malformed")
+        operand = self.value() if FIELDS[field] == "value" else self.number(8)
+        return f"{FIELDS[field]}({keys}) {RELATIONS[relation]} {operand}"
+
+    def operation(self, depth: int) -> str:
+        kind = self.number(1)
+        if kind == 1:
+            keys, _, flags = self.keys(), self.number(8), self.number(1)
+            return f"get {keys}" + (f" at revision {self.number(8)}" if flags & 4 else "")
+        if kind == 2:
+            key, lease, flags = quote(self.string()), self.number(8), self.number(1)
+            value = "its value" if flags & 2 else self.value()
+            return f"put {key} = {value}" + (f" with lease {lease}" if lease else "")
+        if kind == 3:
+            keys, _ = self.keys(), self.number(1)
+            return f"del {keys}"
+        _need(kind == 4 and depth < MAX_OPERATIONS, "the transaction is malformed")
+        return f"({self.branches(depth + 1)})"
+
+    def count(self) -> range:
+        count = self.number(4)
+        _need(count <= MAX_OPERATIONS, "the transaction is malformed")
+        return range(count)
+
+    def branches(self, depth: int) -> str:
+        condition = " and ".join([self.comparison() for _ in self.count()])
+        then = ", ".join([self.operation(depth) for _ in self.count()]) or "nothing"
+        otherwise = ", ".join([self.operation(depth) for _ in self.count()]) or "nothing"
+        return f"if {condition} then {then} else {otherwise}" if condition else then
+
+
+def _split(size: int) -> int:
+    """The number of leaves in the left subtree (RFC 6962, section 2.1)."""
+    return 1 << (size - 1).bit_length() - 1
+
+
+def _root(index: int, size: int, leaf: bytes, path: list[bytes]) -> bytes:
+    """The root that follows from a leaf and its inclusion path."""
+    _need(index < size and (size > 1) == bool(path), "a path of hashes has the wrong length")
+    if size == 1:
+        return _sha(b"\0", leaf)
+    left = _split(size)
+    if index < left:
+        return _sha(b"\1", _root(index, left, leaf, path[:-1]), path[-1])
+    return _sha(b"\1", path[-1], _root(index - left, size - left, leaf, path[:-1]))
+
+
+def _roots(old: int, size: int, root: Optional[bytes], path: list[bytes]) -> tuple[bytes, bytes]:
+    """The old and the new root that follow from a consistency path.
+
+    `root` is the old root as long as the old tree may be a whole subtree, which paths omit."""
+    if old == size:
+        rest = path if root is None else [root, *path]
+        _need(len(rest) == 1, "a path of hashes has the wrong length")
+        return rest[0], rest[0]
+    _need(0 < old < size and path, "a path of hashes has the wrong length")
+    left = _split(size)
+    if old <= left:
+        before, after = _roots(old, left, root, path[:-1])
+        return before, _sha(b"\1", after, path[-1])
+    before, after = _roots(old - left, size - left, None, path[:-1])
+    return _sha(b"\1", path[-1], before), _sha(b"\1", path[-1], after)
+
+
+def _check_continues(size: int, root: bytes, head: Head, path: list[bytes]) -> None:
+    _need(_roots(size, head.size, root, path) == (root, head.root),
+          f"the head of {head.size} blocks does not continue the one of {size}")
+
+
+def _check_included(block: Block, head: Head, path: list[bytes]) -> None:
+    _need(_root(block.slot, head.size, block.hash, path) == head.root,
+          f"the block at slot {block.slot} is not in the history of {head.size} blocks")
+
+
+def _read_block(reader: _Reader) -> Block:
+    header = _Reader(reader.raw(100))
+    version, slot, _, root = header.number(4), header.number(8), *map(header.raw, (32, 32))
+    micros, count, _, flags = map(header.number, (8, 4, 8, 4))
+    _need((version, flags) == (1, 0), "a block is newer than this verifier")
+    return Block(slot, _sha(header.data), micros, root, count)
+
+
+def _read_request(reader: _Reader, block: Block) -> Request:
+    """Reads a request, and checks that the block has it."""
+    index, shown, record = reader.number(4), reader.flag(), _Reader(reader.string())
+    version, author = record.number(1), b""
+    _need(version in (1, 2), "a request is newer than this verifier")
+    if version == 2:
+        _, author = record.flag(), record.raw(16)
+        _need(any(author), "a request has an empty author")
+    client, _, op, key = record.number(8), record.raw(24), record.number(1), record.string()
+    before_value, value = record.data[:record.at], record.string()
+    record.end()
+    _need(len(key) <= MAX_KEY_BYTES and len(value) <= MAX_VALUE_BYTES, "a request is too large")
+    text = OPERATIONS.get(op, f"op {op}") + (f" {quote(key)}" if key else "")
+    if not shown:
+        _need(len(value) == 32, "a hidden value is not given as its digest")
+        digest = value
+        text += f", with a value that is not shown; its SHA-256 is {digest.hex()}"
+    elif op == TXN:
+        transaction = _Transaction(value)
+        digest, text = transaction.committed.digest(), f"{text} {transaction.text}"
+    else:
+        digest = _sha(value)
+        text += f" = {quote(value)}" if op == PUT else ""
+    leaf = before_value + b"\x20\0\0\0" + digest
+    _need(_root(index, block.count, leaf, reader.path()) == block.root,
+          f"the request is not in the block at slot {block.slot}")
+    return Request(index, op, key, value if shown else None, digest, client, author, text)
+
+
+class _Step:
+    """A block that changes who signs heads."""
+
+    def __init__(self, reader: _Reader) -> None:
+        self.block = _read_block(reader)
+        request = _read_request(reader, self.block)
+        self.path = reader.path()
+        self.name = f"{self.block.slot}:{self.block.hash.hex()}"
+        self.is_renewal = request.key == b"renew"
+        _need((request.client, request.op) == (0, IDENTIFY) and request.value is not None,
+              f"the request at slot {self.block.slot} does not name signers")
+        value = _Reader(request.value or b"")
+        version = value.number(1)
+        _need(version in (2, 3), "a list of signers is newer than this verifier")
+        self.replaces_all = version == 3
+        self.is_marked = self.replaces_all and value.flag()
+        self.previous = value.number(8)
+        self.keys: dict[int, bytes] = {}
+        for _ in range(value.number(4)):
+            entry = _Reader(value.string())
+            node, _, key = entry.number(4), entry.number(8), entry.raw(32)
+            _need(max(self.keys, default=0) < node <= MAX_NODES, "a list of signers is malformed")
+            self.keys[node] = key
+        value.end()
+
+
+class _Signers:
+    """The keys that sign heads, as of the steps so far."""
+
+    def __init__(self) -> None:
+        self.last, self.regrouped = 0, False
+        self.keys: dict[int, bytes] = {}
+
+    def is_recovery(self, step: _Step) -> bool:
+        """Whether the step replaces so many keys that the others can't confirm it."""
+        if self.regrouped or step.replaces_all:
+            return step.is_marked
+        return len(step.keys) + len(self.keys) // 2 + 1 > len(self.keys)
+
+    def take(self, step: _Step, accepted: bool = False) -> None:
+        names_all = step.replaces_all or len(step.keys) == len(self.keys)
+        may_skip = accepted and names_all and self.is_recovery(step)
+        last = max(self.last, step.previous) if may_skip else self.last
+        _need(step.keys and step.previous == last < step.block.slot,
+              f"the list of signers at slot {step.block.slot} does not follow the one before it")
+        _need(last > 0 if step.replaces_all else last == 0 or step.keys.keys() <= self.keys.keys(),
+              f"the list of signers at slot {step.block.slot} names a node that is no member")
+        self.keys = step.keys if step.replaces_all else self.keys | step.keys
+        self.last, self.regrouped = step.block.slot, self.regrouped or step.replaces_all
+        keys = set(self.keys.values())
+        _need(len(keys) == len(self.keys), "two nodes have the same key")
+        _need(not WEAK_KEYS & {int.from_bytes(key, "little") % 2**255 for key in keys},
+              "a node has a key with which anybody can sign")
+
+
+def _parse_note(note: str) -> tuple[str, set[tuple[str, bytes]]]:
+    """Splits a signed note into its text and its signatures, each with the signer's name."""
+    text, gap, tail = note.partition("\n\n")
+    _need(gap and len(tail.encode()) < MAX_SIGNATURE_BYTES, "a head is cut off or too long")
+    *lines, rest = tail.split("\n")
+    found = [re.fullmatch("\u2014 ([^ ]*) (.*)", line) for line in lines]
+    _need(all(found) and not rest, "a line under a head is not a signature")
+    return text + "\n", {(line[1], _base64(line[2])) for line in found if line}
+
+
+def _signed_at(key: bytes, text: str, payload: bytes, timed: bool) -> Optional[int]:
+    """Returns the time in a C2SP signature, or None if the signature is wrong."""
+    seconds = int.from_bytes(payload[4:12], "big") if timed else 0
+    message = f"cosignature/v1\ntime {seconds}\n{text}" if timed else text
+    try:
+        Ed25519PublicKey.from_public_bytes(key).verify(payload[12 if timed else 4:],
+                                                       message.encode())
+    except (InvalidSignature, ValueError):
+        return None
+    return seconds
+
+
+def _open_head(note: str, cluster_key: str, keys: dict[int, bytes]) -> Head:
+    """Reads a head, and checks that a majority of the keys has signed it."""
+    text, signatures = _parse_note(note)
+    _need(text.count("\n") == 3, "a head has three lines: cluster key, size and root")
+    origin, size, root, _ = text.split("\n")
+    _need(origin == cluster_key, "the head belongs to another cluster")
+    head = Head(_number(size), _base64(root), {}, len(keys), note)
+    _need(len(head.root) == 32, "the root of a head is malformed")
+    for node, key in keys.items():
+        name = f"{origin}/{node}"
+        key_id = _sha(name.encode(), b"\n\4", key)[:4]
+        for payload in sorted(p for by, p in signatures if by == name and p.startswith(key_id)):
+            seconds = _signed_at(key, text, payload, timed=True)
+            _need(seconds is not None, f"the signature of node {node} is wrong")
+            head.signed[node] = seconds or 0
+    _need(len(head.signed) > len(keys) // 2,
+          f"{len(head.signed)} of {len(keys)} members signed the head, which is no majority")
+    return head
+
+
+def _unconfirmed(step: _Step) -> ProofError:
+    return ProofError(
+        f"the block at slot {step.block.slot} names keys that no key known to you confirms, as"
+        " after `cairn restore`, `cairn recover` or `cairn key recover`. If that command printed"
+        f" the same value for your operator, add --accept-recovery {step.name}", step.name)
+
+
+def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> Head:
+    """Follows the changes of signers from the cluster key to the head at the end of the file."""
+    legs, steps_left = reader.number(4), MAX_LEGS
+    _need(0 < legs <= MAX_LEGS, "the proof does not say who signs heads")
+    signers = _Signers()
+    before: Optional[Head] = None
+    for leg in range(legs):
+        note, path, count = _decode(reader.string()), reader.path(), reader.number(4)
+        steps_left -= count
+        _need(steps_left >= 0 and (not note) == (leg == legs - 1), "the proof is malformed")
+        steps = [_Step(reader) for _ in range(count)]
+        given = 0  # The user knows the hashes of so many steps, which need no signatures.
+        if before is None:
+            _need(steps and cluster_key == "cairn/" + steps[0].block.hash.hex(),
+                  "the proof does not begin with the block of the cluster key: it belongs to"
+                  " another cluster")
+            if count > 1 and steps[1].is_renewal and steps[1].name not in accepted:
+                raise _unconfirmed(steps[1])
+            signers.take(steps[0])
+            given = 1
+        doubtful = steps[given] if given < count else None
+        if doubtful and doubtful.name in accepted:
+            signers.take(doubtful, accepted=True)
+            given, doubtful = given + 1, None
+        try:
+            head = _open_head(note or last_note, cluster_key, signers.keys)
+        except ProofError:
+            if doubtful and signers.is_recovery(doubtful):
+                raise _unconfirmed(doubtful) from None
+            raise
+        _need(before.size < head.size if before else not path, "the heads are out of order")
+        if before:
+            _check_continues(before.size, before.root, head, path)
+        for step in steps[given:]:
+            signers.take(step)
+        for step in steps:
+            _check_included(step.block, head, step.path)
+        before = head
+    return _open_head(last_note, cluster_key, signers.keys)
+
+
+def _bare_text(data: bytes) -> str:
+    """Removes what mail programs and editors add around lines, where a proof has nothing."""
+    _need(len(data) <= MAX_FILE_BYTES, "the file is too large for a proof")
+    if data.startswith(codecs.BOM_UTF16_BE) or data[:1] == b"\0":
+        text = _decode(data, "utf-16-be")
+    else:
+        is_wide = data.startswith(codecs.BOM_UTF16_LE) or data[1:2] == b"\0"
+        text = _decode(data, "utf-16-le" if is_wide else "utf-8")
+    end = "\n" if "\n" in text else "\r"
+    lines = text.removeprefix("\ufeff").strip(" \t\r\n").split(end, MAX_LINES)
+    text = "\n".join(line.removeprefix("\ufeff").strip(" \t\r") for line in lines) + "\n"
+    _need(len(lines) <= MAX_LINES and len(text.encode()) <= MAX_PROOF_BYTES,
+          "the file is too large for a proof")
+    return text
+
+
+def _trusted(cluster_key: str, recoveries: Iterable[str]) -> tuple[str, set[str]]:
+    key, *names = (word.strip("\ufeff \t\r\n") for word in (cluster_key, *recoveries))
+    if not re.fullmatch("cairn/[0-9a-f]{64}", key):
+        raise UsageError("give the cluster key: the line cairn/... that `cairn key` prints")
+    if not all(re.fullmatch("[0-9]+:[0-9a-fA-F]{64}", name) for name in names):
+        raise UsageError("a recovery is written SLOT:HASH, as `cairn restore` prints it")
+    return key, {name.lower().lstrip("0") for name in names}
+
+
+def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = ()) -> Proven:
+    """Returns what the bytes of a proof file prove, or raises ProofError.
+
+    `cluster_key` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH
+    that `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust."""
+    cluster_key, accepted = _trusted(cluster_key, recoveries)
+    top, gap, note = _bare_text(data).partition("\n\n")
+    lines = top.split("\n")
+    _need(gap and len(lines) >= 3 and lines[0] == "c2sp.org/tlog-proof@v1"
+          and lines[1].startswith("extra ") and lines[2].startswith("index "),
+          "this is not a proof file, or it is cut off")
+    reader, slot = _Reader(_base64(lines[1][6:])), _number(lines[2][6:])
+    path = [_base64(line) for line in lines[3:]]
+    _need(all(len(digest) == 32 for digest in path), "a line of hashes is malformed")
+    _need(reader.raw(8) == b"cairnprf", "this proof was not made by cairn")
+    version, kind = reader.number(1), reader.number(1)
+    _need(version == 1 and kind in (RECEIPT, HEAD), "the proof is newer than this verifier")
+    head = _walk(reader, cluster_key, note, accepted)
+    block, request = _read_block(reader), None
+    _need(block.slot == slot, f"the block is at slot {block.slot}, and the proof says {slot}")
+    _check_included(block, head, path)
+    if kind == RECEIPT:
+        request = _read_request(reader, block)
+    else:
+        size, root, path = reader.number(8), reader.raw(32), reader.path()
+        if size or any(root) or path:
+            _check_continues(size, root, head, path)
+    reader.end()
+    return Proven(block, request, head)
+
+
+def _time_text(micros: int) -> str:
+    try:
+        moment = datetime.datetime(1970, 1, 1) + datetime.timedelta(microseconds=micros)
+    except OverflowError:
+        return "after the year 9999"
+    return f"{moment:%Y-%m-%d %H:%M:%S} UTC"
+
+
+def describe(proven: Proven) -> list[tuple[str, str]]:
+    """Returns labels and lines for people."""
+    block, head = proven.block, proven.head
+    lines = [("request", proven.request.text), ("", CAVEAT)] if proven.request else []
+    return lines + [
+        ("block", f"slot {block.slot}, {_time_text(block.time)}, {block.hash.hex()}"),
+        ("head", f"{head.size} blocks, signed by {len(head.signed)} of {head.members} members,"
+                 f" {_time_text(head.time * 10**6)}")]
+
+
+def _read(path: str, most: int) -> bytes:
+    try:
+        with open(path, "rb") as file:
+            return file.read(most + 1)
+    except OSError as error:
+        raise UsageError(f"can't read {quote(os.fsencode(path))}: {error.strerror}") from None
+
+
+def _check_witness(vkey: str, head: Head) -> None:
+    try:
+        name, key_id, encoded = vkey.strip("\ufeff \t\r\n").split("+", 2)
+        typed = _base64(encoded)
+        _need(len(typed) == 33 and typed[0] in (1, 4)
+              and key_id == _sha(name.encode(), b"\n", typed)[:4].hex(), "")
+    except (ValueError, ProofError):
+        raise UsageError("--witness takes a C2SP verifier key: name+id+key") from None
+    text, signatures = _parse_note(head.note)
+    _need(any(_signed_at(typed[1:], text, payload, timed=typed[0] == 4) is not None
+              for by, payload in signatures if (by, payload[:4].hex()) == (name, key_id)),
+          f"the witness {name} did not sign its head")
+
+
+def _author_of(who: str) -> bytes:
+    """`who` is the public key of a client, or the name of a client without a key."""
+    is_key = re.fullmatch("[A-Za-z0-9+/]{43}=", who)
+    return (base64.b64decode(who) if is_key else _sha(b"cairn client ", os.fsencode(who)))[:16]
+
+
+def _check_demands(options: argparse.Namespace, proven: Proven) -> None:
+    _need(options.slot in (None, proven.block.slot), f"the proof is for slot {proven.block.slot}")
+    _need(options.max_age is None or proven.head.time + options.max_age >= int(time.time()),
+          f"its head was signed {_time_text(proven.head.time * 10**6)}, which is too long ago")
+    if options.witness:
+        _check_witness(options.witness, proven.head)
+    request = proven.request
+    if (options.author, options.key, options.value) == (None, None, None):
+        return
+    if request is None:
+        raise UsageError("--author, --key and --value apply to a receipt, and this is a head")
+    _need(options.author is None or request.author == _author_of(options.author),
+          "the request is by another client; if that client has a key, give the key")
+    if request.op == TXN and (options.key, options.value) != (None, None):
+        raise UsageError("--key and --value apply to a receipt for one key, not a transaction")
+    _need(options.key is None or request.key == os.fsencode(options.key),
+          f"the receipt is for the key {quote(request.key)}")
+    _need(options.value is None or request.digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
+          "the value in the receipt differs from the content of the file")
+
+
+def _bytes_json(data: Optional[bytes]) -> Any:
+    try:
+        return None if data is None else data.decode()
+    except UnicodeDecodeError:
+        return {"base64": base64.b64encode(data or b"").decode()}
+
+
+def _proven_json(proven: Proven) -> dict[str, Any]:
+    block, request, head = proven.block, proven.request, proven.head
+    return {
+        "slot": block.slot, "index": request.index if request else None,
+        "block": block.hash.hex(), "time": block.time,
+        "request": request and {
+            "op": OPERATIONS.get(request.op), "key": _bytes_json(request.key),
+            "value": _bytes_json(request.value), "value_sha256": request.digest.hex(),
+            "text": request.text},
+        "size": head.size, "members": head.members,
+        "signers": [{"node": node, "time": at * 10**6} for node, at in sorted(head.signed.items())]}
+
+
+def _judge(options: argparse.Namespace, path: str) -> int:
+    """Prints the verdict on one file, and returns its exit code."""
+    name = path if path.isprintable() else quote(os.fsencode(path))
+    try:
+        proven = verify(_read(path, MAX_FILE_BYTES), options.cluster_key, options.accept_recovery)
+        _check_demands(options, proven)
+    except (ProofError, UsageError) as error:
+        code, kind = (2, "usage") if isinstance(error, UsageError) else (6, "integrity")
+        if options.json:
+            print(json.dumps({"file": path, "ok": False, "error": kind, "message": str(error)}))
+        else:
+            print(f"cairn_verify.py: {name}: {error}", file=sys.stderr)
+        return code
+    if options.json:
+        print(json.dumps({"file": path, "ok": True, "error": None, **_proven_json(proven)}))
+    else:
+        print(f"{name} holds", *(f"  {label:9}{line}" for label, line in describe(proven)),
+              sep="\n")
+    return 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description="Verifies cairn's receipts and heads offline.")
+    add = parser.add_argument
+    add("files", nargs="+", metavar="FILE")
+    add("--cluster-key", metavar="KEY", default=os.environ.get("CAIRN_CLUSTER_KEY", ""),
+        help="the line that `cairn key` prints (default: $CAIRN_CLUSTER_KEY)")
+    add("--accept-recovery", metavar="SLOT:HASH", action="append", default=[],
+        help="trust the keys that `cairn restore` or `cairn recover` created in this block")
+    add("--key", help="the receipt must be for this key")
+    add("--value", metavar="FILE", help="the receipt must be for the value in this file")
+    add("--author", metavar="CLIENT",
+        help="the receipt must name this writer: its public key, or its name if it has no key")
+    add("--slot", type=int, help="the proof must be for this slot")
+    add("--max-age", type=int, metavar="SECONDS", help="the head must be at most this old")
+    add("--witness", metavar="VKEY", help="this witness must also have signed the head")
+    add("--json", action="store_true", help="print one JSON object for each file")
+    options = parser.parse_intermixed_args()
+    codes = [_judge(options, path) for path in options.files]
+    return next(filter(None, codes), 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

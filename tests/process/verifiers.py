@@ -1,0 +1,58 @@
+"""Runs proof files through `cairn prove verify`, cairn_verify.py and verify.mjs."""
+
+import functools
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+from cluster import PROGRAM, clean_environment
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+@functools.cache
+def python_verifier():
+    """The command. Debian installs `cryptography` only for its own Python."""
+    for python in (sys.executable, "/usr/bin/python3"):
+        if subprocess.run([python, "-c", "import cryptography"], capture_output=True).returncode:
+            continue
+        return [python, "-B", ROOT / "src/verifiers/cairn_verify.py"]
+    raise AssertionError("install python3-cryptography")
+
+
+def _verdicts(command, count, has_code=True):
+    done = subprocess.run(command, capture_output=True, env=clean_environment(), timeout=300)
+    verdicts = [json.loads(line) for line in done.stdout.splitlines()]
+    code = 6 if has_code and not all(verdict["ok"] for verdict in verdicts) else 0
+    assert (len(verdicts), done.returncode) == (count, code), (command[0], done.stderr)
+    return verdicts
+
+
+def _facts(verdict):
+    digest = (verdict.get("request") or {}).get("value_sha256")
+    return digest, *(verdict.get(name) for name in "ok slot index block size members".split())
+
+
+def judge(files, cluster_key, recoveries=()):
+    """Returns the Python verifier's JSON for each file, and asserts that all three agree."""
+    with tempfile.TemporaryDirectory() as folder:
+        paths = [pathlib.Path(folder) / str(number) for number in range(len(files))]
+        for path, file in zip(paths, files):
+            path.write_bytes(file)
+        words = ["--json", "--cluster-key", cluster_key, *paths]
+        words += [f"--accept-recovery={name}" for name in recoveries]
+        native = _verdicts([PROGRAM, "prove", "verify", *words], len(files))
+        python = _verdicts([*python_verifier(), *words], len(files))
+        script = ["node", ROOT / "tests/proofs/run_verify.mjs", cluster_key, *recoveries, "--"]
+        node = _verdicts([*script, *paths], len(files), has_code=False)
+    for file, *three in zip(files, native, python, node):
+        assert len(set(map(_facts, three))) == 1, (str(three)[:3000], file[:5000])
+        texts = [(verdict.get("request") or {}).get("text") for verdict in three[1:]]
+        assert texts[0] == texts[1], texts
+    return python
+
+
+def holds(file, cluster_key, recoveries=()):
+    return judge([file], cluster_key, recoveries)[0]["ok"]
