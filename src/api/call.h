@@ -92,6 +92,8 @@ struct ReceiptCall {
   /// To refresh a receipt: the encoded header of its block. The reply proves only this block, for which
   /// the node needs nothing but its history. An older node sends the whole receipt.
   std::string header = {};
+  /// With `key`: the request that changed the key at this revision. 0: the last one in the block.
+  Revision revision = 0;
 };
 
 /// One step of a backup. The reply is a BackupPart. After each step but kDone, the node keeps its base where

@@ -72,6 +72,23 @@ CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char*
   return verb->add_option(name, *node, what)->check(CLI::Range(1U, kMaxNodes))->type_name("N");
 }
 
+CLI::Validator NotNegative() {
+  return CLI::Validator(
+      [](const std::string& word) {
+        return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
+      },
+      "");
+}
+
+CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
+                   const char* what) {
+  return verb
+      ->add_option_function<Revision>(
+          name, [words](const Revision& revision) { words->at = revision; }, what)
+      ->check(NotNegative())
+      ->type_name("REVISION");
+}
+
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what) {
   const auto take = [bytes](const CLI::results_t& typed) {
     *bytes = typed.at(0);

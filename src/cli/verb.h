@@ -72,6 +72,11 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
                   const std::string& what, const std::shared_ptr<Words>& words,
                   const std::function<int(const Invocation&, const Words&)>& run);
 CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char* what);
+/// CLI11 reads -1 as the greatest number.
+[[nodiscard]] CLI::Validator NotNegative();
+/// Adds an option that sets `words->at`.
+CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
+                   const char* what);
 /// Adds a key or value that is taken exactly as typed: the parser's conversion would change some.
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what);
 /// Refuses an empty word, such as a shell makes of a variable that is not set. `hint`: what to write instead.

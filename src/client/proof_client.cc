@@ -4,6 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "api/operation.h"
+#include "ops/find_write.h"
+
 namespace cairn::client {
 namespace {
 
@@ -146,11 +149,21 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
 }
 
 Result<HeadMemory::Met> ProofClient::ReceiptOf(const std::string& key, bool hash_only) {
-  const OperationResult entry = client_->GetEntry(key, 0);
-  return entry.ok()
-             ? Ask(api::ReceiptCall{
-                   .slot = entry.range.entries.front().slot, .key = key, .hash_only = hash_only})
-             : Status(entry.code, entry.message);
+  return ReceiptAt(key, 0, hash_only);
+}
+
+Result<HeadMemory::Met> ProofClient::ReceiptAt(const std::string& key, Revision at,
+                                               bool hash_only) {
+  if (Status valid = api::CheckKey(key); !valid.ok()) {
+    return valid;
+  }
+  ops::FindWrite write(key, at, Client::kTerms);
+  if (const OperationResult result = client_->Drive(write, [] { return true; }); !result.ok()) {
+    return Status(result.code, result.message);
+  }
+  api::ReceiptCall call = write.found();
+  call.hash_only = hash_only;
+  return Ask(call);
 }
 
 }  // namespace cairn::client

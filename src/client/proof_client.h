@@ -28,6 +28,9 @@ class ProofClient {
   [[nodiscard]] Result<HeadMemory::Met> Receipt(const api::ReceiptCall& call);
   /// Of the last write of the key. NotFound if there is no such key.
   [[nodiscard]] Result<HeadMemory::Met> ReceiptOf(const std::string& key, bool hash_only);
+  /// Of the put or delete that made the version which the key had at the revision (ops/find_write.h).
+  [[nodiscard]] Result<HeadMemory::Met> ReceiptAt(const std::string& key, Revision at,
+                                                  bool hash_only);
   /// The receipt under the newest head. The node needs only its history for that, not the block.
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
 

@@ -83,7 +83,8 @@ api::ReceiptCall Take(wire::ReceiptCall* from, FieldCheck& check) {
           .client = from->client(),
           .sequence = from->sequence(),
           .hash_only = from->hash_only(),
-          .header = std::move(*from->mutable_header())};
+          .header = std::move(*from->mutable_header()),
+          .revision = from->revision()};
 }
 
 api::BackupCall Take(const wire::BackupCall& from, FieldCheck& check) {

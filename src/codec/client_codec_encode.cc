@@ -108,6 +108,7 @@ void Put(const api::ReceiptCall& from, wire::Call& call) {
   to->set_sequence(from.sequence);
   to->set_hash_only(from.hash_only);
   to->set_header(from.header);
+  to->set_revision(from.revision);
 }
 
 void Put(const api::BackupCall& from, wire::Call& call) {

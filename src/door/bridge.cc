@@ -51,6 +51,8 @@ std::size_t CountedBytesOf(const api::ReplyBody& reply) {
     for (const BlockPtr& block : blocks->blocks) {
       bytes += block->encoded.size();
     }
+  } else if (const auto* proof = std::get_if<api::ProofFile>(&reply)) {
+    bytes = proof->text.size();
   }
   return bytes < kCountedReplyBytes ? 0 : bytes;
 }
@@ -67,7 +69,8 @@ bool NeedsRoom(const InboundCall& call) {
     return !range->count_only;
   }
   return std::holds_alternative<api::Read>(call.body) ||
-         std::holds_alternative<api::ChainCall>(call.body);
+         std::holds_alternative<api::ChainCall>(call.body) ||
+         std::holds_alternative<api::ReceiptCall>(call.body);
 }
 
 /// Leaves `from` empty. The two keep their memory.

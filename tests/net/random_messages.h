@@ -191,7 +191,8 @@ class RandomMessages {
                             true,
                             true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
-            api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h')}};
+            api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h'),
+                             Wide()}};
   }
 
   /// One reply of every type to a client.
@@ -457,7 +458,7 @@ inline auto Fields(const api::ChainPart& m) {
 }
 inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older, m.recover); }
 inline auto Fields(const api::ReceiptCall& m) {
-  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header);
+  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header, m.revision);
 }
 inline auto Fields(const api::BackupCall& m) {
   return std::tie(m.step, m.first, m.last, m.base, m.backup);

@@ -17,15 +17,6 @@ namespace {
 constexpr char kDashes[] =
     "Write -- before a KEY or VALUE that begins with a dash: cairn put -- -key -value";
 
-/// CLI11 reads -1 as the greatest number.
-CLI::Validator NotNegative() {
-  return CLI::Validator(
-      [](const std::string& word) {
-        return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
-      },
-      "");
-}
-
 int Get(const Invocation& verb, const Words& words) {
   const NodeId node = words.stale ? words.node : 0;
   const api::RangeCall& wanted = words.range;
@@ -105,14 +96,6 @@ void AddShownRange(CLI::App* get, const std::shared_ptr<Words>& words) {
           ->excludes(keys);
   get->add_flag("--descending", words->descending, "print a range in descending order")
       ->excludes(count);
-}
-
-void AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
-           const char* what) {
-  verb->add_option_function<Revision>(
-          name, [words](const Revision& revision) { words->at = revision; }, what)
-      ->check(NotNegative())
-      ->type_name("REVISION");
 }
 
 /// Adds what must hold for a change.

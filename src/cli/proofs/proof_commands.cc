@@ -124,11 +124,16 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
   if (!call.ok()) {
     return Reject(verb, "receipt", call.status());
   }
+  if (words.at == Revision{0}) {
+    return Reject(verb, "receipt",
+                  Status::Usage("revisions begin at 1; omit --at for the last write"));
+  }
   api::ReceiptCall wanted = call.value();
   wanted.hash_only = words.hash_only;
   client::ProofClient proofs(verb.client, trusted);
   Result<client::HeadMemory::Met> met =
-      words.key.empty() ? proofs.Receipt(wanted) : proofs.ReceiptOf(words.key, words.hash_only);
+      words.key.empty() ? proofs.Receipt(wanted)
+                        : proofs.ReceiptAt(words.key, words.at.value_or(0), words.hash_only);
   if (met.status().code() == Code::kCompacted && !words.archive.empty()) {
     met = ReceiptFromArchive(verb.client, &proofs, words.archive, wanted);
   }
@@ -288,10 +293,15 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("");
   receipt->add_option("FILE,-o,--out", words->file, "the file to write (default: standard output)")
       ->type_name("FILE");
-  receipt->add_option("--of", words->key, "prove the last write of KEY")->type_name("KEY");
+  CLI::Option* of =
+      receipt->add_option("--of", words->key, "prove the last write of KEY")->type_name("KEY");
+  CLI::Option* at =
+      AddAt(receipt, words, "--at", "prove the last put or delete of KEY up to this revision")
+          ->needs(of);
   receipt->add_flag("--hash-only", words->hash_only, "leave the value out; its hash stays");
   receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
-      ->type_name("DIR");
+      ->type_name("DIR")
+      ->excludes(at);
   AddNode(receipt, "--node", &words->node, "ask this node first");
   AddTrust(receipt, &words->trust);
 }

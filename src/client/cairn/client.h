@@ -240,6 +240,8 @@ class Client {
   Reply Put(const std::string& key, const std::string& value, std::string* receipt);
   /// The receipt of the last write of the key. kNotFound if there is no such key.
   Reply Receipt(const std::string& key, std::string* receipt);
+  /// The receipt of the put or delete that made the version which the key had at the revision.
+  Reply ReceiptAt(const std::string& key, std::uint64_t revision, std::string* receipt);
   /// Checks a receipt without a cluster, and sets `proven` if the reply is ok. `cluster_key`: the line
   /// that `cairn key` prints; get it from somebody you trust. kIntegrity: the message says what is wrong.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,

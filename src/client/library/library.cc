@@ -445,10 +445,15 @@ Client::Reply Client::Put(const std::string& key, const std::string& value, std:
 }
 
 Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
+  return ReceiptAt(key, 0, receipt);
+}
+
+Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
+                                std::string* receipt) {
   receipt->clear();
   Reply reply = Closed();
   impl_->Do([&](client::Client& client) {
-    const auto met = client::ProofClient(&client, {}).ReceiptOf(key, false);
+    const auto met = client::ProofClient(&client, {}).ReceiptAt(key, revision, false);
     *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
     reply = ReplyOf(met.status());
   });

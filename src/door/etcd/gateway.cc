@@ -13,6 +13,7 @@
 #include "door/etcd/methods.h"
 #include "door/etcd/probes.h"
 #include "door/etcd/watch_stream.h"
+#include "door/http/routes.h"
 #include "text/json.h"
 
 namespace cairn::door::etcd {
@@ -126,6 +127,8 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
   } else if (path == "/metrics") {
     exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
                     .body = port->facts.metrics() + port->calls.Text() + PortMetrics(*port)});
+  } else if (path == "/receipt") {
+    ServeRoute(*std::make_shared<Errand>(exchange, context.caller, nullptr, port->runner, nullptr));
   } else if (!procedure.empty() && request.method != "POST") {
     exchange->Send({.status = 405,
                     .type = kPlainText,

@@ -22,7 +22,8 @@ class Errand : public std::enable_shared_from_this<Errand> {
   /// Of the reply. The op for a large one begins when the server has room for it.
   enum Size : std::uint8_t { kSmall, kLarge };
 
-  /// `facts`, `runner` and `feed` must outlive the errand.
+  /// `facts`, `runner` and `feed` must outlive the errand. For /receipt, which the etcd port serves too,
+  /// `facts` and `feed` may be null.
   Errand(net::http::ExchangePtr exchange, CallerPtr caller, const HttpFacts* facts, Runner* runner,
          Feed* feed);
 

@@ -21,6 +21,7 @@
 #include "json/entry_json.h"
 #include "json/status_json.h"
 #include "ops/call.h"
+#include "ops/find_write.h"
 #include "ops/scan.h"
 #include "ops/write.h"
 #include "text/text.h"
@@ -321,6 +322,33 @@ void ServeHistory(Errand& errand) {
       [&errand](const api::RangePart& part) { SendEntries(errand, part, true); }, Errand::kLarge);
 }
 
+void SendReceipt(Errand& errand, api::ProofFile& proof) {
+  Reply reply = TextReply(200, std::move(proof.text));
+  reply.headers.emplace_back("Content-Disposition", "attachment; filename=\"receipt.tlog-proof\"");
+  errand.Send(std::move(reply));
+}
+
+void ServeReceipt(Errand& errand) {
+  const std::string key = errand.request().Parameter("key").value_or("");
+  const Result<std::uint64_t> revision = NumberIn(errand.request(), "revision", 0);
+  const Result<std::uint64_t> hash_only = NumberIn(errand.request(), "hash_only", 0);
+  if (Refuses(errand, {api::CheckKey(key), revision.status(), hash_only.status()})) {
+    return;
+  }
+  errand.Run(std::make_unique<ops::FindWrite>(key, revision.value()), Errand::kSmall,
+             [&errand, hides = hash_only.value() != 0](ops::FindWrite& write) {
+               if (Refuses(errand, {write.status()})) {
+                 return;
+               }
+               api::ReceiptCall call = write.found();
+               call.hash_only = hides;
+               AskFor<api::ProofFile>(
+                   errand, std::move(call),
+                   [&errand](api::ProofFile& proof) { SendReceipt(errand, proof); },
+                   Errand::kLarge);
+             });
+}
+
 void SendOutcome(Errand& errand, ops::Write& write) {
   const api::Answer& answer = write.answer();
   if (answer.code == Code::kConditionFailed) {
@@ -404,6 +432,7 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/block", ServeBlock},
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
+      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only"}},
       {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
       {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},

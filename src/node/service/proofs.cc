@@ -38,15 +38,18 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
     // A request that names the key may have lost its condition, or be a copy of an older one.
     const kv::Changes changes(block, machine.EffectsOf(block.slot()));
     const std::vector<kv::Change>& all = changes.all();
-    const auto last = std::find_if(all.rbegin(), all.rend(), [&call](const kv::Change& change) {
-      return change.key == call.key;
+    const auto is_wanted = [&call](Revision revision) {
+      return call.revision == 0 || revision == call.revision;
+    };
+    const auto last = std::find_if(all.rbegin(), all.rend(), [&](const kv::Change& change) {
+      return change.key == call.key && is_wanted(change.revision);
     });
     const auto after =
         static_cast<std::size_t>(all.rend() - last);  // later pieces stand from here on
     const std::vector<kv::PieceSpan>& pieces = changes.pieces();
     for (std::size_t end = pieces.size(); end > 0 && pieces[end - 1].at >= after; --end) {
       const kv::PieceSpan& piece = pieces[end - 1];
-      if (piece.MayHave(call.key) &&
+      if (is_wanted(piece.revision) && piece.MayHave(call.key) &&
           machine.PieceOf(block.slot(), end - 1)->Find(call.key) != nullptr) {
         return piece.place;
       }

@@ -198,11 +198,12 @@ export class Cluster extends EventTarget {
   badge(id) { return badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state); }
 
   /** Asks a node, and returns its JSON. The error of a refusal is the node's sentence. */
-  async ask(path, options = {}, node = this.voice) {
-    if (!node) {
-      throw new Error('No node answers.');
-    }
-    return answer(await request(`${node.url}${path}`, options));
+  async ask(path, options = {}, node = this.voice) { return answer(await send(node, path, options)); }
+
+  /** Like ask, for a reply that is a file. */
+  async download(path) {
+    const reply = await send(this.voice, path, {});
+    return reply.ok ? reply.blob() : answer(reply);
   }
 
   async askDev(path) { return answer(await request(`${this.dev}${path}`, { method: 'POST' })); }
@@ -214,6 +215,13 @@ export function urlsOf(nodes, origin) {
   const near = (node) => proxies(node).find((url) => new URL(url).origin === origin);
   const outside = nodes.some(near);
   return nodes.map((node) => [node.id, (outside && node.url && (near(node) ?? proxies(node)[0])) || node.url]);
+}
+
+function send(node, path, options) {
+  if (!node) {
+    throw new Error('No node answers.');
+  }
+  return request(`${node.url}${path}`, options);
 }
 
 async function answer(reply) {

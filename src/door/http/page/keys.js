@@ -2,6 +2,7 @@
 
 import { $, bytes, clock, count, encoded, h, plural, put, shown, toBytes } from './dom.js';
 import { lineEndsOf, stored } from './lines.js';
+import { receiptButton } from './receipt.js';
 import { putWithCare } from './write.js';
 
 const SHOWN_TEXT = 120;
@@ -132,7 +133,8 @@ export class Keys {
         h('ol', { class: 'line' }, entries.map((entry) => h('li', {},
           h('time', {}, entry.time ? clock(entry.time / 1000) : 'unknown'),
           h('span', {}, entry.deleted ? h('i', {}, 'deleted') : h('span', { class: 'value' }, cut(shown(entry.value), SHOWN_VALUE)),
-            h('small', {}, `block ${count(entry.slot)}`)))))]);
+            h('small', {}, `block ${count(entry.slot)}, revision ${entry.revision}`),
+            receiptButton(this.cluster, key, entry.revision)))))]);
   }
 }
 

@@ -1,0 +1,98 @@
+"""An auditor opens verify.html from the disk, and a user gets a receipt on a node's page.
+
+    tests/acceptance/verifier.py                  part of scripts/acceptance.sh
+    tests/acceptance/verifier.py --pictures DIR   also leaves screenshots in the folder
+
+packages: chromium chromium-driver
+"""
+
+import pathlib
+import sys
+import tempfile
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process"), str(HERE.parent / "proofs")]
+
+import attacks  # noqa: E402
+from case import ProcessTest  # noqa: E402
+from chain import Chain  # noqa: E402
+from cluster import PROGRAM  # noqa: E402
+from ports import Ports  # noqa: E402
+from webdriver import Browser  # noqa: E402
+
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+class InTheBrowser(ProcessTest):
+    pictures = None
+
+    def setUp(self):
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        self.browser = self.enterContext(Browser(ports[0]))
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def picture(self, name):
+        if self.pictures:
+            self.browser.picture(f"{self.pictures}/{name}.png", whole=True)
+
+    def reads(self, selector, text):
+        script = "return document.querySelector(arguments[0])?.innerText.includes(arguments[1])"
+        self.browser.wait(f"{selector} shows {text}", script, selector, text)
+
+    def choose(self, files, key):
+        """Returns the class of each file's verdict."""
+        self.browser.open((pathlib.Path(PROGRAM).resolve().parent / "verify.html").as_uri())
+        for name, file in files.items():
+            (self.folder / name).write_text(file, "utf-8", newline="")
+        self.browser.type("#key", key)
+        self.browser.type("#files", "\n".join(str(self.folder / name) for name in files))
+        return self.browser.wait("each file has a verdict", """
+            const all = [...document.querySelectorAll('#verdicts section')];
+            return all.length === arguments[0] && all.map((one) => one.className)""", len(files))
+
+    def test_the_page_on_the_disk_accepts_what_is_right_and_refuses_every_forgery(self):
+        cases = list(attacks.all_cases())
+        for key in {case[2] for case in cases}:
+            some = {name: (file, holds) for name, file, of, holds in cases if of == key}
+            verdicts = self.choose({name: file for name, (file, _) in some.items()}, key)
+            self.assertEqual(dict(zip(some, verdicts)),
+                             {name: "holds" if ok else "fails" for name, (_, ok) in some.items()})
+
+    def test_an_auditor_gives_the_key_and_accepts_a_recovery(self):
+        chain = Chain(color=MARKUP.encode())
+        files = {"put.proof": chain.early(), "transaction.proof": chain.early(slot=21),
+                 "after-a-restore.proof": chain.recovered()}
+        self.assertEqual(self.choose(files, "cairn/"), [""] * 3)
+        self.reads("#verdicts", "Give the cluster key")
+        self.assertEqual(self.choose(files, chain.origin), ["holds", "holds", "fails"])
+        self.reads("#verdicts", MARKUP)
+        self.picture("verify")
+        recovery = "90:" + chain.blocks[90].hash.hex()
+        self.reads(".fails", recovery)
+        self.browser.type("#recoveries", "--accept-recovery " + recovery)
+        self.reads("#verdicts", '"after-a-restore.proof" holds')
+
+    def test_each_version_on_the_page_of_a_node_has_a_receipt(self):
+        cluster = self.make_cluster(3, http=True).form()
+        for value in (MARKUP, "green"):
+            cluster.put("color", value)
+        self.browser.open(f"http://127.0.0.1:{cluster.http_port(1)}/")
+        self.browser.run("document.querySelector('#keys').scrollIntoView()")
+        self.reads("#keys tbody", "color")
+        self.browser.run("document.querySelector('#keys tbody button').click()")
+        self.reads("#keys .detail", "2 versions")
+        for place, value in ((2, MARKUP), (1, "green")):
+            version = f"#keys .line li:nth-child({place})"
+            self.browser.click(f"{version} .prove")
+            self.reads(f"{version} .receipt", "Verified in this browser")
+            self.reads(f"{version} .receipt", f'put "color" = "{value}"')
+        self.picture("page")
+
+
+if __name__ == "__main__":
+    if "--pictures" in sys.argv:
+        InTheBrowser.pictures = pathlib.Path(sys.argv.pop()).resolve()
+        InTheBrowser.pictures.mkdir(exist_ok=True)
+    unittest.main(argv=[word for word in sys.argv if not word.startswith("--")])

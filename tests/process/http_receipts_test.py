@@ -1,0 +1,91 @@
+"""GET /receipt at both HTTP ports."""
+
+import hashlib
+import json
+import pathlib
+import re
+import subprocess
+
+from case import ProcessTest
+from tokens_test import WithTokens, encoded
+from verifiers import ROOT, judge, python_verifier
+
+LARGEST_VALUE = 1552 << 10
+
+
+class HttpReceipts(WithTokens, ProcessTest):
+    def ports(self):
+        return self.cluster.http_port(1), self.cluster.etcd_port(1)
+
+    def write(self, path, value=b""):
+        status, reply = self.ask(path, "admin", value)
+        self.assertEqual(status, 200, reply)
+        return json.loads(reply)["revision"]
+
+    def proven(self, queries):
+        """What the receipts for these queries prove, at both ports."""
+        replies = [self.ask(f"/receipt?{query}", "admin", port=port)
+                   for port in self.ports() for query in queries]
+        self.assertEqual([reply for reply in replies if reply[0] != 200], [])
+        key = self.cluster.cairn("key").text.strip()
+        verdicts = judge([text.encode() for _, text in replies], key)
+        self.assertEqual([verdict for verdict in verdicts if not verdict["ok"]], [])
+        requests = [verdict["request"] for verdict in verdicts]
+        self.assertEqual(requests[:len(queries)], requests[len(queries):])
+        return requests[:len(queries)]
+
+    def test_each_version_and_each_delete_has_a_receipt(self):
+        first = self.write("/put?key=k", b"1")
+        other = self.write("/put?key=large", bytes(LARGEST_VALUE))
+        second = self.write(f"/put?key=k&revision={first}", b"2")
+        gone = self.write("/del?key=k")
+        requests = self.proven([f"key=k&revision={at}" for at in (first, other, second, gone)])
+        self.assertEqual([request["text"] for request in requests], [
+            'put "k" = "1"', 'put "k" = "1"',
+            f'txn if revision("k") = {first} then put "k" = "2" else nothing', 'del "k"'])
+        shown, hidden = self.proven(["key=large", "key=large&hash_only=1"])
+        self.assertEqual((len(shown["value"]), hidden["value"]), (LARGEST_VALUE, None))
+        self.assertEqual(hidden["value_sha256"], hashlib.sha256(bytes(LARGEST_VALUE)).hexdigest())
+
+    def test_refusals_have_a_status_and_a_reason(self):
+        self.write("/put?key=billing/1", b"1")
+        old = self.write("/put?key=secret", b"1")
+        self.write("/put?key=secret", b"2")
+        newest = self.write("/put?key=late", b"1")
+        both = {"success": [{"request_put": {"key": encoded(key), "value": encoded("3")}}
+                            for key in ("billing/2", "other")]}
+        etcd = self.cluster.etcd_port(1)
+        self.assertEqual(self.ask("/v3/kv/txn", "admin", json.dumps(both).encode(), etcd)[0], 200)
+        self.assertEqual(self.cluster.cairn("compact", str(old + 1)).code, 0)
+        for port in self.ports():
+            for query, who, status, reason in (
+                ("key=billing/1", "billing", 200, "c2sp.org/tlog-proof"),
+                ("key=billing/1", None, 401, "token"),
+                ("key=secret", "billing", 403, "billing"),
+                ("key=billing/2", "billing", 403, "all of its keys"),
+                ("key=none", "admin", 404, "name a revision"),
+                (f"key=late&revision={newest - 1}", "admin", 404, "no version up to"),
+                ("key=late&revision=999", "admin", 400, "has not reached revision 999"),
+                (f"key=secret&revision={old}", "admin", 410, "compacted"),
+                ("key=late&revison=2", "admin", 400, "revision"),
+                ("key=late&revision=x", "admin", 400, "revision"),
+                ("", "admin", 400, "the key is empty"),
+            ):
+                got, text = self.ask(f"/receipt?{query}", who, port=port)
+                self.assertEqual((got, reason in text), (status, True), (query, text))
+            self.assertEqual(self.ask("/receipt?key=late", "admin", b"", port)[0], 405)
+
+
+class ReceiptInPython(ProcessTest):
+    def test_the_example_of_the_manual_keeps_and_verifies_a_receipt(self):
+        cluster = self.make_cluster(3, etcd=True).form()
+        page = (ROOT / "docs/use/proofs.md").read_text("utf-8")
+        example = re.search(r"```python\n(.*?)```", page, re.S)[1]
+        example = example.replace("127.0.0.1:2379", f"127.0.0.1:{cluster.etcd_port(2)}")
+        python, _, verifier = python_verifier()
+        done = subprocess.run(
+            [python, "-B", "-c", example], cwd=cluster.directory, capture_output=True, text=True,
+            env={"PYTHONPATH": str(verifier.parent),
+                 "CAIRN_CLUSTER_KEY": cluster.cairn("key").text.strip()})
+        self.assertEqual(done.stdout, 'put "contract" = "signed"\n', done.stderr)
+        self.assertTrue(pathlib.Path(cluster.directory, "contract.proof").exists())
