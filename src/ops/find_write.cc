@@ -39,7 +39,9 @@ void FindWrite::Advance() {
     Read(api::View::kVersions, at_);
   } else {
     End(Status::NotFound("the key " + text::Quote(key_) + " has no version up to revision " +
-                         std::to_string(at_) + "; `cairn history` lists its versions"));
+                         std::to_string(at_) +
+                         (part.compacted == 0 ? "" : " that is not compacted") +
+                         "; `cairn history` lists its versions"));
   }
 }
 

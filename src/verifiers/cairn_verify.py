@@ -16,6 +16,7 @@ import binascii
 import codecs
 import datetime
 import hashlib
+import io
 import json
 import os
 import re
@@ -40,13 +41,14 @@ MAX_LEGS = 20_000
 MAX_SIGNATURE_BYTES = 256 << 10
 MAX_KEY_BYTES = 4 << 10
 MAX_VALUE_BYTES = 1552 << 10
-MAX_OPERATIONS = 128
+MAX_TXN_ELEMENTS = 384
+MAX_TXN_DEPTH = 128
 MAX_NODES = 9
 QUOTED_BYTES = 200
 CAVEAT = "this receipt shows that the request was decided, not that it took effect"
 
 RECEIPT, HEAD = 1, 3
-PUT, DELETE, TXN, IDENTIFY = 1, 2, 3, 20
+PUT, DELETE, TXN, REVOKE, IDENTIFY = 1, 2, 3, 5, 20
 OPERATIONS = dict(enumerate("put del txn lease revoke compact".split(), 1)) | dict(enumerate(
     "genesis form readmit recover identify version members retain checkpoint prune skip".split(),
     16))
@@ -190,7 +192,7 @@ class _Transaction(_Reader):
 
     def __init__(self, data: bytes) -> None:
         super().__init__(data)
-        self.committed, self.copied = hashlib.sha256(), 0
+        self.committed, self.copied, self.elements = hashlib.sha256(), 0, 0
         _need(self.number(1) in (1, 2), "the transaction is newer than this verifier")
         self.text = self.branches(0)
         self.end()
@@ -214,6 +216,7 @@ class _Transaction(_Reader):
         keys, field, relation = self.keys(), self.number(1), self.number(1)
         _need(field in FIELDS and relation in RELATIONS, "the transaction is malformed")
         operand = self.value() if FIELDS[field] == "value" else self.number(8)
+        operand = f"{operand:016x}" if FIELDS[field] == "lease" else operand
         return f"{FIELDS[field]}({keys}) {RELATIONS[relation]} {operand}"
 
     def operation(self, depth: int) -> str:
@@ -224,16 +227,17 @@ class _Transaction(_Reader):
         if kind == 2:
             key, lease, flags = quote(self.string()), self.number(8), self.number(1)
             value = "its value" if flags & 2 else self.value()
-            return f"put {key} = {value}" + (f" with lease {lease}" if lease else "")
+            return f"put {key} = {value}" + (f" with lease {lease:016x}" if lease else "")
         if kind == 3:
             keys, _ = self.keys(), self.number(1)
             return f"del {keys}"
-        _need(kind == 4 and depth < MAX_OPERATIONS, "the transaction is malformed")
+        _need(kind == 4 and depth < MAX_TXN_DEPTH, "the transaction is malformed")
         return f"({self.branches(depth + 1)})"
 
     def count(self) -> range:
         count = self.number(4)
-        _need(count <= MAX_OPERATIONS, "the transaction is malformed")
+        self.elements += count
+        _need(self.elements <= MAX_TXN_ELEMENTS, "the transaction is malformed")
         return range(count)
 
     def branches(self, depth: int) -> str:
@@ -317,6 +321,7 @@ def _read_request(reader: _Reader, block: Block) -> Request:
     else:
         digest = _sha(value)
         text += f" = {quote(value)}" if op == PUT else ""
+        text += f" {value[:8][::-1].hex()}" if op == REVOKE else ""
     leaf = before_value + b"\x20\0\0\0" + digest
     _need(_root(index, block.count, leaf, reader.path()) == block.root,
           f"the request is not in the block at slot {block.slot}")
@@ -430,7 +435,7 @@ def _unconfirmed(step: _Step) -> ProofError:
 def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> Head:
     """Follows the changes of signers from the cluster key to the head at the end of the file."""
     legs, steps_left = reader.number(4), MAX_LEGS
-    _need(0 < legs <= MAX_LEGS, "the proof does not say who signs heads")
+    _need(0 < legs <= MAX_LEGS, "the proof has no list of signers")
     signers = _Signers()
     before: Optional[Head] = None
     for leg in range(legs):
@@ -447,15 +452,15 @@ def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str])
                 raise _unconfirmed(steps[1])
             signers.take(steps[0])
             given = 1
-        doubtful = steps[given] if given < count else None
-        if doubtful and doubtful.name in accepted:
-            signers.take(doubtful, accepted=True)
-            given, doubtful = given + 1, None
+        candidate = steps[given] if given < count else None
+        if candidate and candidate.name in accepted:
+            signers.take(candidate, accepted=True)
+            given, candidate = given + 1, None
         try:
             head = _open_head(note or last_note, cluster_key, signers.keys)
         except ProofError:
-            if doubtful and signers.is_recovery(doubtful):
-                raise _unconfirmed(doubtful) from None
+            if candidate and signers.is_recovery(candidate):
+                raise _unconfirmed(candidate) from None
             raise
         _need(before.size < head.size if before else not path, "the heads are out of order")
         if before:
@@ -574,7 +579,7 @@ def _check_demands(options: argparse.Namespace, proven: Proven) -> None:
     _need(options.slot in (None, proven.block.slot), f"the proof is for slot {proven.block.slot}")
     _need(options.max_age is None or proven.head.time + options.max_age >= int(time.time()),
           f"its head was signed {_time_text(proven.head.time * 10**6)}, which is too long ago")
-    if options.witness:
+    if options.witness is not None:
         _check_witness(options.witness, proven.head)
     request = proven.request
     if (options.author, options.key, options.value) == (None, None, None):
@@ -587,6 +592,8 @@ def _check_demands(options: argparse.Namespace, proven: Proven) -> None:
         raise UsageError("--key and --value apply to a receipt for one key, not a transaction")
     _need(options.key is None or request.key == os.fsencode(options.key),
           f"the receipt is for the key {quote(request.key)}")
+    _need(options.value is None or request.op != DELETE,
+          "the receipt is for a delete, which has no value")
     _need(options.value is None or request.digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
           "the value in the receipt differs from the content of the file")
 
@@ -632,6 +639,13 @@ def _judge(options: argparse.Namespace, path: str) -> int:
     return 0
 
 
+def _seconds(text: str) -> int:
+    found = re.fullmatch("([0-9]{1,19})([smhd]?)", text)
+    if not found:
+        raise argparse.ArgumentTypeError("write a time such as 90, 90s, 15m, 2h or 30d")
+    return int(found[1]) * {"m": 60, "h": 3600, "d": 86400}.get(found[2], 1)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description="Verifies cairn's receipts and heads offline.")
     add = parser.add_argument
@@ -645,10 +659,12 @@ def main() -> int:
     add("--author", metavar="CLIENT",
         help="the receipt must name this writer: its public key, or its name if it has no key")
     add("--slot", type=int, help="the proof must be for this slot")
-    add("--max-age", type=int, metavar="SECONDS", help="the head must be at most this old")
+    add("--max-age", type=_seconds, metavar="TIME", help="the head must be at most this old")
     add("--witness", metavar="VKEY", help="this witness must also have signed the head")
     add("--json", action="store_true", help="print one JSON object for each file")
     options = parser.parse_intermixed_args()
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")
     codes = [_judge(options, path) for path in options.files]
     return next(filter(None, codes), 0)
 

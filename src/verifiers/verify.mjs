@@ -14,7 +14,8 @@ const MAX_LEGS = 20000;
 const MAX_SIGNATURE_BYTES = 256 << 10;
 const MAX_KEY_BYTES = 4 << 10;
 const MAX_VALUE_BYTES = 1552 << 10;
-const MAX_OPERATIONS = 128;
+const MAX_TXN_ELEMENTS = 384;
+const MAX_TXN_DEPTH = 128;
 const MAX_NODES = 9;
 const QUOTED_BYTES = 200;
 const CAVEAT = 'this receipt shows that the request was decided, not that it took effect';
@@ -48,6 +49,7 @@ function need(condition, message) {
 
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 const same = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
+const leaseText = (id) => id.toString(16).padStart(16, '0');
 const utf8 = (text) => new TextEncoder().encode(text);
 
 function join(parts) {
@@ -146,6 +148,7 @@ class Transaction extends Reader {
   constructor(bytes) {
     super(bytes);
     this.values = [];
+    this.elements = 0;
     need([1, 2].includes(this.u8()), 'the transaction is newer than this verifier');
     this.text = this.branches(0);
     this.end();
@@ -163,7 +166,7 @@ class Transaction extends Reader {
 
   value() {
     const [begin, value] = [this.at, this.string()];
-    need(this.values.push({ begin, end: this.at }) <= 3 * MAX_OPERATIONS ** 2, 'the transaction is malformed');
+    this.values.push({ begin, end: this.at });
     return quote(value);
   }
 
@@ -176,7 +179,8 @@ class Transaction extends Reader {
   comparison() {
     const [keys, field, relation] = [this.keys(), FIELDS.get(this.u8()), RELATIONS.get(this.u8())];
     need(field && relation, 'the transaction is malformed');
-    return `${field}(${keys}) ${relation} ${field === 'value' ? this.value() : this.u64()}`;
+    const operand = field === 'value' ? this.value() : this.u64();
+    return `${field}(${keys}) ${relation} ${field === 'lease' ? leaseText(operand) : operand}`;
   }
 
   operation(depth) {
@@ -187,19 +191,20 @@ class Transaction extends Reader {
     }
     if (kind === 2) {
       const [key, lease, flags] = [quote(this.string()), this.u64(), this.u8()];
-      return `put ${key} = ${flags & 2 ? 'its value' : this.value()}${lease ? ` with lease ${lease}` : ''}`;
+      return `put ${key} = ${flags & 2 ? 'its value' : this.value()}${lease ? ` with lease ${leaseText(lease)}` : ''}`;
     }
     if (kind === 3) {
       const [keys] = [this.keys(), this.u8()];
       return `del ${keys}`;
     }
-    need(kind === 4 && depth < MAX_OPERATIONS, 'the transaction is malformed');
+    need(kind === 4 && depth < MAX_TXN_DEPTH, 'the transaction is malformed');
     return `(${this.branches(depth + 1)})`;
   }
 
   list(read) {
     const length = this.u32();
-    need(length <= MAX_OPERATIONS, 'the transaction is malformed');
+    this.elements += length;
+    need(this.elements <= MAX_TXN_ELEMENTS, 'the transaction is malformed');
     return Array.from({ length }, read);
   }
 
@@ -285,6 +290,7 @@ async function readRequest(reader, block) {
   } else {
     digest = await sha(value);
     text += op === 'put' ? ` = ${quote(value)}` : '';
+    text += op === 'revoke' ? ` ${hex([...value.subarray(0, 8)].reverse())}` : '';
   }
   const leaf = join([beforeValue, [32, 0, 0, 0], digest]);
   need(same(await rootOf(BigInt(index), BigInt(block.count), leaf, reader.path()), block.root),
@@ -406,7 +412,7 @@ const unconfirmed = (step) => new ProofError(`the block at slot ${step.block.slo
 /** Follows the changes of signers from the cluster key to the head at the end of the file. */
 async function walk(reader, clusterKey, lastNote, accepted) {
   const legs = reader.u32();
-  need(legs > 0 && legs <= MAX_LEGS, 'the proof does not say who signs heads');
+  need(legs > 0 && legs <= MAX_LEGS, 'the proof has no list of signers');
   const signers = new Signers();
   let [stepsLeft, before] = [MAX_LEGS, null];
   for (let leg = 0; leg < legs; ++leg) {
@@ -426,13 +432,13 @@ async function walk(reader, clusterKey, lastNote, accepted) {
       }
       signers.take(steps[given++]);
     }
-    let doubtful = steps[given];
-    if (doubtful && accepted.has(doubtful.name)) {
+    let candidate = steps[given];
+    if (candidate && accepted.has(candidate.name)) {
       signers.take(steps[given++], true);
-      doubtful = null;
+      candidate = null;
     }
     const head = await openHead(note || lastNote, clusterKey, signers.keys).catch((error) => {
-      throw error instanceof ProofError && doubtful && signers.isRecovery(doubtful) ? unconfirmed(doubtful) : error;
+      throw error instanceof ProofError && candidate && signers.isRecovery(candidate) ? unconfirmed(candidate) : error;
     });
     need(before ? before.size < head.size : path.length === 0, 'the heads are out of order');
     if (before) {

@@ -1,12 +1,14 @@
 """GET /receipt at both HTTP ports."""
 
 import hashlib
+import http.client
 import json
 import pathlib
 import re
 import subprocess
 
 from case import ProcessTest
+from cluster import PROGRAM, clean_environment
 from tokens_test import WithTokens, encoded
 from verifiers import ROOT, judge, python_verifier
 
@@ -47,6 +49,27 @@ class HttpReceipts(WithTokens, ProcessTest):
         self.assertEqual((len(shown["value"]), hidden["value"]), (LARGEST_VALUE, None))
         self.assertEqual(hidden["value_sha256"], hashlib.sha256(bytes(LARGEST_VALUE)).hexdigest())
 
+    def test_the_receipts_of_a_leased_key_name_the_lease(self):
+        lease = self.cluster.cairn("lease", "grant", "600", "--json").json["id"]
+        put = self.cluster.cairn("put", "k", "v", "--lease", lease, "--json").json["revision"]
+        self.assertEqual(self.cluster.cairn("lease", "revoke", lease).code, 0)
+        requests = self.proven([f"key=k&revision={at}" for at in (put, put + 1)])
+        self.assertEqual([request["text"] for request in requests],
+                         [f'txn put "k" = "v" with lease {lease}', f"revoke {lease}"])
+
+    def test_a_delete_does_not_pass_for_an_empty_value(self):
+        self.write("/put?key=k", b"1")
+        gone = self.write("/del?key=k")
+        receipt, empty = self.cluster.directory / "receipt", self.cluster.directory / "empty"
+        receipt.write_text(self.ask(f"/receipt?key=k&revision={gone}", "admin")[1], "utf-8")
+        empty.touch()
+        words = [receipt, "--key", "k", "--cluster-key", self.cluster.cairn("key").text.strip()]
+        for command in ([PROGRAM, "prove", "verify"], python_verifier()):
+            codes = [subprocess.run([*command, *words, *more], capture_output=True,
+                                    env=clean_environment()).returncode
+                     for more in ([], ["--value", empty])]
+            self.assertEqual(codes, [0, 6], command)
+
     def test_refusals_have_a_status_and_a_reason(self):
         self.write("/put?key=billing/1", b"1")
         old = self.write("/put?key=secret", b"1")
@@ -76,7 +99,17 @@ class HttpReceipts(WithTokens, ProcessTest):
             self.assertEqual(self.ask("/receipt?key=late", "admin", b"", port)[0], 405)
 
 
-class ReceiptInPython(ProcessTest):
+class ReceiptsWithoutKeys(ProcessTest):
+    def test_a_page_can_not_read_a_receipt_by_dns_rebinding(self):
+        cluster = self.make_cluster(1, http=True, etcd=True).form()
+        cluster.put("k", "v")
+        for port in (cluster.http_port(1), cluster.etcd_port(1)):
+            for host, status in (("127.0.0.1", 200), ("localhost", 200), ("other.example", 403)):
+                connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+                self.addCleanup(connection.close)
+                connection.request("GET", "/receipt?key=k", headers={"Host": f"{host}:{port}"})
+                self.assertEqual(connection.getresponse().status, status, (port, host))
+
     def test_the_example_of_the_manual_keeps_and_verifies_a_receipt(self):
         cluster = self.make_cluster(3, etcd=True).form()
         page = (ROOT / "docs/use/proofs.md").read_text("utf-8")

@@ -4,6 +4,7 @@ import base64
 import json
 import pathlib
 import random
+import shlex
 import subprocess
 import sys
 import tarfile
@@ -92,13 +93,15 @@ class ProofFiles(ProcessTest):
             ("put --key color --value green --slot 20", 0), ("put --key colour", 6),
             ("put --value red", 6), ("put --value absent", 2), ("put --slot 21", 6),
             ("put --author nobody", 6), ("put --max-age 9999999999", 0), ("put --max-age 0", 6),
-            (f"put --witness {signer}", 0), ("put --witness nonsense", 2),
+            (f"put --witness {signer}", 0), ("put --witness nonsense", 2), ("put --max-age 1h", 6),
+            ("put --witness ''", 2),
             ("put --accept-recovery 9", 2), ("put --cluster-key cairn/12", 2),
             ("txn --key color", 2), ("head --key color", 2), ("head", 0), ("absent", 2),
             ("put green absent", 6),
         ):
             for command in ([PROGRAM, "prove", "verify"], python_verifier()):
-                done = subprocess.run([*command, *line.split()], cwd=folder, capture_output=True,
+                done = subprocess.run([*command, *shlex.split(line)], cwd=folder,
+                                      capture_output=True,
                                       env=clean_environment(CAIRN_CLUSTER_KEY=chain.origin))
                 self.assertEqual(done.returncode, code, (command, line, done.stderr))
 

@@ -35,7 +35,7 @@ struct ProveWords {
   std::string value_file;
   std::optional<Slot> slot;
   std::optional<std::uint64_t> max_age;  // seconds
-  std::string witness;
+  std::optional<std::string> witness;
   std::optional<std::string> author;
 };
 
@@ -53,6 +53,9 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
   }
   if (words.value_file.empty()) {
     return Status::Ok();
+  }
+  if (api::IsDelete(request.request.op)) {
+    return Status::Integrity("the receipt is for a delete, which has no value");
   }
   const Result<std::string> value =
       storage::ReadSmallFile(storage::AbsolutePath(words.value_file), kMaxValueBytes);
@@ -87,8 +90,8 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
     return Status::Integrity("its head was signed " + text::TimeText(signed_at * kSecond) +
                              ", which is too long ago; `cairn receipt refresh` gets a newer head");
   }
-  if (!words.witness.empty()) {
-    const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(words.witness));
+  if (words.witness) {
+    const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(*words.witness));
     if (!witness) {
       return Status::Usage("--witness takes a C2SP verifier key: name+id+key");
     }
@@ -263,8 +266,9 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
   verb->add_option("--max-age", words->max_age, "the head's signature must be at most this old")
       ->type_name("TIME");
-  verb->add_option("--witness", words->witness,
-                   "this witness (a C2SP verifier key) must also have signed the head")
+  verb->add_option_function<std::string>(
+          "--witness", [words](const std::string& key) { words->witness = key; },
+          "this witness (a C2SP verifier key) must also have signed the head")
       ->type_name("VKEY");
 }
 
