@@ -14,13 +14,17 @@ class Pace {
   /// A message was sent. Returns how long its watch must wait before it gets the next one.
   Micros Next(Micros now) {
     free_at_ = std::max(free_at_, now) + kMessageTime;
-    return free_at_ - now <= kBurst ? 0 : free_at_ - now;
+    const Micros wait = free_at_ - now;
+    return wait <= kBurst ? 0 : wait <= kRound ? wait : wait - free_at_ % kRound;
   }
 
  private:
   /// 5,000 messages a second.
   static constexpr Micros kMessageTime = 200;
   static constexpr Micros kBurst = 2'000;
+  /// Longer waits end early, at a multiple of this time. Many watches then share one turn of the node's loop
+  /// and one write to each socket.
+  static constexpr Micros kRound = 25'000;
 
   Micros free_at_ = 0;
 };

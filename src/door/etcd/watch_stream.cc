@@ -20,6 +20,8 @@ constexpr std::size_t kBatchBytes = 256 * 1024;
 constexpr std::size_t kOneReadBytes = kLargePartBytes + 2 * kMaxValueBytes;
 // While a watch catches up, the barrier moves on this often, so that the others get their events.
 constexpr Micros kBarrierTime = kSecond;
+// An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
+constexpr std::uint32_t kIdleWaitMs = 10'000;
 
 }  // namespace
 
@@ -161,6 +163,9 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
   Send(id, now, &message);
   if (barrier_ && *barrier_ < now) {
     SetBarrier(now);  // A lower report would make the client resume this watch before its start.
+  }
+  if (!channel_->context().needs_leader && !request->progress_notify()) {
+    query.wait_ms = kIdleWaitMs;
   }
   port_->watches.budget.Take(caller);
   Follow(&watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)

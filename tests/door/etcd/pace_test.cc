@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 namespace cairn::door::etcd {
@@ -28,6 +29,19 @@ TEST(PaceTest, ManyWatchesShareWhatAFewMayHave) {
   EXPECT_GE(MessagesASecond(1), 4'000U);
   EXPECT_NEAR(MessagesASecond(100), 50, 5);
   EXPECT_NEAR(MessagesASecond(1'000), 5, 1);
+}
+
+TEST(PaceTest, ManyWatchesGoOnTogetherAndNoneLaterThanItsTurn) {
+  Pace pace;
+  std::set<Micros> ends;
+  for (Micros watch = 1; watch <= 1'000; ++watch) {
+    const Micros wait = pace.Next(0);
+    EXPECT_LE(wait, watch * 200);
+    if (watch > 200) {
+      ends.insert(wait);
+    }
+  }
+  EXPECT_LE(ends.size(), 8U);
 }
 
 TEST(PaceTest, AfterARestNoWatchWaits) {
