@@ -274,7 +274,11 @@ void World::ApplyAndSpeak(NodeId id, replica::Effects effects) {
   }
   SayAll(id, effects.after_sync);
   const Slot applied = node.machine->applied();
+  const std::size_t unwritten = node.replica->acceptor().unwritten_bytes();
   node.replica->Apply(&effects);
+  if (node.replica->acceptor().unwritten_bytes() != unwritten) {
+    node.room_when_taken = node.room;  // The leader has sealed a block of its own.
+  }
   if (const auto breach = Invariants::UsedOnlyWhatIsDurable(IdOf(id), *node.replica,
                                                             node.machine->applied(), node.disk)) {
     return Fail(*breach);
