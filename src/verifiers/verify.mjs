@@ -6,6 +6,8 @@
 // The format is defined in cairn's src/chain/proof.h, and the rules in src/chain/proof_check.h.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
 
+/* global globalThis */
+
 const MAX_PROOF_BYTES = 8 << 20;
 /** UTF-16 takes two bytes for one. */
 export const MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES;

@@ -211,7 +211,8 @@ class SavedFiles(ProcessTest):
             done = run_cairn("head", "join", path, self.keep("l", line(number)))
             self.assertEqual(done.code, 0, done)
         good = path.read_bytes()
-        self.assertEqual((self.verify(path).code, verifiers.holds(good, self.chain.origin)), (0, True))
+        self.assertEqual(self.verify(path).code, 0)
+        self.assertTrue(verifiers.holds(good, self.chain.origin))
         forged = self.chain.line(40, 5, "5", mangle=lambda signature: signature[::-1])
         for lines in (line(16, 150000), forged, "", "<html>\n"):
             done = run_cairn("head", "join", path, self.keep("l", lines))

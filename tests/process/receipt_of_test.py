@@ -44,11 +44,13 @@ class ReceiptOf(ProcessTest):
 
         newest = cluster.cairn("get", "plain", "--json").json["revision"]
         self.assertEqual(cluster.cairn("del", "--prefix", "p").code, 0)
-        for key, at, slot, index in (("k", newest - 3, slots[0], 0), ("plain", newest - 1, slots[0], 5),
-                                     ("plain", newest, slots[0], 6), ("plain", newest + 1, slots[0] + 1, 0)):
+        for key, at, slot, index in (
+            ("k", newest - 3, slots[0], 0), ("plain", newest - 1, slots[0], 5),
+            ("plain", newest, slots[0], 6), ("plain", newest + 1, slots[0] + 1, 0),
+        ):
             done = cluster.cairn("receipt", "--of", key, "--at", str(at), "-o", path)
             self.assertEqual(done.code, 0, done)
             proven = cluster.cairn("prove", "verify", path, "--cluster-key", cluster_key, "--json")
             self.assertEqual((proven.json["slot"], proven.json["index"]), (slot, index), (key, at))
-        for words, code in ((("--of", "plain"), 3), (("--of", "plain", "--at", "0"), 2), (("3", "--at", "2"), 2)):
-            self.assertEqual(cluster.cairn("receipt", *words).code, code, words)
+        for words, code in (("--of plain", 3), ("--of plain --at 0", 2), ("3 --at 2", 2)):
+            self.assertEqual(cluster.cairn("receipt", *words.split()).code, code, words)
