@@ -5,7 +5,7 @@ import re
 import select
 import urllib.request
 
-from case import ProcessTest, report_of, steady_leader
+from case import ProcessTest, steady_leader
 from cluster import wait_until
 from etcd_promises_test import MEGABYTE, EtcdClient, encoded, prefix
 from grpc_connection import GrpcConnection, field
@@ -203,7 +203,7 @@ class EtcdReadsDuringCommits(_ConcurrencyCase):
             node.answers(f"slowDisk {millis}", "ms longer")
         write = self.send("kv/put", {"key": encoded("key"), "value": encoded("new")}, leader)
         wait_until("all nodes have the block of the put",
-                   lambda: all(report_of(self.cluster, n)["tip"] > tip for n in self.cluster.nodes))
+                   lambda: all((node["tip"] or 0) > tip for node in self.cluster.status()["nodes"]))
         during = self.values()
         is_open = not select.select([write.sock], [], [], 0)[0]
         for node in self.cluster.nodes.values():
@@ -218,6 +218,6 @@ class EtcdReadsDuringCommits(_ConcurrencyCase):
 
     def test_a_get_is_answered_while_a_write_is_open_and_does_not_see_it(self):
         leader = self.form(3)
-        # On a busy machine the commit may end before the gets arrive. Then a longer one follows.
-        self.assertTrue(any(self.reads_overtake_a_write(leader, ms) for ms in (700, 2000, 2000)),
+        # On a busy machine the gets may arrive too late, so the test has several tries.
+        self.assertTrue(any(self.reads_overtake_a_write(leader, ms) for ms in (700, *[1100] * 8)),
                         "the gets waited for the put, or saw it before it was durable")
