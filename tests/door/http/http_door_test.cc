@@ -170,7 +170,11 @@ TEST_F(HttpDoorTest, WhoComesBeforeTheClientsAreKnownWaitsAndIsNotRefused) {
 TEST_F(HttpDoorTest, ThePageIsSmall) {
   std::size_t bytes = 0;
   for (const PageFile& file : PageFiles()) {
-    bytes += file.content.size();
+    // The verifier is loaded only when somebody asks for a receipt.
+    if (file.path != "/verify.mjs") {
+      EXPECT_EQ(file.content.find("from './verify.mjs'"), std::string_view::npos) << file.path;
+      bytes += file.content.size();
+    }
   }
   EXPECT_LE(bytes, 120U * 1024);
 }
