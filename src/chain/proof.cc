@@ -21,6 +21,8 @@ constexpr std::string_view kMagic = "cairnprf";
 constexpr std::uint8_t kProofVersion = 1;
 constexpr std::uint8_t kReceipt = 1;
 constexpr std::uint8_t kHead = 3;
+constexpr std::uint8_t kReceiptWithOutcome = 4;
+constexpr std::uint8_t kEntries = 5;
 
 void Put(const MerklePath& path, Writer& w) {
   CAIRN_CHECK(path.size() <= 64, "a path is as long as a size has bits");
@@ -79,9 +81,51 @@ ProofLeg TakeLeg(Reader& r, std::size_t* steps_left, bool* wrong) {
   return leg;
 }
 
+void Put(const SignedStatement& stated, bool has_entries, Writer& w) {
+  w.String(stated.body).U8(static_cast<std::uint8_t>(stated.signatures.size()));
+  for (const auto& [node, signature] : stated.signatures) {
+    w.U32(node).Raw(ViewOf(signature));
+  }
+  if (has_entries) {
+    w.U8(stated.values ? 1 : 0);
+  }
+  if (has_entries && stated.values) {
+    w.U32(static_cast<std::uint32_t>(stated.values->size()));
+    for (const std::string& value : *stated.values) {
+      w.String(value);
+    }
+  }
+}
+
+SignedStatement TakeStatement(Reader& r, bool has_entries, bool* wrong) {
+  SignedStatement stated{std::string(r.String())};
+  NodeId last = 0;
+  for (std::uint8_t left = r.U8(); left > 0 && r.ok(); --left) {
+    const NodeId node = r.U32();
+    *wrong = *wrong || node <= std::exchange(last, node);
+    std::ranges::copy(r.Raw(sizeof(Signature)), stated.signatures[node].begin());
+  }
+  const std::uint8_t shown = has_entries ? r.U8() : 0;
+  const std::uint32_t count = shown == 1 ? r.U32() : 0;
+  *wrong = *wrong || shown > 1 || count > kMaxStatedItems;
+  if (shown == 1 && !*wrong) {
+    for (std::string& value : stated.values.emplace(count)) {
+      value = r.String();
+    }
+  }
+  return stated;
+}
+
+std::uint8_t KindOf(const Proof& proof) {
+  if (proof.statement) {
+    return proof.request ? kReceiptWithOutcome : kEntries;
+  }
+  return proof.request ? kReceipt : kHead;
+}
+
 std::string EncodeBody(const Proof& proof) {
   Writer w;
-  w.Raw(kMagic).U8(kProofVersion).U8(proof.request ? kReceipt : kHead);
+  w.Raw(kMagic).U8(kProofVersion).U8(KindOf(proof));
   w.U32(static_cast<std::uint32_t>(proof.legs.size()));
   for (const ProofLeg& leg : proof.legs) {
     Put(leg, w);
@@ -89,9 +133,12 @@ std::string EncodeBody(const Proof& proof) {
   w.Raw(proof.header);
   if (proof.request) {
     Put(*proof.request, w);
-  } else {
+  } else if (!proof.statement) {
     w.U64(proof.older.size).Digest(proof.older.root);
     Put(proof.older.path, w);
+  }
+  if (proof.statement) {
+    Put(*proof.statement, !proof.request, w);
   }
   return w.Take();
 }
@@ -103,7 +150,7 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
   }
   const std::uint8_t version = r.U8();
   const std::uint8_t kind = r.U8();
-  if (version != kProofVersion || (kind != kReceipt && kind != kHead)) {
+  if (version != kProofVersion || (kind != kReceipt && (kind < kHead || kind > kEntries))) {
     return Status::Integrity("the proof has version " + std::to_string(version) + " and kind " +
                              std::to_string(kind) +
                              ", which this program does not know: use a newer one");
@@ -116,12 +163,15 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
     proof->legs.push_back(TakeLeg(r, &steps_left, &wrong));
   }
   proof->header = r.Raw(kHeaderBytes);
-  if (kind == kReceipt) {
+  if (kind == kReceipt || kind == kReceiptWithOutcome) {
     proof->request = TakeRequest(r, &wrong);
-  } else {
+  } else if (kind == kHead) {
     proof->older.size = r.U64();
     proof->older.root = r.Digest();
     proof->older.path = TakePath(r);
+  }
+  if (kind > kHead) {
+    proof->statement = TakeStatement(r, kind == kEntries, &wrong);
   }
   return r.AtEnd() && !wrong ? Status::Ok()
                              : Status::Integrity("the second line of the proof is malformed");

@@ -15,6 +15,9 @@
 //   body     "cairnprf" | u8 version=1 | u8 kind | u32 count, legs | header of the block (100 bytes) |
 //            kind 1, a receipt: request
 //            kind 3, a head: u64 size of an older history, 0: none | its root | path from it to the head
+//            kind 4, a receipt with its outcome: request | stated
+//            kind 5, entries, with the head's last block: stated | u8 shown | u32 count, values if shown
+//   stated   u32 length, statement (chain/statement.h) | u8 count, each: u32 node, ascending | signature
 //   leg      u32 length, head; empty: the one at the end of the file | path from the leg before |
 //            u32 count, steps
 //   step     header | request | path of the block in the leg's head
@@ -31,6 +34,7 @@
 #include <vector>
 
 #include "chain/merkle_path.h"
+#include "chain/statement.h"
 #include "common/status.h"
 #include "common/types.h"
 
@@ -79,11 +83,12 @@ struct OlderRoot {
 struct Proof {
   std::vector<ProofLeg> legs;
   std::string header;
-  std::optional<RequestProof> request;  ///< Nothing: this is the proof of a head.
+  std::optional<RequestProof> request;  ///< Nothing: this is the proof of a head, or of entries.
   OlderRoot older;                      ///< Of a head.
   Slot slot = 0;
   MerklePath path;
   std::string head;
+  std::optional<SignedStatement> statement = {};  ///< The request's outcome, or else entries.
 
   friend bool operator==(const Proof&, const Proof&) = default;
 };

@@ -210,6 +210,26 @@ Status CheckOlder(const OlderRoot& older, const Head& head) {
                                 std::to_string(older.size));
 }
 
+Result<Proven> WithStatement(const Proof& proof, Proven proven) {
+  if (!proof.statement) {
+    return proven;
+  }
+  Result<Statement> statement = OpenStatement(*proof.statement, proven.head.head, proven.signers);
+  if (!statement.ok()) {
+    return statement.status();
+  }
+  const Question& question = statement->question;
+  const bool fits = proof.request
+                        ? statement->is_outcome() && question.slot == proof.slot &&
+                              question.index == proof.request->index
+                        : !statement->is_outcome() && proof.slot + 1 == proven.head.head.size;
+  if (!fits) {
+    return Status::Integrity("the statement belongs to another request or block");
+  }
+  proven.statement = std::move(statement).value();
+  return proven;
+}
+
 }  // namespace
 
 Trusted ClaimedBy(const Proof& proof) {
@@ -304,14 +324,14 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
     status = CheckOlder(proof.older, proven.head.head);
   }
   if (!status.ok() || !proof.request) {
-    return status.ok() ? Result<Proven>(std::move(proven)) : status;
+    return status.ok() ? WithStatement(proof, std::move(proven)) : status;
   }
   Result<ProvenRequest> request = OpenRequest(proven.block, *proof.request);
   if (!request.ok()) {
     return request.status();
   }
   proven.request = std::move(request).value();
-  return proven;
+  return WithStatement(proof, std::move(proven));
 }
 
 }  // namespace cairn::chain

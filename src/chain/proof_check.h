@@ -44,6 +44,7 @@ struct Proven {
   Hash hash;
   std::optional<ProvenRequest> request;
   OlderRoot older;  ///< The proof of a head may show one.
+  std::optional<Statement> statement = {};
 };
 
 /// The key that the proof itself names, and all recoveries in it: what a person compares with the

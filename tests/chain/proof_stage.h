@@ -74,6 +74,39 @@ class ProofStage {
     return Note(size, names);
   }
 
+  /// Returns the proof with the statement, signed by these nodes with their first keys.
+  [[nodiscard]] static Proof WithSigned(Proof proof, const Statement& statement,
+                                        const std::vector<NodeId>& nodes) {
+    SignedStatement& stated = proof.statement.emplace(SignedStatement{EncodeStatement(statement)});
+    const Head head = ParseHead(ParseNote(proof.head)->text).value();
+    for (const NodeId node : nodes) {
+      stated.signatures[node] =
+          Sign(SeedOf(std::to_string(node)), TextToSign(head, Sha256(stated.body)));
+    }
+    return proof;
+  }
+  /// Returns a receipt of slot 25 with an outcome that has each kind of change.
+  [[nodiscard]] Proof ReceiptWithOutcome() const {
+    const Statement outcome{.question = {.slot = 25},
+                            .revision = 9,
+                            .changes = {{StatedChange::Kind::kDeletes, "a", {}, "f", 70},
+                                        {StatedChange::Kind::kPut, "key 0", Sha256("value")},
+                                        {StatedChange::Kind::kDelete, "x"}}};
+    return WithSigned(ProveRequest(archive_, At(25), 0, true, HeadOf(30, {1, 4, 5})).value(),
+                      outcome, {1, 2, 3});
+  }
+  /// Returns a proof that this range has only the key "key 0" at revision 9.
+  [[nodiscard]] Proof ProofOfEntries(const std::string& from, const std::string& to) const {
+    const Statement entries{
+        .question = {.kind = Question::Kind::kEntries, .from = from, .to = to, .revision = 9},
+        .revision = 9,
+        .entries = {{"key 0", Sha256("value"), 2, 8, 3, 0}}};
+    Proof proof = WithSigned(ProveHead(archive_, At(29), 0, HeadOf(30, {1, 4, 5})).value(), entries,
+                             {1, 2, 3});
+    proof.statement->values = std::vector<std::string>{"value"};
+    return proof;
+  }
+
  private:
   static inline const std::map<Slot, std::map<NodeId, std::string>> kChanges{
       {40, {{3, "3b"}}},
