@@ -72,6 +72,16 @@ struct FaultCall {
 /// The cluster file has changed: the node reads its keys and clients again. The reply is FaultDone.
 struct ReloadCall {};
 
+/// The keys from `from` on and before `to`, for a proof of their entries (chain/statement.h).
+struct EntriesQuery {
+  std::string from = {};
+  std::string to = {};     ///< Empty: there is no end.
+  Revision revision = 0;   ///< 0: the newest.
+  bool hash_only = false;  ///< Leave the values out.
+
+  friend bool operator==(const EntriesQuery&, const EntriesQuery&) = default;
+};
+
 /// Asks for a signed head of the history, with its proof (chain/proof.h). It covers at least all that
 /// the node has applied now. The reply is a ProofFile.
 struct HeadCall {
@@ -79,6 +89,8 @@ struct HeadCall {
   Slot older = 0;  ///< The size of an older head, to compare with; 0: none.
   /// If the cluster has lost its proofs, the leader names the present keys as a recovery.
   bool recover = false;
+  /// Asks for a proof of these entries under the head. An older node sends only the head.
+  std::optional<EntriesQuery> entries = {};
 };
 
 /// Asks for the receipt of one request (chain/proof.h). The reply is a ProofFile.
@@ -94,6 +106,8 @@ struct ReceiptCall {
   std::string header = {};
   /// With `key`: the request that changed the key at this revision. 0: the last one in the block.
   Revision revision = 0;
+  /// The caller can verify a receipt with the request's outcome, and gets one if a majority can sign it.
+  bool with_outcome = false;
 };
 
 /// One step of a backup. The reply is a BackupPart. After each step but kDone, the node keeps its base where

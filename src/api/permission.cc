@@ -91,8 +91,11 @@ class Judge {
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
   Status operator()(const BackupCall& /*call*/) const { return NeedAllKeys("a backup"); }
-  /// A head tells only how much there is.
+  /// A head alone shows only how many blocks there are.
   Status operator()(const HeadCall& call) const {
+    if (call.entries && !call.recover) {
+      return CheckKeys(caller_, "a proof of", call.entries->from, call.entries->to);
+    }
     return call.recover ? NeedAdmin("a recovery of the keys") : Status::Ok();
   }
   /// Whether the caller may see the request (MaySee) shows when the node has found it.

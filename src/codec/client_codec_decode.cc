@@ -84,7 +84,21 @@ api::ReceiptCall Take(wire::ReceiptCall* from, FieldCheck& check) {
           .sequence = from->sequence(),
           .hash_only = from->hash_only(),
           .header = std::move(*from->mutable_header()),
-          .revision = from->revision()};
+          .revision = from->revision(),
+          .with_outcome = from->with_outcome()};
+}
+
+api::HeadCall Take(wire::HeadCall* from, FieldCheck& check) {
+  api::HeadCall head{CheckedSlot(from->slot(), check), CheckedSlot(from->older(), check),
+                     from->recover()};
+  if (from->has_entries()) {
+    check.Require(head.older == 0 && !head.recover, "it asks for entries and for something else");
+    wire::EntriesQuery* entries = from->mutable_entries();
+    head.entries = {CheckedBound(entries->mutable_from(), check),
+                    CheckedBound(entries->mutable_to(), check), entries->revision(),
+                    entries->hash_only()};
+  }
+  return head;
 }
 
 api::BackupCall Take(const wire::BackupCall& from, FieldCheck& check) {
@@ -102,12 +116,6 @@ api::BackupPart Take(wire::BackupPart* from, FieldCheck& check) {
           .base = CheckedSlot(from->base(), check),
           .digest = CheckedHashOrNone(from->digest(), check).value_or(Hash()),
           .index_bytes = from->index_bytes()};
-}
-
-/// The bound of a range: a key, or the first possible key after one.
-std::string CheckedBound(std::string* bound, FieldCheck& check) {
-  check.Require(bound->size() <= kMaxKeyBytes + 1, "it names a range by more than a key can have");
-  return check.ok() ? std::move(*bound) : std::string();
 }
 
 api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
@@ -167,9 +175,7 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
     case wire::Call::kTrace:
       return api::CallBody(Take(call.trace(), check));
     case wire::Call::kHead:
-      return api::CallBody(api::HeadCall{CheckedSlot(call.head().slot(), check),
-                                         CheckedSlot(call.head().older(), check),
-                                         call.head().recover()});
+      return api::CallBody(Take(call.mutable_head(), check));
     case wire::Call::kBackup:
       return api::CallBody(Take(call.backup(), check));
     case wire::Call::kReceipt:

@@ -97,6 +97,13 @@ void Put(const api::HeadCall& from, wire::Call& call) {
   call.mutable_head()->set_slot(from.slot);
   call.mutable_head()->set_older(from.older);
   call.mutable_head()->set_recover(from.recover);
+  if (from.entries) {
+    wire::EntriesQuery* to = call.mutable_head()->mutable_entries();
+    to->set_from(from.entries->from);
+    to->set_to(from.entries->to);
+    to->set_revision(from.entries->revision);
+    to->set_hash_only(from.entries->hash_only);
+  }
 }
 
 void Put(const api::ReceiptCall& from, wire::Call& call) {
@@ -109,6 +116,7 @@ void Put(const api::ReceiptCall& from, wire::Call& call) {
   to->set_hash_only(from.hash_only);
   to->set_header(from.header);
   to->set_revision(from.revision);
+  to->set_with_outcome(from.with_outcome);
 }
 
 void Put(const api::BackupCall& from, wire::Call& call) {

@@ -297,6 +297,11 @@ std::string CheckedKey(std::string* key, FieldCheck& check) {
   return check.ok() ? std::move(*key) : std::string();
 }
 
+std::string CheckedBound(std::string* bound, FieldCheck& check) {
+  check.Require(bound->size() <= kMaxKeyBytes + 1, "it names a range by more than a key can have");
+  return check.ok() ? std::move(*bound) : std::string();
+}
+
 std::string CheckedText(std::string* text, FieldCheck& check) {
   RequireSize("text", *text, kMaxTextBytes, check);
   return check.ok() ? std::move(*text) : std::string();

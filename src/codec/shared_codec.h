@@ -158,7 +158,7 @@ template <typename Verb>
     return kSmall + verb.key.size();
   } else if constexpr (requires { verb.value; }) {
     return kSmall + verb.message.size() + verb.value.size();
-  } else if constexpr (requires { verb.entries; }) {
+  } else if constexpr (requires { verb.entries.size(); }) {
     std::size_t bytes = kSmall;
     for (const auto& entry : verb.entries) {
       bytes += kSmall + entry.key.size() + entry.value.size();
@@ -193,6 +193,8 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to);
 [[nodiscard]] Author CheckedAuthor(const std::string& bytes, FieldCheck& check);
 /// Moves the bytes out of the message if they are short enough.
 [[nodiscard]] std::string CheckedKey(std::string* key, FieldCheck& check);
+/// The bound of a range: a key, or the first possible key after one.
+[[nodiscard]] std::string CheckedBound(std::string* bound, FieldCheck& check);
 [[nodiscard]] std::string CheckedText(std::string* text, FieldCheck& check);
 [[nodiscard]] Ballot CheckedBallot(const wire::Ballot& from, FieldCheck& check);
 /// As CheckedBallot, but "none" is refused.

@@ -134,6 +134,13 @@ void HeadSigner::SayWhoIsTheCluster() {
     cluster_key_ = heads.origin();
     spdlog::info("the cluster key is {}: anyone who has it can verify proofs", cluster_key_);
   }
+  const auto& mismatches = replica_->statements().mismatches();
+  std::erase_if(mismatches_, [&mismatches](NodeId node) { return !mismatches.contains(node); });
+  for (const auto& [node, mismatch] : mismatches) {
+    if (mismatches_.insert(node).second) {
+      spdlog::error("THE STATES DIFFER: {}", mismatch.message);
+    }
+  }
   if (forks_ < heads.forks().size()) {
     forks_ = heads.forks().size();
     for (const auto& [node, words] : heads.forks()) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,7 @@ class HeadSigner {
   DurableState* memory_;
   std::string cluster_key_;                     // as logged
   std::size_t forks_ = 0;                       // as logged
+  std::set<NodeId> mismatches_;                 // as logged
   std::optional<api::LostProofs> lost_proofs_;  // as logged
   bool long_proofs_ = false;                    // as logged
   std::optional<std::deque<Slot>> unchecked_;   // sizes of stored heads; nothing: not listed yet

@@ -505,6 +505,9 @@ std::vector<std::string> Node::Notes() const {
   for (const auto& [node, words] : replica_.heads().forks()) {
     notes.push_back("THE HISTORY FORKS: " + words);
   }
+  for (const auto& [node, mismatch] : replica_.statements().mismatches()) {
+    notes.push_back("THE STATES DIFFER: " + mismatch.message);
+  }
   if (const auto& lost = replica_.heads().lost()) {
     notes.push_back(api::Describe(*lost));
   }
@@ -576,6 +579,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
   set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
+  set(Figure::kProofMismatches, replica_.statements().mismatch_count());
   set(Figure::kProofKeyChanges, replica_.heads().succession().KeyChanges());
   if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
     scrub_passes_ = passes;

@@ -57,6 +57,7 @@ struct Heartbeat {
   bool reserve = false;  ///< Its disk is full, but the reserve has room (replica/room.h).
   Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
   Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
+  bool signs_statements = false;  ///< False: an older release, which must not get AskStatement.
 };
 
 struct Prepare {

@@ -51,6 +51,8 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const ForwardWrite& message) { requests_.OnForwardWrite(from, message); },
           [&](const ForwardRead& message) { requests_.OnForwardRead(from, incarnation, message); },
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },
+          [&](const AskStatement& message) { statements_.OnAsk(from, message); },
+          [&](const StatementReply& message) { statements_.OnReply(from, message); },
           [&](const AskHead& message) { heads_.OnAskHead(from, message); },
           [&](const Cosigned& message) { heads_.OnCosigned(from, message); },
           [&](const KeptHead& message) { heads_.OnKeptHead(from, incarnation, message); }},

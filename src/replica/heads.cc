@@ -216,6 +216,9 @@ void Heads::Serve() {
     if (node != core_.options.self && next != kept().end()) {
       core_.Send(node, KeptHead{next->note});
     }
+    if (core_.leader && std::exchange(announced_, ask.size) < ask.size) {
+      core_.beat_at = 0;  // The followers can sign only when they know that the blocks are decided.
+    }
     return true;
   });
 }

@@ -183,6 +183,7 @@ class Heads {
   std::optional<api::LostProofs> lost_;
   bool recover_ = false;
   bool renew_ = false;
+  Slot announced_ = 0;  // the size of the last head for which the leader sent early heartbeats
   Slot stored_ = 0;
   bool unstored_ = false;
 };

@@ -43,6 +43,9 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
         if constexpr (std::is_same_v<Verb, TellAges>) {
           bytes += verb.page.ages.size() * sizeof(LeaseAge);
         }
+        if constexpr (std::is_same_v<Verb, AskStatement>) {
+          bytes += verb.question.from.size() + verb.question.to.size();
+        }
         if constexpr (std::is_same_v<Verb, Part>) {
           bytes += verb.bytes.size();
         }

@@ -17,6 +17,7 @@
 #include "api/lease.h"
 #include "api/manage.h"
 #include "chain/head.h"
+#include "chain/statement.h"
 #include "common/block.h"
 #include "paxos/message.h"
 #include "replica/fencing/peer_memory.h"
@@ -79,6 +80,22 @@ struct KeptHead {
   std::string note;
 };
 
+/// Asks a node for its own answer to a question, under the head of this size and root (statements.h).
+struct AskStatement {
+  std::uint64_t id = 0;
+  Slot size = 0;
+  Hash root = {};
+  chain::Question question = {};
+};
+
+/// The digest and the signature of that answer, or the reason why the node has none.
+struct StatementReply {
+  std::uint64_t id = 0;
+  Hash digest = {};
+  chain::Signature signature = {};
+  std::string refusal = {};
+};
+
 /// The leader's answer to a Forward.
 struct ForwardAnswer {
   Token token = 0;
@@ -90,7 +107,7 @@ using Message =
                  paxos::Accept, paxos::Accepted, paxos::Behind, paxos::Fetch, paxos::Blocks,
                  paxos::Probe, paxos::ProbeAck, ForwardWrite, ForwardRead, ForwardAnswer, AskMemory,
                  TellMemory, AskHead, Cosigned, KeptHead, paxos::TakeOver, AskAges, TellAges, Base,
-                 FetchPart, Part>;
+                 FetchPart, Part, AskStatement, StatementReply>;
 
 /// A message with its sender, as the network certifies it.
 struct Inbound {

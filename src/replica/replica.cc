@@ -76,6 +76,7 @@ void Replica::Tick(Micros now, Micros wall) {
   fencing_.Tick();
   transfer_.Tick();
   heads_.Tick();
+  statements_.Tick();
   FollowMembers();
 }
 
@@ -279,7 +280,8 @@ bool Replica::IsIdle() const {
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
          core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
-         requests_.empty() && !transfer_.busy() && has_its_role && !writing_since_ && !HasWork();
+         requests_.empty() && !transfer_.busy() && has_its_role && !writing_since_ &&
+         statements_.IsIdle() && !HasWork();
 }
 
 bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
@@ -479,7 +481,8 @@ paxos::Heartbeat Replica::Beat() const {
                         .base = core_.base.slot,
                         .reserve = !disks_.HasRoom() && !disks_.HasNone(),
                         .kept = heads_.stored(),
-                        .wall = core_.wall};
+                        .wall = core_.wall,
+                        .signs_statements = true};
   transfer_.pruning().Tell(&beat);
   return beat;
 }

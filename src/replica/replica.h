@@ -49,6 +49,7 @@
 #include "replica/leadership.h"
 #include "replica/member_changes.h"
 #include "replica/repetition.h"
+#include "replica/statements.h"
 #include "replica/thrifty_quorum.h"
 #include "replica/transfer/state_transfer.h"
 
@@ -133,6 +134,9 @@ class Replica {
   /// Signed heads: clients ask for them, and the driver passes on this node's signatures.
   [[nodiscard]] const Heads& heads() const { return heads_; }
   [[nodiscard]] Heads& heads() { return heads_; }
+  /// Signed answers under a head. The driver lends its stored data to Statements::Work.
+  [[nodiscard]] const Statements& statements() const { return statements_; }
+  [[nodiscard]] Statements& statements() { return statements_; }
   /// Fetching and pruning: the driver reports its work on checkpoint files here.
   [[nodiscard]] const StateTransfer& transfer() const { return transfer_; }
   [[nodiscard]] StateTransfer& transfer() { return transfer_; }
@@ -305,6 +309,7 @@ class Replica {
   ClientRequests requests_;
   StateTransfer transfer_;
   Heads heads_;
+  Statements statements_{core_, heads_};
   Fencing fencing_;
   Handover handover_{core_, disks_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};

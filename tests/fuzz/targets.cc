@@ -227,6 +227,10 @@ void Proofs(std::string_view bytes) {
   if (const Result<chain::Note> note = chain::ParseNote(bytes); note.ok()) {
     CAIRN_CHECK(chain::FormatNote(note.value()) == bytes, "a note has one encoding");
   }
+  if (const Result<chain::Statement> statement = chain::DecodeStatement(bytes); statement.ok()) {
+    CAIRN_CHECK(chain::EncodeStatement(statement.value()) == bytes, "a statement has one encoding");
+    (void)chain::FindKey(statement.value(), "key 0");
+  }
   (void)chain::ParseVerifier(bytes);
   (void)DecodeSigners(bytes);
 }
@@ -240,6 +244,10 @@ std::vector<std::string> ProofSamples(std::uint64_t seed) {
   const Signers signers = chain::SignersOf(3);
   return {FormatProof(receipt),
           FormatProof(newest),
+          FormatProof(stage.ReceiptWithOutcome()),
+          FormatProof(stage.ProofOfEntries("k", "l")),
+          stage.ReceiptWithOutcome().statement->body,
+          stage.ProofOfEntries("k", "l").statement->body,
           FormatFork(chain::Fork{receipt, newest}),
           head,
           chain::VerifierOf("cairn", 1, signers.at(1).key).Text(),

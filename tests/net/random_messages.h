@@ -113,7 +113,9 @@ class RandomMessages {
                          AnyHash(),
                          true,
                          true,
-                         900},
+                         900,
+                         Wide(),
+                         true},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -135,6 +137,12 @@ class RandomMessages {
         replica::AskHead{AnySlot(), AnySlot()},
         replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
         replica::KeptHead{Bytes(300)},
+        replica::AskStatement{
+            Wide(),
+            AnySlot(),
+            AnyHash(),
+            {chain::Question::Kind::kEntries, AnySlot(), 7, Bytes(40), Bytes(40), Wide(), true}},
+        replica::StatementReply{Wide(), AnyHash(), {1, 2, 3}, Bytes(40)},
         paxos::TakeOver{Ballot(), AnySlot()},
         replica::Base{AnySlot(), AnyHash(), AnyHash(), 2},
         replica::FetchPart{AnySlot(), AnyHash(), true, AnySlot()},
@@ -191,8 +199,9 @@ class RandomMessages {
                             true,
                             true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
+            api::HeadCall{.entries = api::EntriesQuery{Bytes(40), Bytes(40), Wide(), true}},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h'),
-                             Wide()}};
+                             Wide(), true}};
   }
 
   /// One reply of every type to a client.
@@ -364,7 +373,8 @@ inline auto Fields(const api::Answer& m) {
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
-                  m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept);
+                  m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
+                  m.signs_statements);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -412,6 +422,12 @@ inline auto Fields(const replica::AskHead& m) { return std::tie(m.size, m.kept);
 inline auto Fields(const replica::Cosigned& m) {
   return std::tie(m.size, m.root, m.cosignature.seconds, m.cosignature.signature);
 }
+inline auto Fields(const replica::AskStatement& m) {
+  return std::tie(m.id, m.size, m.root, m.question);
+}
+inline auto Fields(const replica::StatementReply& m) {
+  return std::tie(m.id, m.digest, m.signature, m.refusal);
+}
 inline auto Fields(const replica::KeptHead& m) { return std::tie(m.note); }
 inline auto Fields(const replica::ForwardRead& m) {
   return std::tie(m.token, m.key, m.lease, m.author, m.manage, m.promised);
@@ -456,9 +472,12 @@ inline auto Fields(const api::StatusReport& m) {
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
 }
-inline auto Fields(const api::HeadCall& m) { return std::tie(m.slot, m.older, m.recover); }
+inline auto Fields(const api::HeadCall& m) {
+  return std::tie(m.slot, m.older, m.recover, m.entries);
+}
 inline auto Fields(const api::ReceiptCall& m) {
-  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header, m.revision);
+  return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header, m.revision,
+                  m.with_outcome);
 }
 inline auto Fields(const api::BackupCall& m) {
   return std::tie(m.step, m.first, m.last, m.base, m.backup);

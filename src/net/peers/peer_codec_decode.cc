@@ -54,7 +54,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .taking = from.taking(),
           .reserve = from.reserve(),
           .kept = CheckedSlot(from.kept(), check),
-          .wall = from.wall()};
+          .wall = from.wall(),
+          .signs_statements = from.signs_statements()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
@@ -190,16 +191,40 @@ replica::AskHead Take(const wire::AskHead& from, FieldCheck& check) {
   return {.size = CheckedSlot(from.size(), check), .kept = CheckedSlot(from.kept(), check)};
 }
 
-replica::Cosigned Take(const wire::Cosigned& from, FieldCheck& check) {
-  replica::Cosigned signed_head{.size = CheckedSlot(from.size(), check),
-                                .root = CheckedHash(from.root(), check),
-                                .cosignature = {.seconds = from.seconds()}};
-  chain::Signature& signature = signed_head.cosignature.signature;
-  check.Require(from.signature().size() == signature.size(), "its signature has a wrong length");
+chain::Signature CheckedSignature(const std::string& bytes, FieldCheck& check) {
+  chain::Signature signature{};
+  check.Require(bytes.size() == signature.size(), "its signature has a wrong length");
   if (check.ok()) {
-    std::ranges::copy(from.signature(), signature.begin());
+    std::ranges::copy(bytes, signature.begin());
   }
-  return signed_head;
+  return signature;
+}
+
+replica::Cosigned Take(const wire::Cosigned& from, FieldCheck& check) {
+  return {.size = CheckedSlot(from.size(), check),
+          .root = CheckedHash(from.root(), check),
+          .cosignature = {from.seconds(), CheckedSignature(from.signature(), check)}};
+}
+
+replica::AskStatement Take(wire::AskStatement* from, FieldCheck& check) {
+  using Kind = chain::Question::Kind;
+  return {.id = from->id(),
+          .size = CheckedSlot(from->size(), check),
+          .root = CheckedHash(from->root(), check),
+          .question = {.kind = from->of_entries() ? Kind::kEntries : Kind::kOutcome,
+                       .slot = CheckedSlot(from->slot(), check),
+                       .index = from->index(),
+                       .from = CheckedBound(from->mutable_from(), check),
+                       .to = CheckedBound(from->mutable_to(), check),
+                       .revision = from->revision(),
+                       .hash_only = from->hash_only()}};
+}
+
+replica::StatementReply Take(wire::StatementReply* from, FieldCheck& check) {
+  return {.id = from->id(),
+          .digest = CheckedHash(from->digest(), check),
+          .signature = CheckedSignature(from->signature(), check),
+          .refusal = CheckedText(from->mutable_refusal(), check)};
 }
 
 replica::KeptHead Take(wire::KeptHead* from, FieldCheck& check) {
@@ -303,6 +328,10 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return Message(Take(message.cosigned(), check));
     case PeerMessage::kKeptHead:
       return Message(Take(message.mutable_kept_head(), check));
+    case PeerMessage::kAskStatement:
+      return Message(Take(message.mutable_ask_statement(), check));
+    case PeerMessage::kStatementReply:
+      return Message(Take(message.mutable_statement_reply(), check));
     case PeerMessage::kBase:
       return Message(Take(message.base(), check));
     case PeerMessage::kFetchPart:

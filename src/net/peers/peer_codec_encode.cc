@@ -58,6 +58,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_reserve(from.reserve);
   to->set_kept(from.kept);
   to->set_wall(from.wall);
+  to->set_signs_statements(from.signs_statements);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -227,6 +228,29 @@ void Put(const replica::Cosigned& from, PeerMessage& message, BlockLoan& /*loan*
 
 void Put(const replica::KeptHead& from, PeerMessage& message, BlockLoan& /*loan*/) {
   message.mutable_kept_head()->set_note(from.note);
+}
+
+void Put(const replica::AskStatement& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::AskStatement* to = message.mutable_ask_statement();
+  const chain::Question& question = from.question;
+  to->set_id(from.id);
+  to->set_size(from.size);
+  to->set_root(ToBytes(from.root));
+  to->set_of_entries(question.kind == chain::Question::Kind::kEntries);
+  to->set_slot(question.slot);
+  to->set_index(question.index);
+  to->set_from(question.from);
+  to->set_to(question.to);
+  to->set_revision(question.revision);
+  to->set_hash_only(question.hash_only);
+}
+
+void Put(const replica::StatementReply& from, PeerMessage& message, BlockLoan& /*loan*/) {
+  wire::StatementReply* to = message.mutable_statement_reply();
+  to->set_id(from.id);
+  to->set_digest(ToBytes(from.digest));
+  to->set_signature(std::string(ViewOf(from.signature)));
+  to->set_refusal(from.refusal);
 }
 
 void Put(const replica::Base& from, PeerMessage& message, BlockLoan& /*loan*/) {

@@ -141,6 +141,8 @@ constexpr auto kRows = std::to_array<Row>({
      "Parts of its base that are damaged and that it fetches again."},
     {Figure::kProofsLost, kGauge, "cairn_proofs_lost",
      "Whether the cluster serves, and too few nodes have keys that verifiers know."},
+    {Figure::kProofMismatches, kCounter, "cairn_proof_mismatches_total",
+     "Answers for this node's proofs that differed from those of the other nodes."},
     {Figure::kProofKeyChanges, kGauge, "cairn_proof_key_changes",
      "Changes of signing keys that each new proof contains."},
     {Figure::kBackupAge, kGauge, "cairn_backup_age_seconds",

@@ -75,6 +75,7 @@ enum class Figure : std::uint8_t {
   kInstallFetchedParts,
   kLostParts,
   kProofsLost,
+  kProofMismatches,
   kProofKeyChanges,
   kBackupAge,
   kBackupSlot,

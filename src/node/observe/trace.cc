@@ -24,6 +24,10 @@ constexpr Micros kClientPatience = 3 * kSecond;
 /// The verb of a message, by its place in replica::Message. The events within a node stand between
 /// the first messages and the later ones.
 constexpr TraceVerb VerbOfMessage(std::size_t place) {
+  // Released clients refuse new verbs, so the messages for statements appear as those for heads.
+  if (constexpr std::size_t kCount = std::variant_size_v<replica::Message>; place + 2 >= kCount) {
+    return place + 2 == kCount ? TraceVerb::kAskHead : TraceVerb::kCosigned;
+  }
   constexpr auto kFirstEvent = static_cast<std::size_t>(TraceVerb::kDecided);
   constexpr auto kEvents = static_cast<std::size_t>(TraceVerb::kTakeOver) - kFirstEvent;
   return static_cast<TraceVerb>(place < kFirstEvent ? place : place + kEvents);
@@ -43,7 +47,9 @@ static_assert(Names<TraceVerb::kHeartbeat, paxos::Heartbeat>() &&
                   Names<TraceVerb::kProbeAck, paxos::ProbeAck>() &&
                   Names<TraceVerb::kKeptHead, replica::KeptHead>() &&
                   Names<TraceVerb::kTakeOver, paxos::TakeOver>() &&
-                  VerbOfMessage(std::variant_size_v<replica::Message> - 1) == TraceVerb::kLast,
+                  Names<TraceVerb::kLast, replica::Part>() &&
+                  Names<TraceVerb::kAskHead, replica::AskStatement>() &&
+                  Names<TraceVerb::kCosigned, replica::StatementReply>(),
               "the messages of a trace are in the order of replica::Message");
 
 template <typename Verb>

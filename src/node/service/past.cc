@@ -335,6 +335,22 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
   return kSmallReply;
 }
 
+Result<api::RangePart> Past::ReadAt(const api::RangeCall& range, Micros now,
+                                    const TimeIsUp& time_is_up) {
+  if (const Status opened = index_ == nullptr ? Open() : Status::Ok(); !opened.ok()) {
+    return opened;
+  }
+  FollowBase();
+  if (index_->slot() < durable_->machine->applied()) {
+    needed_until_ = now + kIndexNeededFor;
+    indexes_until_ = now + kFollowFor;
+    if (!CatchUp(time_is_up)) {
+      return blocked_by_.ok() ? NotIndexedYet() : blocked_by_;
+    }
+  }
+  return history_->Read(range);
+}
+
 Slot Past::behind() const {
   return watches_.empty() ? 0 : durable_->machine->applied() - followed_;
 }

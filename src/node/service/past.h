@@ -43,6 +43,9 @@ class Past {
   /// Replies to the call, or keeps it until there are changes, or until the index has caught up.
   /// Returns the size of the reply in bytes, approximately.
   std::size_t Serve(door::InboundCall& call, Micros now, const TimeIsUp& time_is_up);
+  /// Reads a part of a range at a revision for the node itself. Returns kUnavailable while the index lags.
+  [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& range, Micros now,
+                                              const TimeIsUp& time_is_up);
   /// Wakes the watches of what was applied, and works on the index if calls wait for it. Call it each turn.
   void Work(Micros now, const TimeIsUp& time_is_up);
   /// Ends the wait of the call, if it is a watch that waits for changes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/operation.h"
 #include "api/permission.h"
 #include "common/limits.h"
 #include "kv/changes.h"
@@ -16,6 +17,9 @@ constexpr Micros kHeadPatience = 1 * kSecond;
 /// A proof must fit into one reply (codec/wire.h).
 constexpr std::size_t kMaxServedProofBytes =
     2 * (kMaxKeyBytes + kMaxValueBytes) + std::size_t{60} * 1024;
+
+/// An outcome of this size fits into the reply beside the largest request.
+constexpr std::size_t kMaxOutcomeBytes = std::size_t{512} << 10;
 
 constexpr const char* kTooOldForProofs =
     "this client is too old for the cluster's proofs: it can't follow a change of members, and a "
@@ -82,6 +86,33 @@ Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
   return std::visit([](const auto& each) { return each.slot; }, call);
 }
 
+/// Returns the question whose answer the proof must state, if the call asks for a statement.
+std::optional<chain::Question> QuestionOf(const std::variant<api::HeadCall, api::ReceiptCall>& call,
+                                          const chain::Proof& proof) {
+  if (const auto* const head = std::get_if<api::HeadCall>(&call)) {
+    if (!head->entries) {
+      return std::nullopt;
+    }
+    return chain::Question{.kind = chain::Question::Kind::kEntries,
+                           .from = head->entries->from,
+                           .to = head->entries->to,
+                           .revision = head->entries->revision,
+                           .hash_only = head->entries->hash_only};
+  }
+  if (!std::get<api::ReceiptCall>(call).with_outcome || !proof.request) {
+    return std::nullopt;
+  }
+  return chain::Question{.slot = proof.slot, .index = proof.request->index};
+}
+
+/// The end of a lease may delete keys that its request does not name.
+bool MaySeeOutcome(const api::Caller& caller, const chain::SignedStatement& stated) {
+  const Result<chain::Statement> outcome = chain::DecodeStatement(stated.body);
+  return std::ranges::all_of(outcome->changes, [&caller](const chain::StatedChange& change) {
+    return api::Covers(caller, change.key, api::KeyAfter(std::max(change.key, change.last)));
+  });
+}
+
 }  // namespace
 
 std::size_t Proofs::BeginReceipt(const door::InboundCall& call, Micros now) {
@@ -123,6 +154,66 @@ bool Proofs::Take(const replica::LocalAnswer& answer, Micros now) {
 
 void Proofs::Serve(Micros now, const std::function<bool()>& time_is_up) {
   std::erase_if(waiting_, [&](Waiting& waiting) { return !time_is_up() && Answer(waiting, now); });
+  if (replica_->statements().is_busy()) {
+    ComputeStatements(now, time_is_up);
+    std::erase_if(waiting_, [&](Waiting& waiting) {
+      return waiting.statement && !time_is_up() && AddStatement(waiting, now);
+    });
+  }
+}
+
+void Proofs::ComputeStatements(Micros now, const std::function<bool()>& time_is_up) {
+  const auto read_block = [this](Slot slot) {
+    const BlockPtr recent = replica_->acceptor().log().At(slot);
+    return recent != nullptr ? Result<BlockPtr>(recent) : durable_->ledger->Read(slot);
+  };
+  replica_->statements().Work(
+      {.base = durable_->base->past(),
+       .root = [this](Slot size) { return durable_->history->RootAt(size); },
+       .block = read_block,
+       .past = [&](const api::RangeCall& range) { return past_->ReadAt(range, now, time_is_up); },
+       .sign = [this](const std::string& text) { return chain::Sign(durable_->seed, text); }},
+      time_is_up);
+}
+
+bool Proofs::AddStatement(Waiting& waiting, Micros now) {
+  chain::Proof& proof = *waiting.proof;
+  const std::optional<chain::Question> question = QuestionOf(waiting.call, proof);
+  if (!question) {
+    ReplyWith(waiting, std::move(proof));
+    return true;
+  }
+  replica::Statements& statements = replica_->statements();
+  if (!waiting.statement) {
+    waiting.statement =
+        statements.Begin(chain::ParseHead(chain::ParseNote(proof.head)->text).value(), *question);
+  }
+  std::optional<Result<chain::SignedStatement>> stated;
+  if (waiting.statement) {
+    stated = statements.Take(*waiting.statement);
+  } else if (now - waiting.since >= 2 * kHeadPatience) {
+    ReplyWith(waiting, Status::Unavailable("this node is busy with other proofs; try again"));
+    return true;
+  }
+  if (!stated) {
+    return false;
+  }
+  const Status status = stated->status();
+  if (status.code() == Code::kIntegrity) {  // The client should ask a node whose state is right.
+    ReplyWith(waiting, Status::Unavailable(status.message()));
+    return true;
+  }
+  // A receipt whose outcome can't be added is still sent, and shows that the request was decided.
+  if (status.ok() && (!proof.request || waiting.caller == nullptr ||
+                      MaySeeOutcome(*waiting.caller, stated->value()))) {
+    proof.statement = std::move(*stated).value();
+  }
+  if (proof.request && proof.statement && proof.statement->body.size() > kMaxOutcomeBytes) {
+    proof.statement.reset();
+  }
+  ReplyWith(waiting,
+            status.ok() || proof.request ? Result<chain::Proof>(std::move(proof)) : status);
+  return true;
 }
 
 bool Proofs::AwaitsRenewal(Waiting& waiting) {
@@ -140,7 +231,9 @@ bool Proofs::AwaitsRenewal(Waiting& waiting) {
   return heads.ProofsAreLong();
 }
 
-void Proofs::ReplyWith(const Waiting& waiting, Result<std::string> file) {
+void Proofs::ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof) {
+  Result<std::string> file =
+      proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
   if (file.ok() && file->size() > kMaxServedProofBytes) {
     file = Status(Code::kTooLarge,
                   "the proof has " + std::to_string(file->size()) +
@@ -158,6 +251,9 @@ void Proofs::ReplyWith(const Waiting& waiting, Result<std::string> file) {
 bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (waiting.point) {
     return false;  // the replica always answers
+  }
+  if (waiting.proof) {
+    return AddStatement(waiting, now);
   }
   replica::Heads& heads = replica_->heads();
   const bool renews = AwaitsRenewal(waiting);
@@ -184,7 +280,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
     replica_->heads().Want(speaks);
     waiting.asked = true;
   }
-  Result<std::string> file = Status::Unavailable(
+  Result<chain::Proof> proof = Status::Unavailable(
       applied < slot ? "this node has not reached slot " + std::to_string(slot) +
                            "; its newest is " + std::to_string(applied)
       : heads.missing() != 0   ? "this node lacks a block that names the keys of the members"
@@ -195,12 +291,16 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
             "them, or use the program that the nodes run"
           : "no majority of the members has signed a head in time");
   if (waiting.asked && heads.newest(speaks).size > slot) {
-    file = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);
+    proof = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);
   } else if (now - waiting.since < kHeadPatience) {
     return false;
   }
-  ReplyWith(waiting, std::move(file));
-  return true;
+  if (!proof.ok()) {
+    ReplyWith(waiting, proof);
+    return true;
+  }
+  waiting.proof = std::move(proof).value();
+  return AddStatement(waiting, now);
 }
 
 Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
@@ -219,19 +319,17 @@ Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
   return speaks < kFourthVersion ? chain::BeforeRegrouping(std::move(archive)) : std::move(archive);
 }
 
-Result<std::string> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
+Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
   const replica::GatheredHead& head = replica_->heads().newest(waiting.from.speaks);
   const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
   }
-  const Result<chain::Proof> proof =
-      chain::ProveHead(archive.value(), *block.value(), call.older, head.note);
-  return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+  return chain::ProveHead(archive.value(), *block.value(), call.older, head.note);
 }
 
-Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& waiting) {
+Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waiting) {
   const api::Caller* const caller = waiting.caller.get();
   const std::string& head = replica_->heads().newest(waiting.from.speaks).note;
   const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
@@ -239,8 +337,7 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
     chain::Proof block;
     block.header = call.header;
     block.slot = call.slot;
-    const Result<chain::Proof> proof = chain::Refresh(archive.value(), std::move(block), head);
-    return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+    return chain::Refresh(archive.value(), std::move(block), head);
   }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
   // A request is found by its key in the effects of its block, and the base keeps none.
@@ -273,10 +370,11 @@ Result<std::string> Proofs::Prove(const api::ReceiptCall& call, const Waiting& w
     if (!readable.ok()) {
       return readable;
     }
+    // The cluster's own requests change no keys, and a renewal is proven under an older head.
+    const api::OperationRow* const row = api::FindOperation(requests[place.value()].op);
+    std::get<api::ReceiptCall>(waiting.call).with_outcome &= row != nullptr && row->of_clients;
   }
-  const Result<chain::Proof> proof =
-      chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only, head);
-  return proof.ok() ? Result<std::string>(chain::FormatProof(proof.value())) : proof.status();
+  return chain::ProveRequest(archive.value(), *block.value(), place.value(), !call.hash_only, head);
 }
 
 }  // namespace cairn::node

@@ -1,7 +1,8 @@
 #pragma once
-// Signed heads and receipts for clients. Each needs a head that a majority signs, so these calls
+// Signed heads, receipts and proofs of entries for clients. Each needs a head that a majority signs, so these calls
 // wait for one (replica/heads.h) while the node goes on with its work. A head that a client asks for
 // covers every write acknowledged before, whichever node is asked: it starts from a read point (R9).
+// An outcome or entries then need a second round of signatures (replica/statements.h).
 
 #include <functional>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "chain/proof_maker.h"
 #include "door/door.h"
 #include "node/durable_state.h"
+#include "node/service/past.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
@@ -20,8 +22,8 @@ namespace cairn::node {
 class Proofs {
  public:
   /// Owns none of the pointers.
-  Proofs(door::Door* door, replica::Replica* replica, const DurableState* durable)
-      : door_(door), replica_(replica), durable_(durable) {}
+  Proofs(door::Door* door, replica::Replica* replica, const DurableState* durable, Past* past)
+      : door_(door), replica_(replica), durable_(durable), past_(past) {}
 
   /// Takes a ReceiptCall, and reserves room for its reply. Returns the size of that.
   std::size_t BeginReceipt(const door::InboundCall& call, Micros now);
@@ -44,21 +46,27 @@ class Proofs {
     Micros since = 0;
     std::optional<replica::Token> point = {};  // of the read point that is not known yet
     bool asked = false;                        // for a head
+    std::optional<chain::Proof> proof = {};    // complete but for its statement
+    std::optional<replica::Statements::Id> statement = {};
   };
   std::size_t Begin(Waiting&& waiting);
   /// Takes the next step of `cairn key recover`. Returns true while the call must wait for a renewal.
   bool AwaitsRenewal(Waiting& waiting);
-  void ReplyWith(const Waiting& waiting, Result<std::string> file);
+  void ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof);
+  void ComputeStatements(Micros now, const std::function<bool()>& time_is_up);
+  /// Returns true if the call was answered. Requires: it has its proof.
+  bool AddStatement(Waiting& waiting, Micros now);
   /// True if the call was answered.
   bool Answer(Waiting& waiting, Micros now);
-  [[nodiscard]] Result<std::string> Prove(const api::HeadCall& call, const Waiting& waiting);
-  [[nodiscard]] Result<std::string> Prove(const api::ReceiptCall& call, const Waiting& waiting);
+  [[nodiscard]] Result<chain::Proof> Prove(const api::HeadCall& call, const Waiting& waiting);
+  [[nodiscard]] Result<chain::Proof> Prove(const api::ReceiptCall& call, Waiting& waiting);
   /// What this node keeps for the proofs of such a client. Unavailable if a block is missing.
   [[nodiscard]] Result<chain::Archive> ReadArchive(ClusterVersion speaks);
 
   door::Door* door_;
   replica::Replica* replica_;
   const DurableState* durable_;
+  Past* past_;
   std::vector<Waiting> waiting_;
   std::vector<BlockPtr> changes_;  // the blocks that name signers, each read once
 };

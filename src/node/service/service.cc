@@ -94,7 +94,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
             return slot <= log.decided() ? log.At(slot) : nullptr;
           },
           [replica] { return replica->Learns(); }),
-      proofs_(door, replica, durable),
+      proofs_(door, replica, durable, &past_),
       backups_(replica, durable),
       next_token_(system::RandomBits()) {}
 

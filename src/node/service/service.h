@@ -53,7 +53,7 @@ class Service {
   /// Does what may be of use later, for a moment. Clients hardly notice it.
   void WorkAhead();
   /// Whether a call waits for something that needs no further event.
-  [[nodiscard]] bool HasWork() const { return past_.HasWork(); }
+  [[nodiscard]] bool HasWork() const { return past_.HasWork() || replica_->statements().HasWork(); }
   /// Whether a call waits for what the next ticks bring: heads, or time for a backup.
   [[nodiscard]] bool AwaitsTicks() const {
     return proofs_.waiting() || backup_pace_.has_postponed();
