@@ -284,6 +284,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (!report.failure) {
     report.failure = prover.AllProve();
   }
+  if (!report.failure && world.random().Chance(0.5)) {
+    report.failure = prover.ProvesEntries();
+  }
   if (!report.failure && world.random().Chance(0.2)) {
     report.failure = prover.AllProveAfterLosses(world.random().Chance(0.5));
   }

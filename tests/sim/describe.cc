@@ -88,6 +88,12 @@ struct Describer {
   std::string operator()(const replica::Cosigned& m) const {
     return "Cosigned " + std::to_string(m.size);
   }
+  std::string operator()(const replica::AskStatement& m) const {
+    return "AskStatement " + std::to_string(m.id) + " size " + std::to_string(m.size);
+  }
+  std::string operator()(const replica::StatementReply& m) const {
+    return "StatementReply " + std::to_string(m.id) + " " + m.refusal;
+  }
   std::string operator()(const replica::KeptHead& /*m*/) const { return "KeptHead"; }
   std::string operator()(const replica::ForwardAnswer& m) const {
     return "ForwardAnswer " + std::string(CodeName(m.answer.code));

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "chain/statement.h"
 #include "common/block.h"
 #include "sim/history.h"
 
@@ -17,12 +18,19 @@ struct TableSeen {
   Slot base = 0;
 };
 
+/// A statement that a majority has signed, under a head that ends with this slot.
+struct StatementSeen {
+  Slot head = 0;
+  chain::Statement statement;
+};
+
 struct Era {
   Micros begin = 0;
   Micros end = kNever;
   Slot closing = 0;                  ///< The block with which a restore began the era; 0: none did.
   std::vector<BlockPtr> chain = {};  ///< All that was decided, from slot 1 on.
   std::vector<TableSeen> tables = {};
+  std::vector<StatementSeen> statements = {};
 
   /// Whether this era may have answered an operation.
   [[nodiscard]] bool Overlaps(Micros called, Micros returned) const {

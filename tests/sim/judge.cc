@@ -6,6 +6,8 @@
 #include <span>
 #include <vector>
 
+#include "sim/statement_check.h"
+
 namespace cairn::sim {
 namespace {
 
@@ -140,6 +142,9 @@ std::optional<std::string> Judge(const World& world, const History& history,
     Replay& replay =
         replays.emplace_back([&world](kv::Table* table) { return world.NewMachine(table); });
     if (auto breach = Fold(era, &replay)) {
+      return breach;
+    }
+    if (auto breach = FirstFalseStatement(era, replay)) {
       return breach;
     }
     if (auto breach = RefusedIsNotApplied(replay, refused)) {

@@ -146,6 +146,19 @@ class Liar {
     Any(&m.cosignature.seconds);
     ways_.emplace_back([&m] { m.root = {}; });
   }
+  void operator()(replica::AskStatement& m) {
+    Any(&m.id);
+    Number(&m.size);
+    Low(&m.size);
+    Number(&m.question.slot);
+    Low(&m.question.slot);
+    Any(&m.question.revision);
+    ways_.emplace_back([&m] { m.question.index = ~0U; });
+  }
+  void operator()(replica::StatementReply& m) {
+    Any(&m.id);
+    ways_.emplace_back([&m] { m.digest = {}; });
+  }
   void operator()(replica::KeptHead& m) {
     ways_.emplace_back([&m] { m.note.resize(m.note.size() / 2); });
   }

@@ -19,6 +19,21 @@
 
 namespace cairn::sim {
 
+class Past;
+
+/// The statements that one process run collects.
+struct OpenStatements {
+  struct Open {
+    replica::Statements::Id id = 0;
+    chain::Head head;
+    Signers signers;
+    std::function<void(const Result<chain::SignedStatement>&)> on_result;
+  };
+  std::uint64_t life = 0;
+  std::vector<Open> open = {};
+  std::shared_ptr<Past> past = nullptr;
+};
+
 /// The parts of an unfinished file.
 using Fetching = std::set<std::size_t>;
 
@@ -84,6 +99,7 @@ struct SimulatedNode {
   std::map<replica::Token, std::function<void(const api::Answer&)>> calls;
   std::optional<bool> kill_at_commit;  // true: before the write
   LeftState left;
+  OpenStatements statements;
   Slot decided_at_start = 0;
   Micros backup_until = 0;
   std::shared_ptr<Fetching> fetching;

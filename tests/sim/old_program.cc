@@ -63,6 +63,12 @@ ClusterVersion FirstToKnow(const replica::Message& message) {
   if (const auto* read = std::get_if<replica::ForwardRead>(&message); read && read->manage) {
     return FirstToKnow(*read->manage);
   }
+  if (std::holds_alternative<replica::AskStatement>(message)) {
+    return kFourthVersion;
+  }
+  if (std::holds_alternative<replica::StatementReply>(message)) {
+    return kFirstVersion;  // It reaches an old program only if that node was downgraded meanwhile.
+  }
   if (std::holds_alternative<replica::Base>(message) ||
       std::holds_alternative<replica::FetchPart>(message) ||
       std::holds_alternative<replica::Part>(message)) {
@@ -83,6 +89,7 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
   }
   if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
     beat->kept = beat->wall = 0;
+    beat->signs_statements = false;
   }
   const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
   const auto has_known_blocks = [&is_read](const auto& body) {

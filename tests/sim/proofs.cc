@@ -86,6 +86,80 @@ std::optional<std::string> Prover::AllProve() {
   return std::nullopt;
 }
 
+Result<chain::Proof> Prover::ProveEntries(NodeId node) {
+  Status status;
+  for (int tries = 0; tries < 5 && !world_->failure(); ++tries) {
+    if (status = Prove(node); !status.ok()) {
+      return status;
+    }
+    chain::Proof proof = ProveNewestHead(node).value();
+    const auto result = std::make_shared<std::optional<Result<chain::SignedStatement>>>();
+    world_->WantStatement(node, {.kind = chain::Question::Kind::kEntries, .hash_only = true},
+                          [result](const auto& stated) { *result = stated; });
+    world_->RunUntil([&] { return result->has_value(); }, 5 * kSecond);
+    status = *result ? (*result)->status() : Status::Unavailable("the collection does not end");
+    if (status.ok()) {
+      proof.statement = (*result)->value();
+      const Result<chain::Proof> parsed = chain::ParseProof(chain::FormatProof(proof));
+      status = parsed.ok() ? chain::CheckProof(parsed.value(), trusted).status() : parsed.status();
+      return status.ok() ? parsed : status;
+    }
+  }
+  return status.ok() ? Status::Unavailable("the run has failed") : status;
+}
+
+bool Prover::AcceptsSignaturesOfTheHead(chain::Proof proof) const {
+  const std::string head = chain::ParseNote(proof.head)->text;
+  for (auto& [node, signature] : proof.statement->signatures) {
+    signature = chain::Sign(world_->disk(node).seed(), head);
+  }
+  return chain::CheckProof(proof, trusted).ok();
+}
+
+std::optional<std::string> Prover::ProvesEntries() {
+  World& world = *world_;
+  const auto is_ready = [&](NodeId id) {
+    return world.Up(id) && world.speaks(id) == kNewestVersion;
+  };
+  if (!std::ranges::all_of(world.ids(), is_ready)) {
+    return std::nullopt;
+  }
+  const NodeId node = world.ids()[world.random().Below(world.ids().size())];
+  Result<chain::Proof> proof = ProveEntries(node);
+  if (!proof.ok()) {
+    return world.failure().value_or("node " + std::to_string(node) +
+                                    " serves, and proves no entries: " + proof.status().message());
+  }
+  if (AcceptsSignaturesOfTheHead(proof.value())) {
+    return "the signatures of a head pass for those of a statement";
+  }
+  const auto& signatures = proof->statement->signatures;
+  const NodeId stray =
+      signatures.begin()->first == node ? signatures.rbegin()->first : signatures.begin()->first;
+  // Two signers can't tell which of them is wrong, and a long range may end before the stray key.
+  if (stray == node || world.replica(node).heads().lists().back().signers.size() < 3 ||
+      !chain::DecodeStatement(proof->statement->body)->next.empty()) {
+    return std::nullopt;
+  }
+  world.SetStrayNode(stray);
+  const auto is_reported = [&] {
+    return world.Up(node) && world.replica(node).statements().mismatches().contains(stray);
+  };
+  bool has_signed = false;
+  for (int tries = 0; tries < 5 && !is_reported() && !world.failure(); ++tries) {
+    proof = ProveEntries(node);
+    has_signed = has_signed || (proof.ok() && proof->statement->signatures.contains(stray));
+    world.RunUntil(is_reported, kSecond);
+  }
+  world.SetStrayNode(0);
+  if (has_signed || !is_reported()) {
+    return world.failure().value_or("S2: node " + std::to_string(stray) + " has a stray key, and " +
+                                    (has_signed ? "has signed a proof" : "is not reported"));
+  }
+  world.Note(Situation::kStrayKeyReported);
+  return std::nullopt;
+}
+
 std::optional<std::string> Prover::AllProveAfterLosses(bool twice) {
   World& world = *world_;
   std::vector<NodeId> order = world.ids();

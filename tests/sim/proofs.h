@@ -23,7 +23,10 @@ class Prover {
   /// Each node that is up gives a receipt that verifies. Returns nothing, or a sentence about the
   /// first one that does not.
   [[nodiscard]] std::optional<std::string> AllProve();
-  /// The same after a node has lost its disk, without any write since. With `twice`, as many other
+  /// One node proves all entries. Then another node has a stray key: it must be reported, and its signature
+  /// must be in no proof. Requires: no fault is under way, and no client writes.
+  [[nodiscard]] std::optional<std::string> ProvesEntries();
+  /// Like AllProve after a node has lost its disk, without any write since. With `twice`, as many other
   /// disks as the cluster can bear die as soon as that node is readmitted. Requires: no fault is
   /// under way, and no client writes.
   [[nodiscard]] std::optional<std::string> AllProveAfterLosses(bool twice);
@@ -37,6 +40,9 @@ class Prover {
  private:
   [[nodiscard]] Status Prove(NodeId node);
   [[nodiscard]] Status Check(NodeId node);
+  /// Gets a proof of all entries from the node, and checks it like a proof file.
+  [[nodiscard]] Result<chain::Proof> ProveEntries(NodeId node);
+  [[nodiscard]] bool AcceptsSignaturesOfTheHead(chain::Proof proof) const;
   /// Valid while this object lives.
   [[nodiscard]] chain::Archive ArchiveOf(NodeId node);
   /// Adds the blocks that the node has applied to the history.

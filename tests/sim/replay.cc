@@ -42,6 +42,7 @@ std::optional<std::string> Replay::Take(const Block& block) {
   const std::vector<kv::Outcome> outcomes = machine_.Apply(block);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Request& request = block.requests[i];
+    const std::size_t before = model_.changes().size();
     if (request.client == 0) {
       if (const char* wrong = TakeOwn(request, block)) {
         return "block " + std::to_string(block.slot()) + " " + wrong;
@@ -50,6 +51,10 @@ std::optional<std::string> Replay::Take(const Block& block) {
       return "request (" + std::to_string(request.client) + ", " +
              std::to_string(request.sequence) + ") of slot " + std::to_string(block.slot()) + " " +
              wrong;
+    }
+    if (model_.changes().size() > before) {
+      changes_at_.emplace_hint(changes_at_.end(), Place{block.slot(), i},
+                               std::pair(before, model_.changes().size() - before));
     }
   }
   if (machine_.revision() != model_.revision() || machine_.version() != version_ ||
@@ -64,6 +69,13 @@ std::optional<std::string> Replay::Take(const Block& block) {
   }
   revisions_.push_back(model_.revision());
   return std::nullopt;
+}
+
+std::span<const api::Entry> Replay::ChangesBy(Place place) const {
+  const auto found = changes_at_.find(place);
+  return found == changes_at_.end()
+             ? std::span<const api::Entry>()
+             : std::span(model_.changes()).subspan(found->second.first, found->second.second);
 }
 
 const char* Replay::TakeOwn(const Request& request, const Block& block) {

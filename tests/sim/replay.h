@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +53,8 @@ class Replay {
   [[nodiscard]] const kv::StoreModel& model() const { return model_; }
   /// Null if the chain has not applied the request.
   [[nodiscard]] const Applied* Find(const Name& name) const;
+  /// What the request at this place has changed.
+  [[nodiscard]] std::span<const api::Entry> ChangesBy(Place place) const;
   /// The leases that have expired, and where.
   [[nodiscard]] const std::vector<std::pair<Slot, api::LeaseEnd>>& expiries() const {
     return expiries_;
@@ -88,6 +91,8 @@ class Replay {
   std::vector<Revision> revisions_{1};  // by slot
   std::map<Name, Applied> applied_;
   std::vector<std::pair<Slot, api::LeaseEnd>> expiries_;
+  std::map<Place, std::pair<std::size_t, std::size_t>>
+      changes_at_;  // offset and count in the model
   std::vector<kv::Skip> skips_;
   std::set<Slot> doubted_;
 };

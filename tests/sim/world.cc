@@ -167,6 +167,7 @@ void World::ScheduleTick(NodeId id) {
         }
         replica.Tick(Clock(nodes_.at(id)), kWallStart + now_ + nodes_.at(id).clock_offset);
         WantHeads(&replica);
+        WantStatements(id);
         TellReplaced(id);
       });
     }
@@ -289,6 +290,7 @@ void World::ApplyAndSpeak(NodeId id, replica::Effects effects) {
   }
   Speak(id, effects);
   WorkOnHistory(id, effects);
+  WorkOnStatements(id);
   WorkOnFiles(id, effects);
   WorkOnCheckpoints(id, effects);
   AnswerQuestions(node);

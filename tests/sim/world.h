@@ -175,7 +175,10 @@ class World {
   void LoseWhere(Filter is_lost) { is_lost_ = std::move(is_lost); }
 
   /// Falsifies one field of the next message that a node sends (liar.h), chosen by `dice`.
-  void LieNext(std::uint64_t dice) { lie_ = dice; }
+  void LieNext(std::uint64_t dice) {
+    lie_ = dice;
+    suspects_.set();  // The answer to a falsified question differs.
+  }
   /// Starts copies of these nodes' disks as separate processes that claim to be the same nodes. The
   /// copies know each other's addresses; for all other nodes they use the addresses of the
   /// originals. The originals do not know of the copies.
@@ -202,6 +205,15 @@ class World {
   void HoldBase(NodeId node, Micros duration) { nodes_.at(node).backup_until = now_ + duration; }
   /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
   void WantHead(NodeId node, bool recover = false);
+  /// Starts to collect a statement under the node's newest head. Returns false if it has none, or runs an
+  /// older release. The world checks the result before it calls `on_result`.
+  using OnStatement = std::function<void(const Result<chain::SignedStatement>&)>;
+  bool WantStatement(NodeId node, const chain::Question& question, OnStatement on_result);
+  /// While the node computes statements, its state has a key that no block has written. 0: no node.
+  void SetStrayNode(NodeId node) {
+    stray_ = node;
+    suspects_.set(node);
+  }
   /// Sends `times` requests for all blocks at once.
   void AskForChain(NodeId node, std::size_t times);
   /// The number of these requests that are not yet answered.
@@ -320,6 +332,12 @@ class World {
   void SayAll(NodeId id, const std::vector<replica::Outbound>& messages);
   void Speak(NodeId id, const replica::Effects& effects);
   void WorkOnHistory(NodeId id, const replica::Effects& effects);
+  /// Now and then, a client of the node wants a statement (world_statements.cc).
+  void WantStatements(NodeId id);
+  void WorkOnStatements(NodeId id);
+  void ComputeStatements(NodeId id);
+  void CheckStatement(const OpenStatements::Open& open, const chain::SignedStatement& stated);
+  [[nodiscard]] OpenStatements& StatementsOf(NodeId id);
   /// Now and then, a client of the node wants a signed head.
   void WantHeads(replica::Replica* replica);
   void Deliver(NodeId from, const replica::Outbound& message);
@@ -469,6 +487,9 @@ class World {
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;
   std::optional<std::string> failure_;
+  NodeId stray_ = 0;
+  NodeSet suspects_;  // only these nodes may be reported for a differing answer
+  Random statement_random_{options_.seed * 15'485'863 + 41};
   Changes changes_;
   Pruning pruning_{Random(options_.seed * 179'424'673 + 29), CheckpointMaker(options_.padding)};
 };

@@ -1,0 +1,127 @@
+// The statements that the nodes of a world compute and sign (replica/statements.h).
+
+#include "chain/sha256.h"
+#include "sim/past.h"
+#include "sim/world.h"
+
+namespace cairn::sim {
+namespace {
+
+constexpr double kStatementsInATick = 0.004;
+constexpr std::string_view kStrayKey = "stray";
+
+/// Mostly a recent slot or revision, up to `last`.
+std::uint64_t DrawRecent(std::uint64_t last, Random& random) {
+  return last - random.Below(random.Chance(0.5) ? last : std::min<std::uint64_t>(last, 8));
+}
+
+chain::Question DrawQuestion(const Disk& disk, Slot last, Revision revision, Random& random) {
+  const Block& block = *disk.Read(DrawRecent(last, random));
+  const auto index = static_cast<std::uint32_t>(random.Below(block.requests.size()));
+  if (random.Chance(0.6)) {
+    return {.slot = block.slot(), .index = index};
+  }
+  const std::string key = block.requests.empty() ? "" : block.requests[index].key;
+  const std::string prefix = key.substr(0, random.Below(2));
+  const bool is_one_key = random.Chance(0.3);
+  return {.kind = chain::Question::Kind::kEntries,
+          .from = is_one_key ? key : prefix,
+          .to = is_one_key ? api::KeyAfter(key) : api::EndOfPrefix(prefix),
+          .revision = random.Chance(0.2) ? DrawRecent(revision, random) : 0,
+          .hash_only = random.Chance(0.5)};
+}
+
+}  // namespace
+
+OpenStatements& World::StatementsOf(NodeId id) {
+  Node& node = nodes_.at(id);
+  if (node.statements.life != node.life) {
+    node.statements = {node.life};
+  }
+  return node.statements;
+}
+
+void World::WantStatements(NodeId id) {
+  const Slot size = replica(id).heads().newest().size;
+  if (size > 1 && !IsCopy(id) && statement_random_.Chance(kStatementsInATick)) {
+    WantStatement(id, DrawQuestion(disk(id), size - 1, machine(id).revision(), statement_random_),
+                  [](const Result<chain::SignedStatement>&) {});
+  }
+}
+
+bool World::WantStatement(NodeId id, const chain::Question& question, OnStatement on_result) {
+  replica::Replica& replica = *nodes_.at(id).replica;
+  const replica::GatheredHead& newest = replica.heads().newest();
+  if (newest.size == 0 || speaks(id) < kNewestVersion) {
+    return false;
+  }
+  const chain::Head head = chain::ParseHead(chain::ParseNote(newest.note)->text).value();
+  const auto begun = replica.statements().Begin(head, question);
+  if (begun) {
+    StatementsOf(id).open.push_back({*begun, head,
+                                     replica.heads().succession().ListAt(head.size).signers,
+                                     std::move(on_result)});
+  }
+  return begun.has_value();
+}
+
+void World::ComputeStatements(NodeId id) {
+  Node& node = nodes_.at(id);
+  const auto read_past = [&](const api::RangeCall& call) {
+    std::shared_ptr<Past>& past = StatementsOf(id).past;
+    past = past != nullptr ? past : std::make_shared<Past>(this, id);
+    Note(Situation::kStatementFromIndex);
+    return past->Read(call, statement_random_);
+  };
+  const CheckpointPtr& base = node.disk.base();
+  const replica::StatementSources sources{
+      .base = base ? kv::Base{base->base.slot, base->revision} : kv::Base{},
+      .root = [&](Slot size) { return invariants_.RootOf(size, node.disk.Read(size - 1)); },
+      .block = [&](Slot slot) { return Result<BlockPtr>(node.disk.Read(slot)); },
+      .past = read_past,
+      .sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); }};
+  const std::string stray_row = kv::kEntryPrefix + std::string(kStrayKey);
+  if (id == stray_) {
+    node.table->Merge(stray_row, {.slot = 1, .revision = 1, .created = 1, .version = 1}, "stray");
+  }
+  node.replica->statements().Work(sources, [this] { return statement_random_.Chance(0.05); });
+  if (id == stray_) {
+    node.table->Erase(stray_row);
+  }
+}
+
+void World::WorkOnStatements(NodeId id) {
+  if (!Up(id) || IsCopy(id) || replica(id).exit_reason()) {
+    return;
+  }
+  replica::Statements& statements = nodes_.at(id).replica->statements();
+  if (statements.is_busy()) {
+    ComputeStatements(id);
+  }
+  for (const auto& [node, mismatch] : statements.mismatches()) {
+    if (!suspects_.test(node)) {
+      Fail("S2: " + mismatch.message);
+    }
+  }
+  std::erase_if(StatementsOf(id).open, [&](const OpenStatements::Open& open) {
+    const auto result = statements.Take(open.id);
+    if (result && result->ok()) {
+      CheckStatement(open, result->value());
+    }
+    if (result) {
+      open.on_result(*result);
+    }
+    return result.has_value();
+  });
+}
+
+void World::CheckStatement(const OpenStatements::Open& open, const chain::SignedStatement& stated) {
+  Result<chain::Statement> statement = chain::OpenStatement(stated, open.head, open.signers);
+  if (!statement.ok()) {
+    return Fail("S2: a collected statement does not verify: " + statement.status().message());
+  }
+  Note(statement->is_outcome() ? Situation::kOutcomeSigned : Situation::kEntriesSigned);
+  eras_.back().statements.push_back({open.head.size - 1, std::move(statement).value()});
+}
+
+}  // namespace cairn::sim
