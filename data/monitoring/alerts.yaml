@@ -168,6 +168,13 @@ groups:
           summary: Too few nodes have their signing keys, so the cluster gives no receipts.
           action: "`cairn status` says which nodes to start. If their keys are gone, run `cairn key recover`."
 
+      - alert: CairnStatesDiffer
+        expr: increase(cairn_proof_mismatches_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The nodes have computed different answers for a proof, so one of them has a wrong state.
+          action: "`cairn status` names the node. Stop it, and run `cairn verify` on its directory."
+
       - alert: CairnProofsLong
         expr: min(cairn_proof_key_changes > 0) >= 500
         for: 10m

@@ -123,13 +123,61 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   return head;
 }
 
-Result<HeadMemory::Met> ProofClient::Receipt(const api::ReceiptCall& call) { return Ask(call); }
+Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
+  call.with_outcome = true;
+  Result<HeadMemory::Met> asked = Ask(call);
+  if (!asked.ok() || asked->proven.statement || !asked->proven.request) {
+    return asked;
+  }
+  HeadMemory::Met met = std::move(asked).value();
+  const api::OperationRow* const row = api::FindOperation(met.proven.request->request.op);
+  if (row != nullptr && row->of_clients) {
+    met.AddNews(
+        "the receipt does not show the request's outcome. That needs a majority of nodes that run "
+        "this release and have the block, and the right to read all keys that the request changed");
+  }
+  return met;
+}
+
+Status ProofClient::Entries(api::EntriesQuery query,
+                            const std::function<Status(const HeadMemory::Met&)>& take) {
+  for (;;) {
+    const Result<HeadMemory::Met> met = Ask(api::HeadCall{.entries = query});
+    if (!met.ok()) {
+      return met.status();
+    }
+    const std::optional<chain::Statement>& part = met->proven.statement;
+    if (!part) {
+      return Status::Usage(
+          "the node runs an older release, which can't prove entries: upgrade it, or ask another "
+          "node with --node");
+    }
+    const bool is_answer =
+        !part->is_outcome() && part->question.from == query.from && part->question.to == query.to &&
+        part->question.revision == (query.revision == 0 ? part->revision : query.revision) &&
+        met->proof.statement->values.has_value() != query.hash_only &&
+        (part->next.empty() || part->next > query.from);
+    if (!is_answer) {
+      return Status::Integrity("the node has sent the proof of other keys or another revision");
+    }
+    if (Status taken = take(met.value()); !taken.ok() || part->next.empty()) {
+      return taken;
+    }
+    query.from = part->next;
+    query.revision = part->question.revision;
+  }
+}
 
 Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
-  api::ReceiptCall call{.slot = receipt.slot,
-                        .index = receipt.request->index,
-                        .hash_only = !receipt.request->shown,
-                        .header = receipt.header};
+  api::ReceiptCall call{
+      .slot = receipt.slot, .index = receipt.request->index, .hash_only = !receipt.request->shown};
+  if (receipt.statement) {
+    Result<HeadMemory::Met> whole = Receipt(call);
+    if (whole.status().code() != Code::kCompacted && whole.status().code() != Code::kDenied) {
+      return whole;
+    }
+  }
+  call.header = receipt.header;
   const OperationResult result = client_->Prove(call);
   Result<chain::Proof> block =
       result.ok() ? chain::ParseProof(result.value) : Status(result.code, result.message);
@@ -148,10 +196,6 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   return own.status().code() == Code::kCompacted ? std::move(met) : std::move(own);
 }
 
-Result<HeadMemory::Met> ProofClient::ReceiptOf(const std::string& key, bool hash_only) {
-  return ReceiptAt(key, 0, hash_only);
-}
-
 Result<HeadMemory::Met> ProofClient::ReceiptAt(const std::string& key, Revision at,
                                                bool hash_only) {
   if (Status valid = api::CheckKey(key); !valid.ok()) {
@@ -163,7 +207,7 @@ Result<HeadMemory::Met> ProofClient::ReceiptAt(const std::string& key, Revision 
   }
   api::ReceiptCall call = write.found();
   call.hash_only = hash_only;
-  return Ask(call);
+  return Receipt(call);
 }
 
 }  // namespace cairn::client

@@ -4,6 +4,7 @@
 // a renewal (chain/recovery.h), the client also fetches the proof that leads to the renewal.
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 
@@ -25,14 +26,18 @@ class ProofClient {
   [[nodiscard]] Result<HeadMemory::Met> Head(Slot slot);
   /// A head that shows the root at the size `older`, for somebody else who has a head of that size.
   [[nodiscard]] Result<HeadMemory::Met> HeadSince(Slot slot, std::uint64_t older);
-  [[nodiscard]] Result<HeadMemory::Met> Receipt(const api::ReceiptCall& call);
-  /// Of the last write of the key. NotFound if there is no such key.
-  [[nodiscard]] Result<HeadMemory::Met> ReceiptOf(const std::string& key, bool hash_only);
+  /// The receipt has the request's outcome, or else the news explain why not.
+  [[nodiscard]] Result<HeadMemory::Met> Receipt(api::ReceiptCall call);
   /// Of the put or delete that made the version which the key had at the revision (ops/find_write.h).
   [[nodiscard]] Result<HeadMemory::Met> ReceiptAt(const std::string& key, Revision at,
                                                   bool hash_only);
-  /// The receipt under the newest head. The node needs only its history for that, not the block.
+  /// The receipt under the newest head. The node needs only its history for that, not the block. If the
+  /// receipt has an outcome, so has the new one, as long as a majority has the block.
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
+  /// Passes the proof of each part of the range to `take`, in order, until that returns an error. All parts
+  /// have one revision.
+  [[nodiscard]] Status Entries(api::EntriesQuery query,
+                               const std::function<Status(const HeadMemory::Met&)>& take);
 
  private:
   /// `depth` is the number of proofs that wait for this one to confirm a renewal.

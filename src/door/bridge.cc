@@ -70,6 +70,7 @@ bool NeedsRoom(const InboundCall& call) {
   }
   return std::holds_alternative<api::Read>(call.body) ||
          std::holds_alternative<api::ChainCall>(call.body) ||
+         std::holds_alternative<api::HeadCall>(call.body) ||
          std::holds_alternative<api::ReceiptCall>(call.body);
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Verifies cairn's receipts and heads offline. It needs only the package `cryptography`.
+"""Verifies cairn's proofs offline. It needs only the package `cryptography`.
 
     python3 cairn_verify.py FILE... --cluster-key cairn/...
 
@@ -7,7 +7,8 @@
     proven = cairn_verify.verify(data, "cairn/...")    # raises ProofError
 
 The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
-The format is defined in cairn's src/chain/proof.h, and the rules in src/chain/proof_check.h.
+It is 3 if --key asks for a write that did not happen, or for a key that is proven absent.
+The format is defined in cairn's src/chain/proof.h and statement.h, the rules in proof_check.h.
 """
 
 import argparse
@@ -23,7 +24,7 @@ import re
 import sys
 import time
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Optional
 
 try:
@@ -44,10 +45,11 @@ MAX_VALUE_BYTES = 1552 << 10
 MAX_TXN_ELEMENTS = 384
 MAX_TXN_DEPTH = 128
 MAX_NODES = 9
+MAX_STATED_ITEMS = 10_000
 QUOTED_BYTES = 200
 CAVEAT = "this receipt shows that the request was decided, not that it took effect"
 
-RECEIPT, HEAD = 1, 3
+RECEIPT, HEAD, OUTCOME, ENTRIES = 1, 3, 4, 5
 PUT, DELETE, TXN, REVOKE, IDENTIFY = 1, 2, 3, 5, 20
 OPERATIONS = dict(enumerate("put del txn lease revoke compact".split(), 1)) | dict(enumerate(
     "genesis form readmit recover identify version members retain checkpoint prune skip".split(),
@@ -71,6 +73,10 @@ class ProofError(Exception):
 
 class UsageError(ValueError):
     """An argument is wrong, so nothing is known about the file."""
+
+
+class NotFound(Exception):
+    """The file holds, and shows that the key was not written, or did not exist."""
 
 
 @dataclass(frozen=True)
@@ -109,10 +115,73 @@ class Head:
 
 
 @dataclass(frozen=True)
+class Change:
+    key: bytes
+    digest: Optional[bytes] = None  # SHA-256 of the value of a put. None for a delete.
+    last: Optional[bytes] = None  # If set, `count` keys from `key` to `last` were deleted.
+    count: int = 1
+
+
+@dataclass(frozen=True)
+class Outcome:
+    revision: Optional[int]  # None if the request changed no key.
+    changes: list[Change]
+
+
+@dataclass(frozen=True)
+class Entry:
+    key: bytes
+    digest: bytes
+    created: int
+    revision: int
+    version: int
+    lease: int
+    value: Optional[bytes] = None  # None if the proof has only the digest.
+
+
+@dataclass(frozen=True)
+class Entries:
+    """All keys that existed at the revision, from `start` on and before `end`."""
+    start: bytes
+    end: bytes  # Empty if the range has no end.
+    revision: int
+    head_revision: int
+    next: bytes  # If not empty, this part of the range ends before that key.
+    items: list[Entry]
+
+
+@dataclass(frozen=True)
 class Proven:
     block: Block
-    request: Optional[Request]  # None for the proof of a head.
+    request: Optional[Request]  # Only a receipt has one.
     head: Head
+    outcome: Optional[Outcome] = None  # None if the receipt does not show what the request did.
+    entries: Optional[Entries] = None
+
+    def digest_of(self, key: bytes) -> Optional[bytes]:
+        """Returns the SHA-256 of the value that the request gave the key, or that the key had.
+
+        Returns None if the request deleted the key. Raises NotFound if the request changed no key,
+        or the key did not exist. Raises ProofError if the proof does not cover the key."""
+        if self.entries:
+            end = self.entries.next or self.entries.end
+            _need(self.entries.start <= key and (not end or key < end),
+                  f"the proof does not cover the key {quote(key)}")
+            for entry in self.entries.items:
+                if entry.key == key:
+                    return entry.digest
+            raise NotFound(f"the proof is genuine, and shows that the key {quote(key)} did not"
+                           f" exist at revision {self.entries.revision}")
+        if not self.outcome:
+            raise ProofError("the proof shows neither an outcome nor entries")
+        if not self.outcome.changes:
+            raise NotFound("the receipt is genuine, but its request changed no key")
+        for change in reversed(self.outcome.changes):
+            if key in (change.key, change.last):
+                return change.digest
+            _need(not change.key < key < (change.last or b""),
+                  "the request deleted too many keys for its receipt to name each")
+        raise ProofError(f"the request did not change the key {quote(key)}")
 
 
 def _need(condition: object, message: str) -> None:
@@ -182,6 +251,11 @@ class _Reader:
 
     def path(self) -> list[bytes]:
         return [self.raw(32) for _ in range(self.number(1))]
+
+    def items(self) -> range:
+        count = self.number(4)
+        _need(count <= MAX_STATED_ITEMS, "the statement is malformed")
+        return range(count)
 
     def end(self) -> None:
         _need(self.at == len(self.data), "the proof has bytes left over")
@@ -393,16 +467,19 @@ def _parse_note(note: str) -> tuple[str, set[tuple[str, bytes]]]:
     return text + "\n", {(line[1], _base64(line[2])) for line in found if line}
 
 
+def _is_signed(key: bytes, message: str, signature: bytes) -> bool:
+    try:
+        Ed25519PublicKey.from_public_bytes(key).verify(signature, message.encode())
+    except (InvalidSignature, ValueError):
+        return False
+    return True
+
+
 def _signed_at(key: bytes, text: str, payload: bytes, timed: bool) -> Optional[int]:
     """Returns the time in a C2SP signature, or None if the signature is wrong."""
     seconds = int.from_bytes(payload[4:12], "big") if timed else 0
     message = f"cosignature/v1\ntime {seconds}\n{text}" if timed else text
-    try:
-        Ed25519PublicKey.from_public_bytes(key).verify(payload[12 if timed else 4:],
-                                                       message.encode())
-    except (InvalidSignature, ValueError):
-        return None
-    return seconds
+    return seconds if _is_signed(key, message, payload[12 if timed else 4:]) else None
 
 
 def _open_head(note: str, cluster_key: str, keys: dict[int, bytes]) -> Head:
@@ -432,8 +509,8 @@ def _unconfirmed(step: _Step) -> ProofError:
         f" the same value for your operator, add --accept-recovery {step.name}", step.name)
 
 
-def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> Head:
-    """Follows the changes of signers from the cluster key to the head at the end of the file."""
+def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> dict[int, bytes]:
+    """Follows the changes of signers from the cluster key, and returns those of the last head."""
     legs, steps_left = reader.number(4), MAX_LEGS
     _need(0 < legs <= MAX_LEGS, "the proof has no list of signers")
     signers = _Signers()
@@ -470,7 +547,57 @@ def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str])
         for step in steps:
             _check_included(step.block, head, step.path)
         before = head
-    return _open_head(last_note, cluster_key, signers.keys)
+    return signers.keys
+
+
+def _open_statement(reader: _Reader, head: Head, keys: dict[int, bytes], kind: int) -> _Reader:
+    """Checks that a majority has signed a statement of this kind, and returns its reader."""
+    body, lines = reader.string(), _parse_note(head.note)[0]
+    text = f"cairn-statement/v1\n{lines}{base64.b64encode(_sha(body)).decode()}\n"
+    count, last = reader.number(1), 0
+    for _ in range(count):
+        node, signature = reader.number(4), reader.raw(64)
+        _need(last < node and node in keys and _is_signed(keys[node], text, signature),
+              f"the signature of node {node} under the statement is wrong")
+        last = node
+    _need(count > len(keys) // 2,
+          f"{count} of {len(keys)} members signed the statement, which is no majority")
+    statement = _Reader(body)
+    _need(statement.raw(2) == bytes([1, kind]),
+          "the statement is of another kind, or newer than this verifier")
+    return statement
+
+
+def _read_change(statement: _Reader) -> Change:
+    kind, key = statement.number(1), statement.string()
+    _need(kind in (1, 2, 3), "the statement is malformed")
+    if kind == 3:
+        return Change(key, None, statement.string(), statement.number(8))
+    return Change(key, statement.raw(32) if kind == 1 else None)
+
+
+def _read_outcome(statement: _Reader, slot: int, index: int) -> Outcome:
+    _need((statement.number(8), statement.number(4)) == (slot, index),
+          "the statement belongs to another request")
+    revision = statement.number(8)
+    changes = [_read_change(statement) for _ in statement.items()]
+    statement.end()
+    return Outcome(revision if changes else None, changes)
+
+
+def _read_entries(statement: _Reader, reader: _Reader) -> Entries:
+    """Reads the entries from the statement, and their values from the rest of the proof."""
+    start, end = statement.string(), statement.string()
+    revision, head_revision, rest = statement.number(8), statement.number(8), statement.string()
+    items = [Entry(statement.string(), statement.raw(32), statement.number(8), statement.number(8),
+                   statement.number(8), statement.number(8)) for _ in statement.items()]
+    statement.end()
+    if reader.flag():
+        values = [reader.string() for _ in reader.items()]
+        _need([_sha(value) for value in values] == [item.digest for item in items],
+              "a value in the proof differs from the signed one")
+        items = [replace(item, value=value) for item, value in zip(items, values)]
+    return Entries(start, end, revision, head_revision, rest, items)
 
 
 def _bare_text(data: bytes) -> str:
@@ -514,19 +641,25 @@ def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = ()) -> Pro
     _need(all(len(digest) == 32 for digest in path), "a line of hashes is malformed")
     _need(reader.raw(8) == b"cairnprf", "this proof was not made by cairn")
     version, kind = reader.number(1), reader.number(1)
-    _need(version == 1 and kind in (RECEIPT, HEAD), "the proof is newer than this verifier")
-    head = _walk(reader, cluster_key, note, accepted)
-    block, request = _read_block(reader), None
+    _need(version == 1 and kind in (RECEIPT, HEAD, OUTCOME, ENTRIES),
+          "the proof is newer than this verifier")
+    keys = _walk(reader, cluster_key, note, accepted)
+    head, block = _open_head(note, cluster_key, keys), _read_block(reader)
     _need(block.slot == slot, f"the block is at slot {block.slot}, and the proof says {slot}")
     _check_included(block, head, path)
-    if kind == RECEIPT:
-        request = _read_request(reader, block)
-    else:
+    request = _read_request(reader, block) if kind in (RECEIPT, OUTCOME) else None
+    outcome, entries = None, None
+    if request and kind == OUTCOME:
+        outcome = _read_outcome(_open_statement(reader, head, keys, 1), slot, request.index)
+    elif kind == ENTRIES:
+        _need(slot + 1 == head.size, "the statement belongs to another block")
+        entries = _read_entries(_open_statement(reader, head, keys, 2), reader)
+    elif kind == HEAD:
         size, root, path = reader.number(8), reader.raw(32), reader.path()
         if size or any(root) or path:
             _check_continues(size, root, head, path)
     reader.end()
-    return Proven(block, request, head)
+    return Proven(block, request, head, outcome, entries)
 
 
 def _time_text(micros: int) -> str:
@@ -537,10 +670,56 @@ def _time_text(micros: int) -> str:
     return f"{moment:%Y-%m-%d %H:%M:%S} UTC"
 
 
+def _change_text(change: Change) -> str:
+    if change.digest:
+        return f"put {quote(change.key)}, SHA-256 {change.digest.hex()}"
+    if change.last is None:
+        return f"del {quote(change.key)}"
+    return (f"del {change.count} keys, the first {quote(change.key)} and the last"
+            f" {quote(change.last)}")
+
+
+def _outcome_lines(outcome: Optional[Outcome]) -> list[tuple[str, str]]:
+    if not outcome:
+        return [("", CAVEAT)]
+    first = f"revision {outcome.revision}" if outcome.changes else "the request changed no key"
+    return [("outcome", first), *(("", _change_text(change)) for change in outcome.changes)]
+
+
+def _range_text(start: bytes, end: bytes) -> str:
+    stem = start.rstrip(b"\xff")
+    if end == start + b"\0":
+        return f"the key {quote(start)}"
+    if end == (stem and stem[:-1] + bytes([stem[-1] + 1])):
+        return f"all keys that begin with {quote(start)}"
+    return f"all keys from {quote(start)} " + (f"up to, but without, {quote(end)}" if end else "on")
+
+
+def _entries_lines(entries: Entries) -> list[tuple[str, str]]:
+    lines = [("range", _range_text(entries.start, entries.end))]
+    lines += [("", f"this part ends before {quote(entries.next)}")] if entries.next else []
+    lines += [("revision", f"{entries.revision}, the newest when the head was signed"
+               if entries.revision == entries.head_revision
+               else f"{entries.revision}; the head has revision {entries.head_revision}")]
+    for item in entries.items:
+        digest = f", SHA-256 {item.digest.hex()}"
+        value = digest if item.value is None else f" = {quote(item.value)}"
+        lines.append(("entry", f"{quote(item.key)}{value}, written at revision {item.revision}"))
+    return lines + ([] if entries.items else [("absent", "no such key existed")])
+
+
+def verdict(proven: Proven) -> str:
+    """Returns the words that follow the name of the file."""
+    changed_nothing = proven.outcome and not proven.outcome.changes
+    return "holds: the request changed no key" if changed_nothing else "holds"
+
+
 def describe(proven: Proven) -> list[tuple[str, str]]:
     """Returns labels and lines for people."""
     block, head = proven.block, proven.head
-    lines = [("request", proven.request.text), ("", CAVEAT)] if proven.request else []
+    lines = _entries_lines(proven.entries) if proven.entries else []
+    if proven.request:
+        lines = [("request", proven.request.text), *_outcome_lines(proven.outcome)]
     return lines + [
         ("block", f"slot {block.slot}, {_time_text(block.time)}, {block.hash.hex()}"),
         ("head", f"{head.size} blocks, signed by {len(head.signed)} of {head.members} members,"
@@ -575,27 +754,40 @@ def _author_of(who: str) -> bytes:
     return (base64.b64decode(who) if is_key else _sha(b"cairn client ", os.fsencode(who)))[:16]
 
 
+def _find_write(proven: Proven, key: Optional[bytes]) -> Optional[bytes]:
+    """Returns the digest of the value that the proof shows for the key, or None for a delete."""
+    request = proven.request
+    if proven.outcome or proven.entries:
+        if key is not None:
+            return proven.digest_of(key)
+        if request and request.key:
+            return proven.digest_of(request.key)
+        raise UsageError("add --key to name the key that must have this value")
+    if request is None or request.op == TXN:
+        raise UsageError("--key and --value apply neither to a head, nor to the receipt of a"
+                         " transaction without its outcome")
+    _need(key in (None, request.key), f"the receipt is for the key {quote(request.key)}")
+    return None if request.op == DELETE else request.digest
+
+
 def _check_demands(options: argparse.Namespace, proven: Proven) -> None:
     _need(options.slot in (None, proven.block.slot), f"the proof is for slot {proven.block.slot}")
     _need(options.max_age is None or proven.head.time + options.max_age >= int(time.time()),
           f"its head was signed {_time_text(proven.head.time * 10**6)}, which is too long ago")
     if options.witness is not None:
         _check_witness(options.witness, proven.head)
-    request = proven.request
-    if (options.author, options.key, options.value) == (None, None, None):
+    if options.author is not None:
+        if proven.request is None:
+            raise UsageError("--author applies only to a receipt")
+        _need(proven.request.author == _author_of(options.author),
+              "the request is by another client; if that client has a key, give the key")
+    if (options.key, options.value) == (None, None):
         return
-    if request is None:
-        raise UsageError("--author, --key and --value apply to a receipt, and this is a head")
-    _need(options.author is None or request.author == _author_of(options.author),
-          "the request is by another client; if that client has a key, give the key")
-    if request.op == TXN and (options.key, options.value) != (None, None):
-        raise UsageError("--key and --value apply to a receipt for one key, not a transaction")
-    _need(options.key is None or request.key == os.fsencode(options.key),
-          f"the receipt is for the key {quote(request.key)}")
-    _need(options.value is None or request.op != DELETE,
-          "the receipt is for a delete, which has no value")
-    _need(options.value is None or request.digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
-          "the value in the receipt differs from the content of the file")
+    digest = _find_write(proven, None if options.key is None else os.fsencode(options.key))
+    if options.value is not None:
+        _need(digest, "the receipt is for a delete, which has no value")
+        _need(digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
+              "the value in the proof differs from the content of the file")
 
 
 def _bytes_json(data: Optional[bytes]) -> Any:
@@ -603,6 +795,24 @@ def _bytes_json(data: Optional[bytes]) -> Any:
         return None if data is None else data.decode()
     except UnicodeDecodeError:
         return {"base64": base64.b64encode(data or b"").decode()}
+
+
+def _change_json(change: Change) -> dict[str, Any]:
+    key = _bytes_json(change.key)
+    if change.digest:
+        return {"op": "put", "key": key, "value_sha256": change.digest.hex()}
+    rest = {} if change.last is None else {"last": _bytes_json(change.last), "count": change.count}
+    return {"op": "del", "key": key, **rest}
+
+
+def _entries_json(entries: Entries) -> dict[str, Any]:
+    items = [{"key": _bytes_json(item.key), "value": _bytes_json(item.value),
+              "value_sha256": item.digest.hex(), "created": item.created,
+              "revision": item.revision, "version": item.version,
+              "lease": f"{item.lease:016x}" if item.lease else None} for item in entries.items]
+    return {"from": _bytes_json(entries.start), "to": _bytes_json(entries.end or None),
+            "next": _bytes_json(entries.next or None), "revision": entries.revision,
+            "newest": entries.revision == entries.head_revision, "items": items}
 
 
 def _proven_json(proven: Proven) -> dict[str, Any]:
@@ -614,6 +824,11 @@ def _proven_json(proven: Proven) -> dict[str, Any]:
             "op": OPERATIONS.get(request.op), "key": _bytes_json(request.key),
             "value": _bytes_json(request.value), "value_sha256": request.digest.hex(),
             "text": request.text},
+        "outcome": proven.outcome and {
+            "revision": proven.outcome.revision,
+            "changes": [_change_json(change) for change in proven.outcome.changes]},
+        "entries": proven.entries and _entries_json(proven.entries),
+        "lines": describe(proven),
         "size": head.size, "members": head.members,
         "signers": [{"node": node, "time": at * 10**6} for node, at in sorted(head.signed.items())]}
 
@@ -624,8 +839,9 @@ def _judge(options: argparse.Namespace, path: str) -> int:
     try:
         proven = verify(_read(path, MAX_FILE_BYTES), options.cluster_key, options.accept_recovery)
         _check_demands(options, proven)
-    except (ProofError, UsageError) as error:
-        code, kind = (2, "usage") if isinstance(error, UsageError) else (6, "integrity")
+    except (ProofError, UsageError, NotFound) as error:
+        codes = {UsageError: (2, "usage"), NotFound: (3, "not_found"), ProofError: (6, "integrity")}
+        code, kind = codes[type(error)]
         if options.json:
             print(json.dumps({"file": path, "ok": False, "error": kind, "message": str(error)}))
         else:
@@ -634,8 +850,8 @@ def _judge(options: argparse.Namespace, path: str) -> int:
     if options.json:
         print(json.dumps({"file": path, "ok": True, "error": None, **_proven_json(proven)}))
     else:
-        print(f"{name} holds", *(f"  {label:9}{line}" for label, line in describe(proven)),
-              sep="\n")
+        lines = (f"  {label:9}{line}" for label, line in describe(proven))
+        print(f"{name} {verdict(proven)}", *lines, sep="\n")
     return 0
 
 
@@ -647,15 +863,15 @@ def _seconds(text: str) -> int:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description="Verifies cairn's receipts and heads offline.")
+    parser = argparse.ArgumentParser(description="Verifies cairn's proofs offline.")
     add = parser.add_argument
     add("files", nargs="+", metavar="FILE")
     add("--cluster-key", metavar="KEY", default=os.environ.get("CAIRN_CLUSTER_KEY", ""),
         help="the line that `cairn key` prints (default: $CAIRN_CLUSTER_KEY)")
     add("--accept-recovery", metavar="SLOT:HASH", action="append", default=[],
         help="trust the keys that `cairn restore` or `cairn recover` created in this block")
-    add("--key", help="the receipt must be for this key")
-    add("--value", metavar="FILE", help="the receipt must be for the value in this file")
+    add("--key", help="the proof must show this key; exit code 3 if it shows no change, or no key")
+    add("--value", metavar="FILE", help="the key must have the value in this file")
     add("--author", metavar="CLIENT",
         help="the receipt must name this writer: its public key, or its name if it has no key")
     add("--slot", type=int, help="the proof must be for this slot")

@@ -1,9 +1,9 @@
-// Verifies cairn's receipts and heads offline, in Node 18 or later and in browsers with Ed25519.
+// Verifies cairn's proofs offline, in Node 18 or later and in browsers with Ed25519.
 //
 //   import { verify, describe } from './verify.mjs';
 //   const proven = await verify(bytes, 'cairn/…');   // throws ProofError
 //
-// The format is defined in cairn's src/chain/proof.h, and the rules in src/chain/proof_check.h.
+// The format is defined in cairn's src/chain/proof.h and statement.h, and the rules in proof_check.h.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
 
 /* global globalThis */
@@ -19,10 +19,11 @@ const MAX_VALUE_BYTES = 1552 << 10;
 const MAX_TXN_ELEMENTS = 384;
 const MAX_TXN_DEPTH = 128;
 const MAX_NODES = 9;
+const MAX_STATED_ITEMS = 10000;
 const QUOTED_BYTES = 200;
 const CAVEAT = 'this receipt shows that the request was decided, not that it took effect';
 
-const [RECEIPT, HEAD] = [1, 3];
+const [RECEIPT, HEAD, OUTCOME, ENTRIES] = [1, 3, 4, 5];
 const named = (first, names) => names.split(' ').map((name, i) => [first + i, name]);
 const OPERATIONS = new Map([...named(1, 'put del txn lease revoke compact'),
   ...named(16, 'genesis form readmit recover identify version members retain checkpoint prune skip')]);
@@ -141,6 +142,12 @@ class Reader {
   string() { return this.raw(this.u32()); }
 
   path() { return Array.from({ length: this.u8() }, () => this.raw(32)); }
+
+  items(read) {
+    const length = this.u32();
+    need(length <= MAX_STATED_ITEMS, 'the statement is malformed');
+    return Array.from({ length }, read);
+  }
 
   end() { need(this.at === this.bytes.length, 'the proof has bytes left over'); }
 }
@@ -411,7 +418,7 @@ const unconfirmed = (step) => new ProofError(`the block at slot ${step.block.slo
   + ' as after `cairn restore`, `cairn recover` or `cairn key recover`. If that command printed the same value for your'
   + ` operator, accept the recovery ${step.name}`, step.name);
 
-/** Follows the changes of signers from the cluster key to the head at the end of the file. */
+/** Follows the changes of signers from the cluster key, and returns those of the last head. */
 async function walk(reader, clusterKey, lastNote, accepted) {
   const legs = reader.u32();
   need(legs > 0 && legs <= MAX_LEGS, 'the proof has no list of signers');
@@ -452,7 +459,63 @@ async function walk(reader, clusterKey, lastNote, accepted) {
     }
     before = head;
   }
-  return openHead(lastNote, clusterKey, signers.keys);
+  return signers.keys;
+}
+
+/** Checks that a majority has signed a statement of this kind, and returns its reader. */
+async function openStatement(reader, note, keys, kind) {
+  const body = reader.string();
+  const text = `cairn-statement/v1\n${splitAtGap(note)[0]}\n${btoa(String.fromCharCode(...await sha(body)))}\n`;
+  const count = reader.u8();
+  for (let [i, last] = [0, 0]; i < count; ++i) {
+    const [node, signature] = [reader.u32(), reader.raw(64)];
+    need(last < node && keys.has(node) && await isSigned(keys.get(node), text, signature),
+      `the signature of node ${node} under the statement is wrong`);
+    last = node;
+  }
+  need(count > keys.size >> 1, `${count} of ${keys.size} members signed the statement, which is no majority`);
+  const statement = new Reader(body);
+  need(same(statement.raw(2), [1, kind]), 'the statement is of another kind, or newer than this verifier');
+  return statement;
+}
+
+function readOutcome(statement, slot, index) {
+  need(statement.u64() === slot && statement.u32() === index, 'the statement belongs to another request');
+  const revision = statement.u64();
+  const changes = statement.items(() => {
+    const [kind, key] = [statement.u8(), statement.string()];
+    need([1, 2, 3].includes(kind), 'the statement is malformed');
+    return kind === 3 ? { key, digest: null, last: statement.string(), count: statement.u64() }
+      : { key, digest: kind === 1 ? statement.raw(32) : null };
+  });
+  statement.end();
+  return { revision: changes.length > 0 ? revision : null, changes };
+}
+
+/** Reads the entries from the statement, and their values from the rest of the proof. */
+async function readEntries(statement, reader) {
+  const [from, to, revision, headRevision] = [statement.string(), statement.string(), statement.u64(), statement.u64()];
+  const next = statement.string();
+  const items = statement.items(() => ({
+    key: statement.string(),
+    value: null,
+    digest: statement.raw(32),
+    created: statement.u64(),
+    revision: statement.u64(),
+    version: statement.u64(),
+    lease: statement.u64(),
+  }));
+  statement.end();
+  if (reader.flag()) {
+    const values = reader.items(() => reader.string());
+    const differs = 'a value in the proof differs from the signed one';
+    need(values.length === items.length, differs);
+    for (const [i, value] of values.entries()) {
+      need(same(await sha(value), items[i].digest), differs);
+      items[i].value = value;
+    }
+  }
+  return { from, to, revision, headRevision, next, items };
 }
 
 /** Removes a byte order mark, and spaces and line ends at both ends. */
@@ -480,8 +543,14 @@ function bareText(bytes) {
 }
 
 /**
- * Returns what a proof file proves: `{ block, request, head }`, where `request` is null for the proof
- * of a head. Throws ProofError if the file does not hold, and another Error if it could not be judged.
+ * Returns what a proof file proves: `{ block, head, request, outcome, entries }`. Throws ProofError if
+ * the file does not hold, and another Error if it could not be judged.
+ *
+ * - `request` is null unless the file is a receipt.
+ * - `outcome` is `{ revision, changes }`, or null if the receipt does not show what the request did. A
+ *   change without a `digest` is a delete. If it has `last`, `count` keys from `key` to `last` were deleted.
+ * - `entries` is null, or `{ from, to, revision, headRevision, next, items }`: all keys from `from` on and
+ *   before `to` (empty: no end). If `next` is not empty, this part of the range ends before that key.
  *
  * `clusterKey` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH that
  * `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust.
@@ -506,20 +575,23 @@ export async function verify(file, clusterKey, recoveries = []) {
   need(path.every((hash) => hash.length === 32), 'a line of hashes is malformed');
   need(same(reader.raw(8), utf8('cairnprf')), 'this proof was not made by cairn');
   const [version, kind] = [reader.u8(), reader.u8()];
-  need(version === 1 && (kind === RECEIPT || kind === HEAD), 'the proof is newer than this verifier');
-  const head = await walk(reader, key, note, new Set(names.map((name) => name.toLowerCase().replace(/^0+/, ''))));
-  const block = await readBlock(reader);
+  need(version === 1 && [RECEIPT, HEAD, OUTCOME, ENTRIES].includes(kind), 'the proof is newer than this verifier');
+  const keys = await walk(reader, key, note, new Set(names.map((name) => name.toLowerCase().replace(/^0+/, ''))));
+  const [head, block] = [await openHead(note, key, keys), await readBlock(reader)];
   need(block.slot === slot, `the block is at slot ${block.slot}, and the proof says ${slot}`);
   await checkIncluded(block, head, path);
-  const request = kind === RECEIPT ? await readRequest(reader, block) : null;
-  if (!request) {
+  const request = kind === RECEIPT || kind === OUTCOME ? await readRequest(reader, block) : null;
+  const outcome = kind === OUTCOME ? readOutcome(await openStatement(reader, note, keys, 1), slot, request.index) : null;
+  need(kind !== ENTRIES || slot + 1n === head.size, 'the statement belongs to another block');
+  const entries = kind === ENTRIES ? await readEntries(await openStatement(reader, note, keys, 2), reader) : null;
+  if (kind === HEAD) {
     const [size, root, way] = [reader.u64(), reader.raw(32), reader.path()];
     if (size > 0n || root.some(Boolean) || way.length > 0) {
       await checkContinues({ size, root }, head, way);
     }
   }
   reader.end();
-  return { block, request, head };
+  return { block, head, request, outcome, entries };
 }
 
 function timeText(micros) {
@@ -527,10 +599,55 @@ function timeText(micros) {
   return date.getUTCFullYear() <= 9999 ? `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC` : 'after the year 9999';
 }
 
-/** Returns pairs of a label and a line for people. Show them as text, never as HTML. */
-export function describe({ block, request, head }) {
+function changeText({ key, digest, last, count }) {
+  if (digest) {
+    return `put ${quote(key)}, SHA-256 ${hex(digest)}`;
+  }
+  return last ? `del ${count} keys, the first ${quote(key)} and the last ${quote(last)}` : `del ${quote(key)}`;
+}
+
+function outcomeLines(outcome) {
+  if (!outcome) {
+    return [['', CAVEAT]];
+  }
+  const first = outcome.changes.length > 0 ? `revision ${outcome.revision}` : 'the request changed no key';
+  return [['outcome', first], ...outcome.changes.map((change) => ['', changeText(change)])];
+}
+
+function rangeText(from, to) {
+  if (same(to, join([from, [0]]))) {
+    return `the key ${quote(from)}`;
+  }
+  let stem = from.length;
+  while (stem > 0 && from[stem - 1] === 0xff) {
+    --stem;
+  }
+  if (same(to, from.slice(0, stem).map((byte, i) => byte + (i === stem - 1)))) {
+    return `all keys that begin with ${quote(from)}`;
+  }
+  return `all keys from ${quote(from)} ${to.length > 0 ? `up to, but without, ${quote(to)}` : 'on'}`;
+}
+
+function entriesLines({ from, to, revision, headRevision, next, items }) {
+  const entryLine = ({ key, value, digest, revision: written }) => ['entry',
+    `${quote(key)}${value ? ` = ${quote(value)}` : `, SHA-256 ${hex(digest)}`}, written at revision ${written}`];
   return [
-    ...(request ? [['request', request.text], ['', CAVEAT]] : []),
+    ['range', rangeText(from, to)],
+    ...(next.length > 0 ? [['', `this part ends before ${quote(next)}`]] : []),
+    ['revision', revision === headRevision ? `${revision}, the newest when the head was signed`
+      : `${revision}; the head has revision ${headRevision}`],
+    ...(items.length > 0 ? items.map(entryLine) : [['absent', 'no such key existed']]),
+  ];
+}
+
+/** Returns the words that follow the name of the file. */
+export const verdict = ({ outcome }) => (outcome?.changes.length === 0 ? 'holds: the request changed no key' : 'holds');
+
+/** Returns pairs of a label and a line for people. Show them as text, never as HTML. */
+export function describe({ block, head, request, outcome, entries }) {
+  return [
+    ...(request ? [['request', request.text], ...outcomeLines(outcome)] : []),
+    ...(entries ? entriesLines(entries) : []),
     ['block', `slot ${block.slot}, ${timeText(block.time)}, ${hex(block.hash)}`],
     ['head', `${head.size} blocks, signed by ${head.signed.size} of ${head.members} members, ${timeText(head.time * 1000000n)}`],
   ];

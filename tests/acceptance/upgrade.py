@@ -119,17 +119,34 @@ class Story:
         leader = wait_until(f"another node than {cluster.named(odd)} leads", leader_after_absence)
         self.say(f"{cluster.named(leader)} leads; {cluster.named(odd)} was down and has caught up")
         self.ask_each_node()
+        self.ask_for_statements()
         (third,) = set(cluster.nodes) - {leader, odd}
         self.restart(third)
         self.say(f"{cluster.named(leader)} and {cluster.named(odd)} have decided by themselves")
         self.cut_and_mend(odd, leader)
         self.cut_and_mend(leader, odd)
 
+    def ask_for_statements(self):
+        """Only a majority of new nodes signs statements. Otherwise a receipt has no outcome."""
+        cluster = self.cluster
+        new = [node for node, kind in cluster.kinds.items() if kind == "new"]
+        words = (cluster.directory / "mixed.proof", "--node", str(new[0]), "--timeout", "30")
+        put = cluster.ok("put", "proven/mixed", "signed", "--receipt", *words, kind="new")
+        get = cluster.cairn("get", "proven/mixed", "--proof", *words, kind="new")
+        if len(new) == 1:
+            assert "does not show the request's outcome" in put.err, put
+            assert get.code == 2 and "older release" in get.err, get
+        else:
+            assert get.code == 0, get
+        self.say(f"{len(new)} new nodes: {get.err.strip()}")
+
     def change_all_to(self, kind):
         for node_id in self.cluster.nodes:
             self.restart(node_id, kind)
             self.say(f"node {node_id} runs the {kind} program and has caught up")
             self.ask_each_node()
+            self.cluster.ok("put", "proven/by-old", "signed", "--node", str(node_id), "--receipt",
+                            self.cluster.directory / "checked.proof", "--timeout", "30", kind="old")
             if len(set(self.cluster.kinds.values())) > 1:
                 self.try_the_mixture()
 
@@ -167,7 +184,9 @@ class Story:
         for kind, node in itertools.product(readers, cluster.nodes.values()):
             tips.add(cluster.ok("verify", node.data, "--json", kind=kind).json["tip_hash"])
         for kind in cluster.programs:
-            cluster.ok("prove", "verify", *receipts, "--cluster-key", cluster_key, kind=kind)
+            # An older release can't read the outcome in a receipt that a new client has asked for.
+            known = [path for path in receipts if kind == "new" or path.stem == "old"]
+            cluster.ok("prove", "verify", *known, "--cluster-key", cluster_key, kind=kind)
         assert len(tips) == 1, f"the chains end in {tips}"
         # A node that takes its data for damaged fetches them again, and no client notices.
         for node in cluster.nodes.values():

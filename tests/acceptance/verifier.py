@@ -64,6 +64,12 @@ class InTheBrowser(ProcessTest):
         chain = Chain(color=MARKUP.encode())
         files = {"put.proof": chain.early(), "transaction.proof": chain.early(slot=21),
                  "after-a-restore.proof": chain.recovered()}
+        genuine = attacks.right(chain)
+        names = ("an outcome", "an outcome without a change", "entries", "an absent key")
+        self.choose({name: genuine[name] for name in names}, chain.origin)
+        self.reads("#verdicts", "holds: the request changed no key")
+        self.reads("#verdicts", "no such key existed")
+        self.picture("statements")
         self.assertEqual(self.choose(files, "cairn/"), [""] * 3)
         self.reads("#verdicts", "Give the cluster key")
         self.assertEqual(self.choose(files, chain.origin), ["holds", "holds", "fails"])
@@ -88,6 +94,9 @@ class InTheBrowser(ProcessTest):
             self.browser.click(f"{version} .prove")
             self.reads(f"{version} .receipt", "Verified in this browser")
             self.reads(f"{version} .receipt", f'put "color" = "{value}"')
+        self.browser.click("#keys .present .prove")
+        self.reads("#keys .present", "Verified in this browser")
+        self.reads("#keys .present", '"color" = "green", written at revision 3')
         self.picture("page")
 
 

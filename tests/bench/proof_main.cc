@@ -92,7 +92,17 @@ void MeasureSizes(std::uint64_t blocks) {
   Say("receipt_bytes", FormatProof(receipt.value()).size());
 }
 
-void MeasureReceipts(const std::string& file, NodeId node, Slot last, int clients, int seconds) {
+/// Returns a random call for a proof of this kind: receipts, outcomes or entries.
+api::CallBody DrawCall(const std::string& kind, Slot last, std::mt19937_64& random) {
+  if (kind == "entries") {
+    return api::HeadCall{.entries = api::EntriesQuery{"k", api::KeyAfter("k")}};
+  }
+  return api::ReceiptCall{.slot = kFirst + random() % (last - kFirst),
+                          .with_outcome = kind == "outcomes"};
+}
+
+void MeasureRate(const std::string& kind, const std::string& file, NodeId node, Slot last,
+                 int clients, int seconds) {
   const Result<config::Cluster> cluster = config::LoadCluster(file);
   if (!cluster.ok()) {
     Stop(cluster.status().message());
@@ -108,16 +118,14 @@ void MeasureReceipts(const std::string& file, NodeId node, Slot last, int client
       client.UseOnly(node);
       std::mt19937_64 random(static_cast<std::uint64_t>(i));
       while (std::chrono::steady_clock::now() < end) {
-        (client.Prove(api::ReceiptCall{.slot = kFirst + random() % (last - kFirst)}).ok()
-             ? done
-             : failed)++;
+        (client.Prove(DrawCall(kind, last, random)).ok() ? done : failed)++;
       }
     });
   }
   for (std::thread& thread : threads) {
     thread.join();
   }
-  Say("receipts_per_second", done / static_cast<std::size_t>(seconds));
+  Say("per_second", done / static_cast<std::size_t>(seconds));
   Say("failed", failed);
 }
 
@@ -130,13 +138,15 @@ int main(int argc, char** argv) {
     cairn::MeasureSizes(std::stoull(words[1]));
     return 0;
   }
-  if (words.size() == 6 && words[0] == "receipts") {
-    cairn::MeasureReceipts(words[1], static_cast<cairn::NodeId>(std::stoul(words[2])),
-                           std::stoull(words[3]), std::stoi(words[4]), std::stoi(words[5]));
+  if (words.size() == 6 &&
+      (words[0] == "receipts" || words[0] == "outcomes" || words[0] == "entries")) {
+    cairn::MeasureRate(words[0], words[1], static_cast<cairn::NodeId>(std::stoul(words[2])),
+                       std::stoull(words[3]), std::stoi(words[4]), std::stoi(words[5]));
     return 0;
   }
   std::fprintf(stderr,
-               "usage: cairn-proof-bench sizes BLOCKS | receipts CLUSTER_FILE NODE LAST CLIENTS "
+               "usage: cairn-proof-bench sizes BLOCKS | receipts|outcomes|entries CLUSTER_FILE "
+               "NODE LAST CLIENTS "
                "SECONDS\n");
   return 2;
 }

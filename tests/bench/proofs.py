@@ -41,8 +41,12 @@ def run(environment, *words):
     return 1000 * took, 1000 * (usage.ru_utime + usage.ru_stime)
 
 
-def medians(environment, *words):
-    return [statistics.median(column) for column in zip(*(run(environment, *words) for _ in range(RUNS)))]
+def medians(environment, *words, pause=0):
+    runs = []
+    for _ in range(RUNS):
+        time.sleep(pause)
+        runs.append(run(environment, *words))
+    return [statistics.median(column) for column in zip(*runs)]
 
 
 def measure_sizes(workhorse):
@@ -60,11 +64,15 @@ def measure_cluster(workhorse, cluster):
     receipt = cluster.directory / "receipt"
     took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt))
     row("`put --receipt`, one client", f"{took:.0f} ms", "≤ 150 ms")
+    took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt), pause=0.2)
+    row("the same after a pause of 0.2 s", f"{took:.0f} ms", "≤ 30 ms")
     last = cluster.put("k", "v")["slot"]
     node = next(node for node in cluster.nodes if node != cluster.leader())
-    made = values(workhorse, "receipts", str(cluster.config), str(node), str(last), "32", "5")
-    assert made["failed"] == 0, made
-    row("receipts a second, one node", f"{made['receipts_per_second']:,}", "≥ 1,000")
+    for kind, what in (("receipts", "receipts without outcome"),
+                       ("outcomes", "receipts with outcome"), ("entries", "proofs of a key")):
+        made = values(workhorse, kind, str(cluster.config), str(node), str(last), "32", "5")
+        assert made["failed"] == 0, made
+        row(f"{what} a second, one node", f"{made['per_second']:,}", "≥ 2,000")
     key = cluster.cairn("key").text.strip()
     cluster.stop()
     took, cpu = medians(clean_environment(), "prove", "verify", str(receipt), "--cluster-key", key)

@@ -42,6 +42,9 @@ class ReceiptOf(ProcessTest):
             proven = cluster.cairn("prove", "verify", path, "--cluster-key", cluster_key, "--json")
             self.assertEqual((proven.json["slot"], proven.json["index"]), (slots[0], index))
 
+        bare = cluster.cairn("receipt", str(slots[0]))
+        self.assertEqual((bare.code, "has 7 requests" in str(bare)), (2, True), bare)
+
         newest = cluster.cairn("get", "plain", "--json").json["revision"]
         self.assertEqual(cluster.cairn("del", "--prefix", "p").code, 0)
         for key, at, slot, index in (

@@ -43,6 +43,7 @@ FAULTS = {
         'cairn_certificate_expiry_timestamp_seconds{file="http_cert"}': "60"},
     "CairnCertificateRejected": {"cairn_certificate_rejected": "1"},
     "CairnCannotProve": {"cairn_proofs_lost": "1"},
+    "CairnStatesDiffer": {"cairn_proof_mismatches_total": "0+1"},
     "CairnProofsLong": {"cairn_proof_key_changes": "500"},
     "CairnBackupOld": {"cairn_backup_age_seconds": "100000"},
     "CairnSlowDisk": {'cairn_sync_seconds_bucket{le="1.048576"}': "0+60",

@@ -49,9 +49,19 @@ def judge(files, cluster_key, recoveries=()):
         node = _verdicts([*script, *paths], len(files), has_code=False)
     for file, *three in zip(files, native, python, node):
         assert len(set(map(_facts, three))) == 1, (str(three)[:3000], file[:5000])
-        texts = [(verdict.get("request") or {}).get("text") for verdict in three[1:]]
-        assert texts[0] == texts[1], texts
+        # The commands print the same JSON, and the standalone verifiers the same lines.
+        for name, (one, other) in (("outcome", three[:2]), ("entries", three[:2]),
+                                   ("lines", three[1:])):
+            assert one.get(name) == other.get(name), str((one.get(name), other.get(name)))[:3000]
     return python
+
+
+def exit_code(*words):
+    """Returns the exit code of both commands, and asserts that they agree."""
+    codes = [subprocess.run([*command, *words], capture_output=True, env=clean_environment())
+             for command in ([PROGRAM, "prove", "verify"], python_verifier())]
+    assert codes[0].returncode == codes[1].returncode, codes
+    return codes[0].returncode
 
 
 def holds(file, cluster_key, recoveries=()):

@@ -1,6 +1,7 @@
 """Proof files that are right, and every attack on them that we know of."""
 
 import ed25519
+import statements
 from chain import (
     IDENTIFY, PUT, Block, Chain, b64, hashes, public, record, sha, signers, text, u8, u32, u64, with_digest,
 )  # fmt: skip
@@ -27,6 +28,7 @@ def right(c):
         "a head": c.head_file(40),
         "a head with an older root": c.head_file(40, older=33),
         "a head with its own root as the older one": c.head_file(40, older=40),
+        **statements.right(c),
     }
 
 
@@ -172,7 +174,7 @@ def all_cases():
     twin = Chain([(1, "1"), (2, "2"), (3, "3"), (4, "4"), (5, "1")])
     for name, file in right(c).items():
         yield name, file, c.origin, True
-    attacks = on_items(c) | on_heads(c) | on_members(c, fork) | on_bytes(c)
+    attacks = on_items(c) | on_heads(c) | on_members(c, fork) | on_bytes(c) | statements.forged(c)
     for name, file in attacks.items():
         yield name, file, c.origin, False
     forger_key, forger.origin = forger.origin, c.origin

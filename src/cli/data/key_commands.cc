@@ -30,6 +30,9 @@ int Get(const Invocation& verb, const Words& words) {
     return Reject(verb, "get",
                   Status::Usage("--raw prints one value, and a range has many: leave it out"));
   }
+  if (!words.file.empty()) {
+    return GetWithProof(verb, words);
+  }
   if (!words.is_range() && !words.at) {
     return RunGet(verb, words.key, words.raw, node);
   }
@@ -197,6 +200,17 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
   get->add_flag("--stale", words->stale,
                 "read the local copy of --node N, which may be out of date")
       ->needs(node);
+  CLI::Option* proof =
+      get->add_option("--proof", words->file,
+                      "save a proof of the value, its absence or the whole range")
+          ->check(NotEmpty("name the file for the proof"))
+          ->excludes("--stale", "--limit", "--keys-only", "--count", "--descending")
+          ->type_name("FILE");
+  get->add_flag("--hash-only", words->hash_only,
+                "leave the values out of the proof; their hashes stay")
+      ->needs(proof)
+      ->excludes("--raw");
+  AddTrust(get, &words->trust);
   get->footer(kDashes);
 }
 

@@ -11,12 +11,15 @@
 #include <system_error>
 #include <utility>
 
+#include "api/operation.h"
 #include "chain/head.h"
 #include "cli/proofs/archived_receipt.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
 #include "client/admin.h"
 #include "client/proof_client.h"
+#include "common/limits.h"
+#include "render/entry_text.h"
 #include "storage/files/files.h"
 #include "text/text.h"
 
@@ -61,6 +64,17 @@ bool IsSpecialFile(const std::string& path) {
   return std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind);
 }
 
+void PrintNews(const Invocation& verb, const client::HeadMemory::Met& met) {
+  if (!met.news.empty()) {
+    *verb.streams.err << met.news << "\n";
+  }
+  if (met.first_use && !verb.json) {
+    *verb.streams.err << "this is the first contact with this cluster: compare its key, "
+                      << met.proven.head.head.origin
+                      << ", with a copy from a source that you trust\n";
+  }
+}
+
 int WriteProof(const Invocation& verb, const std::string& op,
                const Result<client::HeadMemory::Met>& met, const std::string& file) {
   if (met.ok() && !file.empty() && IsSpecialFile(storage::AbsolutePath(file))) {
@@ -86,21 +100,15 @@ int WriteProof(const Invocation& verb, const std::string& op,
     *verb.streams.err << "the proof is in " << file << "; to verify it, you need the cluster key "
                       << key << "\n";
   }
-  if (!met->news.empty()) {
-    *verb.streams.err << met->news << "\n";
-  }
-  if (met->first_use && !verb.json) {
-    *verb.streams.err << "this is the first contact with this cluster: compare its key, " << key
-                      << ", with a copy from a source that you trust\n";
-  }
+  PrintNews(verb, met.value());
   return Written(verb.streams, Code::kOk);
 }
 
 /// Usage if WriteProof could not create the file.
-Status CheckReceiptPath(const std::string& file) {
+Status CheckProofPath(const std::string& file, const char* what) {
   const std::string path = storage::AbsolutePath(file);
-  const auto unusable = [&path](const std::string& why) {
-    return Status::Usage("can't save the receipt as " + path + ": " + why +
+  const auto unusable = [&path, what](const std::string& why) {
+    return Status::Usage("can't save the " + std::string(what) + " as " + path + ": " + why +
                          "; name another file; nothing was sent");
   };
   if (IsSpecialFile(path)) {
@@ -142,6 +150,12 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
         met.status().code(),
         met.status().message() + ". With --archive, name SLOT:INDEX instead of --of and --at");
   }
+  if (met.ok() && met->proven.block.request_count > 1 && words.key.empty() &&
+      words.what.find(':') == std::string::npos) {
+    met = Status::Usage("the block at slot " + words.what + " has " +
+                        std::to_string(met->proven.block.request_count) + " requests: write " +
+                        words.what + ":INDEX, counted from 0, or --of KEY");
+  }
   return WriteProof(verb, "receipt", met, words.file);
 }
 
@@ -153,8 +167,10 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
   }
   if (!proof->request) {
     return Reject(verb, "receipt",
-                  Status::Usage(file + " is the proof of a head: `cairn head` "
-                                       "makes a newer one"));
+                  Status::Usage(file +
+                                (proof->statement ? " is a proof of entries: `cairn get --proof`"
+                                                  : " is the proof of a head: `cairn head`") +
+                                " makes a newer one"));
   }
   const auto renewed = client::ProofClient(verb.client, trusted).Refresh(proof.value());
   if (renewed.ok() && renewed->proof.header != proof->header) {
@@ -164,6 +180,17 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
                           " than " + file +
                           ": the file belongs to another cluster, a restore has lost its block, or "
                           "somebody rewrote the history; the file was not changed"));
+  }
+  if (renewed.ok() && proof->statement && !renewed->proof.statement) {
+    const std::string kept = file + ".outcome";
+    const Status saved =
+        storage::ReplaceFile(storage::AbsolutePath(kept), chain::FormatProof(proof.value()));
+    if (!saved.ok()) {
+      return Reject(verb, "receipt", saved);
+    }
+    *verb.streams.err << "the nodes can't sign the request's outcome again, so the earlier receipt "
+                         "is kept as "
+                      << kept << "\n";
   }
   return WriteProof(verb, "receipt", renewed, file);
 }
@@ -344,12 +371,98 @@ void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
           [](const Invocation& verb, const Words&) { return RecoverKeys(verb); });
 }
 
+/// Prints the entries of a proof as `cairn get` does.
+void PrintProvenEntries(const Invocation& verb, const Words& words,
+                        const client::HeadMemory::Met& part) {
+  const auto& values = part.proof.statement->values;
+  const std::vector<chain::StatedEntry>& entries = part.proven.statement->entries;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const api::Entry entry{entries[i].key, values ? (*values)[i] : ""};
+    *verb.streams.out << (words.is_range() || !values ? EntryText(entry, values.has_value())
+                          : words.raw                 ? entry.value
+                                      : ShownValue(verb.streams, entry.value) + "\n");
+  }
+}
+
+Status CheckGetWithProof(const Words& words) {
+  if (words.at == Revision{0}) {
+    return Status::Usage("revisions begin at 1; omit --at for the newest one");
+  }
+  if (words.key.size() > kMaxKeyBytes || !words.is_range()) {
+    if (Status valid = api::CheckKey(words.key); !valid.ok()) {
+      return valid;
+    }
+  }
+  if (!words.end.empty() && (words.end <= words.key || words.end.size() > kMaxKeyBytes)) {
+    return Status::Usage("--to takes a key that comes after KEY");
+  }
+  return CheckProofPath(words.file, "proof");
+}
+
 }  // namespace
+
+int GetWithProof(const Invocation& verb, const Words& words) {
+  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
+  if (const Status usable = trusted.ok() ? CheckGetWithProof(words) : trusted.status();
+      !usable.ok()) {
+    return Reject(verb, "get", usable);
+  }
+  std::vector<std::string> files;
+  std::size_t count = 0;
+  Revision revision = 0;
+  std::string cluster_key;
+  const auto save = [&](const client::HeadMemory::Met& part) {
+    const std::string file =
+        words.file + (files.empty() ? "" : "." + std::to_string(files.size() + 1));
+    Status saved = CheckProofPath(file, "proof");
+    saved = saved.ok()
+                ? storage::ReplaceFile(storage::AbsolutePath(file), chain::FormatProof(part.proof))
+                : saved;
+    if (saved.ok()) {
+      files.push_back(file);
+      count += part.proven.statement->entries.size();
+      revision = part.proven.statement->question.revision;
+      cluster_key = part.proven.head.head.origin;
+      PrintNews(verb, part);
+    }
+    if (saved.ok() && !verb.json) {
+      PrintProvenEntries(verb, words, part);
+    }
+    return saved;
+  };
+  const Status status =
+      client::ProofClient(verb.client, trusted.value())
+          .Entries({words.key, words.span_end(), words.at.value_or(0), words.hash_only}, save);
+  if (!status.ok()) {
+    return Reject(verb, "get",
+                  files.empty()
+                      ? status
+                      : Status(status.code(),
+                               status.message() + "; the proof ends early, with " + files.back()));
+  }
+  const bool is_absent = count == 0 && !words.is_range();
+  if (verb.json) {
+    *verb.streams.out << text::Dump({{"op", "get"},
+                                     {"ok", true},
+                                     {"cluster_key", cluster_key},
+                                     {"files", files},
+                                     {"revision", revision},
+                                     {"count", count}})
+                      << "\n";
+  } else {
+    *verb.streams.err << (is_absent ? "there is no such key; " : "") << "the proof for revision "
+                      << revision << " is in " << files.front()
+                      << (files.size() == 1 ? "" : " and its further parts up to " + files.back())
+                      << "; to verify it, you need the cluster key " << cluster_key << "\n";
+  }
+  return Written(verb.streams, is_absent ? Code::kNotFound : Code::kOk);
+}
 
 int PutWithReceipt(const Invocation& verb, const Words& words,
                    int (*put)(const Invocation&, const Words&)) {
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  if (const Status usable = trusted.ok() ? CheckReceiptPath(words.receipt) : trusted.status();
+  if (const Status usable =
+          trusted.ok() ? CheckProofPath(words.receipt, "receipt") : trusted.status();
       !usable.ok()) {
     return Reject(verb, "put", usable);
   }

@@ -12,6 +12,7 @@
 #include "chain/head.h"
 #include "chain/sha256.h"
 #include "cli/proofs/proof_file.h"
+#include "cli/proofs/statement_text.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
 #include "common/limits.h"
@@ -39,22 +40,36 @@ struct ProveWords {
   std::optional<std::string> author;
 };
 
-Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
-  if (!words.key && words.value_file.empty()) {
-    return Status::Ok();
+/// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
+Result<std::optional<Hash>> FindWrite(const ProveWords& words, const chain::Proven& proven) {
+  const bool has_one_key = proven.request && !proven.request->request.key.empty();
+  if (const std::optional<chain::Statement>& statement = proven.statement) {
+    if (!words.key && !has_one_key) {
+      return Status::Usage("add --key to name the key that must have this value");
+    }
+    return chain::FindKey(*statement, words.key ? *words.key : proven.request->request.key);
   }
   if (!proven.request || api::IsTransaction(proven.request->request.op)) {
-    return Status::Usage("--key and --value apply only to a receipt for one key, and this is " +
-                         std::string(proven.request ? "one for a transaction" : "a head"));
+    return Status::Usage(
+        "--key and --value apply only to a receipt for one key, and this is " +
+        std::string(proven.request ? "one for a transaction without its outcome" : "a head"));
   }
   const chain::ProvenRequest& request = *proven.request;
   if (words.key && *words.key != request.request.key) {
     return Status::Integrity("the receipt is for the key " + text::Quote(request.request.key));
   }
-  if (words.value_file.empty()) {
+  return api::IsDelete(request.request.op) ? std::nullopt : std::optional(request.digest);
+}
+
+Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
+  if (!words.key && words.value_file.empty()) {
     return Status::Ok();
   }
-  if (api::IsDelete(request.request.op)) {
+  const Result<std::optional<Hash>> digest = FindWrite(words, proven);
+  if (!digest.ok() || words.value_file.empty()) {
+    return digest.status();
+  }
+  if (!digest.value()) {
     return Status::Integrity("the receipt is for a delete, which has no value");
   }
   const Result<std::string> value =
@@ -62,16 +77,17 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
   if (!value.ok()) {
     return Status::Usage("can't read the value: " + value.status().message());
   }
-  return chain::Sha256(value.value()) == request.digest
+  return chain::Sha256(value.value()) == digest.value()
              ? Status::Ok()
-             : Status::Integrity("the value in the receipt differs from the content of " +
-                                 words.value_file);
+             : Status::Integrity(std::string("the value in the ") +
+                                 (proven.request ? "receipt" : "proof") +
+                                 " differs from the content of " + words.value_file);
 }
 
 /// `who`: the public key of a client, or the name of one whose table has no key.
 Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
   if (!proven.request) {
-    return Status::Usage("--author is of a receipt, and this is a head");
+    return Status::Usage("--author applies only to a receipt");
   }
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(who);
   return proven.request->request.author == keys::AuthorOf(key.value_or(config::KeyOfName(who)))
@@ -146,9 +162,15 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
 
 std::string ProvenText(const std::string& path, const ProofFile& file) {
   const chain::Proven& proven = file.proven;
-  std::string text = path + " holds\n";
+  const bool changed_nothing =
+      proven.request && proven.statement && proven.statement->changes.empty();
+  std::string text = path + (changed_nothing ? " holds: the request changed no key\n" : " holds\n");
   if (proven.request) {
     text += "  request  " + WhatText(file) + "\n";
+  }
+  if (proven.statement) {
+    text += StatementText(file);
+  } else if (proven.request) {
     text += "           this receipt shows that the request was decided, not that it took effect\n";
   }
   return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
@@ -156,7 +178,7 @@ std::string ProvenText(const std::string& path, const ProofFile& file) {
          HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  memory   " + file.memory + "\n");
 }
 
-/// Fields: file ok error slot index block time request size signers members cluster_key memory; also
+/// Fields: file ok error slot index block time request outcome entries size signers members cluster_key memory; also
 /// message if it does not hold. What is not known is null.
 text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
   text::Json json{{"file", path}, {"ok", file.ok()}};
@@ -180,6 +202,8 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
     request["value_sha256"] = proven.request->digest.Hex();
     json["request"] = std::move(request);
   }
+  json["outcome"] = proven.statement && proven.request ? StatementJson(file.value()) : nullptr;
+  json["entries"] = proven.statement && !proven.request ? StatementJson(file.value()) : nullptr;
   json["size"] = proven.head.head.size;
   json["signers"] = text::Json::array();
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -256,8 +280,11 @@ int Show(const ProveWords& words, const Streams& streams) {
 }
 
 void AddDemands(CLI::App* verb, ProveWords* words) {
-  verb->add_option("--key", words->key, "the receipt must be for this key")->type_name("KEY");
-  verb->add_option("--value", words->value_file, "the receipt must be for the value in this file")
+  verb->add_option(
+          "--key", words->key,
+          "the proof must show this key; exit code 3 if it shows no change, or no such key")
+      ->type_name("KEY");
+  verb->add_option("--value", words->value_file, "the key must have the value in this file")
       ->type_name("FILE");
   verb->add_option(
           "--author", words->author,
@@ -275,8 +302,7 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
 }  // namespace
 
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
-  CLI::App* prove =
-      app->add_subcommand("prove", "Verify saved receipts and heads without a cluster");
+  CLI::App* prove = app->add_subcommand("prove", "Verify saved proofs without a cluster");
   prove->require_subcommand(1);
   const auto words = std::make_shared<ProveWords>();
   const auto add = [&](const char* name, const char* what,

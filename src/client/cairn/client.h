@@ -192,6 +192,39 @@ class Client {
     std::uint64_t signed_at = 0;
   };
 
+  /// What a request did, as a majority of the nodes has signed it.
+  struct ProvenOutcome {
+    struct Change {
+      std::string key;
+      std::string value_hash;     ///< Of a put: SHA-256, 64 hexadecimal digits. Empty: a delete.
+      std::uint64_t deleted = 0;  ///< The number of deleted keys from `key` to `last_key`.
+      std::string last_key;
+    };
+    std::uint64_t revision = 0;  ///< 0: the request changed no key.
+    std::vector<Change> changes;
+  };
+
+  /// All keys that existed in a range at one revision, as a majority of the nodes has signed them.
+  struct ProvenEntries {
+    struct Item {
+      std::string key;
+      std::string value;  ///< Empty if the proof has only the hash.
+      std::string value_hash;
+      std::uint64_t created = 0;
+      std::uint64_t revision = 0;
+      std::uint64_t version = 0;
+      std::uint64_t lease = 0;
+    };
+    std::string from;  ///< The range begins with this key,
+    std::string to;    ///< and ends before this one. Empty: it has no end.
+    std::string
+        next;  ///< If not empty, the proof ends before this key, and the next part begins there.
+    std::uint64_t revision = 0;
+    bool is_newest = false;       ///< Whether that was the newest revision when the nodes signed.
+    std::uint64_t signed_at = 0;  ///< As in Proven.
+    std::vector<Item> items;
+  };
+
   /// Reads the cluster file. The first operation connects. Returns null, with a sentence in
   /// `error`, if the file can't be used.
   static std::unique_ptr<Client> Open(const Options& options, std::string* error);
@@ -250,6 +283,18 @@ class Client {
   /// or `cairn recover` has printed; get them from somebody you trust, too.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, Proven* proven);
+  /// Checks a receipt likewise, and sets what its request did. kUsage if the receipt has no outcome.
+  static Reply CheckOutcome(const std::string& receipt, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries, ProvenOutcome* outcome);
+
+  /// Gets a proof of the key's value, or of its absence, at the revision. 0: the newest one.
+  Reply ProveKey(const std::string& key, std::uint64_t revision, std::string* proof);
+  /// Gets a proof of all keys that begin with the prefix. A long range has several parts.
+  Reply ProvePrefix(const std::string& prefix, std::uint64_t revision,
+                    std::vector<std::string>* parts);
+  /// Checks such a proof without a cluster, like CheckReceipt. Compare its range with the one you expect.
+  static Reply CheckEntries(const std::string& proof, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries, ProvenEntries* entries);
 
   struct LeaseOptions {
     /// For so long the cluster waits for a program that no longer keeps its lease alive: 1 s to a year.

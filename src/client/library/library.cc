@@ -7,21 +7,16 @@
 #include "api/operation.h"
 #include "api/range.h"
 #include "api/transaction_format.h"
-#include "chain/head.h"
-#include "chain/proof_check.h"
-#include "chain/recovery.h"
 #include "client/admin.h"
 #include "client/library/types.h"
 #include "client/link/acquaintance.h"
 #include "client/member_change.h"
-#include "client/proof_client.h"
 #include "client/retention.h"
 #include "common/limits.h"
 #include "config/find_cluster_file.h"
 #include "config/own_key.h"
 #include "keys/key.h"
 #include "ops/delete_range.h"
-#include "text/lines.h"
 
 namespace cairn {
 namespace {
@@ -428,76 +423,6 @@ Client::Reply Client::EndLease(std::uint64_t lease) {
     reply = ReplyOf(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
   });
   return reply;
-}
-
-Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
-  receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.Put(key, value));
-    if (reply.ok()) {
-      const auto met = client::ProofClient(&client, {}).Receipt(client.last_write());
-      *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
-      reply.message = met.status().message();
-    }
-  });
-  return reply;
-}
-
-Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
-  return ReceiptAt(key, 0, receipt);
-}
-
-Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
-                                std::string* receipt) {
-  receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    const auto met = client::ProofClient(&client, {}).ReceiptAt(key, revision, false);
-    *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
-    reply = ReplyOf(met.status());
-  });
-  return reply;
-}
-
-Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
-                                   Proven* proven) {
-  return CheckReceipt(receipt, cluster_key, {}, proven);
-}
-
-Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
-                                   const std::vector<std::string>& recoveries, Proven* proven) {
-  keys::InitSodium();
-  chain::Trusted trusted{cluster_key, {}};
-  for (const std::string& word : recoveries) {
-    const std::optional<chain::Recovery> recovery = chain::ParseRecovery(word);
-    if (!recovery) {
-      return ReplyOf(
-          cairn::Status::Usage("a recovery is written SLOT:HASH, as `cairn restore` prints it"));
-    }
-    trusted.recoveries.insert(*recovery);
-  }
-  if (!chain::IsOrigin(cluster_key)) {
-    return ReplyOf(cairn::Status::Usage(
-        "this is not a cluster key: use the line that `cairn key` prints, cairn/…"));
-  }
-  const Result<std::string> bare = text::BareText(receipt);
-  const Result<chain::Proof> proof = bare.ok() ? chain::ParseProof(bare.value())
-                                               : cairn::Status::Integrity(bare.status().message());
-  const Result<chain::Proven> checked = proof.ok() ? chain::CheckProof(proof.value(), trusted)
-                                                   : Result<chain::Proven>(proof.status());
-  if (!checked.ok()) {
-    return ReplyOf(checked.status());
-  }
-  if (!checked->request) {
-    return ReplyOf(cairn::Status::Usage("this is the proof of a head, not a receipt"));
-  }
-  *proven = {.request = RequestOf(checked->request->request),
-             .value_hash = checked->request->digest.Hex(),
-             .slot = checked->block.slot,
-             .time = checked->block.time,
-             .signed_at = checked->head.Time() * kSecond};
-  return {};
 }
 
 }  // namespace cairn

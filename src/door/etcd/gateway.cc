@@ -66,16 +66,16 @@ std::string PortMetrics(const Port& port) {
                 " " + std::to_string(ranges));
 }
 
-/// A browser sends no Origin with a GET, so a page could read receipts after DNS rebinding. That needs a
+/// A browser sends no Origin with a GET, so a page could read proofs after DNS rebinding. That needs a
 /// public domain name as the host, and a port that asks for no credentials.
-void ServeReceipt(Port* port, const ExchangePtr& exchange, const CallerPtr& caller) {
+void ServeProofs(Port* port, const ExchangePtr& exchange, const CallerPtr& caller) {
   const std::string& host = exchange->request().host;
   const bool is_domain = host.find('.') != std::string::npos && !host.starts_with('[') &&
                          host.find_first_not_of("0123456789.:") != std::string::npos;
   if (is_domain && !port->bridge().has_keys()) {
     return exchange->Send(ErrorReply(
         {GrpcCode::kPermissionDenied,
-         "a cluster without keys serves no receipts under a domain name at this port: use the "
+         "a cluster without keys serves no proofs under a domain name at this port: use the "
          "node's IP address, or its http_port"}));
   }
   ServeRoute(*std::make_shared<Errand>(exchange, caller, nullptr, port->runner, nullptr));
@@ -142,8 +142,8 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
   } else if (path == "/metrics") {
     exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
                     .body = port->facts.metrics() + port->calls.Text() + PortMetrics(*port)});
-  } else if (path == "/receipt") {
-    ServeReceipt(port, exchange, context.caller);
+  } else if (path == "/receipt" || path == "/proof") {
+    ServeProofs(port, exchange, context.caller);
   } else if (!procedure.empty() && request.method != "POST") {
     exchange->Send({.status = 405,
                     .type = kPlainText,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -322,10 +323,44 @@ void ServeHistory(Errand& errand) {
       [&errand](const api::RangePart& part) { SendEntries(errand, part, true); }, Errand::kLarge);
 }
 
-void SendReceipt(Errand& errand, api::ProofFile& proof) {
-  Reply reply = TextReply(200, std::move(proof.text));
-  reply.headers.emplace_back("Content-Disposition", "attachment; filename=\"receipt.tlog-proof\"");
-  errand.Send(std::move(reply));
+/// Asks for a proof, and sends it as a file of that name.
+void SendProof(Errand& errand, api::CallBody call, const std::string& name) {
+  AskFor<api::ProofFile>(
+      errand, std::move(call),
+      [&errand, name](api::ProofFile& proof) {
+        Reply reply = TextReply(200, std::move(proof.text));
+        reply.headers.emplace_back("Content-Disposition",
+                                   "attachment; filename=\"" + name + ".tlog-proof\"");
+        errand.Send(std::move(reply));
+      },
+      Errand::kLarge);
+}
+
+void ServeProof(Errand& errand) {
+  const std::optional<std::string> key = errand.request().Parameter("key");
+  const std::optional<std::string> prefix = errand.request().Parameter("prefix");
+  const std::optional<std::string> from = errand.request().Parameter("from");
+  if (key.has_value() == prefix.has_value() || (key && from)) {
+    return Refuse(errand,
+                  Status::Usage("write key=KEY, or prefix=PREFIX with an optional from=KEY"));
+  }
+  if (prefix && (prefix->size() > kMaxKeyBytes || from.value_or("").size() > kMaxKeyBytes)) {
+    return Refuse(errand, Status::Usage("a key has 4 KiB at most"));
+  }
+  if (from && !from->starts_with(*prefix)) {
+    return Refuse(errand, Status::Usage("`from` must begin with the prefix"));
+  }
+  const Result<std::uint64_t> revision = NumberIn(errand.request(), "revision", 0);
+  const Result<std::uint64_t> hash_only = NumberIn(errand.request(), "hash_only", 0);
+  if (Refuses(errand,
+              {key ? api::CheckKey(*key) : Status::Ok(), revision.status(), hash_only.status()})) {
+    return;
+  }
+  api::EntriesQuery query{.from = key ? *key : from.value_or(*prefix),
+                          .to = key ? api::KeyAfter(*key) : api::EndOfPrefix(*prefix),
+                          .revision = revision.value(),
+                          .hash_only = hash_only.value() != 0};
+  SendProof(errand, api::HeadCall{.entries = std::move(query)}, "entries");
 }
 
 void ServeReceipt(Errand& errand) {
@@ -342,10 +377,8 @@ void ServeReceipt(Errand& errand) {
                }
                api::ReceiptCall call = write.found();
                call.hash_only = hides;
-               AskFor<api::ProofFile>(
-                   errand, std::move(call),
-                   [&errand](api::ProofFile& proof) { SendReceipt(errand, proof); },
-                   Errand::kLarge);
+               call.with_outcome = true;
+               SendProof(errand, std::move(call), "receipt");
              });
 }
 
@@ -433,6 +466,7 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
       {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only"}},
+      {"GET", "/proof", ServeProof, {"key", "prefix", "from", "revision", "hash_only"}},
       {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
       {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},

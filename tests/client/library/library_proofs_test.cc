@@ -27,6 +27,9 @@ class ReceiptTest : public ::testing::Test {
       if (std::holds_alternative<api::RangeCall>(call)) {
         return api::RangePart{.entries = {{.key = "key 0", .slot = kWritten}}, .count = 1};
       }
+      if (std::holds_alternative<api::HeadCall>(call)) {
+        return api::ProofFile{FormatProof(Stage().ProofOfEntries("key", "kez"))};
+      }
       if (!std::holds_alternative<api::ReceiptCall>(call)) {
         return client::FakeCluster::Ok(kWritten);
       }
@@ -72,6 +75,33 @@ TEST_F(ReceiptTest, AReceiptThatIsWrongSaysSo) {
   const std::string& key = Stage().trusted().cluster_key;
   EXPECT_EQ(Client::CheckReceipt(receipt, key, &proven).outcome, Outcome::kIntegrity);
   EXPECT_TRUE(proven.request.key.empty());
+}
+
+TEST_F(ReceiptTest, AnOutcomeIsReadOnlyFromAReceiptThatHasOne) {
+  const std::string& key = Stage().trusted().cluster_key;
+  Client::ProvenOutcome outcome;
+  ASSERT_TRUE(
+      Client::CheckOutcome(FormatProof(Stage().ReceiptWithOutcome()), key, {}, &outcome).ok());
+  EXPECT_EQ(outcome.revision, 9U);
+  ASSERT_EQ(outcome.changes.size(), 3U);
+  EXPECT_EQ(outcome.changes[0].deleted, 70U);
+  EXPECT_EQ(outcome.changes[1].value_hash, chain::Sha256("value").Hex());
+  std::string old;
+  ASSERT_TRUE(client_.Receipt("key 0", &old).ok());
+  EXPECT_EQ(Client::CheckOutcome(old, key, {}, &outcome).outcome, Outcome::kUsage);
+}
+
+TEST_F(ReceiptTest, AProofOfEntriesMustAnswerTheQuestion) {
+  std::vector<std::string> parts;
+  ASSERT_EQ(client_.ProvePrefix("key", 0, &parts).revision, 9U);
+  Client::ProvenEntries entries;
+  ASSERT_TRUE(Client::CheckEntries(parts.at(0), Stage().trusted().cluster_key, {}, &entries).ok());
+  EXPECT_TRUE(entries.is_newest);
+  EXPECT_EQ(entries.items.at(0).value, "value");
+  EXPECT_EQ(client_.ProvePrefix("key", 8, &parts).outcome, Outcome::kIntegrity);
+  EXPECT_TRUE(parts.empty());
+  std::string proof;
+  EXPECT_EQ(client_.ProveKey("key", 0, &proof).outcome, Outcome::kIntegrity);
 }
 
 // Rule: what is said about a write does not depend on its receipt.

@@ -2,7 +2,7 @@
 
 import { $, bytes, clock, count, encoded, h, plural, put, shown, toBytes } from './dom.js';
 import { lineEndsOf, stored } from './lines.js';
-import { receiptButton } from './receipt.js';
+import { proofButton, receiptButton } from './receipt.js';
 import { putWithCare } from './write.js';
 
 const SHOWN_TEXT = 120;
@@ -129,6 +129,7 @@ export class Keys {
         h('div', { class: 'row' }, editable && h('button', {}, 'Put'),
           now && !now.deleted && h('button', { type: 'button', class: 'quiet', onclick: () => send('del') }, 'Delete'),
           key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => this.edit() }, 'Close')), said),
+      key !== undefined && h('div', { class: 'present' }, proofButton(this.cluster, key, now && !now.deleted)),
       entries.length > 0 && [h('h3', {}, `${hasOlder ? 'The newest ' : ''}${plural(entries.length, 'version')}`),
         h('ol', { class: 'line' }, entries.map((entry) => h('li', {},
           h('time', {}, entry.time ? clock(entry.time / 1000) : 'unknown'),

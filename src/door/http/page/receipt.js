@@ -1,8 +1,8 @@
-// Fetches the receipt of a version, verifies it in the browser, and offers it as a file.
+// Fetches the receipt of a version or the proof of a key, verifies it in the browser, and offers it as a file.
 
 import { encoded, h, put } from './dom.js';
 
-/** The page trusts its own cluster, so it accepts each recovery that the receipt names. */
+/** The page trusts its own cluster, so it accepts each recovery that the proof names. */
 async function verifyWithRecoveries(verify, file, clusterKey) {
   for (const recoveries = []; ;) {
     try {
@@ -28,18 +28,24 @@ async function verdictOn(file, clusterKey) {
 }
 
 /** Returns a button, and the element in which it shows its result. */
-export function receiptButton(cluster, key, revision) {
+function fetchButton(cluster, label, path, file) {
   const result = h('div', { class: 'receipt', role: 'status' });
   async function onclick() {
     put(result, 'The nodes are signing …');
     try {
-      const file = await cluster.download(`/receipt?key=${encoded(key)}&revision=${revision}`);
+      const proof = await cluster.download(path);
       const { cluster_key: clusterKey } = await cluster.ask('/status');
-      const link = h('a', { href: URL.createObjectURL(file), download: `revision-${revision}.tlog-proof` }, 'Save the receipt');
-      put(result, link, await verdictOn(await file.arrayBuffer(), clusterKey));
+      const link = h('a', { href: URL.createObjectURL(proof), download: `${file}.tlog-proof` }, 'Save the file');
+      put(result, link, await verdictOn(await proof.arrayBuffer(), clusterKey));
     } catch (error) {
       put(result, error.message);
     }
   }
-  return [h('button', { type: 'button', class: 'key prove', onclick }, 'Receipt'), result];
+  return [h('button', { type: 'button', class: 'key prove', onclick }, label), result];
 }
+
+export const receiptButton = (cluster, key, revision) => fetchButton(cluster, 'Receipt',
+  `/receipt?key=${encoded(key)}&revision=${revision}`, `revision-${revision}`);
+
+export const proofButton = (cluster, key, exists) => fetchButton(cluster,
+  exists ? 'Prove the present value' : 'Prove that the key is absent', `/proof?key=${encoded(key)}`, 'entries');
