@@ -173,6 +173,12 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
       .slot = receipt.slot, .index = receipt.request->index, .hash_only = !receipt.request->shown};
   if (receipt.statement) {
     Result<HeadMemory::Met> whole = Receipt(call);
+    if (whole.ok() && !whole->proven.statement && whole->proof.header == receipt.header) {
+      return Status::Unavailable(
+          "no majority has signed the request's outcome again, or you may not read it, so the "
+          "receipt "
+          "was not changed; see `cairn status`, and try again");
+    }
     if (whole.status().code() != Code::kCompacted && whole.status().code() != Code::kDenied) {
       return whole;
     }

@@ -32,7 +32,7 @@ class ProofClient {
   [[nodiscard]] Result<HeadMemory::Met> ReceiptAt(const std::string& key, Revision at,
                                                   bool hash_only);
   /// The receipt under the newest head. The node needs only its history for that, not the block. If the
-  /// receipt has an outcome, so has the new one, as long as a majority has the block.
+  /// receipt has an outcome, so has the new one, unless its block is pruned.
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
   /// Passes the proof of each part of the range to `take`, in order, until that returns an error. All parts
   /// have one revision.

@@ -186,12 +186,19 @@ void Changes::AddDeleted(Reader& effects) {
     return texts_.emplace_back(effects.Raw(effects.Varint()));
   };
   const std::uint64_t number = effects.Varint();
+  ++deletions_;
   for (std::uint64_t left = number % kInPieces; left > 0 && effects.ok(); --left) {
     if (number < kInPieces) {
-      changes_.push_back({key(), {}, true, revision_, 0});
+      changes_.push_back({key(), {}, true, revision_, 0, {}, 0, deletions_});
     } else {
-      pieces_.push_back(
-          {changes_.size(), static_cast<std::uint32_t>(effects.Varint()), key(), key(), revision_});
+      pieces_.push_back({changes_.size(),
+                         static_cast<std::uint32_t>(effects.Varint()),
+                         key(),
+                         key(),
+                         revision_,
+                         {},
+                         0,
+                         deletions_});
     }
   }
 }

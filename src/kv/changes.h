@@ -104,7 +104,8 @@ struct Change {
   Revision revision = 0;
   std::uint64_t lease = 0;
   Author author = {};
-  std::uint32_t place = 0;  ///< Of the request that made it, in the block.
+  std::uint32_t place = 0;     ///< Of the request that made it, in the block.
+  std::uint32_t deletion = 0;  ///< Numbers the deletes of ranges and leases in the block, from 1.
 };
 
 /// What the effects say of one of their pieces.
@@ -115,7 +116,8 @@ struct PieceSpan {
   std::string_view last = {};
   Revision revision = 0;
   Author author = {};
-  std::uint32_t place = 0;  ///< Of the request, in the block.
+  std::uint32_t place = 0;     ///< Of the request, in the block.
+  std::uint32_t deletion = 0;  ///< As in Change.
 
   /// Whether it may have a key from `from` on and before `to` (empty: to the end).
   [[nodiscard]] bool Meets(std::string_view from, std::string_view to) const {
@@ -124,7 +126,7 @@ struct PieceSpan {
   [[nodiscard]] bool MayHave(std::string_view key) const { return first <= key && key <= last; }
   /// The delete of one of its keys.
   [[nodiscard]] Change Of(std::string_view key) const {
-    return {key, {}, true, revision, 0, author, place};
+    return {key, {}, true, revision, 0, author, place, deletion};
   }
 };
 
@@ -151,6 +153,7 @@ class Changes {
   std::vector<PieceSpan> pieces_;
   std::vector<std::unique_ptr<const api::Transaction>> transactions_;
   std::deque<std::string> texts_;  // keys and values that the block does not have
+  std::uint32_t deletions_ = 0;
   Revision before_ = 0;
   Revision revision_ = 0;
 };

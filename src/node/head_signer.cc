@@ -149,4 +149,20 @@ void HeadSigner::SayWhoIsTheCluster() {
   }
 }
 
+void HeadSigner::ListNotes(std::vector<std::string>* notes) const {
+  const replica::Heads& heads = replica_->heads();
+  for (const auto& [node, words] : heads.forks()) {
+    notes->push_back("THE HISTORY FORKS: " + words);
+  }
+  for (const auto& [node, mismatch] : replica_->statements().mismatches()) {
+    notes->push_back("THE STATES DIFFER: " + mismatch.message);
+  }
+  if (heads.lost()) {
+    notes->push_back(api::Describe(*heads.lost()));
+  }
+  if (heads.ProofsAreLong()) {
+    notes->push_back(heads.LongProofsWarning());
+  }
+}
+
 }  // namespace cairn::node

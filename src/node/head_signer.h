@@ -24,6 +24,8 @@ class HeadSigner {
   /// Logs the cluster key once it is known, and each fork of the history. Call it in each tick: it also
   /// makes up for blocks that could not be read, and heads that could not be written or are damaged.
   void SayWhoIsTheCluster();
+  /// Adds what `cairn status` must show about proofs.
+  void ListNotes(std::vector<std::string>* notes) const;
 
  private:
   void StoreAgain();

@@ -502,18 +502,7 @@ std::vector<std::string> Node::Notes() const {
     notes.push_back(
         fmt::format("builds the history for proofs: {} of {} blocks", made.size, made.all));
   }
-  for (const auto& [node, words] : replica_.heads().forks()) {
-    notes.push_back("THE HISTORY FORKS: " + words);
-  }
-  for (const auto& [node, mismatch] : replica_.statements().mismatches()) {
-    notes.push_back("THE STATES DIFFER: " + mismatch.message);
-  }
-  if (const auto& lost = replica_.heads().lost()) {
-    notes.push_back(api::Describe(*lost));
-  }
-  if (replica_.heads().ProofsAreLong()) {
-    notes.push_back(replica_.heads().LongProofsWarning());
-  }
+  signer_.ListNotes(&notes);
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }

@@ -17,21 +17,40 @@ using chain::StatedChange;
 /// The bytes of an entry in a proof file, without its key and value.
 constexpr std::size_t kBytesBesideEntry = 72;
 
-/// Adds `count` deletes from `first` to `last`. With `merges`, they join the deletes right before them.
-void AddDeletes(std::string_view first, std::string_view last, std::uint64_t count, bool merges,
-                std::vector<StatedChange>* changes) {
-  if (!merges) {
-    changes->push_back({StatedChange::Kind::kDelete, std::string(first)});
-  } else if (changes->empty() || changes->back().kind != StatedChange::Kind::kDeletes) {
-    changes->push_back(
-        {StatedChange::Kind::kDeletes, std::string(first), {}, std::string(last), count});
-  } else {
-    StatedChange& run = changes->back();
-    run.key = std::min(run.key, std::string(first));
-    run.last = std::max(run.last, std::string(last));
-    run.count += count;
+/// Lists the changes of one request.
+class ChangeList {
+ public:
+  /// With `merges`, the keys of each delete become one change.
+  explicit ChangeList(bool merges) : merges_(merges) {}
+
+  void Add(const kv::Change& change) {
+    if (change.is_delete) {
+      return AddDeletes(change.key, change.key, 1, change.deletion);
+    }
+    changes_.push_back(
+        {StatedChange::Kind::kPut, std::string(change.key), chain::Sha256(change.value)});
   }
-}
+  /// The keys of one delete come in ascending order.
+  void AddDeletes(std::string_view first, std::string_view last, std::uint64_t count,
+                  std::uint32_t deletion) {
+    if (merges_ && deletion != 0 && std::exchange(deletion_, deletion) == deletion) {
+      count += std::max<std::uint64_t>(changes_.back().count, 1);
+    } else {
+      changes_.push_back({StatedChange::Kind::kDelete, std::string(first)});
+    }
+    if (count > 1) {
+      changes_.back().kind = StatedChange::Kind::kDeletes;
+      changes_.back().last = last;
+      changes_.back().count = count;
+    }
+  }
+  [[nodiscard]] std::vector<StatedChange> Take() { return std::move(changes_); }
+
+ private:
+  bool merges_;
+  std::uint32_t deletion_ = 0;  // of the last delete
+  std::vector<StatedChange> changes_;
+};
 
 std::size_t CountDeletes(const kv::Changes& changes, std::uint32_t place) {
   std::size_t count = 0;
@@ -48,15 +67,16 @@ void StateChanges(const kv::StateMachine& machine, const Block& block, chain::St
   const kv::Changes changes(block, machine.EffectsOf(block.slot()));
   const std::uint32_t place = outcome->question.index;
   const bool merges = CountDeletes(changes, place) > kMaxListedDeletes;
+  ChangeList list(merges);
   const auto add_piece = [&](std::size_t number) {
     const kv::PieceSpan& span = changes.pieces()[number];
     outcome->revision = span.revision;
     if (merges) {
-      return AddDeletes(span.first, span.last, span.keys, merges, &outcome->changes);
+      return list.AddDeletes(span.first, span.last, span.keys, span.deletion);
     }
     const auto piece = machine.PieceOf(block.slot(), number);
     for (const kv::Piece::Deleted& deleted : piece->all()) {
-      AddDeletes(deleted.key, deleted.key, 1, merges, &outcome->changes);
+      list.Add(span.Of(deleted.key));
     }
   };
   std::size_t piece = 0;
@@ -66,18 +86,12 @@ void StateChanges(const kv::StateMachine& machine, const Block& block, chain::St
         add_piece(piece);
       }
     }
-    if (at == changes.all().size() || changes.all()[at].place != place) {
-      continue;
-    }
-    const kv::Change& change = changes.all()[at];
-    outcome->revision = change.revision;
-    if (change.is_delete) {
-      AddDeletes(change.key, change.key, 1, merges, &outcome->changes);
-    } else {
-      outcome->changes.push_back(
-          {StatedChange::Kind::kPut, std::string(change.key), chain::Sha256(change.value)});
+    if (at < changes.all().size() && changes.all()[at].place == place) {
+      outcome->revision = changes.all()[at].revision;
+      list.Add(changes.all()[at]);
     }
   }
+  outcome->changes = list.Take();
 }
 
 bool Touches(const kv::Changes& changes, const std::string& from, const std::string& to) {
@@ -130,7 +144,10 @@ Status StatementMaker::CheckHead(const kv::StateMachine& machine, const Statemen
   if (scanned_ < sources.base.slot) {
     return Status::Unavailable("it has pruned the blocks of the head");
   }
-  // The effects of a block begin with the revision before it.
+  if (const auto& skips = machine.skips().all(); !skips.empty() && skips.back().slot > scanned_) {
+    return Status::Unavailable("the cluster was restored after the head");
+  }
+  // The effects of a block begin with the revision before it, unless the block skips revisions.
   reached_ = scanned_ == machine.applied() ? machine.revision()
                                            : Reader(machine.EffectsOf(scanned_ + 1)).Varint();
   statement_.revision = reached_;

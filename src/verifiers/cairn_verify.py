@@ -710,6 +710,8 @@ def _entries_lines(entries: Entries) -> list[tuple[str, str]]:
 
 def verdict(proven: Proven) -> str:
     """Returns the words that follow the name of the file."""
+    if proven.entries and proven.entries.next:
+        return "holds for a part of its range"
     changed_nothing = proven.outcome and not proven.outcome.changes
     return "holds: the request changed no key" if changed_nothing else "holds"
 
@@ -762,6 +764,8 @@ def _find_write(proven: Proven, key: Optional[bytes]) -> Optional[bytes]:
             return proven.digest_of(key)
         if request and request.key:
             return proven.digest_of(request.key)
+        if proven.entries and proven.entries.end == proven.entries.start + b"\0":
+            return proven.digest_of(proven.entries.start)
         raise UsageError("add --key to name the key that must have this value")
     if request is None or request.op == TXN:
         raise UsageError("--key and --value apply neither to a head, nor to the receipt of a"

@@ -641,7 +641,12 @@ function entriesLines({ from, to, revision, headRevision, next, items }) {
 }
 
 /** Returns the words that follow the name of the file. */
-export const verdict = ({ outcome }) => (outcome?.changes.length === 0 ? 'holds: the request changed no key' : 'holds');
+export function verdict({ outcome, entries }) {
+  if (entries?.next.length > 0) {
+    return 'holds for a part of its range';
+  }
+  return outcome?.changes.length === 0 ? 'holds: the request changed no key' : 'holds';
+}
 
 /** Returns pairs of a label and a line for people. Show them as text, never as HTML. */
 export function describe({ block, head, request, outcome, entries }) {

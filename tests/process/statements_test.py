@@ -66,8 +66,8 @@ class Statements(WithProofs, ProcessTest):
     def test_the_receipt_of_a_large_delete_has_its_bounds(self):
         self.batch((f"d{n:04}", "v") for n in range(5000))
         gone = self.cluster.cairn("del", "--prefix", "d", "--json").json["revision"]
-        outcome = self.run_and_verify("receipt", "--of", "d0007", "--at", str(gone), "-o")["outcome"]
-        self.assertEqual(outcome, {"revision": gone, "changes": [
+        receipt = self.run_and_verify("receipt", "--of", "d0007", "--at", str(gone), "-o")
+        self.assertEqual(receipt["outcome"], {"revision": gone, "changes": [
             {"op": "del", "key": "d0000", "last": "d4999", "count": 5000}]})
 
     def test_a_value_its_absence_and_a_range_are_proven_now_and_at_a_revision(self):
@@ -105,12 +105,29 @@ class Statements(WithProofs, ProcessTest):
                                   "--timeout", "120")
         stop.set()
         writer.join()
-        self.assertEqual(done.json["files"], [str(self.path()), str(self.path("proof.2"))])
+        self.assertEqual(done.json["files"], [str(self.path()), str(self.path("proof.part2"))])
         first, second = (self.verdict(self.path(name).read_bytes())["entries"]
-                         for name in ("proof", "proof.2"))
+                         for name in ("proof", "proof.part2"))
         self.assertEqual([item["key"] for item in first["items"] + second["items"]], keys)
         self.assertEqual((first["next"], first["revision"], second["next"]),
                          (second["from"], second["revision"], None))
+        self.assertIn("holds for a part", self.cluster.cairn("prove", "show", self.path()).text)
+        shorter = self.cluster.cairn("get", keys[0], "--proof", self.path())
+        self.assertIn("proof.part2 is left from an earlier run", shorter.err)
+        self.path("v").write_text("v")
+        self.assertEqual(self.demands("--value", self.path("v")), 0)
+        unproven = self.cluster.cairn("get", keys[0], "--cluster-key", self.cluster_key())
+        self.assertEqual(unproven.code, 2, unproven)
+
+    def test_a_refresh_after_pruning_keeps_the_receipt_with_the_outcome(self):
+        outcome = self.run_and_verify("put", "k", "v", "--receipt")["outcome"]
+        self.cluster.put("later", "v")
+        base = self.cluster.cairn("prune", "--yes", "--json").json["base"]
+        wait_until("all nodes have pruned",
+                   lambda: {report["base"] for report in self.cluster.settle()} == {base})
+        self.assertIsNone(self.run_and_verify("receipt", "refresh")["outcome"])
+        self.assertEqual(self.verdict(self.path("proof.outcome").read_bytes())["outcome"], outcome)
+        self.assertEqual(pairs_of(self.run_and_verify("get", "k", "--proof")), [("k", "v")])
 
     def test_a_bare_majority_proves_the_largest_value(self):
         self.cluster.kill(self.cluster.follower())

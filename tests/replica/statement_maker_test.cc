@@ -90,6 +90,20 @@ TEST_F(StatementMakerTest, ALargeDeleteIsStatedAsItsBoundsAndCount) {
             (std::vector<chain::StatedChange>{{ChangeKind::kDeletes, "b1064", {}, "b1128", 65}}));
 }
 
+TEST_F(StatementMakerTest, APutBetweenTwoLargeDeletesStaysProvable) {
+  for (std::size_t i = 0; i < 2 * kMaxListedDeletes; ++i) {
+    Append({Put((i % 2 == 0 ? "a" : "z") + std::to_string(i))});
+  }
+  Request request = DeleteRange("", "");
+  request.value = api::EncodeTransaction(
+      {.then = {api::TxnPut{.key = "m", .value = "v"}, api::TxnDelete{.keys = {"a", "b"}},
+                api::TxnDelete{.keys = {"z", ""}}}});
+  Append({request});
+  const Slot slot = machine_.applied();
+  EXPECT_EQ(chain::FindKey(Make(slot + 1, {.slot = slot}).value(), "m").value(),
+            chain::Sha256("v"));
+}
+
 TEST_F(StatementMakerTest, OnlyARangeThatChangedAfterTheHeadNeedsTheIndex) {
   Append({Put("a1"), Put("b1")});
   Append({DeleteRange("b", "c")});

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstdlib>
 #include <iostream>
 #include <utility>
 
@@ -32,6 +33,13 @@ int Get(const Invocation& verb, const Words& words) {
   }
   if (!words.file.empty()) {
     return GetWithProof(verb, words);
+  }
+  const char* const usual_key = std::getenv("CAIRN_CLUSTER_KEY");
+  if (!words.trust.recoveries.empty() ||
+      words.trust.cluster_key != (usual_key == nullptr ? "" : usual_key)) {
+    return Reject(
+        verb, "get",
+        Status::Usage("--cluster-key and --accept-recovery check a proof: add --proof FILE"));
   }
   if (!words.is_range() && !words.at) {
     return RunGet(verb, words.key, words.raw, node);

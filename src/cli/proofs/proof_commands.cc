@@ -64,6 +64,11 @@ bool IsSpecialFile(const std::string& path) {
   return std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind);
 }
 
+bool FileExists(const std::string& file) {
+  std::error_code ignored;
+  return std::filesystem::exists(storage::AbsolutePath(file), ignored);
+}
+
 void PrintNews(const Invocation& verb, const client::HeadMemory::Met& met) {
   if (!met.news.empty()) {
     *verb.streams.err << met.news << "\n";
@@ -183,8 +188,14 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
   }
   if (renewed.ok() && proof->statement && !renewed->proof.statement) {
     const std::string kept = file + ".outcome";
+    const Result<chain::Proof> earlier = ReadProof(kept);
+    const bool is_free = !FileExists(kept) || (earlier.ok() && earlier.value() == proof.value());
     const Status saved =
-        storage::ReplaceFile(storage::AbsolutePath(kept), chain::FormatProof(proof.value()));
+        is_free
+            ? storage::ReplaceFile(storage::AbsolutePath(kept), chain::FormatProof(proof.value()))
+            : Status::Usage(
+                  "the new receipt would lack the outcome, and the earlier one can't be kept as " +
+                  kept + ", which exists: move that file away");
     if (!saved.ok()) {
       return Reject(verb, "receipt", saved);
     }
@@ -396,7 +407,8 @@ Status CheckGetWithProof(const Words& words) {
   if (!words.end.empty() && (words.end <= words.key || words.end.size() > kMaxKeyBytes)) {
     return Status::Usage("--to takes a key that comes after KEY");
   }
-  return CheckProofPath(words.file, "proof");
+  return words.file == "-" ? Status::Usage("--proof takes the name of a file, not standard output")
+                           : CheckProofPath(words.file, "proof");
 }
 
 }  // namespace
@@ -411,9 +423,11 @@ int GetWithProof(const Invocation& verb, const Words& words) {
   std::size_t count = 0;
   Revision revision = 0;
   std::string cluster_key;
+  const auto next_file = [&] {
+    return words.file + (files.empty() ? "" : ".part" + std::to_string(files.size() + 1));
+  };
   const auto save = [&](const client::HeadMemory::Met& part) {
-    const std::string file =
-        words.file + (files.empty() ? "" : "." + std::to_string(files.size() + 1));
+    const std::string file = next_file();
     Status saved = CheckProofPath(file, "proof");
     saved = saved.ok()
                 ? storage::ReplaceFile(storage::AbsolutePath(file), chain::FormatProof(part.proof))
@@ -440,10 +454,16 @@ int GetWithProof(const Invocation& verb, const Words& words) {
                       : Status(status.code(),
                                status.message() + "; the proof ends early, with " + files.back()));
   }
+  if (FileExists(next_file())) {
+    *verb.streams.err << next_file()
+                      << " is left from an earlier run, and is no part of this proof\n";
+  }
   const bool is_absent = count == 0 && !words.is_range();
   if (verb.json) {
     *verb.streams.out << text::Dump({{"op", "get"},
-                                     {"ok", true},
+                                     {"ok", !is_absent},
+                                     {"error", is_absent ? text::Json(CodeName(Code::kNotFound))
+                                                         : text::Json()},
                                      {"cluster_key", cluster_key},
                                      {"files", files},
                                      {"revision", revision},
@@ -467,6 +487,9 @@ int PutWithReceipt(const Invocation& verb, const Words& words,
     return Reject(verb, "put", usable);
   }
   if (const int failed = put(verb, words); failed != 0) {
+    if (!verb.json) {
+      *verb.streams.err << "no receipt was saved\n";
+    }
     return failed;
   }
   const auto met =

@@ -13,7 +13,7 @@ void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 int PutWithReceipt(const Invocation& verb, const Words& words,
                    int (*put)(const Invocation&, const Words&));
 /// Saves a proof of the key or range as `words.file`, and prints its entries. Further parts of a long range
-/// get the suffixes .2, .3 and so on. Returns the exit code.
+/// get the suffixes .part2, .part3 and so on. Returns the exit code.
 int GetWithProof(const Invocation& verb, const Words& words);
 
 }  // namespace cairn::cli

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/operation.h"
+#include "api/range.h"
 #include "chain/head.h"
 #include "chain/sha256.h"
 #include "cli/proofs/proof_file.h"
@@ -42,12 +43,15 @@ struct ProveWords {
 
 /// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
 Result<std::optional<Hash>> FindWrite(const ProveWords& words, const chain::Proven& proven) {
-  const bool has_one_key = proven.request && !proven.request->request.key.empty();
   if (const std::optional<chain::Statement>& statement = proven.statement) {
+    const std::string& own =
+        proven.request ? proven.request->request.key : statement->question.from;
+    const bool has_one_key =
+        proven.request ? !own.empty() : statement->question.to == api::KeyAfter(own);
     if (!words.key && !has_one_key) {
       return Status::Usage("add --key to name the key that must have this value");
     }
-    return chain::FindKey(*statement, words.key ? *words.key : proven.request->request.key);
+    return chain::FindKey(*statement, words.key.value_or(own));
   }
   if (!proven.request || api::IsTransaction(proven.request->request.op)) {
     return Status::Usage(
@@ -103,8 +107,9 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
   const std::uint64_t now = system::WallNow() / kSecond;
   const std::uint64_t signed_at = file.proven.head.Time();
   if (words.max_age && signed_at + *words.max_age < now) {
-    return Status::Integrity("its head was signed " + text::TimeText(signed_at * kSecond) +
-                             ", which is too long ago; `cairn receipt refresh` gets a newer head");
+    return Status::Integrity(
+        "its head was signed " + text::TimeText(signed_at * kSecond) + ", which is too long ago; " +
+        (file.proven.request ? "`cairn receipt refresh` gets a newer head" : "get a new proof"));
   }
   if (words.witness) {
     const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(*words.witness));
@@ -132,7 +137,8 @@ std::string WhatText(const ProofFile& file) {
   const chain::ProvenRequest& proven = *file.proven.request;
   return proven.shown
              ? RequestText(proven.request, AuthorOf(file))
-             : api::NameOf(proven.request.op) + " " + text::Quote(proven.request.key) +
+             : api::NameOf(proven.request.op) +
+                   (proven.request.key.empty() ? "" : " " + text::Quote(proven.request.key)) +
                    ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
 }
 
@@ -160,11 +166,17 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
   return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
 }
 
+const char* VerdictOf(const chain::Proven& proven) {
+  if (proven.statement && proven.request && proven.statement->changes.empty()) {
+    return "holds: the request changed no key";
+  }
+  return proven.statement && !proven.statement->next.empty() ? "holds for a part of its range"
+                                                             : "holds";
+}
+
 std::string ProvenText(const std::string& path, const ProofFile& file) {
   const chain::Proven& proven = file.proven;
-  const bool changed_nothing =
-      proven.request && proven.statement && proven.statement->changes.empty();
-  std::string text = path + (changed_nothing ? " holds: the request changed no key\n" : " holds\n");
+  std::string text = path + " " + VerdictOf(proven) + "\n";
   if (proven.request) {
     text += "  request  " + WhatText(file) + "\n";
   }

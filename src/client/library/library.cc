@@ -8,9 +8,11 @@
 #include "api/range.h"
 #include "api/transaction_format.h"
 #include "client/admin.h"
+#include "client/library/proofs.h"
 #include "client/library/types.h"
 #include "client/link/acquaintance.h"
 #include "client/member_change.h"
+#include "client/proof_client.h"
 #include "client/retention.h"
 #include "common/limits.h"
 #include "config/find_cluster_file.h"
@@ -423,6 +425,85 @@ Client::Reply Client::EndLease(std::uint64_t lease) {
     reply = ReplyOf(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
   });
   return reply;
+}
+
+Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
+  receipt->clear();
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ReplyOf(client.Put(key, value));
+    if (reply.ok()) {
+      const auto met = client::ProofClient(&client, {}).Receipt(client.last_write());
+      *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
+      reply.message = met.status().message();
+    }
+  });
+  return reply;
+}
+
+Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
+  return ReceiptAt(key, 0, receipt);
+}
+
+Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
+                                std::string* receipt) {
+  receipt->clear();
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    const auto met = client::ProofClient(&client, {}).ReceiptAt(key, revision, false);
+    *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
+    reply = ReplyOf(met.status());
+  });
+  return reply;
+}
+
+Client::Reply Client::ProveKey(const std::string& key, std::uint64_t revision, std::string* proof) {
+  proof->clear();
+  if (const cairn::Status valid = api::CheckKey(key); !valid.ok()) {
+    return ReplyOf(valid);
+  }
+  Reply reply = Closed();
+  std::vector<std::string> parts;
+  impl_->Do([&](client::Client& client) {
+    reply = ProveEntries(&client, {key, api::KeyAfter(key), revision}, &parts);
+  });
+  *proof = parts.empty() ? "" : parts.front();
+  return reply;
+}
+
+Client::Reply Client::ProvePrefix(const std::string& prefix, std::uint64_t revision,
+                                  std::vector<std::string>* parts) {
+  parts->clear();
+  if (prefix.size() > kMaxKeyBytes) {
+    return ReplyOf(api::CheckKey(prefix));
+  }
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) {
+    reply = ProveEntries(&client, {prefix, api::EndOfPrefix(prefix), revision}, parts);
+  });
+  return reply;
+}
+
+Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
+                                   Proven* proven) {
+  return CheckReceipt(receipt, cluster_key, {}, proven);
+}
+
+Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries, Proven* proven) {
+  return ReadReceipt(receipt, cluster_key, recoveries, proven);
+}
+
+Client::Reply Client::CheckOutcome(const std::string& receipt, const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries,
+                                   ProvenOutcome* outcome) {
+  return ReadOutcome(receipt, cluster_key, recoveries, outcome);
+}
+
+Client::Reply Client::CheckEntries(const std::string& proof, const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries,
+                                   ProvenEntries* entries) {
+  return ReadEntries(proof, cluster_key, recoveries, entries);
 }
 
 }  // namespace cairn

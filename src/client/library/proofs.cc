@@ -1,18 +1,14 @@
-// The library's calls that get and check proofs.
+#include "client/library/proofs.h"
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "api/operation.h"
-#include "api/range.h"
 #include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/recovery.h"
-#include "client/library/library.h"
 #include "client/library/types.h"
 #include "client/proof_client.h"
-#include "common/limits.h"
 #include "keys/key.h"
 #include "text/lines.h"
 
@@ -46,6 +42,8 @@ Result<chain::Proven> CheckProofFile(const std::string& file, const std::string&
   return chain::CheckProof(*proof, trusted);
 }
 
+}  // namespace
+
 Client::Reply ProveEntries(client::Client* client, const api::EntriesQuery& query,
                            std::vector<std::string>* parts) {
   Revision revision = 0;
@@ -62,81 +60,17 @@ Client::Reply ProveEntries(client::Client* client, const api::EntriesQuery& quer
   return reply;
 }
 
-}  // namespace
-
-Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
-  receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.Put(key, value));
-    if (reply.ok()) {
-      const auto met = client::ProofClient(&client, {}).Receipt(client.last_write());
-      *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
-      reply.message = met.status().message();
-    }
-  });
-  return reply;
-}
-
-Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
-  return ReceiptAt(key, 0, receipt);
-}
-
-Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
-                                std::string* receipt) {
-  receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    const auto met = client::ProofClient(&client, {}).ReceiptAt(key, revision, false);
-    *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
-    reply = ReplyOf(met.status());
-  });
-  return reply;
-}
-
-Client::Reply Client::ProveKey(const std::string& key, std::uint64_t revision, std::string* proof) {
-  proof->clear();
-  if (const cairn::Status valid = api::CheckKey(key); !valid.ok()) {
-    return ReplyOf(valid);
-  }
-  Reply reply = Closed();
-  std::vector<std::string> parts;
-  impl_->Do([&](client::Client& client) {
-    reply = ProveEntries(&client, {key, api::KeyAfter(key), revision}, &parts);
-  });
-  *proof = parts.empty() ? "" : parts.front();
-  return reply;
-}
-
-Client::Reply Client::ProvePrefix(const std::string& prefix, std::uint64_t revision,
-                                  std::vector<std::string>* parts) {
-  parts->clear();
-  if (prefix.size() > kMaxKeyBytes) {
-    return ReplyOf(api::CheckKey(prefix));
-  }
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ProveEntries(&client, {prefix, api::EndOfPrefix(prefix), revision}, parts);
-  });
-  return reply;
-}
-
-Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
-                                   Proven* proven) {
-  return CheckReceipt(receipt, cluster_key, {}, proven);
-}
-
-Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
-                                   const std::vector<std::string>& recoveries, Proven* proven) {
+Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster_key,
+                          const std::vector<std::string>& recoveries, Client::Proven* proven) {
   chain::Proof proof;
   const Result<chain::Proven> checked = CheckProofFile(receipt, cluster_key, recoveries, &proof);
   if (!checked.ok()) {
     return ReplyOf(checked.status());
   }
   if (!checked->request) {
-    return ReplyOf(cairn::Status::Usage(checked->statement
-                                            ? "this is a proof of entries: use CheckEntries"
-                                            : "this is the proof of a head, not a receipt"));
+    return ReplyOf(Status::Usage(checked->statement
+                                     ? "this is a proof of entries: use CheckEntries"
+                                     : "this is the proof of a head, not a receipt"));
   }
   *proven = {.request = RequestOf(checked->request->request),
              .value_hash = checked->request->digest.Hex(),
@@ -146,16 +80,16 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
   return {};
 }
 
-Client::Reply Client::CheckOutcome(const std::string& receipt, const std::string& cluster_key,
-                                   const std::vector<std::string>& recoveries,
-                                   ProvenOutcome* outcome) {
+Client::Reply ReadOutcome(const std::string& receipt, const std::string& cluster_key,
+                          const std::vector<std::string>& recoveries,
+                          Client::ProvenOutcome* outcome) {
   chain::Proof proof;
   const Result<chain::Proven> checked = CheckProofFile(receipt, cluster_key, recoveries, &proof);
   if (!checked.ok()) {
     return ReplyOf(checked.status());
   }
   if (!checked->request || !checked->statement) {
-    return ReplyOf(cairn::Status::Usage("this proof does not show the outcome of a request"));
+    return ReplyOf(Status::Usage("this proof does not show the outcome of a request"));
   }
   *outcome = {checked->statement->revision, {}};
   for (const chain::StatedChange& change : checked->statement->changes) {
@@ -170,16 +104,16 @@ Client::Reply Client::CheckOutcome(const std::string& receipt, const std::string
   return {};
 }
 
-Client::Reply Client::CheckEntries(const std::string& proof, const std::string& cluster_key,
-                                   const std::vector<std::string>& recoveries,
-                                   ProvenEntries* entries) {
+Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_key,
+                          const std::vector<std::string>& recoveries,
+                          Client::ProvenEntries* entries) {
   chain::Proof parsed;
   const Result<chain::Proven> checked = CheckProofFile(proof, cluster_key, recoveries, &parsed);
   if (!checked.ok()) {
     return ReplyOf(checked.status());
   }
   if (checked->request || !checked->statement) {
-    return ReplyOf(cairn::Status::Usage("this is a receipt or a head, not a proof of entries"));
+    return ReplyOf(Status::Usage("this is a receipt or a head, not a proof of entries"));
   }
   const chain::Statement& statement = *checked->statement;
   const auto& values = parsed.statement->values;

@@ -1,0 +1,28 @@
+#pragma once
+// Proof files, translated into the library's types.
+
+#include <string>
+#include <vector>
+
+#include "api/call.h"
+#include "client/cairn/client.h"
+#include "client/client.h"
+
+namespace cairn {
+
+/// Gets the proof of each part of the range. After an error, `parts` is empty.
+[[nodiscard]] Client::Reply ProveEntries(client::Client* client, const api::EntriesQuery& query,
+                                         std::vector<std::string>* parts);
+
+/// These implement Client::CheckReceipt, CheckOutcome and CheckEntries.
+[[nodiscard]] Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster_key,
+                                        const std::vector<std::string>& recoveries,
+                                        Client::Proven* proven);
+[[nodiscard]] Client::Reply ReadOutcome(const std::string& receipt, const std::string& cluster_key,
+                                        const std::vector<std::string>& recoveries,
+                                        Client::ProvenOutcome* outcome);
+[[nodiscard]] Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_key,
+                                        const std::vector<std::string>& recoveries,
+                                        Client::ProvenEntries* entries);
+
+}  // namespace cairn
