@@ -171,7 +171,7 @@ class ProofsOverHttp(WithProofs, WithTokens, ProcessTest):
             ):
                 self.assertEqual(self.ask(f"/proof?{query}", who, port=port)[0], status, query)
 
-    def test_the_end_of_a_lease_does_not_show_the_keys_of_others(self):
+    def test_the_end_of_a_lease_shows_no_key_outside_the_prefixes(self):
         etcd = self.cluster.etcd_port(1)
 
         def call(path, who, **body):
@@ -179,15 +179,17 @@ class ProofsOverHttp(WithProofs, WithTokens, ProcessTest):
             self.assertEqual(status, 200, reply)
             return json.loads(reply)
 
-        lease = call("lease/grant", "billing", TTL=5)["ID"]
-        for key, who in (("billing/1", "billing"), ("secret", "admin")):
-            call("kv/put", who, key=encoded(key), value=encoded("v"), lease=lease)
-        wait_until("the lease expires", lambda: self.cluster.cairn("get", "secret").code == 3)
-        revision = call("kv/range", "admin", key=encoded("secret"))["header"]["revision"]
+        lease = call("lease/grant", "billing", TTL=600)["ID"]
+        for key in ("billing/1", "billing/secret"):
+            call("kv/put", "billing", key=encoded(key), value=encoded("v"), lease=lease)
+        revision = call("lease/revoke", "billing", ID=lease)["header"]["revision"]
+        config = self.cluster.config
+        config.write_text(config.read_text().replace('["billing/"]', '["billing/1"]'))
+        self.assertEqual(self.cluster.cairn("keys", "reload").code, 0)
         outcomes = {}
         for who in ("admin", "billing"):
             file = self.ask(f"/receipt?key=billing/1&revision={revision}", who)[1]
             outcomes[who] = self.verdict(file.encode())["outcome"]
         self.assertEqual([change["key"] for change in outcomes["admin"]["changes"]],
-                         ["billing/1", "secret"])
+                         ["billing/1", "billing/secret"])
         self.assertIsNone(outcomes["billing"])

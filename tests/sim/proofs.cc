@@ -148,7 +148,11 @@ std::optional<std::string> Prover::ProvesEntries() {
   bool has_signed = false;
   for (int tries = 0; tries < 5 && !is_reported() && !world.failure(); ++tries) {
     proof = ProveEntries(node);
-    has_signed = has_signed || (proof.ok() && proof->statement->signatures.contains(stray));
+    // If a lease has ended since the head, the node reads its index, which has no stray key.
+    has_signed = has_signed ||
+                 (proof.ok() && proof->statement->signatures.contains(stray) && world.Up(stray) &&
+                  chain::DecodeStatement(proof->statement->body)->revision ==
+                      world.machine(stray).revision());
     world.RunUntil(is_reported, kSecond);
   }
   world.SetStrayNode(0);
