@@ -509,7 +509,8 @@ def _unconfirmed(step: _Step) -> ProofError:
         f" the same value for your operator, add --accept-recovery {step.name}", step.name)
 
 
-def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> dict[int, bytes]:
+def _walk(reader: _Reader, cluster_key: str, last_note: str,
+          accepted: set[str]) -> dict[int, bytes]:
     """Follows the changes of signers from the cluster key, and returns those of the last head."""
     legs, steps_left = reader.number(4), MAX_LEGS
     _need(0 < legs <= MAX_LEGS, "the proof has no list of signers")

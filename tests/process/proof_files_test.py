@@ -60,6 +60,13 @@ class ProofFiles(ProcessTest):
                 (verdict,) = judge([receipt], recorded["cluster_key"], accepted)
                 self.assertTrue(verdict["ok"], verdict)
 
+    def test_the_first_proofs_with_statements_hold(self):
+        folder = ROOT / "tests/upgrade/statements"
+        files = [(folder / f"{name}.proof").read_bytes() for name in ("outcome", "entries")]
+        outcome, entries = judge(files, (folder / "cluster-key.txt").read_text().strip())
+        self.assertEqual(outcome["outcome"]["changes"][0]["key"], "admins/alice")
+        self.assertEqual([item["value"] for item in entries["entries"]["items"]], ["yes"])
+
     def test_files_from_mail_and_editors_hold(self):
         chain = Chain()
         file = chain.early()
