@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <sstream>
+#include <vector>
 
 #include "sim/campaign.h"
 
@@ -30,7 +31,13 @@ TEST(SimTest, AShrunkPlanNamesItself) {
 TEST(SimTest, TheRulesHoldUnderEverySeedAndEverySituationIsMet) {
   Report total = sim::Run(PlanOf(1));
   ASSERT_FALSE(total.failure.has_value()) << *total.failure;
+  // About one seed in 2,000 replaces a lost block by a later base. If a change of timing moves that
+  // situation, find another seed for it in the report of build/cairn-sim.
+  std::vector<std::uint64_t> seeds{67536};
   for (std::uint64_t seed = 2; seed <= 400; ++seed) {
+    seeds.push_back(seed);
+  }
+  for (const std::uint64_t seed : seeds) {
     const Report report = sim::Run(PlanOf(seed));
     ASSERT_FALSE(report.failure.has_value())
         << "seed " << seed << ": " << *report.failure << "\nreplay: build/cairn-sim --seed " << seed
