@@ -131,10 +131,14 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
         keys = self.fill("p/", 150)
 
         def replace(key):
-            return len(self.put(key, "new", prev_kv=True)["prev_kv"]["value"])
+            request = {"key": encoded(key), "value": encoded("new"), "prev_kv": True}
+            return self.send("kv/put", request).getresponse().read()
 
+        # Parsing in the threads could keep one from reading for so long that the node drops it.
         with concurrent.futures.ThreadPoolExecutor(len(keys)) as pool:
-            self.assertEqual(set(pool.map(replace, keys)), {len(encoded("v" * MEGABYTE))})
+            replies = list(pool.map(replace, keys))
+        self.assertEqual({len(json.loads(reply)["prev_kv"]["value"]) for reply in replies},
+                         {len(encoded("v" * MEGABYTE))})
         self.assert_bounded_memory()
 
     def test_ranges_have_any_size_and_wait_for_their_readers(self):
