@@ -323,14 +323,14 @@ void ServeHistory(Errand& errand) {
       [&errand](const api::RangePart& part) { SendEntries(errand, part, true); }, Errand::kLarge);
 }
 
-/// Asks for a proof, and sends it as a file of that name.
-void SendProof(Errand& errand, api::CallBody call, const std::string& name) {
+/// Asks for a proof, and sends it as a file of that name, which must be a literal.
+void SendProof(Errand& errand, api::CallBody call, std::string_view name) {
   AskFor<api::ProofFile>(
       errand, std::move(call),
       [&errand, name](api::ProofFile& proof) {
         Reply reply = TextReply(200, std::move(proof.text));
         reply.headers.emplace_back("Content-Disposition",
-                                   "attachment; filename=\"" + name + ".tlog-proof\"");
+                                   "attachment; filename=\"" + std::string(name) + ".tlog-proof\"");
         errand.Send(std::move(reply));
       },
       Errand::kLarge);

@@ -279,6 +279,26 @@ Result<PeerHeader> TakeHeader(const PeerEnvelope& envelope) {
   return header;
 }
 
+/// Decodes the messages that are handled below the replica.
+PeerBody TakeLinkBody(const PeerMessage& message, FieldCheck& check) {
+  switch (message.body_case()) {
+    case PeerMessage::kLinkFault:
+      return LinkFault{.cut = message.link_fault().cut(),
+                       .reminder = message.link_fault().reminder()};
+    case PeerMessage::kUnheeded:
+      return Unheeded{.replaced = message.unheeded().replaced(),
+                      .removed_at = CheckedSlot(message.unheeded().removed_at(), check)};
+    case PeerMessage::kAskEcho:
+      return AskEcho{message.ask_echo().offset()};
+    case PeerMessage::kEcho:
+      return Echo{message.echo().offset()};
+    default:
+      break;
+  }
+  check.Fail("it is of no verb that this version knows");
+  return LinkFault{};
+}
+
 PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
   using replica::Message;
   switch (message.body_case()) {
@@ -338,21 +358,9 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
       return Message(Take(message.fetch_part(), check));
     case PeerMessage::kPart:
       return Message(Take(message.mutable_part(), check));
-    case PeerMessage::kLinkFault:
-      return LinkFault{.cut = message.link_fault().cut(),
-                       .reminder = message.link_fault().reminder()};
-    case PeerMessage::kUnheeded:
-      return Unheeded{.replaced = message.unheeded().replaced(),
-                      .removed_at = CheckedSlot(message.unheeded().removed_at(), check)};
-    case PeerMessage::kAskEcho:
-      return AskEcho{message.ask_echo().offset()};
-    case PeerMessage::kEcho:
-      return Echo{message.echo().offset()};
-    case PeerMessage::BODY_NOT_SET:
-      break;
+    default:
+      return TakeLinkBody(message, check);
   }
-  check.Fail("it is of no verb that this version knows");
-  return LinkFault{};
 }
 
 }  // namespace
