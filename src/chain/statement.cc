@@ -1,7 +1,6 @@
 #include "chain/statement.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "chain/sha256.h"
 #include "common/coding.h"
@@ -74,15 +73,17 @@ Result<std::optional<Hash>> FindChange(const Statement& statement, std::string_v
   if (statement.changes.empty()) {
     return Status::NotFound("the receipt is genuine, but its request changed no key");
   }
-  for (const StatedChange& change : std::views::reverse(statement.changes)) {
-    if (change.key == key || (change.kind == StatedChange::Kind::kDeletes && change.last == key)) {
-      return change.kind == StatedChange::Kind::kPut ? std::optional(change.digest) : std::nullopt;
-    }
-    if (change.kind == StatedChange::Kind::kDeletes && change.key < key && key < change.last) {
-      return Status::Integrity("the request deleted too many keys for its receipt to name each");
-    }
+  const auto change = std::find_if(statement.changes.rbegin(), statement.changes.rend(),
+                                   [key](const StatedChange& each) {
+                                     return each.key == key || (each.key < key && key <= each.last);
+                                   });
+  if (change == statement.changes.rend()) {
+    return Status::Integrity("the request did not change the key " + text::Quote(key));
   }
-  return Status::Integrity("the request did not change the key " + text::Quote(key));
+  if (change->key != key && change->last != key) {
+    return Status::Integrity("the request deleted too many keys for its receipt to name each");
+  }
+  return change->kind == StatedChange::Kind::kPut ? std::optional(change->digest) : std::nullopt;
 }
 
 }  // namespace
