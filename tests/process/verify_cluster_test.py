@@ -32,6 +32,20 @@ class VerifyCluster(ProcessTest):
         text = self.verify(cluster)
         self.assertIn("the nodes that answer hold one chain", text.text)
 
+    def test_a_node_whose_disk_lags_behind_its_decisions_is_not_reported_as_damaged(self):
+        cluster = self.make_cluster(3).form()
+        cluster.settle()
+        slow = cluster.follower()
+        self.assertEqual(cluster.cairn("fault", "slowDisk", str(slow), "700ms").code, 0)
+        for number in range(3):
+            cluster.put(f"k{number}", "first")
+            cluster.put(f"k{number}", "second")
+            done = self.verify(cluster, "--json", "--full")
+            self.assertEqual(done.code, 0, done)
+            backup = cluster.directory / f"{number}.backup"
+            done = cluster.cairn("backup", backup, "--node", str(slow), "--timeout", "20")
+            self.assertEqual(done.code, 0, done)
+
     def test_a_minority_may_be_silent_and_a_majority_may_not(self):
         cluster = self.make_cluster(3).form()
         cluster.kill(2)

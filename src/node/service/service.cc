@@ -389,9 +389,14 @@ api::ReplyBody Service::Serve(const api::StaleRead& call) const {
 api::ReplyBody Service::Serve(const api::StatusCall& /*call*/) const { return hooks_.report(); }
 
 api::ReplyBody Service::Serve(const api::ChainCall& call) const {
-  // Shows only what is on the disk. The replica may be ahead of it.
-  const Slot tip = ledger().head().tip;
-  api::ChainPart part{{}, tip, replica_->DecidedOnDisk(), ledger().base()};
+  // An undecided block is shown only once it is on the disk. Decided blocks that a slow disk still lacks
+  // come from memory, because the status report already counts them.
+  const paxos::Log& log = replica_->acceptor().log();
+  const Slot on_disk = replica_->DecidedOnDisk();
+  const bool disk_lags = on_disk < log.decided() && on_disk + 1 >= log.first();
+  const Slot tip = disk_lags ? log.decided() : ledger().head().tip;
+  const Slot last = std::min(call.last, tip);
+  api::ChainPart part{{}, tip, disk_lags ? tip : on_disk, ledger().base()};
   if (call.first < part.base && call.first <= call.last) {
     // The few blocks that are kept below the base are no chain, so each must be asked for alone.
     const Result<BlockPtr> kept =
@@ -403,8 +408,11 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
       return ErrorAnswer(kept.status());
     }
     part.blocks = {kept.value()};
-  } else if (call.first <= std::min(call.last, tip)) {
-    auto blocks = ledger().ReadRange(call.first, call.last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+  } else if (call.first <= last && disk_lags && call.first > on_disk) {
+    part.blocks = log.Part(call.first, last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
+  } else if (call.first <= last) {
+    auto blocks = ledger().ReadRange(call.first, disk_lags ? std::min(last, on_disk) : last,
+                                     kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
       return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)
     }
