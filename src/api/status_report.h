@@ -146,5 +146,6 @@ struct StatusReport {
       {};  ///< Its own entry in its cluster file, as it runs; no host: not reported.
   /// Where its cluster file differs from the table, a sentence each; kMaxDifferences at most.
   std::vector<std::string> differences = {};
+  Hash clients = {};  ///< The digest of the clients that the node admits; zeros: not reported.
 };
 }  // namespace cairn::api

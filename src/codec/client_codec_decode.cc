@@ -299,6 +299,7 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
     report.backup_age = from->backup_age() - 1;
   }
   report.backup_slot = CheckedSlot(from->backup_slot(), check);
+  report.clients = CheckedHashOrNone(from->clients(), check).value_or(Hash{});
   report.era = CheckedHashOrNone(from->era(), check).value_or(Hash{});
   report.cluster_key = CheckedText(from->mutable_cluster_key(), check);
   if (!from->signers().empty()) {

@@ -235,6 +235,9 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   }
   to->set_backup_age(from.backup_age ? *from.backup_age + 1 : 0);
   to->set_backup_slot(from.backup_slot);
+  if (!from.clients.IsZero()) {
+    to->set_clients(ToBytes(from.clients));
+  }
   if (!from.era.IsZero()) {
     to->set_era(ToBytes(from.era));
   }

@@ -1,7 +1,5 @@
 #include "config/give_certificates.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,14 +11,15 @@
 #include <utility>
 
 #include "config/cluster.h"
+#include "config/cluster_editor.h"
 #include "config/file_edit.h"
+#include "config/give_keys.h"
 #include "config/host.h"
+#include "config/members_file.h"
 #include "config/table_reader.h"
 #include "keys/authority.h"
 #include "keys/node_name.h"
 #include "system/clock.h"
-#include "system/file.h"
-#include "text/lines.h"
 #include "text/text.h"
 
 namespace cairn::config {
@@ -61,15 +60,16 @@ Status CheckOrder(const CertificateOrder& order) {
 /// Plans all files in memory, and writes them only if nothing is in the way.
 class Certifier {
  public:
-  Certifier(Cluster cluster, const CertificateOrder& order)
+  Certifier(Cluster cluster, ClusterEditor editor, const CertificateOrder& order)
       : cluster_(std::move(cluster)),
+        editor_(std::move(editor)),
         order_(order),
         folder_(std::filesystem::path(cluster_.path).parent_path() / "certs"),
         now_(static_cast<std::int64_t>(system::WallNow() / kSecond)) {}
 
   Result<GivenCertificates> Give() {
     for (const auto step : {&Certifier::PlanAuthority, &Certifier::PlanNodes,
-                            &Certifier::PlanClients, &Certifier::PlanText, &Certifier::Write}) {
+                            &Certifier::PlanClients, &Certifier::Write}) {
       if (Status status = (this->*step)(); !status.ok()) {
         return status;
       }
@@ -116,10 +116,7 @@ class Certifier {
                            ". " + StartAnew());
     }
     authority_ = authority.value();
-    if (named.empty()) {
-      lines_[0] = "http_client_ca = \"certs/ca.pem\"\n";
-    }
-    return Status::Ok();
+    return named.empty() ? editor_.SetInCluster("http_client_ca", "certs/ca.pem") : Status::Ok();
   }
 
   [[nodiscard]] std::string StartAnew() const {
@@ -176,8 +173,12 @@ class Certifier {
     for (const NodeAddress& node : cluster_.nodes) {
       const std::string name = "node" + std::to_string(node.id);
       if (!node.tls.any()) {
-        lines_[node.id] =
-            "http_cert = \"certs/" + name + ".pem\"\nhttp_key = \"certs/" + name + ".key\"\n";
+        Status status = editor_.SetInNode(node.id, "http_cert", "certs/" + name + ".pem");
+        status =
+            status.ok() ? editor_.SetInNode(node.id, "http_key", "certs/" + name + ".key") : status;
+        if (!status.ok()) {
+          return status;
+        }
       } else if (!Means(node.tls.certificate, name + ".pem")) {
         given_.nodes[node.id] = {node.tls.certificate, node.tls.key,
                                  GivenCertificate::State::kForeign};
@@ -213,8 +214,8 @@ class Certifier {
       }
     }
     for (const std::string& name : without_table) {
-      tables_ += "\n[[client]]\nname = \"" + name + "\"\nrole = \"" +
-                 (order_.role.empty() ? "writer" : order_.role) + "\"\n";
+      editor_.Append("\n[[client]]\n" + TextLine("name", name) +
+                     TextLine("role", order_.role.empty() ? "writer" : order_.role));
     }
     for (const std::string& name : names) {
       const Result<GivenCertificate> given = PlanCertificate(name, {});
@@ -224,50 +225,6 @@ class Certifier {
       given_.clients[name] = given.value();
     }
     return Status::Ok();
-  }
-
-  /// Puts the new lines behind the last values of their tables, and the new tables at the end.
-  Status PlanText() {
-    given_.edited_file = !lines_.empty() || !tables_.empty();
-    const Result<std::string> bytes = ReadText(cluster_.path);
-    const Result<toml::table> root =
-        bytes.ok() ? ParseToml(bytes.value(), cluster_.path) : Result<toml::table>(bytes.status());
-    if (!root.ok()) {
-      return root.status();
-    }
-    std::map<std::size_t, std::string> behind;  // by the number of a line
-    for (const auto& [id, lines] : lines_) {
-      const toml::table* const table = TableOf(root.value(), id);
-      if (table == nullptr || table->is_inline()) {
-        return Status::Usage(cluster_.path +
-                             " must have a table [cluster], and a table [[node]] for each node");
-      }
-      std::size_t last = 0;
-      for (const auto& [key, value] : *table) {
-        last = std::max<std::size_t>(last, value.source().end.line);
-      }
-      behind[last] = lines;
-    }
-    text::LineReader reader(bytes.value());
-    while (const std::optional<text::Line> line = reader.Next()) {
-      text_.append(line->text).append("\n").append(behind[line->number]);
-    }
-    text_ += tables_;
-    return Status::Ok();
-  }
-
-  /// The table of a node, or [cluster] for 0.
-  static const toml::table* TableOf(const toml::table& root, NodeId id) {
-    if (id == 0) {
-      return root["cluster"].as_table();
-    }
-    for (std::size_t i = 0; root["node"][i]; ++i) {
-      const toml::node* const written = root["node"][i]["id"].node();
-      if (written != nullptr && ValueOf<std::int64_t>(*written) == std::int64_t{id}) {
-        return root["node"][i].as_table();
-      }
-    }
-    return nullptr;
   }
 
   Status Write() {
@@ -288,9 +245,8 @@ class Certifier {
     for (const auto& [path, text] : renewed_) {
       status = status.ok() ? ReplaceText(path, text) : status;
     }
-    if (status.ok() && given_.edited_file) {
-      status = ReplaceClusterFile(cluster_.path, text_, "");
-    }
+    given_.edited_file = editor_.has_changes();
+    status = status.ok() ? editor_.Save() : status;
     if (!status.ok()) {
       for (const std::string& path : written) {
         ::unlink(path.c_str());
@@ -303,6 +259,7 @@ class Certifier {
   }
 
   const Cluster cluster_;
+  ClusterEditor editor_;
   const CertificateOrder& order_;
   const std::string folder_;
   const std::int64_t now_;
@@ -310,24 +267,7 @@ class Certifier {
   GivenCertificates given_;
   std::vector<std::pair<std::string, std::string>> created_;  // paths and texts
   std::vector<std::pair<std::string, std::string>> renewed_;
-  std::map<NodeId, std::string> lines_;  // for the tables of nodes; 0: for [cluster]
-  std::string tables_;                   // of new clients
-  std::string text_;                     // of the new cluster file
 };
-
-Result<GivenCertificates> GiveAlone(const std::string& cluster_file,
-                                    const CertificateOrder& order) {
-  Result<Cluster> cluster = LoadClusterToGiveKeys(cluster_file);
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
-  if (!cluster->has_keys()) {
-    return Status::Usage(cluster->path +
-                         " has no keys, and without them a cluster knows no clients; run `cairn "
-                         "keys init` first");
-  }
-  return Certifier(std::move(cluster).value(), order).Give();
-}
 
 }  // namespace
 
@@ -336,13 +276,12 @@ Result<GivenCertificates> GiveCertificates(const std::string& cluster_file,
   if (Status status = CheckOrder(order); !status.ok()) {
     return status;
   }
-  // Two runs at once would lose each other's tables.
-  const std::string folder = std::filesystem::path(cluster_file).parent_path() / ".";
-  const system::FileDescriptor lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (lock.valid()) {
-    (void)::flock(lock.get(), LOCK_EX);
-  }
-  return GiveAlone(cluster_file, order);
+  const system::FileDescriptor lock = LockClusterFile(cluster_file);
+  Result<Cluster> cluster = LoadClusterWithKeys(cluster_file);
+  ClusterEditor editor;
+  const Status opened = cluster.ok() ? editor.Open(cluster->path) : cluster.status();
+  return opened.ok() ? Certifier(std::move(cluster).value(), std::move(editor), order).Give()
+                     : opened;
 }
 
 }  // namespace cairn::config

@@ -55,6 +55,16 @@ std::string ClientTable(const std::string& name, const keys::PublicKey& key,
          "\"\n";
 }
 
+Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file) {
+  Result<Cluster> cluster = LoadClusterToGiveKeys(cluster_file);
+  if (cluster.ok() && !cluster->has_keys()) {
+    return Status::Usage(cluster->path +
+                         " has no keys, and without them a cluster knows no clients; run `cairn "
+                         "keys init` first");
+  }
+  return cluster;
+}
+
 Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
   std::error_code error;
   const fs::path target = fs::canonical(cluster_file, error);  // a link stays a link

@@ -7,6 +7,7 @@
 
 #include "common/status.h"
 #include "common/types.h"
+#include "config/cluster.h"
 #include "keys/key.h"
 
 namespace cairn::config {
@@ -23,6 +24,9 @@ struct GivenKeys {
 /// and nothing has changed, if it has keys already, if a key file exists, or if it is not written
 /// with [[node]] tables.
 [[nodiscard]] Result<GivenKeys> GiveKeys(const std::string& cluster_file);
+
+/// Like LoadClusterToGiveKeys, but returns kUsage if the cluster has no keys, and therefore no clients.
+[[nodiscard]] Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file);
 
 /// The [[client]] table of a key, to be put into a cluster file.
 [[nodiscard]] std::string ClientTable(const std::string& name, const keys::PublicKey& key,

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "chain/sha256.h"
 #include "config/clients.h"
 #include "config/host.h"
 
@@ -30,10 +31,6 @@ std::string TomlString(std::string_view text) {
     quoted += letter;
   }
   return quoted + "\"";
-}
-
-std::string TextLine(const std::string& name, std::string_view text) {
-  return name + " = " + TomlString(text) + "\n";
 }
 
 std::string PortLine(const std::string& name, std::uint16_t port) {
@@ -73,13 +70,13 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
   std::string text = "\n[[node]]\nid = " + std::to_string(node.id) + "\n" +
                      TextLine("host", node.host) + PortLine("client_port", node.client_port) +
                      PortLine("peer_port", node.peer_port);
-  // LoadCluster refuses a file that serves HTTP over a network without a key and a certificate.
-  const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
-  const bool may_serve = !needs_tls || (node.key && (shares_tls || node.tls.any()));
+  const bool may_serve = MayServeHttp(node, file);
   for (const auto& [name, port] :
        {std::pair("http_port", node.http_port), std::pair("etcd_port", node.etcd_port)}) {
     if (port != 0) {
-      text += (may_serve ? "" : "# needs http_cert and http_key: ") + PortLine(name, port);
+      text += may_serve ? PortLine(name, port)
+                        : "# " + std::string(name) + " = " + std::to_string(port) +
+                              "  # needs a certificate: run `cairn keys certs`\n";
     }
   }
   if (may_serve && node.http_port != 0) {
@@ -100,6 +97,32 @@ std::string ClientSection(const Client& client) {
 }
 
 }  // namespace
+
+std::string TextLine(const std::string& name, std::string_view text) {
+  return name + " = " + TomlString(text) + "\n";
+}
+
+bool MayServeHttp(const NodeAddress& node, const Cluster& file) {
+  const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
+  return !needs_tls || (node.key && (SharedTls(file).any() || node.tls.any()));
+}
+
+std::string FormatNode(const NodeAddress& node, const Cluster& file) {
+  return NodeSection(node, file, SharedTls(file).any());
+}
+
+Hash DigestOfClients(const Cluster& file) {
+  std::set<std::string> tables;
+  for (Client client : file.clients) {
+    std::ranges::sort(client.caller.prefixes);
+    tables.insert(ClientSection(client));
+  }
+  std::string text;
+  for (const std::string& table : tables) {
+    text += table;
+  }
+  return chain::Sha256(text);
+}
 
 Member MemberOf(const NodeAddress& node) {
   return {.id = node.id,

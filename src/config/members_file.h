@@ -2,6 +2,7 @@
 // Translates between the nodes of a cluster file and the members of the chain's table.
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/members.h"
@@ -29,6 +30,16 @@ namespace cairn::config {
 /// The members, ascending. The file adds what the table lacks: certificates, URLs, and keys that were
 /// given later. A member whose address neither of them has is left out.
 [[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);
+
+/// Returns the TOML line that sets `name` to this text.
+[[nodiscard]] std::string TextLine(const std::string& name, std::string_view text);
+/// Returns false if LoadCluster would refuse the node's HTTP ports, for lack of a key or a certificate.
+[[nodiscard]] bool MayServeHttp(const NodeAddress& node, const Cluster& file);
+/// Returns the node's [[node]] table for this file. Ports that it may not serve become comments.
+[[nodiscard]] std::string FormatNode(const NodeAddress& node, const Cluster& file);
+
+/// Returns a digest of all [[client]] tables that does not depend on their order or layout.
+[[nodiscard]] Hash DigestOfClients(const Cluster& file);
 
 /// The text of a cluster file that names these members and has the settings and clients of `file`. Programs
 /// that know no table read it, too. `cluster_key` may be empty.

@@ -94,6 +94,7 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
 Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
                    door::Door* door, replica::Replica* replica, CertificateWatch* certificates)
     : cluster_(std::move(cluster)),
+      clients_(config::DigestOfClients(cluster_)),
       memory_(memory),
       peers_(peers),
       door_(door),
@@ -146,6 +147,7 @@ void Settings::Describe(api::StatusReport* report) const {
     report->listens.key =
         cluster_.own->link.public_key.bytes;  // A reload may have read its next one.
   }
+  report->clients = clients_;
   report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
   const std::string& of_chain = replica_->heads().origin();
   if (!cluster_.cluster_key.empty() && !of_chain.empty() && cluster_.cluster_key != of_chain) {
@@ -204,6 +206,7 @@ bool Settings::TakeNodes(const config::Cluster& cluster) {
   own.key = cluster.Find(self)->key;
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;
+  clients_ = config::DigestOfClients(cluster_);
   cluster_.cluster_key = cluster.cluster_key;
   cluster_.plain_links = cluster.plain_links;
   replica_->SetListed(config::TableEntriesOf(cluster_));

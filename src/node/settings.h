@@ -59,6 +59,7 @@ class Settings {
   bool TakeNodes(const config::Cluster& cluster);
 
   config::Cluster cluster_;
+  Hash clients_;  // The digest of the clients in `cluster_`.
   const DurableState* memory_;
   net::PeerNetwork* peers_;
   door::Door* door_;

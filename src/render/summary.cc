@@ -247,6 +247,28 @@ void CompareEras(const std::vector<client::NodeReport>& reports, Summary* summar
       "restore` or `cairn recover`.");
 }
 
+void CompareClients(const std::vector<client::NodeReport>& reports, Summary* summary) {
+  std::map<Hash, std::vector<NodeId>> lists;
+  for (const client::NodeReport& report : reports) {
+    if (report.report && !report.report->clients.IsZero() && report.report->replica.removed == 0) {
+      lists[report.report->clients].push_back(report.node);
+    }
+  }
+  if (lists.size() < 2) {
+    return;
+  }
+  std::set<std::string> groups;
+  for (const auto& [digest, nodes] : lists) {
+    groups.insert(text::NodesText(nodes));
+  }
+  std::string words = "DIFFERENT CLIENTS: the [[client]] tables differ between these groups: ";
+  for (const std::string& group : groups) {
+    words += group + (&group == &*groups.rbegin() ? ". " : "; ");
+  }
+  summary->warnings.push_back(
+      words + "Copy the same cluster file to every node, and run `cairn keys reload`.");
+}
+
 void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* summary) {
   ClusterVersion newest = 0;
   for (const client::NodeReport& report : reports) {
@@ -300,6 +322,7 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
   CompareClusters(reports, &summary);
   CompareFounders(reports, &summary);
   CompareEras(reports, &summary);
+  CompareClients(reports, &summary);
   CompareVersions(reports, &summary);
   for (const client::NodeReport& report : reports) {
     if (report.report && summary.cluster_key.empty()) {

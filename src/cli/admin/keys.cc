@@ -1,5 +1,7 @@
 #include "cli/admin/keys.h"
 
+#include <unistd.h>
+
 #include <memory>
 #include <ostream>
 #include <utility>
@@ -8,6 +10,7 @@
 #include "cli/admin/certificates.h"
 #include "cli/verb.h"
 #include "client/admin.h"
+#include "config/add_entry.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
 #include "keys/key_file.h"
@@ -20,8 +23,9 @@ namespace {
 struct KeyWords {
   std::string config;
   std::string name;
-  std::string role = "writer";
+  std::string role;  // Empty: a new client is a writer.
   std::string file;
+  bool add = false;
   bool json = false;
 };
 
@@ -60,6 +64,18 @@ Status Init(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
+/// Returns the sentences that report the change and the next step.
+Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& setting,
+                                     const std::string& value) {
+  const Result<std::string> file = config::FindClusterFile(words.config);
+  const Result<std::string> change =
+      file.ok() ? config::WriteCredential(file.value(), words.name, words.role, setting, value)
+                : file;
+  return change.ok()
+             ? change.value() + " Copy that file to every node, and run `cairn keys reload`.\n"
+             : change;
+}
+
 Status New(const KeyWords& words, const Streams& streams) {
   if (Status status = keys::CheckName(words.name); !status.ok()) {
     return status;
@@ -69,6 +85,12 @@ Status New(const KeyWords& words, const Streams& streams) {
   if (Status status = keys::SaveKeyFile(path, keys); !status.ok()) {
     return status;
   }
+  const Result<std::string> added =
+      words.add ? AddToClusterFile(words, "key", keys.link.public_key.Text()) : std::string();
+  if (!added.ok()) {
+    ::unlink(path.c_str());
+    return added.status();
+  }
   if (words.json) {
     PrintJson(streams, {{"name", keys.name},
                         {"key", keys.link.public_key.Text()},
@@ -77,6 +99,10 @@ Status New(const KeyWords& words, const Streams& streams) {
     return Status::Ok();
   }
   *streams.err << "The key is in " << path << ". ";
+  if (words.add) {
+    *streams.err << added.value();
+    return Status::Ok();
+  }
   if (keys::IsNameOfANode(words.name)) {
     *streams.err << "Node " << words.name.back() << " looks for it at keys/" << words.name
                  << ".key beside the cluster file. A node takes only the line `key` of this table, "
@@ -85,15 +111,29 @@ Status New(const KeyWords& words, const Streams& streams) {
     *streams.err
         << "Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
   }
-  *streams.out << config::ClientTable(keys.name, keys.link.public_key, words.role);
+  *streams.out << config::ClientTable(keys.name, keys.link.public_key,
+                                      words.role.empty() ? "writer" : words.role);
   return Status::Ok();
 }
 
 Status Token(const KeyWords& words, const Streams& streams) {
   const std::string token = keys::NewToken();
   const std::string hash = chain::Sha256(token).Hex();
+  Result<std::string> added = std::string();
+  if (!words.name.empty()) {
+    const Status valid = keys::CheckName(words.name);
+    added = valid.ok() ? AddToClusterFile(words, "token_sha256", hash) : valid;
+  }
+  if (!added.ok()) {
+    return added.status();
+  }
   if (words.json) {
     PrintJson(streams, {{"token", token}, {"token_sha256", hash}});
+    return Status::Ok();
+  }
+  if (!words.name.empty()) {
+    *streams.err << added.value() << "The token is shown only now:\n";
+    *streams.out << token << "\n";
     return Status::Ok();
   }
   *streams.err
@@ -163,10 +203,26 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
   CLI::App* make =
       add("new", "Create the key of another client, and print its [[client]] table", New);
   make->add_option("NAME", words->name, "the client's name")->required();
-  make->add_option("--role", words->role, "the client's role (default: writer)")
-      ->check(CLI::IsMember({"reader", "writer", "admin"}));
+  const auto add_entry_options = [&words](CLI::App* one, CLI::Option* writes) {
+    one->add_option("--config", words->config, "the cluster file to write to")
+        ->type_name("FILE")
+        ->needs(writes);
+    return one->add_option("--role", words->role, "the role of a new client (default: writer)")
+        ->check(CLI::IsMember({"reader", "writer", "admin"}));
+  };
+  add_entry_options(make,
+                    make->add_flag("--add", words->add,
+                                   "write the table into the cluster file, and do not print it"));
   make->add_option("--out", words->file, "the new key file (default: NAME.key)")->type_name("FILE");
-  add("token", "Create a token for the page, HTTP and etcd's API", Token);
+  CLI::App* token = add("token", "Create a token for the page, HTTP and etcd's API", Token);
+  CLI::Option* owner =
+      token
+          ->add_option(
+              "--add", words->name,
+              "write the token's hash into the cluster file, for this new or existing client")
+          ->check(NotEmpty("name a client"))
+          ->type_name("NAME");
+  add_entry_options(token, owner)->needs(owner);
   AddCertificates(verb, exit_code, streams);
   add("show", "Print the public half of a key file", Show)
       ->add_option("FILE", words->file, "the key file")

@@ -45,6 +45,15 @@ void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
     command->add_flag("--learner", words->learner,
                       "the node gets all blocks and serves clients, but does not vote");
   }
+  if (change.kind == client::MemberOrder::Kind::kAdd ||
+      change.kind == client::MemberOrder::Kind::kReplace) {
+    command
+        ->add_option("--host", words->host,
+                     "the node's machine; writes its entry and the cluster key into the cluster "
+                     "file (default: the entry that the file has)")
+        ->check(NotEmpty("name the node's machine"))
+        ->type_name("HOST");
+  }
   if (change.awaits_node) {
     command->add_flag("--no-wait", words->no_wait,
                       "return once the change is accepted, before the node has caught up");

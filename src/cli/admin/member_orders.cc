@@ -1,8 +1,10 @@
 #include "cli/admin/member_orders.h"
 
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "config/add_entry.h"
 #include "config/members_file.h"
 #include "render/members_text.h"
 
@@ -11,12 +13,18 @@ namespace {
 
 using MemberKind = client::MemberOrder::Kind;
 
-/// Without the cluster's key, the new node would try to form a cluster of its own.
-Status CheckFileOfJoiner(client::Client* client) {
+/// Without the cluster's key, the new node would try to form a cluster of its own. `writes_key`: the command
+/// will add a missing key to the file.
+Status CheckFileOfJoiner(client::Client* client, bool writes_key) {
   const config::Cluster& file = client->cluster();
   client::Roll roll;
   if (Status status = client::AwaitRoll(*client, &roll); !status.ok()) {
     return status;
+  }
+  if (file.cluster_key.empty() && writes_key) {
+    return roll.cluster_key.empty()
+               ? Status::Unavailable("the cluster has no key yet: try again in a moment")
+               : Status::Ok();
   }
   if (file.cluster_key.empty()) {
     return Status::Usage("a new node joins only with a file that has the cluster key: write " +
@@ -31,8 +39,10 @@ Status CheckFileOfJoiner(client::Client* client) {
                                  " has a different one: check its addresses, or correct its `key`");
 }
 
+/// Sets `entry` if the cluster file needs that entry once the chain has recorded the order.
 Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kind,
-                                          const MemberWords& words) {
+                                          const MemberWords& words,
+                                          std::optional<config::NodeAddress>* entry) {
   if (Status status = client::CheckMemberId(words.node); !status.ok()) {
     return status;
   }
@@ -43,18 +53,46 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
   if (kind == MemberKind::kPromote || kind == MemberKind::kRemove) {
     return order;
   }
+  if (!words.host.empty()) {
+    const Status fits = CheckFileOfJoiner(client, true);
+    const Result<config::NodeAddress> planned =
+        fits.ok() ? config::PlanNodeEntry(client->cluster(), order.node, words.host) : fits;
+    if (!planned.ok()) {
+      return planned.status();
+    }
+    *entry = planned.value();
+    order.address = config::MemberOf(planned.value()).address;
+    if (!config::MayServeHttp(planned.value(), client->cluster())) {
+      order.address.http_port = order.address.etcd_port = 0;
+    }
+    return order;
+  }
   const config::NodeAddress* const listed = client->cluster().Find(order.node);
   if (listed == nullptr) {
     return Status::Usage("the address of node " + std::to_string(order.node) +
                          " comes from the cluster file: write a [[node]] table with id = " +
-                         std::to_string(order.node) + " into " + client->cluster().path);
+                         std::to_string(order.node) + " into " + client->cluster().path +
+                         (kind == MemberKind::kUpdate ? "" : ", or pass --host HOST"));
   }
   order.address = config::MemberOf(*listed).address;
-  if (Status status = kind == MemberKind::kAdd ? CheckFileOfJoiner(client) : Status::Ok();
+  if (Status status = kind == MemberKind::kAdd ? CheckFileOfJoiner(client, false) : Status::Ok();
       !status.ok()) {
     return status;
   }
   return order;
+}
+
+Status WritePlannedEntry(const config::Cluster& file, const config::NodeAddress& entry,
+                         const std::string& cluster_key,
+                         const std::function<void(const std::string&)>& report) {
+  Status status = config::WriteNodeEntry(file.path, entry,
+                                         file.cluster_key.empty() ? cluster_key : file.cluster_key);
+  if (status.ok()) {
+    report("wrote node " + std::to_string(entry.id) + " and the cluster key into " + file.path +
+           (entry.key ? "; its machine needs that file and " + config::KeyFileOfNode(file, entry.id)
+                      : ""));
+  }
+  return status;
 }
 
 /// What a person should do once the table has the order.
@@ -70,7 +108,7 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
         " with this file and an empty data directory, unless it is running: cairn server " + id +
         " --config " + file.path);
   }
-  if (order.kind == MemberKind::kAdd) {
+  if (needs_start) {
     advice.emplace_back(
         "copy this file to the other nodes, too, and run `cairn keys reload`: without the file's "
         "`key`, a node that loses its directory may try to form a new cluster");
@@ -124,19 +162,34 @@ OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
                                const MemberWords& words,
                                const std::function<void(const std::string&)>& say,
                                const std::function<bool()>& goes_on) {
-  const Result<client::MemberOrder> order = MemberOrderOf(client, verb.kind, words);
+  std::optional<config::NodeAddress> entry;
+  const Result<client::MemberOrder> order = MemberOrderOf(client, verb.kind, words, &entry);
   if (!order.ok()) {
     return {.result = client::Failed(order.status().code(),
                                      order.status().message() + "; nothing was changed"),
             .more = RollJson({})};
   }
+  Status written;
   const auto advise = [&](const client::Roll& roll) {
+    if (entry) {
+      written = WritePlannedEntry(client->cluster(), *entry, roll.cluster_key, say);
+    }
+    if (!written.ok()) {
+      return;
+    }
     for (const std::string& sentence : MemberAdvice(order.value(), roll, client->cluster())) {
       say(sentence);
     }
   };
+  const auto waits = [&] { return written.ok() && (!goes_on || goes_on()); };
   client::ChangeOutcome done = client::ChangeMembers(
-      *client, order.value(), {.progress = say, .recorded = advise, .goes_on = goes_on});
+      *client, order.value(), {.progress = say, .recorded = advise, .goes_on = waits});
+  if (!written.ok()) {
+    done.result = client::Failed(
+        Code::kUnknownOutcome,
+        "the cluster has recorded the node, but the cluster file lacks it: " + written.message() +
+            "; correct that, and repeat the command");
+  }
   OrderOutcome outcome{.result = std::move(done.result), .more = RollJson(done.roll)};
   if (outcome.result.ok()) {
     const std::string line = outcome.result.value + "; " + BearsText(done.roll);

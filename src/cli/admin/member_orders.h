@@ -19,8 +19,7 @@ struct MemberVerb {
   bool awaits_node = false;  ///< It takes --no-wait.
 };
 inline constexpr std::array<MemberVerb, 5> kMemberVerbs = {{
-    {"add", client::MemberOrder::Kind::kAdd,
-     "Add node N of the cluster file, and wait until it votes", true},
+    {"add", client::MemberOrder::Kind::kAdd, "Add node N, and wait until it votes", true},
     {"promote", client::MemberOrder::Kind::kPromote,
      "Give the learner N a vote once it has caught up", true},
     {"update", client::MemberOrder::Kind::kUpdate,
@@ -36,6 +35,7 @@ struct MemberWords {
   std::uint64_t node = 0;
   bool learner = false;
   bool no_wait = false;
+  std::string host = {};  ///< If set, the node's entry is written into the cluster file.
 };
 
 /// `as_file`: the text is a cluster file. Without a majority it is what the answering nodes know.

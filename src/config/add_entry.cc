@@ -1,0 +1,175 @@
+#include "config/add_entry.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <system_error>
+
+#include "config/clients.h"
+#include "config/cluster_editor.h"
+#include "config/give_keys.h"
+#include "config/host.h"
+#include "config/members_file.h"
+#include "config/table_reader.h"
+#include "keys/node_name.h"
+#include "text/text.h"
+
+namespace cairn::config {
+namespace {
+
+Result<std::string> PlanNodeKey(const Cluster& file, const std::string& name,
+                                const std::string& setting, const std::string& value,
+                                ClusterEditor* editor) {
+  const auto id = static_cast<NodeId>(name.back() - '0');
+  if (setting != "key") {
+    return Status::Usage(name + " is the name of a node; choose another name for the client");
+  }
+  if (file.Find(id) == nullptr) {
+    return Status::Usage(file.path + " has no node " + std::to_string(id) + "; `cairn member add " +
+                         std::to_string(id) + " --host HOST` adds the node and creates its key");
+  }
+  const Status status = editor->SetInNode(id, setting, value);
+  return status.ok() ? Result<std::string>("Replaced the key of node " + std::to_string(id))
+                     : status;
+}
+
+Result<std::string> PlanClientCredential(const Cluster& file, const std::string& name,
+                                         const std::string& role, const std::string& setting,
+                                         const std::string& value, ClusterEditor* editor) {
+  const auto client =
+      std::ranges::find(file.clients, name, [](const Client& each) { return each.caller.name; });
+  if (client == file.clients.end()) {
+    const std::string given = role.empty() ? "writer" : role;
+    editor->Append("\n[[client]]\n" + TextLine("name", name) + TextLine("role", given) +
+                   TextLine(setting, value));
+    return "Added the new " + given + " " + Quoted(name);
+  }
+  const std::string has_role(api::NameOf(client->caller.role));
+  if (!role.empty() && role != has_role) {
+    return Status::Usage("client " + Quoted(name) + " has the role " + has_role + " in " +
+                         file.path + "; change it there, or leave --role out");
+  }
+  if (setting == "key" && client->key != KeyOfName(name)) {
+    return Status::Usage("client " + Quoted(name) + " already has a key in " + file.path +
+                         "; choose another name, or delete its table first");
+  }
+  const Status status = editor->SetInClient(name, setting, value);
+  const char* const change = setting == "key"                ? "Added a key for "
+                             : client->caller.token.IsZero() ? "Added a token for "
+                                                             : "Replaced the token of ";
+  return status.ok() ? Result<std::string>(change + ("the " + has_role) + " " + Quoted(name))
+                     : status;
+}
+
+/// Raises each port of the node until no other node of its host uses that port.
+void AvoidPortsInUse(const Cluster& file, NodeAddress* node) {
+  std::set<std::uint16_t> used;
+  for (const NodeAddress& other : file.nodes) {
+    if (text::Lower(other.host) == text::Lower(node->host)) {
+      used.insert({other.client_port, other.peer_port, other.http_port, other.etcd_port});
+    }
+  }
+  for (std::uint16_t* const port :
+       {&node->client_port, &node->peer_port, &node->http_port, &node->etcd_port}) {
+    while (*port != 0 && !used.insert(*port).second) {
+      ++*port;
+    }
+  }
+}
+
+Result<keys::KeyFile> LoadOrCreateNodeKey(const Cluster& file, NodeId id) {
+  const std::filesystem::path path = KeyFileOfNode(file, id);
+  std::error_code error;
+  if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
+    return keys::LoadKeyFile(path);
+  }
+  (void)::mkdir(path.parent_path().c_str(), 0700);  // SaveKeyFile reports a failure.
+  keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(id));
+  const Status saved = keys::SaveKeyFile(path, key);
+  return saved.ok() ? Result<keys::KeyFile>(std::move(key)) : saved;
+}
+
+}  // namespace
+
+Result<std::string> WriteCredential(const std::string& cluster_file, const std::string& name,
+                                    const std::string& role, const std::string& setting,
+                                    const std::string& value) {
+  const system::FileDescriptor lock = LockClusterFile(cluster_file);
+  const Result<Cluster> file = LoadClusterWithKeys(cluster_file);
+  ClusterEditor editor;
+  if (Status opened = file.ok() ? editor.Open(file->path) : file.status(); !opened.ok()) {
+    return opened;
+  }
+  const Result<std::string> change =
+      keys::IsNameOfANode(name)
+          ? PlanNodeKey(file.value(), name, setting, value, &editor)
+          : PlanClientCredential(file.value(), name, role, setting, value, &editor);
+  const Status status = change.ok() ? editor.Save() : change.status();
+  return status.ok() ? Result<std::string>(change.value() + " in " + file->path + ".") : status;
+}
+
+std::string KeyFileOfNode(const Cluster& file, NodeId id) {
+  return std::filesystem::path(file.path).parent_path() / "keys" /
+         ("node" + std::to_string(id) + ".key");
+}
+
+Result<NodeAddress> PlanNodeEntry(const Cluster& file, NodeId id, const std::string& host) {
+  if (!IsHostName(host) || host.starts_with('-') || !PlainHost(host).empty()) {
+    return Status::Usage(text::Quote(host) +
+                         " is not a host; write the name or IP address by which the other nodes "
+                         "reach it, without brackets or port");
+  }
+  if (!file.has_keys() && !file.insecure && !IsLoopback(host)) {
+    return Status::Usage(
+        "a cluster without keys runs only on loopback addresses; run `cairn keys "
+        "init` before you add " +
+        text::Quote(host));
+  }
+  const NodeAddress* const listed = file.Find(id);
+  NodeAddress node = listed != nullptr ? *listed : file.nodes.front();
+  node.id = id;
+  node.host = host;
+  if (listed == nullptr) {
+    node.tls = {};
+    node.http_urls = {};
+    AvoidPortsInUse(file, &node);
+  }
+  for (const NodeAddress& other : file.nodes) {
+    if (other.id != id && IsLoopback(other.host) != IsLoopback(host) && !file.insecure) {
+      return Status::Usage("node " + std::to_string(other.id) + " at " + other.host +
+                           " and a node at " + host +
+                           " can't reach each other, because only one is a loopback address");
+    }
+  }
+  if (file.has_keys()) {
+    const Result<keys::KeyFile> key = LoadOrCreateNodeKey(file, id);
+    if (!key.ok()) {
+      return key.status();
+    }
+    node.key = key->link.public_key;
+  }
+  return node;
+}
+
+Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
+                      const std::string& cluster_key) {
+  const system::FileDescriptor lock = LockClusterFile(cluster_file);
+  const Result<Cluster> file = LoadClusterToGiveKeys(cluster_file);
+  ClusterEditor editor;
+  Status status = file.ok() ? editor.Open(file->path) : file.status();
+  status = status.ok() ? editor.SetInCluster("key", cluster_key) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  if (file->Find(node.id) == nullptr) {
+    editor.Append(FormatNode(node, file.value()));
+  } else {
+    status = editor.SetInNode(node.id, "host", node.host);
+    status = status.ok() && node.key ? editor.SetInNode(node.id, "key", node.key->Text()) : status;
+  }
+  return status.ok() ? editor.Save() : status;
+}
+
+}  // namespace cairn::config
