@@ -1,4 +1,4 @@
-// The main program of cairn and its verbs. See docs/use/commands.md.
+// The main program of cairn and its verbs. See docs/reference/commands.md.
 
 #include <unistd.h>
 
@@ -23,6 +23,7 @@
 #include "cli/admin/restore.h"
 #include "cli/commands.h"
 #include "cli/dev/dev_commands.h"
+#include "cli/file_kind.h"
 #include "cli/help/help.h"
 #include "cli/invocation.h"
 #include "cli/path_options.h"
@@ -30,11 +31,11 @@
 #include "cli/release.h"
 #include "cli/time_options.h"
 #include "cli/usage.h"
+#include "cli/verify_command.h"
 #include "cli/word_order.h"
 #include "codec/wire.h"
 #include "keys/key.h"
 #include "offline/quorum_loss_recovery.h"
-#include "offline/verify.h"
 #include "server/server.h"
 #include "start/needs.h"
 #include "system/descriptors.h"
@@ -132,41 +133,10 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
   });
 }
 
-struct VerifyWords {
-  std::string directory;
-  bool cluster = false;
-  bool full = false;
-};
-
 /// For the verbs of stopped directories: output that can't be written is an error.
 int Said(int exit_code) {
   return exit_code == 0 ? cairn::cli::Written(cairn::cli::RealStreams(), cairn::Code::kOk)
                         : exit_code;
-}
-
-int RunVerify(const VerifyWords& words, const cairn::cli::GlobalOptions& global) {
-  if (words.cluster == !words.directory.empty() || (words.full && !words.cluster)) {
-    return cairn::cli::Refuse(
-        cairn::cli::RealStreams(), global.json, "verify",
-        cairn::Status::Usage("write `cairn verify DIR` for the data directory of a stopped node, "
-                             "or `cairn verify --cluster [--full]` for the nodes of a running "
-                             "cluster"));
-  }
-  return words.cluster ? cairn::cli::RunVerifyCluster(global, words.full)
-                       : Said(cairn::offline::RunVerify({words.directory, global.json}));
-}
-
-void AddVerify(CLI::App* app, VerifyWords* words, cairn::cli::GlobalOptions* global,
-               int* exit_code) {
-  CLI::App* verify = app->add_subcommand(
-      "verify", "Verify the data directory of a stopped node, or compare the nodes of a cluster");
-  verify->add_option("DIR", words->directory, "The data directory");
-  verify->add_flag("--cluster", words->cluster,
-                   "Compare the running nodes with each other, and verify their chain");
-  verify->add_flag("--full", words->full,
-                   "With --cluster: verify the chain of every node, not just of one");
-  cairn::cli::AddGlobalOptions(verify, global);
-  verify->callback([=] { *exit_code = RunVerify(*words, *global); });
 }
 
 void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exit_code) {
@@ -241,7 +211,6 @@ int main(int argc, char** argv) {
       "later step failed.");
   int exit_code = 0;
   cairn::cli::ServerCommand server;
-  VerifyWords verify;
   cairn::offline::RecoverCommand recover;
   cairn::cli::GlobalOptions global;
   AddServer(&app, &server, &exit_code);
@@ -250,12 +219,13 @@ int main(int argc, char** argv) {
   cairn::cli::AddClientCommands(&app, &global, &exit_code);
   cairn::cli::AddKeys(&app, &global, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
-  AddVerify(&app, &verify, &global, &exit_code);
+  cairn::cli::AddVerify(&app, &global, &exit_code, cairn::cli::RealStreams());
   AddRecover(&app, &recover, &exit_code);
   cairn::cli::AddHelp(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::ExpandHomeInPaths(&app);
+  cairn::cli::WarnOfCommandsAsPaths(&app, &std::cerr);
   cairn::cli::ReadDurationsAsSeconds(&app);
   const std::vector<std::string> typed(argv + 1, argv + argc);
   const std::vector<std::string> words =
@@ -267,6 +237,9 @@ int main(int argc, char** argv) {
   }
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
+    if (exit_code != 0) {
+      cairn::cli::ExplainWrongFiles(app, std::cerr);
+    }
   } catch (const CLI::ParseError& error) {
     exit_code = cairn::cli::SayParseError(app, error, typed, cairn::cli::RealStreams());
   }

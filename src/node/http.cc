@@ -110,6 +110,8 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   const config::NodeAddress& address = *cluster.Find(self);
   const ConnectionLimits limits = ShareDescriptors(address, net::FileLimit());
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
+  const std::string listen =
+      surroundings.dev_listen.empty() ? config::ListenHost(cluster, self) : surroundings.dev_listen;
   net::http::TlsSource tls;
   if (certificates->has_tls()) {
     tls = [certificates] { return certificates->identity(); };
@@ -122,13 +124,13 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     facts.log = surroundings.log;
     facts.start = StartFactsOf(memory);
     facts.tls = tls;
-    facts.listen = config::ListenHost(cluster, self);
+    facts.listen = listen;
     facts.most_connections = limits.http;
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {
-    const door::EtcdDoor::Place place{config::ListenHost(cluster, self), address.etcd_port,
-                                      cluster.has_keys(), tls, limits.etcd};
+    const door::EtcdDoor::Place place{listen, address.etcd_port, cluster.has_keys(), tls,
+                                      limits.etcd};
     doors.push_back(std::make_unique<door::EtcdDoor>(
         EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
   }

@@ -25,7 +25,8 @@ struct Surroundings {
   };
   /// The node's state, a hundred times a second, for the fields of the log.
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
-  std::uint16_t dev_port = 0;  ///< Where `cairn dev` serves the page; 0: it does not run.
+  std::uint16_t dev_port = 0;   ///< Where `cairn dev` serves the page; 0: it does not run.
+  std::string dev_listen = {};  ///< Where `cairn dev --listen` opens the HTTP and etcd ports.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.

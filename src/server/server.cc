@@ -218,6 +218,11 @@ std::uint16_t DevPort() {
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::atoi(port));
 }
 
+std::string DevListen() {
+  const char* const address = std::getenv(kDevListen);
+  return address == nullptr || DevPort() == 0 ? "" : address;
+}
+
 /// The cluster file, with the key and the address that the command gives its node.
 Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
   const auto file = config::FindClusterFile(command.config);
@@ -415,6 +420,7 @@ int RunServer(const ServerCommand& command) {
                                {.log = RecentLog,
                                 .changed = NoteState,
                                 .dev_port = DevPort(),
+                                .dev_listen = DevListen(),
                                 .forms = command.forms,
                                 .checkpoint_bytes = command.checkpoint_bytes,
                                 .archive = command.archive});

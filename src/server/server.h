@@ -25,6 +25,8 @@ struct ServerCommand {
 
 /// The variable by which `cairn dev` tells its nodes the port of its page.
 inline constexpr char kDevPort[] = "CAIRN_DEV_PORT";
+/// The variable by which it passes on its --listen, which applies to their HTTP and etcd ports.
+inline constexpr char kDevListen[] = "CAIRN_DEV_LISTEN";
 
 /// Serves until SIGTERM, SIGINT or the console's `e`. The end of standard input ends only the
 /// console. Returns the exit code; an error is printed as one sentence on standard error.

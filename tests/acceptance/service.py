@@ -194,7 +194,7 @@ await 'journalctl --unit cairn@1 --output cat | grep -om 1 "LoadCredential=[^,]*
 # The steps of "Scheduled backups" in docs/operate/backup.md.
 BACKUP_KEY = r"""cairn init /etc/cairn --nodes 1 --keys >&2
 systemctl start cairn@1
-(echo; cairn keys new backup --role reader --out /etc/cairn/keys/backup.key) | tee -a $CAIRN_CONFIG >&2
+cairn keys new backup --role reader --out /etc/cairn/keys/backup.key --add
 cairn keys reload >&2
 """
 

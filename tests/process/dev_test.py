@@ -88,6 +88,11 @@ class Dev(ProcessTest):
         self.assertIn("is removed", self.ask("POST", f"{self.url}/remove?node=2")["message"])
         self.assertEqual(cluster.members(), {1: "voter"})
 
+    def test_the_start_ends_with_the_address_of_the_page_and_is_logged(self):
+        cluster = self.begin(MARK)
+        self.await_words(f"The cluster is ready. Open the page at {self.url}/")
+        self.assertIn("the cluster key is", cluster.cairn("dev", "logs").text)
+
     def test_a_file_that_a_person_has_written_stays_as_it_is(self):
         cluster = self.begin("# My cluster.\n")
         before = cluster.config.read_bytes()
@@ -152,6 +157,29 @@ class DevByCommand(ProcessTest):
         self.cairn("dev", "stop")
         self.cairn("verify", f"{name}/node1")
         self.cairn("dev", name, "stop", code=4)
+
+    def test_status_restart_and_logs_are_commands_and_create_no_folder(self):
+        def pids():
+            return [node["pid"] for node in self.cairn("dev", "status", "--json").json["nodes"]]
+
+        for command in ("status", "restart", "logs"):
+            self.assertIn("no `cairn dev` is running", self.cairn("dev", command, code=4).err)
+        self.assertEqual(list(self.folder.iterdir()), [])
+        page = self.begin("--nodes", "2")["page"]
+        self.cairn("put", "color", "green")
+        first = pids()
+        self.cairn("dev", "restart", "2")
+        self.assertEqual([old == new for old, new in zip(first, pids())], [True, False])
+        self.cairn("dev", "kill", "2")
+        self.assertRegex(self.cairn("dev", "status").text, f"node 1 runs.*\\nnode 2 is stopped.*\\n.*{page}")
+        self.cairn("dev", "restart")
+        self.assertTrue({None, *first}.isdisjoint(pids()))
+        self.assertEqual(self.cairn("get", "color", "--timeout", str(PATIENCE)).text, "green\n")
+        self.assertIn("there is no node 3", self.cairn("dev", "restart", "3", code=2).err)
+        self.cairn("dev", "stop")
+        log = self.cairn("dev", "logs", "2").text
+        self.assertIn("node 2 was ended by SIGKILL", log)
+        self.assertNotIn("node 1 info", log)
 
     def test_it_starts_again_after_a_kill_and_anew_after_its_folder_is_deleted(self):
         def has_ended(pid):

@@ -91,6 +91,11 @@ int RunBackup(const Invocation& verb, const Words& words) {
 
 }  // namespace
 
+int VerifyBackupFiles(const Context& context, const std::vector<std::string>& files,
+                      const TrustWords& trust) {
+  return RunVerifyBackup(context, {.files = files, .trust = trust});
+}
+
 void AddUnsigned(CLI::App* verb, bool* is_unsigned) {
   verb->add_flag("--unsigned", *is_unsigned, "also accept unsigned archive files at the end");
 }

@@ -72,9 +72,13 @@ Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& wo
   return Status(code, told->substr(1));
 }
 
-Status LogTo(const std::string& path) {
-  const storage::FileDescriptor file(
+storage::FileDescriptor OpenDevLog(const std::string& path) {
+  return storage::FileDescriptor(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600));
+}
+
+Status LogTo(const std::string& path) {
+  const storage::FileDescriptor file = OpenDevLog(path);
   return file.valid() && ::dup2(file.get(), STDOUT_FILENO) >= 0 &&
                  ::dup2(file.get(), STDERR_FILENO) >= 0
              ? Status::Ok()

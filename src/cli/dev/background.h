@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/status.h"
+#include "storage/files/files.h"
 
 namespace cairn::cli {
 
@@ -30,5 +31,7 @@ Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& wo
 
 /// Appends standard output and standard error to the file.
 Status LogTo(const std::string& path);
+/// Opens the log for appending.
+[[nodiscard]] storage::FileDescriptor OpenDevLog(const std::string& path);
 
 }  // namespace cairn::cli

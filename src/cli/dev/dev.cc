@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <charconv>
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <functional>
@@ -39,8 +40,11 @@ namespace {
 /// The lines of the nodes and the prompt on one terminal.
 class Screen {
  public:
-  explicit Screen(const std::vector<std::string>& commands)
-      : editor_("cairn> ", commands), coloured_(::isatty(STDOUT_FILENO) == 1) {}
+  /// `log` gets a copy of the nodes' lines, if it is valid.
+  Screen(const std::vector<std::string>& commands, storage::FileDescriptor log)
+      : editor_("cairn> ", commands),
+        log_(std::move(log)),
+        coloured_(::isatty(STDOUT_FILENO) == 1) {}
 
   void Print(const std::string& text) {
     editor_.Beside([&] { std::cout << text << std::flush; });
@@ -49,6 +53,9 @@ class Screen {
     // The log names its node; what its console prints does not.
     const std::string name = "node " + std::to_string(node);
     const std::string words = line.find(name) == std::string::npos ? name + " " + line : line;
+    if (const std::string copy = words + "\n"; log_.valid()) {
+      [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
+    }
     Print(coloured_ ? std::string(ColourOf(node)) + words + std::string(kNoColour) + "\n"
                     : words + "\n");
   }
@@ -56,6 +63,7 @@ class Screen {
 
  private:
   terminal::LineEditor editor_;
+  storage::FileDescriptor log_;
   bool coloured_;
 };
 
@@ -134,6 +142,9 @@ DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
   if (const auto node = NodeAfter("stop ", line)) {
     return [=] { return silent(cluster.nodes->EndRunning(*node, SIGTERM)); };
   }
+  if (const auto node = NodeAfter("restart ", line); node.value_or(0) != 0 || line == "restart") {
+    return [=] { return silent(cluster.nodes->Restart(node.value_or(0))); };
+  }
   if (const auto node = NodeAfter("damage ", line)) {
     return [=] { return cluster.nodes->Damage(*node); };
   }
@@ -165,6 +176,7 @@ constexpr char kHelp[] =
     "kill N\n    kills node N, as kill -9 does\n"
     "stop N\n    stops node N cleanly\n"
     "start N\n    starts node N again\n"
+    "restart [N]\n    stops node N, or all nodes, cleanly and starts them again\n"
     "damage N\n    kills node N, flips a bit in its ledger, and starts it again\n"
     "add [N]\n    starts a new node, and makes it a member\n"
     "remove N\n    takes node N out of the cluster, and stops it\n"
@@ -247,7 +259,11 @@ void EndAtSignal(const sigset_t& set, const DevSite* site, std::function<void()>
 }
 
 /// Carries out the order of another command.
-Result<std::string> ObeyDevOrder(const std::string& line, DevCluster cluster) {
+Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, DevCluster cluster) {
+  if (line == kDevStatus) {
+    const Result<text::Json> status = DevStatusJson(site, cluster.nodes->Running());
+    return status.ok() ? Result<std::string>(text::Dump(status.value())) : status.status();
+  }
   if (line == kStopAll) {
     ::kill(::getpid(), SIGTERM);
     for (;;) {
@@ -308,23 +324,38 @@ Status AwaitDevNodes(const DevSite& site, DevNodes* nodes, client::Client* clien
                      : Status(status.code(), status.message() + "; the log is " + site.log());
 }
 
+/// Repeats the address of the page below the log lines of the start.
+void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micros timeout) {
+  constexpr std::chrono::milliseconds kTimeForLastLines{300};
+  DevConsole console(site->cluster.path, screen);  // The prompt's client belongs to another thread.
+  Status ready = console.Open();
+  ready = ready.ok() ? AwaitDevNodes(*site, nodes, console.client(), timeout) : ready;
+  std::this_thread::sleep_for(kTimeForLastLines);
+  screen->Print(
+      (ready.ok() ? "\nThe cluster is ready" : "\nThe start is incomplete: " + ready.message()) +
+      ". Open the page at " + site->page() + "\n");
+}
+
 /// Runs the cluster to the end of the process. Returns only if it can't begin. `starter`: null in the foreground.
 Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
   const TerminalKeeper keeper;
   std::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = TakeEndSignals();  // before any thread starts
-  Screen screen(Shell::CommandNames());
+  // In the background, standard output already goes to the log.
+  Screen screen(Shell::CommandNames(),
+                site->background ? storage::FileDescriptor() : OpenDevLog(site->log()));
   DevConsole console(site->cluster.path, &screen);
   if (Status opened = console.Open(); !opened.ok()) {
     return opened;
   }
-  DevNodes nodes(site->cluster.path, site->port,
+  DevNodes nodes(site->cluster.path, site->port, site->listen,
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
   const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
   DevMembers members(site->cluster.path, &nodes, &site->ports, say);
   const DevCluster cluster{&nodes, &members};
-  const Status obeys = TakeDevOrders(
-      site->folder, [cluster](const std::string& line) { return ObeyDevOrder(line, cluster); });
+  const Status obeys = TakeDevOrders(site->folder, [site, cluster](const std::string& line) {
+    return ObeyDevOrder(line, *site, cluster);
+  });
   if (!obeys.ok() && starter != nullptr) {
     return obeys;
   }
@@ -344,7 +375,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
                       tokens = AskAdmins(site->cluster)](const net::http::ExchangePtr& exchange) {
     ServeDevRequest(exchange, *site, tokens, cluster, &loop);
   };
-  const net::http::Server server(&loop, {.host = "127.0.0.1",
+  const net::http::Server server(&loop, {.host = site->listen.empty() ? "127.0.0.1" : site->listen,
                                          .port = site->port,
                                          .serve = serve,
                                          .refusal = door::UsageError,
@@ -361,6 +392,8 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
       stop();
       starter->Fail(ready.ok() ? Status::Other("the start was interrupted") : ready);
     }
+  } else {
+    std::thread(AnnounceDevPage, site, &nodes, &screen, command.timeout).detach();
   }
   RunDevPrompt(&screen, &console, cluster);
 }

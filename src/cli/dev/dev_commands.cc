@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -13,6 +15,7 @@
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
 #include "render/render.h"
+#include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
@@ -20,7 +23,7 @@ namespace {
 struct DevOrderVerb {
   const char* name;
   const char* what;
-  const char* nodes;
+  const char* nodes;  // Null: the command takes none.
   bool needs_nodes;
 };
 constexpr std::array kDevOrderVerbs = {
@@ -28,6 +31,10 @@ constexpr std::array kDevOrderVerbs = {
     DevOrderVerb{"start", "Start nodes of a running `cairn dev` again", "the nodes", true},
     DevOrderVerb{"stop", "Stop nodes cleanly, or stop `cairn dev` with all of its nodes",
                  "the nodes (default: all, and `cairn dev` itself)", false},
+    DevOrderVerb{"restart", "Stop nodes cleanly, and start them again", "the nodes (default: all)",
+                 false},
+    DevOrderVerb{kDevStatus, "Show which nodes run, and the address of the page", nullptr, false},
+    DevOrderVerb{"logs", "Print the log of the nodes", "the nodes (default: all)", false},
     DevOrderVerb{"damage", "Kill a node, flip a bit in its ledger, and start it again", "the nodes",
                  true},
     DevOrderVerb{"add", "Start a new node, and wait until it votes",
@@ -41,17 +48,62 @@ struct DevOrderWords {
   bool json = false;
 };
 
+Result<std::string> FindDevFolder(const DevOrderWords& words, const std::string& directory) {
+  const Result<std::string> file =
+      directory.empty() ? config::FindClusterFileToAsk(words.config) : directory + "/cluster.toml";
+  if (file.ok()) {
+    return std::filesystem::path(file.value()).parent_path().string();
+  }
+  const bool is_none =
+      !config::IsClusterFileNamed(words.config) && config::RunningDevs(".").empty();
+  return is_none
+             ? Status::Unavailable("no `cairn dev` is running; `cairn dev --background` starts one")
+             : file.status();
+}
+
+/// Returns the node that a line of the log belongs to, or 0.
+NodeId NodeOfLogLine(std::string_view line) {
+  constexpr std::string_view kNode = "node ";
+  const std::size_t at = line.find(kNode);
+  const bool has_id = at != std::string_view::npos && at + kNode.size() < line.size();
+  const char digit = has_id ? line[at + kNode.size()] : '0';
+  return digit >= '1' && digit <= '9' ? static_cast<NodeId>(digit - '0') : 0;
+}
+
+/// Also works after `cairn dev` has stopped.
+int PrintDevLog(const DevOrderWords& words, const std::string& directory, const Streams& streams) {
+  const Result<std::string> folder = FindDevFolder(words, directory);
+  const std::string path = folder.ok() ? folder.value() + kDevLog : "";
+  std::ifstream log(path);
+  Status status = folder.ok()
+                      ? Status::NotFound("can't read " + path + ": " + storage::ErrnoText(errno))
+                      : folder.status();
+  if (!log && directory.empty() && !config::IsClusterFileNamed(words.config) &&
+      config::RunningDevs(".").empty()) {
+    log.open(std::string(config::kDevFolder) + kDevLog);
+    status = Status::Unavailable("no `cairn dev` is running, and there is no log in " +
+                                 std::string(config::kDevFolder) +
+                                 "; `cairn dev DIR logs` names another folder");
+  }
+  if (!log.is_open()) {
+    return Refuse(streams, words.json, "dev logs", status);
+  }
+  for (std::string line; std::getline(log, line);) {
+    const NodeId node = NodeOfLogLine(line);
+    if (words.nodes.empty() || std::ranges::count(words.nodes, node) > 0) {
+      const text::Json id = node == 0 ? text::Json() : text::Json(node);
+      *streams.out << (words.json ? text::Dump({{"node", id}, {"line", line}}) : line) << "\n";
+    }
+  }
+  return Written(streams, Code::kOk);
+}
+
 /// Gives the order for each node in turn, up to the first failure. Returns the answers as lines.
 Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& words,
                                   const std::string& directory) {
-  const Result<std::string> file =
-      directory.empty() ? config::FindClusterFileToAsk(words.config) : directory + "/cluster.toml";
-  if (!file.ok()) {
-    const bool is_none =
-        !config::IsClusterFileNamed(words.config) && config::RunningDevs(".").empty();
-    return is_none ? Status::Unavailable(
-                         "no `cairn dev` is running; `cairn dev --background` starts one")
-                   : file.status();
+  const Result<std::string> folder = FindDevFolder(words, directory);
+  if (!folder.ok()) {
+    return folder.status();
   }
   std::vector<std::string> orders(std::max<std::size_t>(words.nodes.size(), 1), verb);
   for (std::size_t i = 0; i < words.nodes.size(); ++i) {
@@ -59,8 +111,7 @@ Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& 
   }
   std::string lines;
   for (const std::string& order : orders) {
-    const Result<std::string> done =
-        SendDevOrder(std::filesystem::path(file.value()).parent_path(), order);
+    const Result<std::string> done = SendDevOrder(folder.value(), order);
     if (!done.ok()) {
       return done.status();
     }
@@ -74,7 +125,9 @@ int FinishDevOrder(const std::string& name, bool json, const Result<std::string>
   if (!done.ok()) {
     return Refuse(streams, json, name, done.status());
   }
-  if (json) {
+  if (name == std::string("dev ") + kDevStatus) {
+    *streams.out << (json ? done.value() : DevStatusText(text::Json::parse(done.value())));
+  } else if (json) {
     text::Json answer = OperationJson({name, {}, {}}, {}, false);
     answer["message"] = done->substr(0, done->find_last_not_of('\n') + 1);
     *streams.out << text::Dump(answer) << "\n";
@@ -89,10 +142,12 @@ void AddDevOrders(CLI::App* dev, const std::shared_ptr<DevCommand>& command, int
   const auto words = std::make_shared<DevOrderWords>();
   for (const DevOrderVerb& order : kDevOrderVerbs) {
     CLI::App* verb = dev->add_subcommand(order.name, order.what);
-    verb->add_option("N", words->nodes, order.nodes)
-        ->check(CLI::Range(1U, kMaxNodes))
-        ->type_name("N")
-        ->required(order.needs_nodes);
+    if (order.nodes != nullptr) {
+      verb->add_option("N", words->nodes, order.nodes)
+          ->check(CLI::Range(1U, kMaxNodes))
+          ->type_name("N")
+          ->required(order.needs_nodes);
+    }
     verb->add_option(
             "--config", words->config,
             "the cluster file of that `cairn dev` (default: the one that other commands use)")
@@ -100,8 +155,9 @@ void AddDevOrders(CLI::App* dev, const std::shared_ptr<DevCommand>& command, int
     verb->add_flag("--json", words->json, "print JSON");
     verb->callback([=, name = std::string(order.name)] {
       const std::string directory = dev->count("DIR") > 0 ? command->directory : "";
-      *exit_code = FinishDevOrder("dev " + name, words->json,
-                                  OrderDevNodes(name, *words, directory), streams);
+      *exit_code = name == "logs" ? PrintDevLog(*words, directory, streams)
+                                  : FinishDevOrder("dev " + name, words->json,
+                                                   OrderDevNodes(name, *words, directory), streams);
     });
   }
 }
@@ -120,6 +176,11 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
       ->type_name("N");
   dev->add_option("--port", command->port, "the port of the page (default: 8000, or a free one)")
       ->type_name("PORT");
+  dev->add_option(
+         "--listen", command->listen,
+         "open the page, HTTP and etcd's API on this address, such as 0.0.0.0 in a container; "
+         "this exposes them even without keys (default: 127.0.0.1)")
+      ->type_name("ADDRESS");
   dev->add_flag("--free-ports", command->free_ports,
                 "give a new cluster and the page free ports, so that several can run side by side");
   CLI::Option* background =

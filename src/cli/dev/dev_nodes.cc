@@ -80,10 +80,11 @@ Result<std::string> FlipBit(const std::string& path) {
 
 }  // namespace
 
-DevNodes::DevNodes(std::string cluster_file, std::uint16_t dev_port,
+DevNodes::DevNodes(std::string cluster_file, std::uint16_t dev_port, const std::string& listen,
                    std::function<void(NodeId, const std::string&)> print)
     : cluster_file_(std::move(cluster_file)),
       dev_port_(std::string(kDevPort) + "=" + std::to_string(dev_port)),
+      dev_listen_(std::string(kDevListen) + "=" + listen),
       print_(std::move(print)) {}
 
 void DevNodes::Stop(int signal) {
@@ -139,6 +140,7 @@ void DevNodes::Run(NodeId node) {
       }
     }
     variables.push_back(dev_port_.data());
+    variables.push_back(dev_listen_.data());
     variables.push_back(nullptr);
     const int pid = ::fork();
     if (pid == 0) {
@@ -229,6 +231,39 @@ Status DevNodes::EndRunning(NodeId node, int signal) {
   return file.ok() ? Status::Usage("node " + id + " is not running; `cairn dev start " + id +
                                    "` starts it")
                    : file.status();
+}
+
+Status DevNodes::Restart(NodeId node) {
+  const Result<config::Cluster> file =
+      node == 0 ? config::LoadCluster(cluster_file_) : FileWith(node);
+  if (!file.ok()) {
+    return file.status();
+  }
+  std::vector<config::NodeAddress> chosen = file->nodes;
+  std::erase_if(chosen,
+                [node](const config::NodeAddress& each) { return node != 0 && each.id != node; });
+  for (const config::NodeAddress& each : chosen) {
+    End(each.id, SIGTERM);
+  }
+  Status status;
+  for (const config::NodeAddress& each : chosen) {
+    status = status.ok() ? Start(each.id) : status;
+  }
+  return status;
+}
+
+std::map<NodeId, int> DevNodes::Running() {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [this] {
+    return std::ranges::none_of(children_, [](const auto& each) { return each.second.pid < 0; });
+  });
+  std::map<NodeId, int> pids;
+  for (const auto& [node, child] : children_) {
+    if (child.pid > 0) {
+      pids[node] = child.pid;
+    }
+  }
+  return pids;
 }
 
 std::map<NodeId, std::string> DevNodes::Ended() {

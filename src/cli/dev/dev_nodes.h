@@ -18,7 +18,7 @@ namespace cairn::cli {
 class DevNodes {
  public:
   /// `print` gets the lines of a node, without their newlines, from many threads.
-  DevNodes(std::string cluster_file, std::uint16_t dev_port,
+  DevNodes(std::string cluster_file, std::uint16_t dev_port, const std::string& listen,
            std::function<void(NodeId, const std::string&)> print);
   ~DevNodes() { Stop(); }
   DevNodes(const DevNodes&) = delete;
@@ -32,6 +32,11 @@ class DevNodes {
   bool End(NodeId node, int signal);
   /// Like End, but Usage if the cluster file has no such node, or if it did not run.
   Status EndRunning(NodeId node, int signal);
+  /// Stops the node cleanly if it runs, and starts it. With 0, stops all nodes of the cluster file first, and
+  /// then starts them.
+  Status Restart(NodeId node);
+  /// Returns the process id of each running node.
+  [[nodiscard]] std::map<NodeId, int> Running();
   /// The nodes that were started and do not run any more, each with the last line that it has printed.
   [[nodiscard]] std::map<NodeId, std::string> Ended();
   /// Types a line at the node's own console (server_console.h). Usage if it does not run.
@@ -54,7 +59,8 @@ class DevNodes {
   [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
 
   const std::string cluster_file_;
-  std::string dev_port_;
+  std::string dev_port_;  // These two are entries of the nodes' environment.
+  std::string dev_listen_;
   std::function<void(NodeId, const std::string&)> print_;
   std::mutex mutex_;
   std::condition_variable changed_;

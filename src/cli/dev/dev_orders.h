@@ -11,6 +11,8 @@ namespace cairn::cli {
 
 /// The order to stop all nodes and `cairn dev` itself. It gets no answer but the end of that process.
 inline constexpr char kStopAll[] = "stop";
+/// The order whose answer is DevStatusJson (dev_site.h).
+inline constexpr char kDevStatus[] = "status";
 
 /// From now until the process ends, calls `obey` for each order, in a thread of its own. Requires: this
 /// process has claimed the folder (config/running_dev.h).

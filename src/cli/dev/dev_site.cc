@@ -10,6 +10,8 @@
 #include "cli/dev/dev_file.h"
 #include "client/link/acquaintance.h"
 #include "config/find_cluster_file.h"
+#include "config/host.h"
+#include "config/listen.h"
 #include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
 
@@ -18,13 +20,32 @@ namespace {
 
 constexpr std::uint16_t kDevPagePort = 8000;
 
-std::string DevPageUrl(const DevSite& site) {
-  return "http://127.0.0.1:" + std::to_string(site.port) + "/";
+text::Json DevJsonOf(const DevSite& site, const config::Cluster& file) {
+  const auto port = [](std::uint16_t number) {
+    return number == 0 ? text::Json() : text::Json(number);
+  };
+  text::Json json{{"ok", true},
+                  {"cluster_file", file.path},
+                  {"log", site.log()},
+                  {"pid", ::getpid()},
+                  {"page", site.page()}};
+  for (const config::NodeAddress& node : file.nodes) {
+    json["nodes"].push_back({{"id", node.id},
+                             {"host", node.host},
+                             {"client_port", node.client_port},
+                             {"http_port", port(node.http_port)},
+                             {"etcd_port", port(node.etcd_port)}});
+  }
+  return json;
 }
 
 }  // namespace
 
 Status PrepareDevSite(const DevCommand& command, DevSite* site) {
+  if (Status status = config::CheckListenAddress(command.listen); !status.ok()) {
+    return status;
+  }
+  site->listen = command.listen;
   const bool free_ports = command.free_ports || command.background;
   site->folder = storage::AbsolutePath(command.directory);
   site->background = command.background;
@@ -78,11 +99,18 @@ std::string DevSiteText(const DevSite& site) {
                    ":" + std::to_string(node.etcd_port);
     }
   }
-  std::string text = "The page is at " + DevPageUrl(site) + ". ";
+  std::string text = "The page is at " + site.page() + ". ";
   text += site.background ? "The log is " + site.log() + ", and `cairn dev stop` stops all nodes.\n"
                           : "Here, help lists the commands, and Ctrl-C ends all nodes.\n";
   if (!endpoints.empty()) {
     text += "Clients of etcd connect to " + endpoints + ".\n";
+  }
+  if (!site.listen.empty() && !config::IsLoopback(site.listen)) {
+    text += "Warning: the page, HTTP and etcd's API listen on " + site.listen +
+            (site.cluster.has_keys()
+                 ? ". Without certificates, tokens and data cross the network unencrypted.\n"
+                 : " without keys. Anybody who reaches these ports can read, write and wipe all "
+                   "data.\n");
   }
   if (!site.is_found) {
     text += "To reach this cluster with other commands: export CAIRN_CONFIG=" +
@@ -91,23 +119,35 @@ std::string DevSiteText(const DevSite& site) {
   return text;
 }
 
-text::Json DevSiteJson(const DevSite& site) {
-  const auto port = [](std::uint16_t number) {
-    return number == 0 ? text::Json() : text::Json(number);
-  };
-  text::Json json{{"ok", true},
-                  {"cluster_file", site.cluster.path},
-                  {"log", site.log()},
-                  {"pid", ::getpid()},
-                  {"page", DevPageUrl(site)}};
-  for (const config::NodeAddress& node : site.cluster.nodes) {
-    json["nodes"].push_back({{"id", node.id},
-                             {"host", node.host},
-                             {"client_port", node.client_port},
-                             {"http_port", port(node.http_port)},
-                             {"etcd_port", port(node.etcd_port)}});
+text::Json DevSiteJson(const DevSite& site) { return DevJsonOf(site, site.cluster); }
+
+Result<text::Json> DevStatusJson(const DevSite& site, const std::map<NodeId, int>& pids) {
+  const Result<config::Cluster> file = config::LoadCluster(site.cluster.path);
+  if (!file.ok()) {
+    return file.status();
+  }
+  text::Json json = DevJsonOf(site, file.value());
+  for (text::Json& node : json["nodes"]) {
+    const auto id = node["id"].get<NodeId>();
+    node["pid"] = pids.contains(id) ? text::Json(pids.at(id)) : text::Json();
   }
   return json;
+}
+
+std::string DevStatusText(const text::Json& status) {
+  std::string text;
+  for (const text::Json& node : status.at("nodes")) {
+    const std::string id = node.at("id").dump();
+    text += "node " + id +
+            (node.at("pid").is_null() ? " is stopped; `cairn dev logs " + id + "` shows why"
+                                      : " runs as process " + node.at("pid").dump());
+    if (!node.at("pid").is_null() && !node.at("etcd_port").is_null()) {
+      text += ", with etcd's API at port " + node.at("etcd_port").dump();
+    }
+    text += "\n";
+  }
+  return text + "The page is at " + status.value("page", "") + ", and the cluster file is " +
+         status.value("cluster_file", "") + ".\n`cairn status` shows the leader and the chain.\n";
 }
 
 }  // namespace cairn::cli

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
+#include "cli/help/verb_table.h"
+
 namespace cairn::cli {
 namespace {
 
@@ -45,7 +47,19 @@ std::string OptionRows(const char* title, const std::vector<OptionDoc>& options)
   return rows;
 }
 
-std::string VerbRows(const std::vector<VerbDoc>& verbs) {
+std::string CommonCommandRows() {
+  std::size_t width = 0;
+  for (const CommonCommand& command : CommonCommands()) {
+    width = std::max(width, command.usage.size());
+  }
+  std::string rows = "\nThe commands that most people need (all others follow):\n";
+  for (const CommonCommand& command : CommonCommands()) {
+    rows += HelpRow(std::string(command.usage), width, std::string(command.purpose));
+  }
+  return rows;
+}
+
+std::string VerbRows(const std::vector<VerbDoc>& verbs, bool with_examples) {
   std::size_t width = 0;
   for (const VerbDoc& verb : verbs) {
     width = std::max(width, verb.name.size());
@@ -57,7 +71,7 @@ std::string VerbRows(const std::vector<VerbDoc>& verbs) {
     rows += title == last_title ? "" : "\n" + title + ":\n";
     last_title = title;
     rows += HelpRow(verb.name, width, verb.summary);
-    if (const std::string example = verb.FirstExample(); !example.empty()) {
+    if (const std::string example = verb.FirstExample(); with_examples && !example.empty()) {
       rows += std::string(width + 6, ' ') + "$ " + example + "\n";
     }
   }
@@ -76,8 +90,9 @@ std::string HelpText(const VerbDoc& verb) {
   if (!verb.aliases.empty()) {
     text += "Alias: " + CLI::detail::join(verb.aliases, ", ") + "\n";
   }
+  text += is_program ? CommonCommandRows() : "";
   text +=
-      OptionRows("Arguments", verb.arguments) + VerbRows(verb.verbs) +
+      OptionRows("Arguments", verb.arguments) + VerbRows(verb.verbs, !is_program) +
       OptionRows(is_program ? "Common options, before or after the verb" : "Options", verb.options);
   std::istringstream notes(verb.notes.empty() ? "" : "\n" + verb.notes);
   for (std::string line; std::getline(notes, line);) {

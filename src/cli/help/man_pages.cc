@@ -94,7 +94,7 @@ std::map<std::string, std::string> ManPages(const VerbDoc& program) {
     overview += ".TP\n.BR " + Roff(name) + " (1)\n" + Roff(verb.summary) + ".\n" +
                 RoffLines({verb.FirstExample()});
   }
-  pages["cairn.1"] = RoffPage(program, "cairn", overview, "");
+  pages["cairn.1"] = RoffPage(program, "cairn", overview, ".BR cairn\\-cluster (5)\n");
   return pages;
 }
 

@@ -14,12 +14,30 @@ constexpr VerbGroup kVerbGroups[] = {
     {"About cairn", "help version"},
 };
 
+constexpr CommonCommand kCommonCommands[] = {
+    {"cairn dev", "Run a cluster on this machine, with a page"},
+    {"cairn put KEY VALUE", "Write a key"},
+    {"cairn get KEY", "Read a key; with --prefix, many keys"},
+    {"cairn del KEY", "Delete a key"},
+    {"cairn watch KEY", "Print the changes of a key"},
+    {"cairn status", "Show the nodes and their leader"},
+    {"cairn init", "Write the cluster file of a new cluster"},
+    {"cairn server N", "Run node N of that cluster"},
+    {"cairn backup FILE", "Back up the running cluster"},
+    {"cairn restore FILE --out DIR", "Create data directories from a backup"},
+    {"cairn receipt --of KEY", "Print a proof of a key's last write"},
+    {"cairn verify FILE", "Verify a receipt, a head or a backup"},
+};
+
 constexpr std::string_view kVerbExamples[] = {
     "cairn dev --nodes 3",
     "cairn dev --background --nodes 3",
     "cairn dev kill 3",
     "cairn dev start 3",
     "cairn dev stop",
+    "cairn dev restart 3",
+    "cairn dev status",
+    "cairn dev logs 3",
     "cairn dev damage 2",
     "cairn dev add",
     "cairn dev remove 3",
@@ -28,9 +46,9 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn server 1 --config cluster.toml",
     "cairn server 2 --data /var/lib/cairn --log json",
     "cairn keys init --config cluster.toml",
-    "cairn keys new reports --role reader",
+    "cairn keys new reports --role reader --add",
     "cairn keys certs kube-apiserver-etcd-client",
-    "cairn keys token",
+    "cairn keys token --add admin",
     "cairn keys show keys/client.key",
     "cairn keys reload",
 
@@ -79,16 +97,18 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn fault slowDisk 2 200ms",
     "cairn fault fullDisk 2 on",
     "cairn fault wipe 2",
+    "cairn verify color.proof",
+    "cairn verify full.backup monday.backup",
     "cairn verify --cluster",
     "cairn verify data/node1",
     "cairn bench --clients 1,16 --seconds 5s",
 
     "cairn member list",
-    "cairn member add 4",
+    "cairn member add 4 --host db4",
     "cairn member promote 4",
     "cairn member update 2",
     "cairn member remove 4",
-    "cairn member replace 2",
+    "cairn member replace 2 --host db4",
     "cairn member lead 2",
     "cairn upgrade",
     "cairn retain 30d",
@@ -148,6 +168,10 @@ constexpr VerbSynonym kVerbSynonyms[] = {
     {"transaction", "txn"},
     {"completion", "help"},
     {"man", "help"},
+    {"log", "dev logs"},
+    {"ps", "dev status"},
+    {"up", "dev start"},
+    {"down", "dev stop"},
     {"ls", "member list"},
     {"rm", "member remove"},
     {"delete", "member remove"},
@@ -161,6 +185,7 @@ constexpr VerbSynonym kVerbSynonyms[] = {
 
 }  // namespace
 
+std::span<const CommonCommand> CommonCommands() { return kCommonCommands; }
 std::span<const VerbGroup> VerbGroups() { return kVerbGroups; }
 std::span<const std::string_view> VerbExamples() { return kVerbExamples; }
 std::span<const VerbSynonym> VerbSynonyms() { return kVerbSynonyms; }

@@ -23,4 +23,11 @@ struct VerbSynonym {
 };
 [[nodiscard]] std::span<const VerbSynonym> VerbSynonyms();
 
+struct CommonCommand {
+  std::string_view usage;
+  std::string_view purpose;
+};
+/// Returns the commands that most people need. The program's help lists them first.
+[[nodiscard]] std::span<const CommonCommand> CommonCommands();
+
 }  // namespace cairn::cli

@@ -313,6 +313,15 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
 
 }  // namespace
 
+int VerifyProofFiles(const std::vector<std::string>& files, const TrustWords& trust, bool json,
+                     const Streams& streams) {
+  ProveWords words;
+  words.files = files;
+  words.trust = trust;
+  words.json = json;
+  return Verify(words, streams);
+}
+
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   CLI::App* prove = app->add_subcommand("prove", "Verify saved proofs without a cluster");
   prove->require_subcommand(1);

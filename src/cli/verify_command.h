@@ -1,0 +1,13 @@
+#pragma once
+// `cairn verify`: chooses the verifier for a proof, a backup, a data directory or the running cluster.
+
+#include <CLI/CLI.hpp>
+
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+/// The pointers must stay valid until the parsing ends.
+void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
+
+}  // namespace cairn::cli

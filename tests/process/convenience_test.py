@@ -1,0 +1,155 @@
+"""Commands that recognize files, and commands that edit the cluster file."""
+
+import lzma
+import pathlib
+import re
+import urllib.error
+import urllib.request
+
+from case import ProcessTest
+from cluster import PATIENCE, clean_environment, run_cairn
+
+SNAPSHOT = pathlib.Path(__file__).parent / "snapshots" / "etcd-3.5.snapshot.xz"
+
+
+class _InTheFolder(ProcessTest):
+    def cairn(self, *words, code=0):
+        environment = clean_environment(CAIRN_CONFIG=self.cluster.config)
+        done = run_cairn(*map(str, words), environment=environment, cwd=self.cluster.directory)
+        self.assertEqual(done.code, code, done)
+        return done
+
+
+class KindsOfFiles(_InTheFolder):
+    def setUp(self):
+        self.cluster = self.make_cluster(1).form()
+        self.folder = self.cluster.directory
+        self.trust = ("--cluster-key", self.cairn("key").text.strip())
+        self.cairn("put", "color", "green", "--receipt", "a.receipt")
+        self.cairn("backup", "a.backup")
+
+    def test_verify_takes_receipts_heads_and_backups_and_rejects_changed_ones(self):
+        self.cairn("head", "-o", "a.head")
+        self.cairn("put", "color", "red")
+        self.cairn("backup", "b.backup", "--after", "a.backup")
+        text = (self.folder / "a.receipt").read_text("utf-8")
+        (self.folder / "mailed").write_text(text, "utf-16", newline="\r\n")
+        done = self.cairn("verify", "a.receipt", "a.head", "mailed", *self.trust)
+        self.assertEqual(re.findall(r"(\S+) holds", done.text), ["a.receipt", "a.head", "mailed"])
+        series = ("a.backup", "b.backup", "--json", *self.trust)
+        self.assertEqual(self.cairn("verify", *series).json, self.cairn("backup", "verify", *series).json)
+
+        for name in ("a.receipt", "a.backup"):
+            self.cairn("verify", name, "--cluster-key", "cairn/" + "0" * 64, code=6)
+            whole = (self.folder / name).read_bytes()
+            (self.folder / "cut").write_bytes(whole[:len(whole) // 2])
+            self.cairn("verify", "cut", *self.trust, code=6)
+        self.assertIn("--cluster-key", self.cairn("verify", "a.receipt", code=2).err)
+
+    def test_a_wrong_file_is_answered_with_the_right_command(self):
+        (self.folder / "an.export").write_text(self.cairn("export").text, "utf-8")
+        (self.folder / "etcd.db").write_bytes(lzma.decompress(SNAPSHOT.read_bytes()))
+        self.cairn("keys", "new", "my")
+        for words, code, advice in (
+            (("restore", "a.receipt", "--out", "new"), 6, "`cairn verify a.receipt`"),
+            (("restore", "etcd.db", "--out", "new"), 6, "`cairn import etcd.db --out DIR`"),
+            (("import", "a.backup", "--out", "new"), 2, "`cairn restore a.backup --out DIR`"),
+            (("prove", "show", "a.backup"), 6, "`cairn verify a.backup`"),
+            (("backup", "verify", "an.export"), 6, "`cairn import an.export --out DIR`"),
+            (("verify", "my.key"), 1, "is a key file"),
+            (("verify", self.cluster.config), 1, "pass it with --config"),
+            (("status", "--config", "a.receipt"), 2, "`cairn verify a.receipt`"),
+        ):
+            self.assertIn(advice, self.cairn(*words, code=code).err)
+
+    def test_a_command_that_is_taken_as_a_path_gets_a_warning(self):
+        for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):
+            self.assertIn(f'warning: "{words[1]}" is not a subcommand', self.cairn(*words).err)
+            self.assertTrue((self.folder / words[1]).exists())
+        for words in (("backup", "list"), ("backup", "./restore"), ("backup", "monday"), ("get", "color")):
+            self.assertNotIn("warning", self.cairn(*words).err)
+
+
+class WrittenEntries(_InTheFolder):
+    def begin(self, size):
+        self.cluster = cluster = self.make_cluster(size, http=True)
+        cluster.config.write_text("# My comment.\n" + cluster.file_text(), "utf-8")
+        self.cairn("keys", "init")
+        return cluster.form()
+
+    def status_with(self, token):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.http_port(1)}/status",
+                                         headers={"Authorization": f"Bearer {token}"})
+        try:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
+                return reply.status
+        except urllib.error.HTTPError as refusal:
+            with refusal:
+                return refusal.code
+
+    def test_keys_and_tokens_work_after_a_reload_and_status_names_a_node_that_missed_it(self):
+        cluster = self.begin(3)
+        self.assertNotIn("DIFFERENT CLIENTS", self.cairn("status").text)
+        self.assertIn('new reader "app"', self.cairn("keys", "new", "app", "--role", "reader", "--add").err)
+        old = self.cairn("keys", "token", "--add", "app").text.strip()
+        cluster.kill(2)
+        cluster.start(2)
+        cluster.settle()
+        self.assertRegex(self.cairn("status").text, "DIFFERENT CLIENTS: .*node 2; nodes 1 and 3")
+        self.cairn("keys", "reload")
+        self.assertNotIn("DIFFERENT CLIENTS", self.cairn("status").text)
+        self.cairn("get", "color", "--key", "app.key", code=3)
+        self.cairn("put", "color", "green", "--key", "app.key", code=7)
+        self.assertEqual(self.status_with(old), 200)
+
+        new = self.cairn("keys", "token", "--add", "app", "--json").json["token"]
+        self.cairn("keys", "reload")
+        self.assertEqual((self.status_with(old), self.status_with(new)), (401, 200))
+
+        before = cluster.config.read_text("utf-8")
+        self.assertTrue(before.startswith("# My comment.\n"))
+        for words in (("new", "app", "--add", "--out", "other.key"), ("token", "--add", "node1"),
+                      ("token", "--add", "app", "--role", "admin"), ("token", "--add", 'a"b'),
+                      ("new", "node7", "--add", "--out", "other.key")):
+            self.cairn("keys", *words, code=2)
+        self.assertEqual(cluster.config.read_text("utf-8"), before)
+        self.assertFalse((cluster.directory / "other.key").exists())
+
+    def serve(self, node, data):
+        self.cluster.start_client("server", str(node), "--data", str(self.cluster.directory / data))
+
+    def test_a_host_is_enough_to_add_a_node_and_to_replace_one(self):
+        cluster = self.begin(3)
+        cluster.put("color", "green")
+        before = cluster.config.read_text("utf-8")
+        for words in (("add", 4, "--host", "db4:5001"), ("add", 4, "--host", "db4"),
+                      ("add", 2, "--host", "127.0.0.4"), ("replace", 5, "--host", "127.0.0.4")):
+            self.cairn("member", *words, code=2)
+        self.assertEqual(cluster.config.read_text("utf-8"), before)
+
+        cluster.kill(2)
+        done = self.cairn("member", "replace", 2, "--host", "127.0.0.2", "--no-wait")
+        self.assertIn("keys/node2.key", done.err)
+        self.serve(2, "new2")
+        self.cairn("member", "replace", 2, "--host", "127.0.0.2", "--timeout", PATIENCE)
+
+        self.cairn("member", "add", 4, "--host", "127.0.0.4", "--no-wait")
+        self.serve(4, "new4")
+        self.cairn("member", "add", 4, "--host", "127.0.0.4", "--timeout", PATIENCE)
+        self.assertEqual(cluster.config.read_text("utf-8").count("[[node]]"), 4)
+        members = self.cairn("member", "list", "--json").json["members"]
+        self.assertEqual([(each["host"][-1], each["role"]) for each in members],
+                         [(digit, "voter") for digit in "1214"])
+        for node in (2, 4):
+            self.cairn("wait", "--caught-up", node)
+            self.assertEqual(self.cairn("get", "color", "--stale", "--node", node).text, "green\n")
+
+    def test_the_settings_that_init_writes_as_comments_are_valid_without_the_mark(self):
+        self.cluster = self.make_cluster(1)
+        self.cairn("init", "new", "--hosts", "db1.invalid,db2.invalid")
+        file = self.cluster.directory / "new" / "cluster.toml"
+        text, count = re.subn(r"(?m)^# (?!Written)", "", file.read_text("utf-8"))
+        self.assertEqual(count, 4)
+        file.write_text(text, "utf-8")
+        servers = self.cairn("keys", "certs", "--config", file, "--json").json["etcd_servers"]
+        self.assertEqual(servers, "https://db1.invalid:2379,https://db2.invalid:2379")
