@@ -356,6 +356,50 @@ class Keys(AtThePage):
         self.assertEqual(self.cairn("get", "--raw", "lines").out, b"a\r\nb\r\nc\r\nd")
 
 
+class Viewer(AtThePage):
+    size = 3
+
+    def test_a_late_stream_marks_no_node_as_down(self):
+        self.is_well()
+        # From now on no event arrives. A node that stops is still noticed.
+        self.browser.run("""const read = ReadableStreamDefaultReader.prototype.read;
+            ReadableStreamDefaultReader.prototype.read = async function () {
+              for (;;) { const part = await read.call(this); if (part.done) return part; } };
+            window.wasDown = false;
+            new MutationObserver(() => { wasDown ||= !!document.querySelector('#stage [aria-label$=": down"]'); })
+              .observe(document.querySelector('#stage'), { attributes: true, subtree: true })""")
+        time.sleep(3)  # longer than the page waits for an event
+        self.cairn("put", "late", "news")
+        self.reads("#blocks", "late")
+        self.assertFalse(self.browser.run("return wasDown"))
+        pid = self.cairn("dev", "status", "--json").json["nodes"][0]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        self.ring_shows(1, "down")
+
+    def test_the_hint_for_a_new_node_works(self):
+        self.is_well()
+        self.cairn(*self.browser.text("#members code").split()[1:])
+        self.sees("all 4 nodes are up")
+
+    def test_a_long_list_refreshes_and_a_key_of_digits_is_found(self):
+        self.is_well()
+        self.cairn("batch", stdin=b"".join(b"put %d old\n" % key for key in (1, *range(7000, 7150))))
+        self.browser.run("document.querySelector('#keys').scrollIntoView()")
+        self.reads("#keys", "7098\\s+old[^]*More")
+        self.browser.click("#keys .wide > button")
+        self.reads("#keys tbody", "7149\\s+old")
+        self.browser.click("#prefix")  # The list does not change under the pointer.
+        self.cairn("put", "7149", "new")
+        self.reads("#keys tbody", "7149\\s+new")
+        self.browser.type("#wanted", "7149\ue007")
+        self.reads(".detail h3", "^7149$")
+        self.browser.run("document.querySelector('#wanted').value = ''")
+        self.browser.type("#wanted", "1\ue007")
+        self.reads("#block[open]", "Block 1")
+        self.reads("#found", "also a key 1")
+
+
 class Upkeep(AtThePage):
     def test_a_prune_is_told_and_the_base_verifies(self):
         self.sees("all 5 nodes are up")

@@ -86,12 +86,25 @@ export class Chain {
       if (mayBeHash && await this.openHash(wanted.toLowerCase())) {
         // found
       } else if (slot !== null) {
-        await this.open(slot);
+        await this.findNumber(wanted, slot);
       } else if (wanted) {
         await this.keys.open(wanted);
       }
     } catch (error) {
       $('found').textContent = error.message;
+    }
+  }
+
+  /** A number can name a block, a key, or both. */
+  async findNumber(wanted, slot) {
+    const isKey = await this.keys.open(wanted).then(() => true, () => false);
+    try {
+      await this.open(slot);
+      $('found').textContent = isKey ? `There is also a key ${wanted}: it is open under Keys.` : '';
+    } catch (error) {
+      if (!isKey) {
+        throw error;
+      }
     }
   }
 

@@ -91,19 +91,26 @@ export class Cluster extends EventTarget {
   /** Without a stream, because there are too many viewers, the node has just begun, or the client may
    * not see all keys, the state is asked for again and again. */
   async watch(node) {
+    const stream = new AbortController();
+    const { signal } = stream;
     try {
       const reply = await request(`${node.url}/status`, { signal: AbortSignal.timeout(2000) });
       const now = await reply.json();
       if (now.id !== node.id) {
         throw new Error('Another node has this address now.');
       }
-      const { blocks } = await (await request(`${node.url}/chain?summary`)).json();
-      this.hear(node, { node: now, blocks: blocks ?? [], trace: [], log: [] });
-      const log = await request(`${node.url}/log`);
+      if (!now.reachable) {
+        throw new Error('The node does not report its status.');
+      }
+      node.stream = stream;
+      this.hear(node, { node: now, blocks: [], trace: [], log: [] });
+      const { blocks } = await (await request(`${node.url}/chain?summary`, { signal })).json();
+      blocks?.forEach((block) => this.add(block));
+      const log = await request(`${node.url}/log`, { signal });
       node.log = log.ok ? (await log.json()).lines : [];
       node.dropped = 0;
       this.change();
-      const events = await request(`${node.url}/events`);
+      const events = await request(`${node.url}/events`, { signal });
       if (events.ok) {
         for await (const event of eventsOf(events)) {
           this.hear(node, event);
@@ -112,6 +119,10 @@ export class Cluster extends EventTarget {
         return;
       }
     } catch {
+      if (signal.aborted) {
+        this.watch(node);
+        return;
+      }
       node.up = false;
       node.url = node.urls[(node.urls.indexOf(node.url) + 1) % node.urls.length] ?? node.url;
       this.change();
@@ -153,9 +164,9 @@ export class Cluster extends EventTarget {
 
   look() {
     for (const node of this.nodes.values()) {
+      // A proxy or a busy browser can delay a stream, so only a failed request marks the node as down.
       if (node.up && Date.now() - node.heard > SILENT_MS) {
-        node.up = false;
-        this.change();
+        node.stream.abort();
       }
       // The others hear a node a little longer, and sooner, than this page does.
       const isHeard = !node.up && this.up.some(({ now }) => now.role !== 'paused' && now.links[node.id] === 'up');

@@ -11,16 +11,16 @@ const MIXED = 'has line ends that this page would change, because they are not a
 
 export class Keys {
   prefix = '';
-  revision = -1;
+  pages = 1;
 
   constructor(cluster) {
     this.cluster = cluster;
     this.list = h('tbody');
-    this.more = h('button', { class: 'quiet', hidden: true, onclick: () => this.load(this.next) }, 'More');
+    this.more = h('button', { class: 'quiet', hidden: true, onclick: () => { this.pages += 1; this.load(); } }, 'More');
     this.note = h('p', { class: 'quiet', role: 'status' });
     this.detail = h('div', { class: 'detail' });
     const box = h('input', { type: 'search', id: 'prefix', placeholder: 'all keys that begin with …', autocomplete: 'off', spellcheck: 'false',
-      oninput: () => { this.prefix = box.value; this.load(); } });
+      oninput: () => { this.prefix = box.value; this.pages = 1; this.load(); } });
     $('keys').append(
       h('div', { class: 'head' }, h('h2', { id: 'keys-title' }, 'Keys'), h('label', { for: 'prefix', class: 'hidden' }, 'Prefix'), box,
         h('button', { onclick: () => this.edit() }, 'New key')),
@@ -40,27 +40,29 @@ export class Keys {
     if (this.seen && !document.hidden && !this.list.matches(':hover') && applied !== this.applied && !this.waits) {
       this.waits = true;
       setTimeout(async () => {
-        this.waits = false;
         this.applied = applied;
-        if (!this.paged) {
-          await this.load();
-        }
+        await this.load();
+        this.waits = false;
       }, this.applied === undefined ? 0 : 1000);
     }
   }
 
-  async load(from) {
+  /** Loads as many pages as the viewer has asked for. */
+  async load() {
     const asked = (this.asked = (this.asked ?? 0) + 1);
     try {
-      const start = from === undefined ? '' : `&from=${encoded(from)}`;
-      const { entries, next } = await this.cluster.ask(`/keys?prefix=${encoded(this.prefix)}${start}`);
-      if (asked !== this.asked) {
-        return;  // the prefix has changed since
+      const rows = [];
+      let next;
+      for (let page = 0; page < this.pages && next !== null; page += 1) {
+        const start = next === undefined ? '' : `&from=${encoded(next)}`;
+        const reply = await this.cluster.ask(`/keys?prefix=${encoded(this.prefix)}${start}`);
+        if (asked !== this.asked) {
+          return;  // A newer request has replaced this one.
+        }
+        rows.push(...reply.entries.map((entry) => this.row(entry)));
+        ({ next } = reply);
       }
-      this.paged = from !== undefined;
-      this.next = next;
-      const rows = entries.map((entry) => this.row(entry));
-      this.list.replaceChildren(...(this.paged ? this.list.children : []), ...rows);
+      this.list.replaceChildren(...rows);
       this.more.hidden = next === null;
       this.note.textContent = this.list.children.length ? '' : this.prefix ? 'No key begins with that.' : 'There are no keys.';
     } catch (error) {

@@ -22,7 +22,7 @@ export class Members {
     }
     this.button.hidden = !dev;
     this.button.disabled = this.busy || free > MOST_NODES;
-    this.command.textContent = free > MOST_NODES || !dev ? '' : `cairn member add ${free}`;
+    this.command.textContent = free > MOST_NODES || !dev ? '' : `cairn dev add ${free}`;
   }
 
   /** `cairn dev` answers when the change is done. */

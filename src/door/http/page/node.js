@@ -110,7 +110,7 @@ export class NodePanel {
       up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
       !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       this.cluster.dev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
-      node.role && ['Remove it', `cairn member remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
+      node.role && ['Remove it', `cairn ${this.cluster.dev ? 'dev' : 'member'} remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
     ].filter(Boolean);
     return h('div', {}, h('h2', {}, `Try it on node ${id}`),
       h('ul', { class: 'faults' }, rows.map(([label, command, run]) => h('li', {},
