@@ -35,6 +35,7 @@ set(program_notices ${library_notices} CLI11=libcli11-dev fmt=libfmt-dev spdlog=
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)
 install(TARGETS cairn)
 install(CODE "set(cairn_program \"$<TARGET_FILE:cairn>\")
+              set(cairn_file_page \"${PROJECT_SOURCE_DIR}/data/cairn-cluster.5\")
               set(cairn_mandir \"${CMAKE_INSTALL_MANDIR}\")
               set(cairn_datadir \"${CMAKE_INSTALL_DATADIR}\")")
 install(SCRIPT scripts/cmake/install_help.cmake)
@@ -47,6 +48,7 @@ install(FILES src/verifiers/verify.mjs ${PROJECT_BINARY_DIR}/verify.html
         DESTINATION ${CMAKE_INSTALL_DATADIR}/cairn/verifiers)
 install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES data/page.png data/disk.svg DESTINATION ${CMAKE_INSTALL_DOCDIR}/data)
 cairn_install_notices(program cairn ${program_notices})
 
 # The client library, with its header, a CMake package (find_package(cairn), cairn::client) and a
@@ -59,7 +61,7 @@ configure_package_config_file(src/client/cairn/cairnConfig.cmake.in
                               ${PROJECT_BINARY_DIR}/cairnConfig.cmake
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/cairn)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/cairnConfigVersion.cmake
-                                 COMPATIBILITY SameMinorVersion)
+                                 COMPATIBILITY AnyNewerVersion)
 # The paths are relative to the file's own place, so that any prefix works.
 file(RELATIVE_PATH CAIRN_INCLUDE_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig
      /${CMAKE_INSTALL_INCLUDEDIR})

@@ -84,7 +84,7 @@ std::string ConsequencesText(const NewCluster& made) {
       "- Writes after slot {0} (revision {1}) are lost. Leases restart with their full time.\n"
       "- Revisions continue from {2}, so none is issued twice. A read or a watch\n"
       "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
-      "- Restart programs that use the client library of release 3b89c5c: a write that they\n"
+      "- Restart programs that use the client library of release 0.2: a write that they\n"
       "  have queued for a lost node could be applied twice.\n",
       tip, made.revision, made.new_revision, made.version);
   if (made.recoveries.empty()) {

@@ -142,7 +142,7 @@ std::vector<Succession::Way> Succession::Vouchers(Slot size) const {
   if (behind != complete_.begin() && *std::prev(behind) > trusted.last) {
     return {from(trusted), from(ListAt(*std::prev(behind) + 1))};
   }
-  // A leader of release 3b89c5c names only the changed keys that it hears of.
+  // A leader of release 0.2 names only the changed keys that it hears of.
   const auto next = std::ranges::upper_bound(lists_, trusted.last, {}, &SignerList::last);
   if (next != lists_.end() && next->last < size && !next->regrouped &&
       chain::IsRecovery(KeysChanged(trusted, *next), trusted.signers.size())) {

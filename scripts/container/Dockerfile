@@ -1,0 +1,22 @@
+# Builds the Debian package from this clone, and installs it into a small image. See docs/use/container.md.
+#
+#   docker build -t cairn -f scripts/container/Dockerfile .
+ARG BASE=docker.io/library/debian:12-slim
+
+FROM ${BASE} AS build
+COPY . /src
+RUN cd /src && chmod -R a+rx scripts && scripts/package.sh
+
+FROM ${BASE}
+COPY --from=build /src/build/cairn_*.deb /tmp/
+# A new volume takes the owner of its mount point. compose.yaml mounts the nodes' volumes below /setup.
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends /tmp/cairn_*.deb \
+ && rm -rf /tmp/cairn_*.deb /var/lib/apt/lists/* /var/cache/apt/* \
+ && useradd --uid 10001 --home-dir /data --no-create-home cairn \
+ && install -d -o cairn -g cairn /data /setup/node1 /setup/node2 /setup/node3
+USER 10001:10001
+ENV HOME=/data
+WORKDIR /data
+ENTRYPOINT ["cairn"]
+CMD ["help"]

@@ -1,0 +1,230 @@
+"""The image of scripts/container runs the commands of docs/use/container.md.
+
+    tests/acceptance/container.py               part of scripts/acceptance.sh
+    tests/acceptance/container.py --keep-image  tests the image of the last run, and builds none
+
+Builds the Dockerfile with buildah, on a base from debootstrap. No container engine runs: each
+container is the image's root in its own namespaces, on a private bridge, and socat publishes its
+ports. It needs root, and a network for the build, which takes ten minutes on two cores.
+
+packages: buildah debootstrap docker-compose etcd-client iproute2 python3-yaml socat
+"""
+
+import json
+import os
+import pathlib
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+
+import yaml
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[0] = str(ROOT / "tests" / "process")
+
+from cluster import PATIENCE, wait_until  # noqa: E402
+
+WORK = ROOT / "build" / "container"
+FILES = ROOT / "scripts" / "container"
+BUILDAH = ("buildah", "--root", WORK / "images", "--runroot", WORK / "run", "--storage-driver", "vfs")
+# Arguments: the image's root, the hosts file, the user, the working directory, volumes as
+# SOURCE:TARGET, then -- and the command. A new volume takes the owner of its mount point.
+ENTER = """
+root=$1 hosts=$2 user=$3 directory=$4; shift 4
+mount --bind "$root" "$root"; mount -t proc proc "$root/proc"; mount --rbind /dev "$root/dev"
+mount --bind "$hosts" "$root/etc/hosts"
+for volume; do
+  shift; [ "$volume" != -- ] || break
+  source=${volume%:*} target=$root${volume#*:}
+  [ -e "$source" ] || cp -a "$target" "$source"
+  mount --bind "$source" "$target"
+done
+exec chroot --userspec="$user" "$root" env -i --chdir="$directory" "$@"
+"""
+
+
+def run(*words, **options):
+    return subprocess.run([str(word) for word in words], check=True, text=True,
+                          stdout=subprocess.PIPE, **options).stdout.strip()
+
+
+def documented(start):
+    """Returns the words of each command of the manual that begins like this."""
+    page = (ROOT / "docs/use/container.md").read_text("utf-8")
+    return [shlex.split(line) for line in re.findall(f"(?m)^    ({start} .*)", page)]
+
+
+def build_image():
+    base = WORK / "base"
+    if not (base / "etc/debian_version").exists() or (base / "debootstrap").exists():
+        print("debootstrap ...", flush=True)
+        WORK.mkdir(parents=True, exist_ok=True)
+        run("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", base)
+        run("chroot", base, "apt-get", "clean")
+    run(*BUILDAH, "rm", "--all")
+    run(*BUILDAH, "rmi", "--all", "--force")
+    scratch = run(*BUILDAH, "from", "scratch")
+    run(*BUILDAH, "add", scratch, base, "/")
+    run(*BUILDAH, "commit", "--quiet", "--rm", scratch, "debian-base")
+    subprocess.run([*BUILDAH, "build", "--isolation", "chroot", "--pull-never", "--build-arg",
+                    "BASE=localhost/debian-base", *documented("docker build")[0][2:]],
+                   cwd=ROOT, check=True)
+
+
+class Container:
+    """Runs one command after the other, at one address of the test's bridge."""
+
+    def __init__(self, case, name, volumes):
+        self.case, self.volumes = case, volumes
+        self.namespace = f"{case.folder.name}-{name}"
+        number = len(case.hosts.read_text().splitlines()) + 1
+        self.address = f"192.0.2.{number}"
+        with case.hosts.open("a") as hosts:
+            print(self.address, name, file=hosts)
+        run("ip", "netns", "add", self.namespace)
+        case.addCleanup(run, "ip", "netns", "delete", self.namespace)
+        link = case.folder.name[-8:] + str(number)
+        run("ip", "link", "add", link, "up", "master", "br0", "type", "veth",
+            "peer", "name", "eth0", "netns", self.namespace)
+        for words in (f"address add {self.address}/24 dev eth0", "link set eth0 up", "link set lo up"):
+            run("ip", "-n", self.namespace, *words.split())
+
+    def words(self, command, entrypoint=None):
+        config, folder = self.case.config, self.case.folder
+        return ["nsenter", f"--net=/run/netns/{self.namespace}", "unshare", "--mount", "--pid", "--fork",
+                "--kill-child", "sh", "-ec", ENTER, "sh", self.case.root, str(self.case.hosts),
+                config["User"], config["WorkingDir"], *(f"{folder}/{each}" for each in self.volumes), "--",
+                *config["Env"], *(entrypoint or config["Entrypoint"]), *command]
+
+    def start(self, command):
+        self.log = self.case.folder / f"{self.namespace}.log"
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(self.words(command), stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log)
+        self.case.end_later(self.process)
+
+    def signal(self, number):
+        """Signals process 1 of the container, and returns its exit code."""
+        pid = self.process.pid
+        os.kill(int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()), number)
+        return self.process.wait(PATIENCE)
+
+
+class Image(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        run("mount", "-t", "tmpfs", "none", "/run")
+        for words in ("link set lo up", "link add br0 up type bridge", "address add 192.0.2.1/24 dev br0"):
+            run("ip", *words.split())
+        cls.config = json.loads(run(*BUILDAH, "inspect", "--type", "image", "cairn"))["OCIv1"]["config"]
+        name = run(*BUILDAH, "from", "--pull-never", "cairn")
+        cls.addClassCleanup(run, *BUILDAH, "rm", name)
+        cls.root = run(*BUILDAH, "mount", name)
+        pathlib.Path(cls.root, "etc/hosts").touch()
+        print("The image takes", run("du", "-shx", cls.root).split()[0], flush=True)
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.hosts = self.folder / "hosts"
+        self.hosts.write_text("127.0.0.1 localhost\n")
+
+    def end_later(self, process):
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+    def publish(self, container, option):
+        host, outer, inner = option.split(":")
+        self.assertEqual((host, outer), ("127.0.0.1", inner))
+        bounds = [int(port) for port in outer.split("-")]
+        for port in range(bounds[0], bounds[-1] + 1):
+            self.end_later(subprocess.Popen(
+                ["socat", f"TCP-LISTEN:{port},bind={host},fork,reuseaddr", f"TCP:{container.address}:{port}"],
+                stderr=subprocess.DEVNULL))
+
+    def start_dev(self, command):
+        container = Container(self, "dev", ["data:/data"])
+        container.start(command)
+        wait_until("the cluster is ready", lambda: "The cluster is ready" in container.log.read_text())
+        return container
+
+    def test_the_command_for_a_class_serves_the_host_and_stops_at_ctrl_c(self):
+        (words,) = documented("docker run")
+        container = self.start_dev(words[words.index("dev"):])
+        for option in (words[at + 1] for at, word in enumerate(words) if word == "-p"):
+            self.publish(container, option)
+        self.assertIn("without keys", container.log.read_text())
+
+        def cairn(*words):
+            return run(*container.words(map(str, words)))
+
+        def get(url):
+            request = urllib.request.Request(url, headers={"Origin": "http://127.0.0.1:8000"})
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
+                return reply.read()
+
+        for words in documented("docker exec"):
+            cairn(*words[4:])
+        self.assertIn(b"<html", get("http://127.0.0.1:8000/"))
+        nodes = json.loads(get("http://127.0.0.1:8000/cluster"))["nodes"]
+        self.assertEqual([json.loads(get(node["url"] + "/status"))["id"] for node in nodes], [1, 2, 3, 4, 5])
+
+        cairn("dev", "kill", 1)
+        cairn("put", "color", "red", "--receipt", "color.proof", "--timeout", 30)
+        cairn("dev", "start", 1)
+        cairn("wait", "--same-tip")
+        self.assertEqual(run("etcdctl", "--endpoints", "127.0.0.1:2379", "get", "color"), "color\nred")
+        self.assertIn("holds", cairn("verify", "color.proof", "--cluster-key", cairn("key")))
+        self.assertEqual(container.signal(signal.SIGINT), 0)
+        self.assertEqual(container.log.read_text().count("ended with exit code 0"), 5)
+        self.assertNotEqual((self.folder / "data/cairn-dev/node1").stat().st_uid, 0)
+
+    def test_no_port_is_open_beyond_loopback_without_listen(self):
+        container = self.start_dev(["dev", "--nodes", "1"])
+        for port in (8000, 8001, 2379, 5001, 5101):
+            with self.assertRaises(ConnectionRefusedError):
+                socket.create_connection((container.address, port)).close()
+        self.assertEqual(container.signal(signal.SIGTERM), 0)
+
+    def test_the_compose_file_keeps_a_write_through_a_kill_and_a_restart(self):
+        checked = run("docker-compose", "--file", FILES / "compose.yaml", "--profile", "tools", "config")
+        services = yaml.safe_load((FILES / "compose.yaml").read_text().replace("$$", "$"))["services"]
+        self.assertCountEqual(yaml.safe_load(checked)["services"], services)
+        containers = {name: Container(self, name, each["volumes"]) for name, each in services.items()}
+        nodes = ("node1", "node2", "node3")
+
+        def cairn(*words):
+            return run(*containers["cairn"].words([*words, "--timeout", "30"]))
+
+        def up():
+            run(*containers["setup"].words(services["setup"]["command"], services["setup"]["entrypoint"]))
+            for node in nodes:
+                containers[node].start(services[node]["command"])
+
+        put, get = (words[5:] for words in documented("docker compose run"))
+        up()
+        cairn(*put)
+        containers["node1"].signal(signal.SIGKILL)
+        self.assertEqual(cairn(*get), "green")
+        self.assertEqual([containers[node].signal(signal.SIGTERM) for node in nodes[1:]], [0, 0])
+        up()
+        cairn("wait", "--same-tip")
+        self.assertEqual(cairn(*get), "green")
+        for node in nodes:
+            self.assertIn("links have keys", containers[node].log.read_text())
+            self.assertEqual(os.listdir(self.folder / node / "keys"), [f"{node}.key"])
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--inside"]:
+        unittest.main(argv=sys.argv[:1], verbosity=2)
+    if sys.argv[1:] not in ([], ["--keep-image"]):
+        sys.exit(__doc__)
+    if not sys.argv[1:]:
+        build_image()
+    os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, "-B", __file__, "--inside"])
