@@ -10,4 +10,4 @@ cd "$cairn_root"
 scripts/build.sh
 ensure_packages python3-pytest
 cd tests/process
-exec python3 -B -m unittest -v readme_test manual_test
+exec python3 -B -m unittest -v readme_test manual_test upkeep_pages_test

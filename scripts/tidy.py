@@ -337,7 +337,7 @@ def check_manners(root):
                 yield path, number, f"{match.group(1)} gives away processor time that messages wait for"
 
 
-# Words that were given up for better ones (docs/internals/glossary.md): one word, one meaning.
+# Words that were given up for better ones (docs/reference/glossary.md): one word, one meaning.
 RETIRED = re.compile(
     r"\b(ServerSockets|ClientPort|Gathering|Doorbell|Witness|Mailbox|OpenOrRecover|Mender|Filler|Remains"
     r"|Pulse|TurnAway|HandBack|Remembered|Restless|OnSync|paxos::Sync)\b")
@@ -348,7 +348,7 @@ def check_names(root):
         for number, line in enumerate(lines_of(root, path), 1):
             match = RETIRED.search(line)
             if match:
-                yield path, number, f"{match.group(1)} is a retired name: see docs/internals/glossary.md"
+                yield path, number, f"{match.group(1)} is a retired name: see docs/reference/glossary.md"
 
 
 # A decision, or the words of a person, that belong to a row of src/api/operation.cc.

@@ -75,7 +75,7 @@ BAD = (
     ("operation spelled out", "src/cli/x.h", HEAD + "if (op == Op::kPut) {}\n", 3, "beside the table"),
     ("stale mutant", "tests/sim/mutants/x.patch",
      "R1\n--- a/src/kv/a.h\n+++ b/src/kv/a.h\n@@ -1 +1 @@\n-gone\n+new\n", 7, "does not fit"),
-    ("test that is gone", "docs/operate/failures.md", "`FatalTest`\n`GoneTest`\n", 2, "no test GoneTest"),
+    ("test that is gone", "docs/internals/failures.md", "`FatalTest`\n`GoneTest`\n", 2, "no test GoneTest"),
     ("stray file at the top", "NOTES.txt", "x\n", 1, "the top level has only"),
     ("test's name", "tests/kv/x_test.cc", "TEST(A, b_c) {}\n", 1, "no underscore"),
     ("test suite's name", "tests/kv/x_test.cc", "TEST_P(A_B, C) {}\n", 1, "no underscore"),

@@ -1,5 +1,5 @@
 #pragma once
-// The JSON lines that `cairn export` prints (docs/operate/backup.md), as the source of an import. It holds
+// The JSON lines that `cairn export` prints (docs/reference/backups.md), as the source of an import. It holds
 // one line in memory. Empty lines and comments are skipped.
 
 #include <cstddef>

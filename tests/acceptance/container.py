@@ -32,7 +32,15 @@ from cluster import PATIENCE, wait_until  # noqa: E402
 
 WORK = ROOT / "build" / "container"
 FILES = ROOT / "scripts" / "container"
-BUILDAH = ("buildah", "--root", WORK / "images", "--runroot", WORK / "run", "--storage-driver", "vfs")
+BUILDAH = (
+    "buildah",
+    "--root",
+    WORK / "images",
+    "--runroot",
+    WORK / "run",
+    "--storage-driver",
+    "vfs",
+)
 # Arguments: the image's root, the hosts file, the user, the working directory, volumes as
 # SOURCE:TARGET, then -- and the command. A new volume takes the owner of its mount point.
 ENTER = """
@@ -50,8 +58,9 @@ exec chroot --userspec="$user" "$root" env -i --chdir="$directory" "$@"
 
 
 def run(*words, **options):
-    return subprocess.run([str(word) for word in words], check=True, text=True,
-                          stdout=subprocess.PIPE, **options).stdout.strip()
+    return subprocess.run(
+        [str(word) for word in words], check=True, text=True, stdout=subprocess.PIPE, **options
+    ).stdout.strip()
 
 
 def documented(start):
@@ -72,9 +81,20 @@ def build_image():
     scratch = run(*BUILDAH, "from", "scratch")
     run(*BUILDAH, "add", scratch, base, "/")
     run(*BUILDAH, "commit", "--quiet", "--rm", scratch, "debian-base")
-    subprocess.run([*BUILDAH, "build", "--isolation", "chroot", "--pull-never", "--build-arg",
-                    "BASE=localhost/debian-base", *documented("docker build")[0][2:]],
-                   cwd=ROOT, check=True)
+    subprocess.run(
+        [
+            *BUILDAH,
+            "build",
+            "--isolation",
+            "chroot",
+            "--pull-never",
+            "--build-arg",
+            "BASE=localhost/debian-base",
+            *documented("docker build")[0][2:],
+        ],
+        cwd=ROOT,
+        check=True,
+    )
 
 
 class Container:
@@ -90,23 +110,60 @@ class Container:
         run("ip", "netns", "add", self.namespace)
         case.addCleanup(run, "ip", "netns", "delete", self.namespace)
         link = case.folder.name[-8:] + str(number)
-        run("ip", "link", "add", link, "up", "master", "br0", "type", "veth",
-            "peer", "name", "eth0", "netns", self.namespace)
-        for words in (f"address add {self.address}/24 dev eth0", "link set eth0 up", "link set lo up"):
+        run(
+            "ip",
+            "link",
+            "add",
+            link,
+            "up",
+            "master",
+            "br0",
+            "type",
+            "veth",
+            "peer",
+            "name",
+            "eth0",
+            "netns",
+            self.namespace,
+        )
+        for words in (
+            f"address add {self.address}/24 dev eth0",
+            "link set eth0 up",
+            "link set lo up",
+        ):
             run("ip", "-n", self.namespace, *words.split())
 
     def words(self, command, entrypoint=None):
         config, folder = self.case.config, self.case.folder
-        return ["nsenter", f"--net=/run/netns/{self.namespace}", "unshare", "--mount", "--pid", "--fork",
-                "--kill-child", "sh", "-ec", ENTER, "sh", self.case.root, str(self.case.hosts),
-                config["User"], config["WorkingDir"], *(f"{folder}/{each}" for each in self.volumes), "--",
-                *config["Env"], *(entrypoint or config["Entrypoint"]), *command]
+        return [
+            "nsenter",
+            f"--net=/run/netns/{self.namespace}",
+            "unshare",
+            "--mount",
+            "--pid",
+            "--fork",
+            "--kill-child",
+            "sh",
+            "-ec",
+            ENTER,
+            "sh",
+            self.case.root,
+            str(self.case.hosts),
+            config["User"],
+            config["WorkingDir"],
+            *(f"{folder}/{each}" for each in self.volumes),
+            "--",
+            *config["Env"],
+            *(entrypoint or config["Entrypoint"]),
+            *command,
+        ]
 
     def start(self, command):
         self.log = self.case.folder / f"{self.namespace}.log"
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(self.words(command), stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log)
+            self.process = subprocess.Popen(
+                self.words(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
         self.case.end_later(self.process)
 
     def signal(self, number):
@@ -120,9 +177,15 @@ class Image(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         run("mount", "-t", "tmpfs", "none", "/run")
-        for words in ("link set lo up", "link add br0 up type bridge", "address add 192.0.2.1/24 dev br0"):
+        for words in (
+            "link set lo up",
+            "link add br0 up type bridge",
+            "address add 192.0.2.1/24 dev br0",
+        ):
             run("ip", *words.split())
-        cls.config = json.loads(run(*BUILDAH, "inspect", "--type", "image", "cairn"))["OCIv1"]["config"]
+        cls.config = json.loads(run(*BUILDAH, "inspect", "--type", "image", "cairn"))["OCIv1"][
+            "config"
+        ]
         name = run(*BUILDAH, "from", "--pull-never", "cairn")
         cls.addClassCleanup(run, *BUILDAH, "rm", name)
         cls.root = run(*BUILDAH, "mount", name)
@@ -143,14 +206,23 @@ class Image(unittest.TestCase):
         self.assertEqual((host, outer), ("127.0.0.1", inner))
         bounds = [int(port) for port in outer.split("-")]
         for port in range(bounds[0], bounds[-1] + 1):
-            self.end_later(subprocess.Popen(
-                ["socat", f"TCP-LISTEN:{port},bind={host},fork,reuseaddr", f"TCP:{container.address}:{port}"],
-                stderr=subprocess.DEVNULL))
+            self.end_later(
+                subprocess.Popen(
+                    [
+                        "socat",
+                        f"TCP-LISTEN:{port},bind={host},fork,reuseaddr",
+                        f"TCP:{container.address}:{port}",
+                    ],
+                    stderr=subprocess.DEVNULL,
+                )
+            )
 
     def start_dev(self, command):
         container = Container(self, "dev", ["data:/data"])
         container.start(command)
-        wait_until("the cluster is ready", lambda: "The cluster is ready" in container.log.read_text())
+        wait_until(
+            "the cluster is ready", lambda: "The cluster is ready" in container.log.read_text()
+        )
         return container
 
     def test_the_command_for_a_class_serves_the_host_and_stops_at_ctrl_c(self):
@@ -165,20 +237,26 @@ class Image(unittest.TestCase):
 
         def get(url):
             request = urllib.request.Request(url, headers={"Origin": "http://127.0.0.1:8000"})
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                request
+            ) as reply:
                 return reply.read()
 
         for words in documented("docker exec"):
             cairn(*words[4:])
         self.assertIn(b"<html", get("http://127.0.0.1:8000/"))
         nodes = json.loads(get("http://127.0.0.1:8000/cluster"))["nodes"]
-        self.assertEqual([json.loads(get(node["url"] + "/status"))["id"] for node in nodes], [1, 2, 3, 4, 5])
+        self.assertEqual(
+            [json.loads(get(node["url"] + "/status"))["id"] for node in nodes], [1, 2, 3, 4, 5]
+        )
 
         cairn("dev", "kill", 1)
         cairn("put", "color", "red", "--receipt", "color.proof", "--timeout", 30)
         cairn("dev", "start", 1)
         cairn("wait", "--same-tip")
-        self.assertEqual(run("etcdctl", "--endpoints", "127.0.0.1:2379", "get", "color"), "color\nred")
+        self.assertEqual(
+            run("etcdctl", "--endpoints", "127.0.0.1:2379", "get", "color"), "color\nred"
+        )
         self.assertIn("holds", cairn("verify", "color.proof", "--cluster-key", cairn("key")))
         self.assertEqual(container.signal(signal.SIGINT), 0)
         self.assertEqual(container.log.read_text().count("ended with exit code 0"), 5)
@@ -192,17 +270,27 @@ class Image(unittest.TestCase):
         self.assertEqual(container.signal(signal.SIGTERM), 0)
 
     def test_the_compose_file_keeps_a_write_through_a_kill_and_a_restart(self):
-        checked = run("docker-compose", "--file", FILES / "compose.yaml", "--profile", "tools", "config")
-        services = yaml.safe_load((FILES / "compose.yaml").read_text().replace("$$", "$"))["services"]
+        checked = run(
+            "docker-compose", "--file", FILES / "compose.yaml", "--profile", "tools", "config"
+        )
+        services = yaml.safe_load((FILES / "compose.yaml").read_text().replace("$$", "$"))[
+            "services"
+        ]
         self.assertCountEqual(yaml.safe_load(checked)["services"], services)
-        containers = {name: Container(self, name, each["volumes"]) for name, each in services.items()}
+        containers = {
+            name: Container(self, name, each["volumes"]) for name, each in services.items()
+        }
         nodes = ("node1", "node2", "node3")
 
         def cairn(*words):
             return run(*containers["cairn"].words([*words, "--timeout", "30"]))
 
         def up():
-            run(*containers["setup"].words(services["setup"]["command"], services["setup"]["entrypoint"]))
+            run(
+                *containers["setup"].words(
+                    services["setup"]["command"], services["setup"]["entrypoint"]
+                )
+            )
             for node in nodes:
                 containers[node].start(services[node]["command"])
 
@@ -227,4 +315,6 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     if not sys.argv[1:]:
         build_image()
-    os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, "-B", __file__, "--inside"])
+    os.execvp(
+        "unshare", ["unshare", "--net", "--mount", sys.executable, "-B", __file__, "--inside"]
+    )

@@ -37,12 +37,14 @@ class KindsOfFiles(_InTheFolder):
         done = self.cairn("verify", "a.receipt", "a.head", "mailed", *self.trust)
         self.assertEqual(re.findall(r"(\S+) holds", done.text), ["a.receipt", "a.head", "mailed"])
         series = ("a.backup", "b.backup", "--json", *self.trust)
-        self.assertEqual(self.cairn("verify", *series).json, self.cairn("backup", "verify", *series).json)
+        self.assertEqual(
+            self.cairn("verify", *series).json, self.cairn("backup", "verify", *series).json
+        )
 
         for name in ("a.receipt", "a.backup"):
             self.cairn("verify", name, "--cluster-key", "cairn/" + "0" * 64, code=6)
             whole = (self.folder / name).read_bytes()
-            (self.folder / "cut").write_bytes(whole[:len(whole) // 2])
+            (self.folder / "cut").write_bytes(whole[: len(whole) // 2])
             self.cairn("verify", "cut", *self.trust, code=6)
         self.assertIn("--cluster-key", self.cairn("verify", "a.receipt", code=2).err)
 
@@ -66,7 +68,12 @@ class KindsOfFiles(_InTheFolder):
         for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):
             self.assertIn(f'warning: "{words[1]}" is not a subcommand', self.cairn(*words).err)
             self.assertTrue((self.folder / words[1]).exists())
-        for words in (("backup", "list"), ("backup", "./restore"), ("backup", "monday"), ("get", "color")):
+        for words in (
+            ("backup", "list"),
+            ("backup", "./restore"),
+            ("backup", "monday"),
+            ("get", "color"),
+        ):
             self.assertNotIn("warning", self.cairn(*words).err)
 
 
@@ -78,8 +85,10 @@ class WrittenEntries(_InTheFolder):
         return cluster.form()
 
     def status_with(self, token):
-        request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.http_port(1)}/status",
-                                         headers={"Authorization": f"Bearer {token}"})
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.cluster.http_port(1)}/status",
+            headers={"Authorization": f"Bearer {token}"},
+        )
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
                 return reply.status
@@ -90,7 +99,9 @@ class WrittenEntries(_InTheFolder):
     def test_keys_and_tokens_work_after_a_reload_and_status_names_a_node_that_missed_it(self):
         cluster = self.begin(3)
         self.assertNotIn("DIFFERENT CLIENTS", self.cairn("status").text)
-        self.assertIn('new reader "app"', self.cairn("keys", "new", "app", "--role", "reader", "--add").err)
+        self.assertIn(
+            'new reader "app"', self.cairn("keys", "new", "app", "--role", "reader", "--add").err
+        )
         old = self.cairn("keys", "token", "--add", "app").text.strip()
         cluster.kill(2)
         cluster.start(2)
@@ -108,9 +119,13 @@ class WrittenEntries(_InTheFolder):
 
         before = cluster.config.read_text("utf-8")
         self.assertTrue(before.startswith("# My comment.\n"))
-        for words in (("new", "app", "--add", "--out", "other.key"), ("token", "--add", "node1"),
-                      ("token", "--add", "app", "--role", "admin"), ("token", "--add", 'a"b'),
-                      ("new", "node7", "--add", "--out", "other.key")):
+        for words in (
+            ("new", "app", "--add", "--out", "other.key"),
+            ("token", "--add", "node1"),
+            ("token", "--add", "app", "--role", "admin"),
+            ("token", "--add", 'a"b'),
+            ("new", "node7", "--add", "--out", "other.key"),
+        ):
             self.cairn("keys", *words, code=2)
         self.assertEqual(cluster.config.read_text("utf-8"), before)
         self.assertFalse((cluster.directory / "other.key").exists())
@@ -122,8 +137,12 @@ class WrittenEntries(_InTheFolder):
         cluster = self.begin(3)
         cluster.put("color", "green")
         before = cluster.config.read_text("utf-8")
-        for words in (("add", 4, "--host", "db4:5001"), ("add", 4, "--host", "db4"),
-                      ("add", 2, "--host", "127.0.0.4"), ("replace", 5, "--host", "127.0.0.4")):
+        for words in (
+            ("add", 4, "--host", "db4:5001"),
+            ("add", 4, "--host", "db4"),
+            ("add", 2, "--host", "127.0.0.4"),
+            ("replace", 5, "--host", "127.0.0.4"),
+        ):
             self.cairn("member", *words, code=2)
         self.assertEqual(cluster.config.read_text("utf-8"), before)
 
@@ -138,8 +157,10 @@ class WrittenEntries(_InTheFolder):
         self.cairn("member", "add", 4, "--host", "127.0.0.4", "--timeout", PATIENCE)
         self.assertEqual(cluster.config.read_text("utf-8").count("[[node]]"), 4)
         members = self.cairn("member", "list", "--json").json["members"]
-        self.assertEqual([(each["host"][-1], each["role"]) for each in members],
-                         [(digit, "voter") for digit in "1214"])
+        self.assertEqual(
+            [(each["host"][-1], each["role"]) for each in members],
+            [(digit, "voter") for digit in "1214"],
+        )
         for node in (2, 4):
             self.cairn("wait", "--caught-up", node)
             self.assertEqual(self.cairn("get", "color", "--stale", "--node", node).text, "green\n")

@@ -171,7 +171,8 @@ class DevByCommand(ProcessTest):
         self.cairn("dev", "restart", "2")
         self.assertEqual([old == new for old, new in zip(first, pids())], [True, False])
         self.cairn("dev", "kill", "2")
-        self.assertRegex(self.cairn("dev", "status").text, f"node 1 runs.*\\nnode 2 is stopped.*\\n.*{page}")
+        self.assertRegex(self.cairn("dev", "status").text,
+                         f"node 1 runs.*\\nnode 2 is stopped.*\\n.*{page}")
         self.cairn("dev", "restart")
         self.assertTrue({None, *first}.isdisjoint(pids()))
         self.assertEqual(self.cairn("get", "color", "--timeout", str(PATIENCE)).text, "green\n")

@@ -86,7 +86,7 @@ class EtcdMetricsAlone(_EtcdMetricsCase):
         self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"],
                         now["etcd_server_quota_backend_bytes"])
-        manual = section(page("operate/monitoring.md"), "etcd's dashboard and alerts")
+        manual = section(page("reference/metrics.md"), "etcd's dashboard and alerts")
         self.assertCountEqual(
             re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|", manual),
             re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)",

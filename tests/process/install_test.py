@@ -8,6 +8,7 @@ import tempfile
 
 from case import SharedClusterTest
 from cluster import PROGRAM
+from manual_test import dead_links
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / "tests" / "example"
@@ -77,6 +78,13 @@ class Install(SharedClusterTest):
         share = self.prefix / "share"
         for page in ("cairn", "cairn-put"):
             self.assertIn(b".TH ", gzip.decompress((share / f"man/man1/{page}.1.gz").read_bytes()))
+        shown = subprocess.run(["man", "--warnings", "-M", share / "man", "5", "cairn-cluster"],
+                               capture_output=True, text=True, check=True)
+        self.assertEqual(shown.stderr, "")
+        self.assertIn("peer_port", shown.stdout)
+        manual = list((share / "doc/cairn").rglob("*.md"))
+        self.assertGreater(len(manual), 40)
+        self.assertEqual([link for path in manual for link in dead_links(path)], [])
         self.assertIn("complete ", self.run_here("bash", "-c", "source $0; complete -p cairn",
                                                  share / "bash-completion/completions/cairn"))
         self.assertRegex((share / "zsh/site-functions/_cairn").read_text("utf-8"), "^#compdef cairn")

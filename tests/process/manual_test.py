@@ -31,6 +31,14 @@ def anchors(path):
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
+def dead_links(path):
+    text = re.sub(r"(?s)```.*?```", "", path.read_text("utf-8"))
+    targets = ((path.parent / name if name else path, anchor)
+               for name, anchor in LINK.findall(text))
+    return [f"{path}: {target}#{anchor}" for target, anchor in targets
+            if not target.exists() or anchor and anchor not in anchors(target)]
+
+
 def commands(*words):
     """Yields the words and the help of each command below `words`."""
     text = run_cairn(*words, "--help").text
@@ -47,21 +55,20 @@ class Manual(ProcessTest):
         broken = []
         for path in pages():
             text = re.sub(r"(?s)```.*?```", "", path.read_text("utf-8"))
-            for name, anchor in LINK.findall(text):
-                target = path.parent / name if name else path
-                if not target.exists() or anchor and anchor not in anchors(target):
-                    broken.append(f"{path.relative_to(ROOT)}: {name}#{anchor}")
+            broken += dead_links(path)
             broken += [f"{path.relative_to(ROOT)}: {name}"
                        for name in SOURCE.findall(text) if not (ROOT / name).exists()]
         self.assertEqual(broken, [])
 
-    def test_the_readme_lists_every_page(self):
+    def test_the_readme_or_its_index_lists_every_page(self):
         linked = {name for name, _ in LINK.findall((ROOT / "README.md").read_text("utf-8"))}
+        linked |= {f"docs/{name}" for name, _ in LINK.findall(page("README.md"))}
         all_pages = {str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")}
         self.assertEqual(all_pages - linked, set())
 
     def test_every_command_is_in_a_table(self):
-        text = page("use/commands.md") + section(page("use/classroom.md"), "Fault injection")
+        text = page("reference/commands.md")
+        text += section(page("reference/faults.md"), "Fault injection")
         tables = "".join(re.findall(r"(?m)^\|.*", text))
         helps = dict(commands())
         self.assertIn("keys reload", helps)
@@ -76,18 +83,23 @@ class Manual(ProcessTest):
         variables = set(re.findall(r"set\s+by\s+\$(\w+)", "".join(helps.values())))
         self.assertIn("CAIRN_LOG", variables)
         self.assertLessEqual(
-            variables, set(re.findall(r"CAIRN_\w+", page("operate/configuration.md")))
+            variables, set(re.findall(r"CAIRN_\w+", page("reference/configuration.md")))
         )
 
     def test_the_keys_of_the_cluster_file_are_those_of_the_program(self):
         cluster = self.make_cluster(1)
         self.assertEqual(cluster.cairn("keys", "init").code, 0)
         text = cluster.config.read_text("utf-8")
+        man = (ROOT / "data" / "cairn-cluster.5").read_text("utf-8")
         for table in ("[cluster]", "[[node]]", "[[client]]"):
             cluster.config.write_text(text.replace(f"{table}\n", f"{table}\nzzzzzz = 1\n"), "utf-8")
             known = re.search("known here: (.*)", cluster.cairn("status").err)[1]
-            rows = section(page("operate/configuration.md"), f"`{table}`")
+            rows = section(page("reference/configuration.md"), f"`{table}`")
             self.assertCountEqual(re.findall(r"(?m)^\| `(\w+)`", rows), re.findall(r"\w+", known))
+            entries = man.split(f".SS {table}\n")[1].split("\n.S")[0]
+            self.assertCountEqual(
+                re.findall(r"\.TP\n\.B (\w+)", entries),
+                re.findall(r"\w+", known))
 
     def test_the_metrics_and_alerts_are_those_of_the_program(self):
         cluster = self.make_cluster(2, http=True).form()
@@ -95,8 +107,21 @@ class Manual(ProcessTest):
         with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
             served = re.findall(r"# TYPE (\w+) (\w+)", reply.read().decode())
         row = re.compile(r"(?m)^\| `(\w+)` \| (\w+) \|")
-        text = page("operate/monitoring.md")
+        text = page("reference/metrics.md")
         self.assertCountEqual(row.findall(section(text, "Metrics")), served)
         rules = (ROOT / "data" / "monitoring" / "alerts.yaml").read_text("utf-8")
-        alerts = re.findall(r"(?s)alert: (\w+).*?severity: (\w+)", rules)
-        self.assertCountEqual(row.findall(section(text, "Alerts")), alerts)
+        alerts = re.findall(
+            r"(?s)alert: (\w+).*?severity: (\w+).*?runbook_url: \S+/docs/(\S+)", rules)
+        self.assertEqual(len(alerts), rules.count("- alert:"))
+        rows = re.findall(r"(?m)^\| \[`(\w+)`\]\(\.\./(\S+)\) \| (\w+) \|", section(text, "Alerts"))
+        self.assertCountEqual([(name, severity, link) for name, link, severity in rows], alerts)
+        for name, _, link in alerts:
+            file, anchor = link.split("#")
+            (entry,) = (entry for entry in page(file).split("\n## ") if f"`{name}`" in entry)
+            heading = re.sub(r"[^\w ]", "", entry.splitlines()[0])
+            self.assertEqual(heading.lower().replace(" ", "-"), anchor)
+
+    def test_only_the_page_on_upgrades_names_commits(self):
+        naming = [path.name for path in (ROOT / "README.md", *ROOT.glob("docs/**/*.md"))
+                  if re.search("605a1b4|3b89c5c|bab981bf", path.read_text("utf-8"))]
+        self.assertEqual(naming, ["upgrades.md"])

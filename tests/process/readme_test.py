@@ -103,6 +103,20 @@ class Readme(ProcessTest):
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         type_session(self, ["env", "--chdir", home, "bash"], environment, move_to_free_ports)
 
+    def test_the_first_screen_of_the_readme_runs(self):
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        environment = clean_environment(XDG_STATE_HOME=f"{home}/state")
+        environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
+        self.addCleanup(subprocess.run, [PROGRAM, "dev", "stop"], cwd=home, env=environment, capture_output=True)
+        screen = (SESSION.parents[2] / "README.md").read_text("utf-8").split("\nOn Debian")[0]
+        steps = steps_of(screen, "# cairn")
+        self.assertEqual(len(steps), 6)
+        for command, expected in steps:
+            done = subprocess.run(["bash", "-c", command], cwd=home, env=environment, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=2 * PATIENCE)
+            self.assertEqual(done.returncode, 0, done)
+            self.assertLessEqual(set(words_alone("\n".join(expected))), set(words_alone(done.stdout)))
+
 
 class RecoveryPage(ProcessTest):
     """The scripts of the page on recovery tests."""

@@ -95,7 +95,9 @@ class RetentionVerbs(ProcessTest):
         self.assertGreater(len(commands), 4)
         for words, said in commands:
             self.assertIn(said, self.cairn(*words.split(), cwd=cluster.directory).text)
-        rows = re.findall(r"(?m)^\| (`.*?) \|", section(text, "Watch the size"))
+        rows = re.findall(r"(?m)^\| (`.*?) \|",
+                          section(page("reference/pruning.md"),
+                                  "Fields of the status"))
         fields = set(re.findall(r"\w+", " ".join(rows)))
         self.assertEqual(fields - set(report_of(cluster, 1)), {"installs"})
 

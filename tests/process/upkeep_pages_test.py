@@ -1,4 +1,4 @@
-"""The commands on the pages about backups and upgrades run as they stand there."""
+"""The commands in the guides for operators run as they are written."""
 
 import json
 import pathlib
@@ -25,9 +25,19 @@ class UpkeepPages(ProcessTest):
     def run_script(self, script, typed="", **variables):
         path = f"{pathlib.Path(PROGRAM).parent}:{clean_environment()['PATH']}"
         environment = clean_environment(
-            PATH=path, CAIRN_CONFIG=self.cluster.config, CAIRN_TIMEOUT=30, **variables)
-        return run_cairn("-eo", "pipefail", "-c", script, program="bash", stdin=typed.encode(),
-                         cwd=self.cluster.directory, environment=environment, patience=3 * PATIENCE)
+            PATH=path, CAIRN_CONFIG=self.cluster.config, CAIRN_TIMEOUT=30, **variables
+        )
+        return run_cairn(
+            "-eo",
+            "pipefail",
+            "-c",
+            script,
+            program="bash",
+            stdin=typed.encode(),
+            cwd=self.cluster.directory,
+            environment=environment,
+            patience=3 * PATIENCE,
+        )
 
     def shell(self, script, typed="", **variables):
         """Returns the output of the script, which must succeed."""
@@ -47,17 +57,54 @@ class UpkeepPages(ProcessTest):
         cluster = self.cluster.form()
         cluster.put("color", "green")
         cluster.put("color", "red")
-        for heading in ("Make a backup", "Verify a backup", "Export", "Import",
-                        "Restore a cluster"):
-            self.shell(commands_in("backup", heading))
+        for name, heading in (
+            ("backup", "Make a backup"),
+            ("import", "Export"),
+            ("import", "Import"),
+            ("backup", "Restore a cluster"),
+        ):
+            self.shell(commands_in(name, heading))
         earlier = commands_in("backup", "Restore to an earlier point")
         self.shell(earlier.replace("10 minutes ago", "1 second"))
         old = (cluster.directory / "old-keys.jsonl").read_text("utf-8").splitlines()
         self.assertEqual([json.loads(line).get("value") for line in old], [None, "green", None])
-        for name, value in (("restored", b"red"), ("by-revision", b"green"),
-                            ("imported", b"red")):
+        for name, value in (("restored", b"red"), ("by-revision", b"green"), ("imported", b"red")):
             self.start_from(name)
             self.assertEqual(cluster.get("color"), value)
+
+    def test_clients_get_keys_tokens_and_certificates(self):
+        self.cluster.form()
+        for heading in (
+            "Add or remove a client",
+            "Tokens and TLS",
+            "Client certificates",
+            "Renew a certificate",
+        ):
+            self.shell(commands_in("security", heading))
+        self.assertIn("billing", self.shell("cairn history billing/1"))
+
+    def test_a_receipt_is_checked(self):
+        self.cluster.form()
+        commands = re.findall(
+            r"(?m)^    (cairn .*)", section(page("use/proofs.md"), "Get and check a receipt")
+        )
+        self.assertIn("color.proof holds", self.shell("\n".join(commands)))
+
+    def test_nodes_are_replaced_added_and_removed(self):
+        cluster = self.cluster.form()
+        cluster.kill(2)
+        for node, heading in (("2", "Replace a machine"), ("4", "Grow")):
+            first, *rest = (
+                commands_in("members", heading).replace("192.0.2.", "127.0.0.").splitlines()
+            )
+            self.shell(first)
+            cluster.start_client("server", node, "--data", str(cluster.directory / f"new{node}"))
+            self.shell(f"cairn wait --up {node}\n" + "\n".join(rest))
+        self.shell(commands_in("members", "Shrink"))
+        self.assertEqual(
+            re.findall(r"(?m)^id = (\d)", (cluster.directory / "new.toml").read_text()),
+            ["1", "2", "4"],
+        )
 
     def test_an_archive_gives_what_is_pruned(self):
         cluster = self.cluster

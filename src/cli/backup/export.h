@@ -1,5 +1,5 @@
 #pragma once
-// `cairn export`: the keys of one revision and the leases, as JSON lines (docs/use/commands.md).
+// `cairn export`: the keys of one revision and the leases, as JSON lines (docs/reference/backups.md).
 
 #include "cli/invocation.h"
 #include "cli/verb.h"

@@ -29,7 +29,7 @@ class Lease;
 class Client {
  public:
   struct Options {
-    /// The cluster file (docs/operate/configuration.md). Empty: the one that the commands find.
+    /// The cluster file (docs/reference/configuration.md). Empty: the one that the commands find.
     std::string cluster_file;
     /// The client's key file, if the cluster file has keys. Empty: $CAIRN_KEY, else keys/client.key
     /// beside the cluster file, else cairn/client.key in $XDG_CONFIG_HOME.

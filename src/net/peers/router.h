@@ -4,7 +4,7 @@
 //
 // The socket's queues have no limit (socket_set.cc says why). Nodes limit themselves (credit.h), and
 // visitors.h and multipart.h bound what somebody without a key can cost.
-// docs/operate/security.md has the rest.
+// docs/reference/credentials.md has the rest.
 
 #include <chrono>
 #include <cstdint>

@@ -1,0 +1,35 @@
+#include "cli/file_kind.h"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <fstream>
+#include <string>
+
+#include "tests/storage/temp_directory.h"
+
+namespace cairn::cli {
+namespace {
+
+TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
+  storage::TempDirectory directory;
+  const auto kind_of = [path = directory.Sub("file")](const std::string& bytes) {
+    std::ofstream(path) << bytes;
+    return KindOfFile(path);
+  };
+  EXPECT_EQ(kind_of(""), FileKind::kUnknown);
+  EXPECT_EQ(kind_of("cairn-fork@v1\nolder "), FileKind::kEvidence);
+  EXPECT_EQ(kind_of("\xef\xbb\xbf\r\n  c2sp.org/tlog-proof@v1\r\n"), FileKind::kProof);
+  EXPECT_EQ(kind_of("a warning\ncairnbak\x01"), FileKind::kBackup);
+  EXPECT_EQ(kind_of("cairnbak\x01 c2sp.org/tlog-proof@v1"), FileKind::kBackup);
+  EXPECT_EQ(kind_of(R"({ "cairn": 1} {"value":"cairnbak"})"), FileKind::kExport);
+}
+
+TEST(FileKindTest, DoesNotOpenAPipe) {
+  storage::TempDirectory directory;
+  ASSERT_EQ(::mkfifo(directory.Sub("pipe").c_str(), 0600), 0);
+  EXPECT_EQ(KindOfFile(directory.Sub("pipe")), FileKind::kUnknown);
+}
+
+}  // namespace
+}  // namespace cairn::cli
