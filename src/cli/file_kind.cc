@@ -92,6 +92,8 @@ FileKind KindOfFile(const std::string& path) {
   if (front.substr(kBoltMagicOffset).starts_with(kBoltMagic)) {
     return FileKind::kEtcdSnapshot;
   }
+  const std::string leading_text(
+      front.begin(), std::ranges::find_if(front, [](unsigned char byte) { return byte < '\t'; }));
   // Text in UTF-16, with a byte order mark or with indentation is recognized too.
   std::erase_if(front, [](unsigned char byte) { return byte <= ' ' || byte > '~'; });
   const std::pair<std::string_view, FileKind> beginnings[] = {
@@ -107,7 +109,7 @@ FileKind KindOfFile(const std::string& path) {
   }
   // The program's own output, as after `2>&1`, may precede the data.
   for (const auto& [beginning, kind] : {beginnings[0], beginnings[1]}) {
-    if (front.find(beginning) != std::string::npos) {
+    if (leading_text.find(beginning) != std::string::npos) {
       return kind;
     }
   }

@@ -1,5 +1,6 @@
 #include "cli/verify_command.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "cli/proofs/prove.h"
 #include "config/cluster.h"
 #include "offline/verify.h"
+#include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
@@ -23,30 +25,19 @@ struct VerifyWords {
   bool full = false;
 };
 
-int RunVerify(VerifyWords words, const Context& context) {
+int VerifyFiles(VerifyWords words, const Context& context) {
   const GlobalOptions& global = *context.global;
   const auto refuse = [&](const Status& status) {
     return Refuse(context.streams, global.json, "verify", status);
   };
-  const Status usage = Status::Usage(
-      "write `cairn verify FILE` for a receipt, a head or a backup, `cairn verify DIR` for the "
-      "data "
-      "directory of a stopped node, or `cairn verify --cluster [--full]` for the nodes of a "
-      "running "
-      "cluster");
-  if (words.cluster == (!words.paths.empty() && !words.paths.front().empty()) ||
-      (words.full && !words.cluster)) {
-    return refuse(usage);
+  if (!global.key.empty()) {
+    return refuse(
+        Status::Usage("verifying a file needs no --key; `cairn prove verify FILE --key KEY` checks "
+                      "that a proof is about that key"));
   }
-  if (words.cluster) {
-    return RunVerifyCluster(global, words.full, context.streams);
-  }
-  const std::string& first = words.paths.front();
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(first, error)) {
-    const int code =
-        words.paths.size() == 1 ? offline::RunVerify({first, global.json}) : refuse(usage);
-    return code == 0 ? Written(context.streams, Code::kOk) : code;
+  if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
+      variable != nullptr && words.trust.cluster_key.empty()) {
+    words.trust.cluster_key = variable;
   }
   if (words.trust.cluster_key.empty() && !global.config.empty()) {
     const Result<config::Cluster> file = config::LoadCluster(global.config);
@@ -55,15 +46,56 @@ int RunVerify(VerifyWords words, const Context& context) {
     }
     words.trust.cluster_key = file->cluster_key;
   }
-  switch (KindOfFile(first)) {
-    case FileKind::kProof:
-      return VerifyProofFiles(words.paths, words.trust, global.json, context.streams);
-    case FileKind::kBackup:
-      return VerifyBackupFiles(context, words.paths, words.trust);
-    default:
-      return refuse(
-          Status::Other(first + " is not a receipt, a head, a backup or a data directory"));
+  const std::string& first = words.paths.front();
+  const FileKind kind = KindOfFile(first);
+  std::error_code error;
+  if (kind == FileKind::kProof) {
+    return VerifyProofFiles(words.paths, words.trust, global.json, context.streams);
   }
+  // Only a backup can come from a pipe, or begin with an archive directory.
+  if (kind == FileKind::kBackup ||
+      (kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error))) {
+    return VerifyBackupFiles(context, words.paths, words.trust);
+  }
+  return refuse(
+      kind == FileKind::kUnknown
+          ? Status::Integrity(first + " does not begin like a receipt, a head or a backup: it is "
+                                      "damaged, compressed, or another kind of file")
+          : Status::Usage("name proof files, the files of one backup, or one data directory"));
+}
+
+int RunVerify(const VerifyWords& words, const Context& context) {
+  const GlobalOptions& global = *context.global;
+  const auto refuse = [&](const std::string& message) {
+    return Refuse(context.streams, global.json, "verify", Status::Usage(message));
+  };
+  const std::string first = words.paths.empty() ? "" : words.paths.front();
+  if (words.cluster != first.empty() || (words.full && !words.cluster)) {
+    return refuse(
+        "write `cairn verify FILE` for a receipt, a head or a backup, `cairn verify DIR` for the "
+        "data directory of a stopped node, or `cairn verify --cluster [--full]` for the nodes of a "
+        "running cluster");
+  }
+  std::error_code error;
+  const std::filesystem::file_status file = std::filesystem::status(first, error);
+  const bool is_missing =
+      !words.cluster && first != "-" && file.type() == std::filesystem::file_type::not_found;
+  if (is_missing && !global.json) {
+    return refuse("there is no file and no data directory at " + storage::AbsolutePath(first));
+  }
+  if (words.paths.size() > 1 || first == "-" ||
+      (std::filesystem::exists(file) && !std::filesystem::is_directory(file))) {
+    return VerifyFiles(words, context);
+  }
+  if (!is_missing && (!words.trust.cluster_key.empty() || !words.trust.recoveries.empty())) {
+    return refuse(
+        "--cluster-key and --accept-recovery apply only to a receipt, a head or a backup");
+  }
+  if (words.cluster) {
+    return RunVerifyCluster(global, words.full, context.streams);
+  }
+  const int code = offline::RunVerify({first, global.json});
+  return code == 0 ? Written(context.streams, Code::kOk) : code;
 }
 
 }  // namespace
@@ -82,6 +114,7 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
   verify->add_flag("--full", words->full,
                    "with --cluster: verify the chain of every node, not just of one");
   AddTrust(verify, &words->trust);
+  verify->get_option("--cluster-key")->envname("");  // Only VerifyFiles reads the variable.
   AddGlobalOptions(verify, global);
   verify->callback([=] { *exit_code = RunVerify(*words, {global, exit_code, streams}); });
 }

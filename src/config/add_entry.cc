@@ -79,16 +79,27 @@ void AvoidPortsInUse(const Cluster& file, NodeAddress* node) {
   }
 }
 
-Result<keys::KeyFile> LoadOrCreateNodeKey(const Cluster& file, NodeId id) {
-  const std::filesystem::path path = KeyFileOfNode(file, id);
+Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
+  const std::filesystem::path path = KeyFileOfNode(file, node.id);
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
-    return keys::LoadKeyFile(path);
+    const Result<keys::KeyFile> key = keys::LoadKeyFile(path);
+    if (!key.ok()) {
+      return key.status();
+    }
+    if (file.Find(node.id) != nullptr && node.key != key->link.public_key) {
+      return Status::Usage(path.string() + " is not the key that " + file.path +
+                           " has for this node; put the node's present key there, or delete that "
+                           "key file to create a new key");
+    }
+    node.key = key->link.public_key;
+    return PlannedEntry{std::move(node), false};
   }
   (void)::mkdir(path.parent_path().c_str(), 0700);  // SaveKeyFile reports a failure.
-  keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(id));
+  const keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(node.id));
+  node.key = key.link.public_key;
   const Status saved = keys::SaveKeyFile(path, key);
-  return saved.ok() ? Result<keys::KeyFile>(std::move(key)) : saved;
+  return saved.ok() ? Result<PlannedEntry>({std::move(node), true}) : saved;
 }
 
 }  // namespace
@@ -115,7 +126,7 @@ std::string KeyFileOfNode(const Cluster& file, NodeId id) {
          ("node" + std::to_string(id) + ".key");
 }
 
-Result<NodeAddress> PlanNodeEntry(const Cluster& file, NodeId id, const std::string& host) {
+Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::string& host) {
   if (!IsHostName(host) || host.starts_with('-') || !PlainHost(host).empty()) {
     return Status::Usage(text::Quote(host) +
                          " is not a host; write the name or IP address by which the other nodes "
@@ -143,14 +154,8 @@ Result<NodeAddress> PlanNodeEntry(const Cluster& file, NodeId id, const std::str
                            " can't reach each other, because only one is a loopback address");
     }
   }
-  if (file.has_keys()) {
-    const Result<keys::KeyFile> key = LoadOrCreateNodeKey(file, id);
-    if (!key.ok()) {
-      return key.status();
-    }
-    node.key = key->link.public_key;
-  }
-  return node;
+  return file.has_keys() ? WithKeyOfNode(file, std::move(node))
+                         : PlannedEntry{std::move(node), false};
 }
 
 Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,

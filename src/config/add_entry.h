@@ -17,11 +17,15 @@ namespace cairn::config {
                                                   const std::string& setting,
                                                   const std::string& value);
 
+struct PlannedEntry {
+  NodeAddress node;
+  bool has_new_key = false;  ///< KeyFileOfNode was created for this entry.
+};
 /// Returns the entry for node `id` at `host`. A node that the file lists keeps its ports. A new node gets the
 /// ports of the file's first node, or the next free ones if that host has other nodes. In a cluster with keys,
 /// its key is KeyFileOfNode, which is created if it is missing. Does not change the cluster file.
-[[nodiscard]] Result<NodeAddress> PlanNodeEntry(const Cluster& file, NodeId id,
-                                                const std::string& host);
+[[nodiscard]] Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id,
+                                                 const std::string& host);
 /// Returns the path of keys/nodeID.key beside the cluster file.
 [[nodiscard]] std::string KeyFileOfNode(const Cluster& file, NodeId id);
 /// Adds or updates the node's table, and sets the cluster key.

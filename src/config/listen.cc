@@ -5,23 +5,18 @@
 
 namespace cairn::config {
 
-Status CheckListenAddress(const std::string& listen) {
-  if (listen.empty() || IsLoopback(listen) || listen == "0.0.0.0" || listen == "::" ||
-      (IsHostName(listen) && PlainHost(listen).empty())) {
+Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
+  if (listen.empty() || IsLoopback(listen)) {
     return Status::Ok();
   }
-  return Status::Usage(
-      "--listen " + text::Quote(listen) +
-      " is not an address; write an address of this machine, without brackets and port, or "
-      "0.0.0.0 or :: for all of them");
-}
-
-Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
-  if (Status valid = CheckListenAddress(listen);
-      !valid.ok() || listen.empty() || IsLoopback(listen)) {
-    return valid;
-  }
   const std::string flag = "--listen " + text::Quote(listen);
+  if (listen != "0.0.0.0" && listen != "::" &&
+      (!IsHostName(listen) || !PlainHost(listen).empty())) {
+    return Status::Usage(
+        flag +
+        " is not an address; write an address of this machine, without brackets and port, or "
+        "0.0.0.0 or :: for all of them");
+  }
   if ((!cluster.has_keys() || cluster.plain_links) && !cluster.insecure) {
     return Status::Usage(flag +
                          " is not a loopback address, and links without keys are accepted; run "

@@ -8,9 +8,6 @@
 
 namespace cairn::config {
 
-/// Returns kUsage unless `listen` is empty, an address or a host name.
-[[nodiscard]] Status CheckListenAddress(const std::string& listen);
-
 /// Usage if `listen` is no address, or if the cluster file does not allow a node there: the rules for a
 /// host beyond loopback hold for it, too. Empty is always allowed.
 [[nodiscard]] Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen);

@@ -285,18 +285,25 @@ class Image(unittest.TestCase):
         def cairn(*words):
             return run(*containers["cairn"].words([*words, "--timeout", "30"]))
 
-        def up():
+        def copy_files():
             run(
                 *containers["setup"].words(
                     services["setup"]["command"], services["setup"]["entrypoint"]
                 )
             )
+
+        def up():
+            copy_files()
             for node in nodes:
                 containers[node].start(services[node]["command"])
 
-        put, get = (words[5:] for words in documented("docker compose run"))
+        put, get, add, reload = (words[5:] for words in documented("docker compose run --rm cairn"))
         up()
         cairn(*put)
+        run(*containers["cairn"].words(add))
+        copy_files()
+        cairn(*reload)
+        self.assertEqual(cairn(*get, "--key", "app.key"), "green")
         containers["node1"].signal(signal.SIGKILL)
         self.assertEqual(cairn(*get), "green")
         self.assertEqual([containers[node].signal(signal.SIGTERM) for node in nodes[1:]], [0, 0])

@@ -22,6 +22,7 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
   EXPECT_EQ(kind_of("\xef\xbb\xbf\r\n  c2sp.org/tlog-proof@v1\r\n"), FileKind::kProof);
   EXPECT_EQ(kind_of("a warning\ncairnbak\x01"), FileKind::kBackup);
   EXPECT_EQ(kind_of("cairnbak\x01 c2sp.org/tlog-proof@v1"), FileKind::kBackup);
+  EXPECT_EQ(kind_of("Xairnbak\x01 c2sp.org/tlog-proof@v1"), FileKind::kUnknown);
   EXPECT_EQ(kind_of(R"({ "cairn": 1} {"value":"cairnbak"})"), FileKind::kExport);
 }
 

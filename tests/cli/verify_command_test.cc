@@ -9,7 +9,7 @@ namespace cairn::cli {
 namespace {
 
 TEST(VerifyCommandTest, TakesFilesOrOneDirectoryOrTheCluster) {
-  for (const std::string words : {"", "--full", "/ --cluster", "/ /usr"}) {
+  for (const std::string words : {"", "--full", "/ --cluster"}) {
     CLI::App app;
     GlobalOptions global;
     int exit_code = 0;

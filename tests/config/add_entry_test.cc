@@ -23,8 +23,8 @@ class AddEntryTest : public ::testing::Test {
     ASSERT_TRUE(GiveKeys(path_).ok());
   }
   Status Write(NodeId id, const std::string& host) {
-    const Result<NodeAddress> node = PlanNodeEntry(LoadCluster(path_).value(), id, host);
-    return node.ok() ? WriteNodeEntry(path_, node.value(), key_) : node.status();
+    const Result<PlannedEntry> entry = PlanNodeEntry(LoadCluster(path_).value(), id, host);
+    return entry.ok() ? WriteNodeEntry(path_, entry->node, key_) : entry.status();
   }
 
   storage::TempDirectory directory_;

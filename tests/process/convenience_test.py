@@ -46,6 +46,12 @@ class KindsOfFiles(_InTheFolder):
             whole = (self.folder / name).read_bytes()
             (self.folder / "cut").write_bytes(whole[: len(whole) // 2])
             self.cairn("verify", "cut", *self.trust, code=6)
+            (self.folder / "changed").write_bytes(b"X" + whole[1:])
+            self.assertIn("damaged", self.cairn("verify", "changed", *self.trust, code=6).err)
+        # An option that would be ignored must not look like a check that has passed.
+        for words in (("a.receipt", "--key", "other"), ("--cluster",), (self.cluster[1].data,)):
+            self.cairn("verify", *words, *self.trust, code=2)
+        self.assertIn("there is no file", self.cairn("verify", "nothing", *self.trust, code=2).err)
         self.assertIn("--cluster-key", self.cairn("verify", "a.receipt", code=2).err)
 
     def test_a_wrong_file_is_answered_with_the_right_command(self):
@@ -58,8 +64,8 @@ class KindsOfFiles(_InTheFolder):
             (("import", "a.backup", "--out", "new"), 2, "`cairn restore a.backup --out DIR`"),
             (("prove", "show", "a.backup"), 6, "`cairn verify a.backup`"),
             (("backup", "verify", "an.export"), 6, "`cairn import an.export --out DIR`"),
-            (("verify", "my.key"), 1, "is a key file"),
-            (("verify", self.cluster.config), 1, "pass it with --config"),
+            (("verify", "my.key"), 2, "is a key file"),
+            (("verify", self.cluster.config), 2, "pass it with --config"),
             (("status", "--config", "a.receipt"), 2, "`cairn verify a.receipt`"),
         ):
             self.assertIn(advice, self.cairn(*words, code=code).err)
@@ -142,11 +148,15 @@ class WrittenEntries(_InTheFolder):
             ("add", 4, "--host", "db4"),
             ("add", 2, "--host", "127.0.0.4"),
             ("replace", 5, "--host", "127.0.0.4"),
+            ("replace", 1, "--host", "127.0.0.4"),
         ):
             self.cairn("member", *words, code=2)
         self.assertEqual(cluster.config.read_text("utf-8"), before)
 
+        self.assertFalse((cluster.directory / "keys/node5.key").exists())
+
         cluster.kill(2)
+        self.cairn("wait", "--down", 2, "--leader", "--timeout", PATIENCE)
         done = self.cairn("member", "replace", 2, "--host", "127.0.0.2", "--no-wait")
         self.assertIn("keys/node2.key", done.err)
         self.serve(2, "new2")

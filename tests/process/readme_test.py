@@ -109,7 +109,7 @@ class Readme(ProcessTest):
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         self.addCleanup(subprocess.run, [PROGRAM, "dev", "stop"], cwd=home, env=environment, capture_output=True)
         screen = (SESSION.parents[2] / "README.md").read_text("utf-8").split("\nOn Debian")[0]
-        steps = steps_of(screen, "# cairn")
+        steps = steps_of(screen.replace("    …\n", ""), "# cairn")
         self.assertEqual(len(steps), 6)
         for command, expected in steps:
             done = subprocess.run(["bash", "-c", command], cwd=home, env=environment, text=True,

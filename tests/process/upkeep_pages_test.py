@@ -93,6 +93,7 @@ class UpkeepPages(ProcessTest):
     def test_nodes_are_replaced_added_and_removed(self):
         cluster = self.cluster.form()
         cluster.kill(2)
+        self.shell("cairn wait --down 2 --leader")
         for node, heading in (("2", "Replace a machine"), ("4", "Grow")):
             first, *rest = (
                 commands_in("members", heading).replace("192.0.2.", "127.0.0.").splitlines()

@@ -101,6 +101,11 @@ Status New(const KeyWords& words, const Streams& streams) {
   *streams.err << "The key is in " << path << ". ";
   if (words.add) {
     *streams.err << added.value();
+    if (keys::IsNameOfANode(words.name)) {
+      *streams.err << "Then install the key as keys/" << words.name
+                   << ".key, restart the node, and run `cairn member update " << words.name.back()
+                   << "`.\n";
+    }
     return Status::Ok();
   }
   if (keys::IsNameOfANode(words.name)) {

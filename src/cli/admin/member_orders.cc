@@ -1,5 +1,7 @@
 #include "cli/admin/member_orders.h"
 
+#include <unistd.h>
+
 #include <optional>
 #include <utility>
 #include <vector>
@@ -15,12 +17,7 @@ using MemberKind = client::MemberOrder::Kind;
 
 /// Without the cluster's key, the new node would try to form a cluster of its own. `writes_key`: the command
 /// will add a missing key to the file.
-Status CheckFileOfJoiner(client::Client* client, bool writes_key) {
-  const config::Cluster& file = client->cluster();
-  client::Roll roll;
-  if (Status status = client::AwaitRoll(*client, &roll); !status.ok()) {
-    return status;
-  }
+Status CheckKeyOfFile(const config::Cluster& file, const client::Roll& roll, bool writes_key) {
   if (file.cluster_key.empty() && writes_key) {
     return roll.cluster_key.empty()
                ? Status::Unavailable("the cluster has no key yet: try again in a moment")
@@ -39,10 +36,47 @@ Status CheckFileOfJoiner(client::Client* client, bool writes_key) {
                                  " has a different one: check its addresses, or correct its `key`");
 }
 
+Status CheckFileOfJoiner(client::Client* client) {
+  client::Roll roll;
+  const Status status = client::AwaitRoll(*client, &roll);
+  return status.ok() ? CheckKeyOfFile(client->cluster(), roll, false) : status;
+}
+
+Result<config::PlannedEntry> PlanEntryAtHost(client::Client* client,
+                                             const client::MemberOrder& order,
+                                             const std::string& host) {
+  client::Roll roll;
+  Status status = client::AwaitRoll(*client, &roll);
+  status = status.ok() ? CheckKeyOfFile(client->cluster(), roll, true) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  const client::MemberState* const state = roll.Find(order.node);
+  if (order.kind == MemberKind::kReplace && state != nullptr && state->connected &&
+      state->member.address.host != host) {
+    return Status::Usage("node " + std::to_string(order.node) + " is still running at " +
+                         state->member.address.host +
+                         "; stop it first, or add the new machine under a free id");
+  }
+  return config::PlanNodeEntry(client->cluster(), order.node, host);
+}
+
+/// Deletes a key that was created for an order which the cluster has refused. Returns advice about an older key.
+std::string DiscardPlannedEntry(const config::Cluster& file, const config::PlannedEntry& entry) {
+  const std::string path = config::KeyFileOfNode(file, entry.node.id);
+  if (entry.has_new_key) {
+    ::unlink(path.c_str());
+    return "";
+  }
+  return entry.node.key && file.Find(entry.node.id) == nullptr
+             ? ". The key came from " + path + ": delete that file to create a new key"
+             : "";
+}
+
 /// Sets `entry` if the cluster file needs that entry once the chain has recorded the order.
 Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kind,
                                           const MemberWords& words,
-                                          std::optional<config::NodeAddress>* entry) {
+                                          std::optional<config::PlannedEntry>* entry) {
   if (Status status = client::CheckMemberId(words.node); !status.ok()) {
     return status;
   }
@@ -54,15 +88,13 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
     return order;
   }
   if (!words.host.empty()) {
-    const Status fits = CheckFileOfJoiner(client, true);
-    const Result<config::NodeAddress> planned =
-        fits.ok() ? config::PlanNodeEntry(client->cluster(), order.node, words.host) : fits;
+    const Result<config::PlannedEntry> planned = PlanEntryAtHost(client, order, words.host);
     if (!planned.ok()) {
       return planned.status();
     }
     *entry = planned.value();
-    order.address = config::MemberOf(planned.value()).address;
-    if (!config::MayServeHttp(planned.value(), client->cluster())) {
+    order.address = config::MemberOf(planned->node).address;
+    if (!config::MayServeHttp(planned->node, client->cluster())) {
       order.address.http_port = order.address.etcd_port = 0;
     }
     return order;
@@ -75,22 +107,24 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
                          (kind == MemberKind::kUpdate ? "" : ", or pass --host HOST"));
   }
   order.address = config::MemberOf(*listed).address;
-  if (Status status = kind == MemberKind::kAdd ? CheckFileOfJoiner(client, false) : Status::Ok();
+  if (Status status = kind == MemberKind::kAdd ? CheckFileOfJoiner(client) : Status::Ok();
       !status.ok()) {
     return status;
   }
   return order;
 }
 
-Status WritePlannedEntry(const config::Cluster& file, const config::NodeAddress& entry,
+Status WritePlannedEntry(const config::Cluster& file, const config::PlannedEntry& entry,
                          const std::string& cluster_key,
                          const std::function<void(const std::string&)>& report) {
-  Status status = config::WriteNodeEntry(file.path, entry,
+  const config::NodeAddress& node = entry.node;
+  Status status = config::WriteNodeEntry(file.path, node,
                                          file.cluster_key.empty() ? cluster_key : file.cluster_key);
+  const std::string key_file =
+      (entry.has_new_key ? "the new key " : "") + config::KeyFileOfNode(file, node.id);
   if (status.ok()) {
-    report("wrote node " + std::to_string(entry.id) + " and the cluster key into " + file.path +
-           (entry.key ? "; its machine needs that file and " + config::KeyFileOfNode(file, entry.id)
-                      : ""));
+    report("wrote node " + std::to_string(node.id) + " and the cluster key into " + file.path +
+           (node.key ? "; its machine needs that file and " + key_file : ""));
   }
   return status;
 }
@@ -162,7 +196,7 @@ OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
                                const MemberWords& words,
                                const std::function<void(const std::string&)>& say,
                                const std::function<bool()>& goes_on) {
-  std::optional<config::NodeAddress> entry;
+  std::optional<config::PlannedEntry> entry;
   const Result<client::MemberOrder> order = MemberOrderOf(client, verb.kind, words, &entry);
   if (!order.ok()) {
     return {.result = client::Failed(order.status().code(),
@@ -173,6 +207,7 @@ OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
   const auto advise = [&](const client::Roll& roll) {
     if (entry) {
       written = WritePlannedEntry(client->cluster(), *entry, roll.cluster_key, say);
+      entry.reset();
     }
     if (!written.ok()) {
       return;
@@ -184,6 +219,9 @@ OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
   const auto waits = [&] { return written.ok() && (!goes_on || goes_on()); };
   client::ChangeOutcome done = client::ChangeMembers(
       *client, order.value(), {.progress = say, .recorded = advise, .goes_on = waits});
+  if (entry && !done.result.ok() && done.result.code != Code::kUnknownOutcome) {
+    done.result.message += DiscardPlannedEntry(client->cluster(), *entry);
+  }
   if (!written.ok()) {
     done.result = client::Failed(
         Code::kUnknownOutcome,

@@ -176,11 +176,10 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
       ->type_name("N");
   dev->add_option("--port", command->port, "the port of the page (default: 8000, or a free one)")
       ->type_name("PORT");
-  dev->add_option(
-         "--listen", command->listen,
-         "open the page, HTTP and etcd's API on this address, such as 0.0.0.0 in a container; "
-         "this exposes them even without keys (default: 127.0.0.1)")
-      ->type_name("ADDRESS");
+  dev->add_option("--listen", command->listen,
+                  "where the page, HTTP and etcd's API listen; 0.0.0.0 is for a container, and "
+                  "exposes them even without keys (default: 127.0.0.1)")
+      ->check(CLI::IsMember({"127.0.0.1", "0.0.0.0"}));
   dev->add_flag("--free-ports", command->free_ports,
                 "give a new cluster and the page free ports, so that several can run side by side");
   CLI::Option* background =

@@ -11,7 +11,6 @@
 #include "client/link/acquaintance.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
-#include "config/listen.h"
 #include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
 
@@ -42,9 +41,6 @@ text::Json DevJsonOf(const DevSite& site, const config::Cluster& file) {
 }  // namespace
 
 Status PrepareDevSite(const DevCommand& command, DevSite* site) {
-  if (Status status = config::CheckListenAddress(command.listen); !status.ok()) {
-    return status;
-  }
   site->listen = command.listen;
   const bool free_ports = command.free_ports || command.background;
   site->folder = storage::AbsolutePath(command.directory);
