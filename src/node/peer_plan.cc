@@ -67,10 +67,7 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
   // Only a node's own entry is known to be true. An update from a stale file would undo a move.
   const std::string advice =
       id == self ? fmt::format("`cairn member update {}` with its file records that", id)
-                 : fmt::format(
-                       "if you changed the file on purpose, run `cairn member update {}`; if the "
-                       "file is out of date, {}",
-                       id, kRenewFile);
+                 : fmt::format("if the file is out of date, {}", kRenewFile);
   const std::string ours = PlaceText(listed.address);
   if (const std::string theirs = PlaceText(member.address); ours != theirs) {
     sentences->push_back(fmt::format("node {} {} {}, and the chain knows it at {}: {}", id,
