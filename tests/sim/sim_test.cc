@@ -34,6 +34,7 @@ TEST(SimTest, TheRulesHoldUnderEverySeedAndEverySituationIsMet) {
   // About one seed in 2,000 replaces a lost block by a later base. If a change of timing moves that
   // situation, find another seed for it in the report of build/cairn-sim.
   std::vector<std::uint64_t> seeds{67536};
+  seeds.push_back(37199);  // A wiped node abandons a checkpoint that was agreed before a restore.
   for (std::uint64_t seed = 2; seed <= 400; ++seed) {
     seeds.push_back(seed);
   }

@@ -173,7 +173,9 @@ void World::Discard(NodeId id, Slot slot) {
     std::set<NodeId>& holders = pruning_.holders[file->base.digest];
     holders.erase(id);
     // No leader has counted a file that the driver has not reported, so a quorum must remain without it.
-    const bool is_spare = is_unreported && roll().IsQuorumSince(slot, holders);
+    // If the file was agreed before a restore, that quorum was lost with its era (Pruning::IsOrphan).
+    const bool is_orphan = AgreesOn(std::span(invariants_.chain()).first(closing()), file->base);
+    const bool is_spare = is_unreported && (is_orphan || roll().IsQuorumSince(slot, holders));
     if (!is_spare && AgreesOn(invariants_.chain(), file->base)) {
       Fail("P2: " + NodeInWords(id) + " deletes the newest agreed checkpoint");
     }
