@@ -93,6 +93,7 @@ class BackupTimer(ProcessTest):
         cluster.form()
         # Some editors leave out the last newline.
         cluster.config.write_text(cluster.config.read_text("utf-8").rstrip(), "utf-8")
+        self.follow("Scheduled backups", "keys new")
         self.follow("Scheduled backups", "/etc/cairn/keys")
         self.assertEqual(cluster.cairn("keys", "reload").code, 0)
 

@@ -92,14 +92,16 @@ class Migration(Sample, ProcessTest):
         self.assertEqual(list(cluster.directory.glob("node?/quarantine/*")), [])
 
     def test_a_node_needs_no_peer_and_keeps_its_index_of_versions(self):
-        tables = list(self.node.data.glob("versions/*.sst"))
-        self.assertTrue(tables)
+        # The node may compact the tables, but a rebuilt database has another identity.
+        self.assertTrue(list(self.node.data.glob("versions/*.sst")))
+        identity = self.node.data / "versions/IDENTITY"
+        before = identity.read_bytes()
         self.node.start()
         self.node.says("listens on")
         self.assert_has_all_values(self.node)
         (past,) = (each for each in self.recorded["answers"] if "--at" in each["words"])
         self.assert_answer(past, "--stale", "--node", "1")
-        self.assertEqual([table for table in tables if not table.exists()], [])
+        self.assertEqual(identity.read_bytes(), before)
 
     def test_a_node_fetches_the_blocks_of_a_damaged_file_from_its_peers(self):
         """The peers have migrated before, as in a rolling upgrade."""
