@@ -142,7 +142,6 @@ class Container:
             "--mount",
             "--pid",
             "--fork",
-            "--kill-child",
             "sh",
             "-ec",
             ENTER,
@@ -164,7 +163,7 @@ class Container:
             self.process = subprocess.Popen(
                 self.words(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
-        self.case.end_later(self.process)
+        self.case.addCleanup(lambda: self.process.poll() is None and self.signal(signal.SIGKILL))
 
     def signal(self, number):
         """Signals process 1 of the container, and returns its exit code."""

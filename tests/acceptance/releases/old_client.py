@@ -106,14 +106,19 @@ class OldClient:
         self.old("del", key)
 
     def receipts(self):
-        """Each program makes one, and verifies both."""
+        """Each release makes one. The old release refuses a receipt that has an outcome."""
         key = self.old("key").text.strip()
         files = [self.cluster.directory / f"{self.name}.{kind}" for kind in ("old", "new")]
         for verb, file in zip((self.old, self.new), files):
             verb("receipt", "--of", self.name, "-o", file, *self.accepted)
-        for kind in ("old", "new"):
-            self.cluster.ok("prove", "verify", *files, "--cluster-key", key, "--key", self.name,
-                            *self.accepted, kind=kind)
+        checks = ("--cluster-key", key, "--key", self.name, *self.accepted)
+        newer = self.cluster.ok("prove", "verify", *files, *checks, "--json", kind="new").lines[1]
+        self.cluster.ok("prove", "verify", files[0], *checks, kind="old")
+        done = self.cluster.cairn("prove", "verify", files[1], *checks, kind="old")
+        if newer["outcome"] is None:
+            assert done.code == 0, done
+        else:
+            assert done.code == 6 and "use a newer one" in done.err, done
 
     def chain_and_status(self):
         """It sees every block that is kept; requests that it can't read are hidden in theirs."""
