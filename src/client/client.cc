@@ -92,12 +92,22 @@ ops::Terms Client::PatientTerms() const {
 
 OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, NodeId node) {
   OperationResult last;
+  const NodeId preferred = options_.preferred;
+  NodeId first = preferred;
   for (;;) {
     const Micros now = environment_.now();
     const ops::Step step = op.Next(now);
     switch (step.kind) {
       case ops::Step::Kind::kCall:
+        // A retry starts at the next node. Otherwise slow nodes could use up every timeout before the
+        // only node that serves is asked.
+        if (last.code == Code::kUnavailable && !options_.only_preferred) {
+          const auto next = links_.upper_bound(first);
+          first = (next == links_.end() ? links_.begin() : next)->first;
+        }
+        options_.preferred = first;
         last = Execute(step.call, node);
+        options_.preferred = preferred;
         if (last.ok() && std::holds_alternative<api::RangeCall>(*step.call)) {
           op.Take(std::exchange(last.range, {}));
         } else {

@@ -35,6 +35,7 @@ TEST(SimTest, TheRulesHoldUnderEverySeedAndEverySituationIsMet) {
   // situation, find another seed for it in the report of build/cairn-sim.
   std::vector<std::uint64_t> seeds{67536};
   seeds.push_back(37199);  // A wiped node abandons a checkpoint that was agreed before a restore.
+  seeds.push_back(98690);  // Four empty nodes delay a client that must find the only member.
   for (std::uint64_t seed = 2; seed <= 400; ++seed) {
     seeds.push_back(seed);
   }
