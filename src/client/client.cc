@@ -43,13 +43,6 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
   }
 }
 
-/// Whether the node runs at another address than the table has for it. Its successor may run there.
-bool RunsElsewhere(const api::StatusReport& report, const Member& member) {
-  const MemberAddress& runs = report.listens;
-  return !runs.host.empty() &&
-         (runs.host != member.address.host || runs.client_port != member.address.client_port);
-}
-
 }  // namespace
 
 Client::Client(config::Cluster cluster, Options options, Environment environment)
@@ -92,22 +85,20 @@ ops::Terms Client::PatientTerms() const {
 
 OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, NodeId node) {
   OperationResult last;
-  const NodeId preferred = options_.preferred;
-  NodeId first = preferred;
+  NodeId first = options_.preferred;
   for (;;) {
     const Micros now = environment_.now();
     const ops::Step step = op.Next(now);
     switch (step.kind) {
       case ops::Step::Kind::kCall:
-        // A retry starts at the next node. Otherwise slow nodes could use up every timeout before the
-        // only node that serves is asked.
+        // A retry starts at the next node, so that slow nodes can't hide the only one that serves.
         if (last.code == Code::kUnavailable && !options_.only_preferred) {
           const auto next = links_.upper_bound(first);
           first = (next == links_.end() ? links_.begin() : next)->first;
         }
-        options_.preferred = first;
+        std::swap(options_.preferred, first);
         last = Execute(step.call, node);
-        options_.preferred = preferred;
+        std::swap(options_.preferred, first);
         if (last.ok() && std::holds_alternative<api::RangeCall>(*step.call)) {
           op.Take(std::exchange(last.range, {}));
         } else {

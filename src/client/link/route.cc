@@ -56,6 +56,12 @@ void DropWaitingCalls(Links* links) {
   }
 }
 
+bool RunsElsewhere(const api::StatusReport& report, const Member& member) {
+  const MemberAddress& runs = report.listens;
+  return !runs.host.empty() &&
+         (runs.host != member.address.host || runs.client_port != member.address.client_port);
+}
+
 Route::Route(const Options& options, const Links* links, const ClusterView* view)
     : preferred_(options.preferred),
       only_(options.only_preferred ? options.preferred : 0),

@@ -25,6 +25,9 @@ void DropWaitingCalls(Links* links);
 /// to them stay valid. Requires: the view has a file.
 void FollowMembers(const Environment* environment, ClusterView* view, Links* links);
 
+/// Whether the node runs at another address than the table has for it. Its successor may run there.
+[[nodiscard]] bool RunsElsewhere(const api::StatusReport& report, const Member& member);
+
 class Route {
  public:
   /// The pointers are not owned. Requires: there is at least one link.
