@@ -23,7 +23,8 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PROGRAM = "clang-tidy-19"
+# Older versions also match all code in system headers, which takes six times as long.
+PROGRAM = "clang-tidy-22"
 FLAG = re.compile(r"-[DI]\S+|-isystem \S+|-W\S+")
 QUOTED = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 

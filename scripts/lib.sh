@@ -20,7 +20,7 @@ test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch proc
   strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db libfaketime
   python3-cryptography nodejs)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
-sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-19)
+sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-22)
 
 # How to see on a system without apt that a package is there: a header, or a program.
 declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
@@ -32,7 +32,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
   [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
   [libboost-dev]=boost/beast.hpp
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
-  [clang-tidy-19]=clang-tidy-19 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
+  [clang-tidy-22]=clang-tidy-22 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
   [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man

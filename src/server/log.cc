@@ -12,8 +12,8 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <deque>
 #include <filesystem>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -37,7 +37,7 @@ std::string drawn;
 // Lines. They tell the page how a node came back.
 constexpr std::size_t kMostRecent = 200;
 std::mutex recent_mutex;
-std::deque<door::LogLine> recent;
+std::list<door::LogLine> recent;
 
 void Remember(const spdlog::details::log_msg& message) {
   using std::chrono::duration_cast;

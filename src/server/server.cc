@@ -215,7 +215,7 @@ class SignalsDuringStart {
 /// Where `cairn dev` serves the page, if it has started this process.
 std::uint16_t DevPort() {
   const char* const port = std::getenv(kDevPort);
-  return port == nullptr ? 0 : static_cast<std::uint16_t>(std::atoi(port));
+  return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
 }
 
 std::string DevListen() {

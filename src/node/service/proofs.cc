@@ -211,8 +211,11 @@ bool Proofs::AddStatement(Waiting& waiting, Micros now) {
   if (proof.request && proof.statement && proof.statement->body.size() > kMaxOutcomeBytes) {
     proof.statement.reset();
   }
-  ReplyWith(waiting,
-            status.ok() || proof.request ? Result<chain::Proof>(std::move(proof)) : status);
+  if (status.ok() || proof.request) {
+    ReplyWith(waiting, std::move(proof));
+  } else {
+    ReplyWith(waiting, status);
+  }
   return true;
 }
 

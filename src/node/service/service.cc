@@ -290,8 +290,9 @@ std::size_t Service::ServeBackup(door::InboundCall& call) {
   }
   const Micros began = system::ThreadTime();
   Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body), now);
-  door_->Reply(call.address,
-               part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status()));
+  const api::ReplyBody reply =
+      part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status());
+  door_->Reply(call.address, reply);
   backup_pace_.Took(system::ThreadTime() - began, machine().applied(), now);
   return kMaxCatchUpBytes;
 }
