@@ -1,5 +1,8 @@
 #include "cli/verify_command.h"
 
+#include <unistd.h>
+
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -47,8 +50,11 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     words.trust.cluster_key = file->cluster_key;
   }
   const std::string& first = words.paths.front();
-  const FileKind kind = KindOfFile(first);
   std::error_code error;
+  if (std::filesystem::is_regular_file(first, error) && ::access(first.c_str(), R_OK) != 0) {
+    return refuse(Status::Other("can't read " + first + ": " + storage::ErrnoText(errno)));
+  }
+  const FileKind kind = KindOfFile(first);
   if (kind == FileKind::kProof) {
     return VerifyProofFiles(words.paths, words.trust, global.json, context.streams);
   }

@@ -8,13 +8,11 @@ import shlex
 import shutil
 
 from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn
+from cluster import PATIENCE, PROGRAM, UNPRIVILEGED, clean_environment, run_cairn
 from manual_test import ROOT, page
 from upkeep_pages_test import commands_in
 
 UNIT = ROOT / "data/systemd/cairn-backup.service"
-# Without these capabilities, root obeys the modes of files as the service's user does.
-UNPRIVILEGED = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
 
 
 class BackupTimer(ProcessTest):
@@ -67,7 +65,7 @@ class BackupTimer(ProcessTest):
                 folder.mkdir()
                 shutil.copy(source, folder / name)
                 self.key.chmod(0)
-            wrap = UNPRIVILEGED if os.geteuid() == 0 else ()
+            wrap = UNPRIVILEGED
         done = self.shell(re.search(r"(?m)^ExecStart=(.*)", unit)[1], wrap,
                           **variables | overrides)
         self.assertEqual(done.code, code, done)

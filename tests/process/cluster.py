@@ -31,6 +31,8 @@ PATIENCE = 60
 # Seconds, for commands without --timeout. It is below PATIENCE, so that a command reports its own
 # failure before the harness kills it.
 COMMAND_TIMEOUT = 50
+# A prefix for a command, with which root obeys the modes of files as other users do.
+UNPRIVILEGED = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] * (os.geteuid() == 0)
 TAIL_LINES = 25
 TOO_LATE_TO_LEAD = "did not take over in time"
 

@@ -5,7 +5,7 @@ import secrets
 import subprocess
 
 from case import ProcessTest
-from cluster import PROGRAM, clean_environment, wait_until
+from cluster import PROGRAM, UNPRIVILEGED, clean_environment, wait_until
 from rot import flip
 
 
@@ -24,6 +24,14 @@ class VerifyDirectory(ProcessTest):
             self.assertEqual(done.code, 6, (part, done))
             self.assertIn(str(head), done.err)
             head.write_bytes(sound)
+
+    def test_a_file_without_read_permission_is_not_reported_as_damaged(self):
+        cluster = self.make_cluster(1)
+        file = cluster.directory / "receipt"
+        file.touch(mode=0)
+        done = cluster.cairn("verify", file, wrap=UNPRIVILEGED)
+        self.assertEqual(done.code, 1, done)
+        self.assertIn("Permission denied", done.err)
 
     def test_it_needs_less_memory_than_the_store_has_bytes_and_leaves_nothing_behind(self):
         cluster = self.make_cluster(1).form()
