@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Feeds every decoder (tests/fuzz/targets.cc) with mutated bytes, under the address and
-# undefined-behaviour sanitizers, and prints how many inputs each has survived.
+# undefined-behaviour sanitizers, and prints how many inputs each has survived, and its coverage.
 #
 #   scripts/fuzz.sh [MINUTES [TARGET ...]]     for each target (default: 1); one target for each core
 #
@@ -35,8 +35,9 @@ fuzz() {
     echo "$target: BROKEN, see $log; the input is in tests/fuzz/found"
     return 1
   fi
-  printf '%-14s %12s inputs, none broke it\n' "$target" \
-    "$(sed -n 's/stat::number_of_executed_units: *//p' "$log")"
+  printf '%-14s %12s inputs, %5s edges covered, none broke it\n' "$target" \
+    "$(sed -n 's/stat::number_of_executed_units: *//p' "$log")" \
+    "$(sed -n 's/.*DONE *cov: \([0-9]*\).*/\1/p' "$log")"
 }
 export -f fuzz
 export program minutes

@@ -90,13 +90,17 @@ target_compile_definitions(cairn_scenarios_test PRIVATE
                            CAIRN_SCENARIO_CASES="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/cases")
 
 # The fuzzers: scripts/fuzz.sh.
-cairn_test(fuzz cairn_offline cairn_door)
+cairn_test(fuzz cairn_cli)
 target_compile_definitions(cairn_fuzz_test PRIVATE
                            CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
 if(CAIRN_SANITIZE MATCHES "fuzzer")
-  add_executable(cairn-fuzz EXCLUDE_FROM_ALL fuzz/fuzz_main.cc fuzz/targets.cc)
+  # Single sources of the upper libraries, which would double the build time as a whole.
+  set(parsers cli/data/export_reader.cc cli/data/transaction_input.cc terminal/command_line.cc)
+  list(TRANSFORM parsers PREPEND ${PROJECT_SOURCE_DIR}/src/)
+  add_executable(cairn-fuzz EXCLUDE_FROM_ALL fuzz/fuzz_main.cc fuzz/targets.cc fuzz/stored_targets.cc
+                 fuzz/text_targets.cc ${parsers})
   target_include_directories(cairn-fuzz PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(cairn-fuzz PRIVATE cairn_offline cairn_door)
+  target_link_libraries(cairn-fuzz PRIVATE cairn_offline cairn_door cairn_client)
   target_link_options(cairn-fuzz PRIVATE -fsanitize=fuzzer)
   set_target_properties(cairn-fuzz PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()

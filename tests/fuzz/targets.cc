@@ -1,9 +1,5 @@
 #include "tests/fuzz/targets.h"
 
-#include <fcntl.h>
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <future>
@@ -16,10 +12,13 @@
 #include "chain/sha256.h"
 #include "checkpoint/index_parser.h"
 #include "common/check.h"
-#include "config/cluster.h"
+#include "door/certified_name.h"
 #include "door/etcd/message_json.h"
+#include "door/etcd/message_wire.h"
+#include "door/http/guard.h"
+#include "door/http/parameters.h"
 #include "door/native/zmtp/zmtp.h"
-#include "keys/key_file.h"
+#include "keys/key.h"
 #include "kv/store.h"
 #include "net/grpc/call.h"
 #include "net/http/http1.h"
@@ -28,13 +27,13 @@
 #include "offline/import_rows.h"
 #include "offline/import_snapshot.h"
 #include "proto/etcd/etcd.pb.h"
-#include "storage/directory/identity.h"
-#include "storage/ledger/schema.h"
 #include "tests/backup/backup_stage.h"
 #include "tests/bolt/snapshot_sample.h"
 #include "tests/chain/proof_stage.h"
 #include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/fuzz/curve_client.h"
+#include "tests/fuzz/stored_targets.h"
+#include "tests/fuzz/text_targets.h"
 #include "tests/net/random_messages.h"
 #include "tests/offline/export_sample.h"
 
@@ -181,6 +180,7 @@ void Blocks(std::string_view bytes) {
   if (const Result<BlockPtr> block = chain::DecodeBlock(bytes); block.ok()) {
     CAIRN_CHECK(block.value()->encoded == bytes, "a block has one encoding");
   }
+  (void)chain::DecodeMasked(bytes);
   if (const Result<Request> request = chain::DecodeRecord(bytes); request.ok()) {
     Writer again;
     chain::AppendRecord(again, request.value(), request->value);
@@ -192,7 +192,9 @@ std::vector<std::string> BlockSamples(std::uint64_t seed) {
   const Request request = random.AnyRequest();
   Writer record;
   chain::AppendRecord(record, request, request.value);
-  return {random.Chain(1).front()->encoded, record.Take()};
+  const BlockPtr block = random.Chain(1).front();
+  const BlockPtr masked = chain::Mask(block, [](const Request& one) { return one.own_leases; });
+  return {block->encoded, masked->encoded, record.Take()};
 }
 
 void Transactions(std::string_view bytes) {
@@ -226,6 +228,9 @@ void Proofs(std::string_view bytes) {
   }
   if (const Result<chain::Note> note = chain::ParseNote(bytes); note.ok()) {
     CAIRN_CHECK(chain::FormatNote(note.value()) == bytes, "a note has one encoding");
+    for (const chain::NoteSignature& signature : note->signatures) {
+      (void)chain::CheckSignatureForm(signature);
+    }
   }
   if (const Result<chain::Statement> statement = chain::DecodeStatement(bytes); statement.ok()) {
     CAIRN_CHECK(chain::EncodeStatement(statement.value()) == bytes, "a statement has one encoding");
@@ -262,6 +267,7 @@ void Backups(std::string_view bytes) {
     while (item.ok() && !std::holds_alternative<backup::End>(item.value())) {
       item = reader.Next();
     }
+    (void)backup::ReadFileStart(backup::SourceOf("fuzz", file));
     const auto end = backup::ReadFileEnd(backup::SourceOf("fuzz", file), [](std::uint64_t) {});
     CAIRN_CHECK(!item.ok() || (end.ok() &&
                                (end->start.is_archive || end->hash == reader.summary().last->hash)),
@@ -349,6 +355,7 @@ void ReadCheckpoint(const checkpoint::FileReader& file) {
   (void)checkpoint::LoadTable(file, &table);
   (void)checkpoint::ReadRevision(file);
   (void)checkpoint::ReadBlocks(file);
+  (void)checkpoint::ReadBlock(file, 12);
   (void)checkpoint::ScanTiles(file, [](const checkpoint::Tile&) { return true; });
   (void)checkpoint::LevelsOf(file)(0, 3, 128);
   (void)file.Find("kleased");
@@ -377,39 +384,6 @@ std::vector<std::string> CheckpointSamples(std::uint64_t seed) {
   const std::string file = checkpoint::CheckpointStage(12, seed % 100).File();
   const checkpoint::FileReader reader = checkpoint::FileReader::Of(file).value();
   return {file, reader.index()->bytes(), reader.ReadPart(0).value()};
-}
-
-/// What a disk returns.
-void Records(std::string_view bytes) {
-  (void)storage::DecodeHead(bytes);
-  (void)storage::DecodeHoles(bytes);
-  (void)storage::ParseIdentity(bytes, "identity");
-}
-std::vector<std::string> RecordSamples(std::uint64_t seed) {
-  RandomMessages random(seed);
-  storage::Identity identity;
-  identity.cluster = random.AnyHash();
-  identity.node = random.Node();
-  identity.incarnation = random.Wide();
-  return {storage::FormatIdentity(identity), random.Bytes(200)};
-}
-
-/// Files that people write. They are read by path.
-void Files(std::string_view bytes) {
-  static const int file = ::memfd_create("fuzz", MFD_CLOEXEC);
-  static const std::string path = "/proc/self/fd/" + std::to_string(file);
-  CAIRN_CHECK(::ftruncate(file, 0) == 0 && ::pwrite(file, bytes.data(), bytes.size(), 0) ==
-                                               static_cast<ssize_t>(bytes.size()),
-              "memory can be written");
-  (void)config::LoadCluster(path);
-}
-std::vector<std::string> FileSamples(std::uint64_t seed) {
-  const std::string key = keys::NewLinkKeys().public_key.Text();
-  return {"[cluster]\nname = \"x\"\nallow_faults = true\n[[node]]\nid = " +
-          std::to_string(seed % 9 + 1) +
-          "\nhost = \"127.0.0.1\"\nclient_port = 5001\npeer_port = 5101\nkey = \"" + key +
-          "\"\n[[client]]\nname = \"c\"\nkey = \"" + keys::NewLinkKeys().public_key.Text() +
-          "\"\nrole = \"reader\"\nprefixes = [\"a/\"]\n"};
 }
 
 /// Sends each message back.
@@ -477,10 +451,41 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
           frame(0, 1, 1, message) + frame(6, 0, 0, "12345678") + frame(1, 5, 3, head)};
 }
 
+/// The body of an etcd call, as Protobuf and as JSON documents.
+void EtcdMessages(std::string_view bytes) {
+  etcdserverpb::TxnRequest message;
+  (void)door::etcd::ReadMessage(bytes, &message);
+  for (const std::string_view document : door::etcd::SplitDocuments(bytes)) {
+    etcdserverpb::WatchRequest watch;
+    (void)door::etcd::FromJson(document, &watch);
+  }
+}
+std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {
+  etcdserverpb::TxnRequest message;
+  message.add_compare()->set_key("a");
+  message.add_success()->mutable_request_txn()->add_failure()->mutable_request_put()->set_value(
+      std::to_string(seed));
+  return {message.SerializeAsString(),
+          R"({"create_request":{"key":"YQ==","filters":["NOPUT"]}} {"progress_request":{}})"};
+}
+
+/// Everything that the HTTP door reads from a request's target and headers.
+void ReadHttpHead(net::http::Request request) {
+  const door::HttpRealm realm{.sites = {{.host = "a", .port = 80, .urls = {"https://b/c"}}},
+                              .port = 80};
+  std::shared_ptr<const api::Caller> caller;
+  (void)door::Intercept(request, realm, {}, &caller);
+  (void)door::CheckParameters(request, {"a", "revision"});
+  (void)door::ConditionsOf(request, "key");
+  request.peer = std::make_shared<net::http::Peer>();
+  (void)door::CertifiedName(request);
+}
+
 /// An HTTP/1.1 connection whose requests hold the JSON of an etcd client.
 void Http(std::string_view bytes) {
   net::http::Loop loop;
   const auto serve = [](const net::http::ExchangePtr& exchange) {
+    ReadHttpHead(exchange->request());
     etcdserverpb::TxnRequest message;
     (void)door::etcd::FromJson(exchange->request().body, &message);
     exchange->Send({.body = door::etcd::ToJson(message)});
@@ -496,11 +501,12 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "abc\r\n"
       "Connection: close\r\nExpect: 100-continue\r\nContent-Length: " +
           std::to_string(body.size()) + "\r\n\r\n" + body,
-      "PUT http://a/b HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
+      "PUT http://a/b?revision=3 HTTP/1.1\r\nHost: a\r\nIf-Match: *\r\n"
+      "Sec-Fetch-Site: none\r\nTransfer-Encoding: chunked\r\n\r\n"
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 16> kTargets = {{
+constexpr std::array<Target, 22> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -515,8 +521,14 @@ constexpr std::array<Target, 16> kTargets = {{
     {"checkpoints", Checkpoints, CheckpointSamples},
     {"grpc", Grpc, GrpcSamples},
     {"http", Http, HttpSamples},
+    {"etcd-messages", EtcdMessages, EtcdMessageSamples},
     {"records", Records, RecordSamples},
-    {"cluster-file", Files, FileSamples},
+    {"guard", GuardSlots, GuardSamples},
+    {"requests", AppliedRequests, RequestSamples},
+    {"cluster-file", ClusterFiles, ClusterFileSamples},
+    {"key-file", KeyFiles, KeyFileSamples},
+    {"commands", Commands, CommandSamples},
+    {"arguments", Arguments, ArgumentSamples},
 }};
 
 }  // namespace

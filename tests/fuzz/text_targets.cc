@@ -1,0 +1,137 @@
+#include "tests/fuzz/text_targets.h"
+
+#include "api/trace.h"
+#include "chain/recovery.h"
+#include "cli/data/export_reader.h"
+#include "cli/data/transaction_input.h"
+#include "client/retention.h"
+#include "config/cluster.h"
+#include "config/host.h"
+#include "door/etcd/peer_url.h"
+#include "json/lease_id.h"
+#include "json/transaction_json.h"
+#include "keys/key_file.h"
+#include "keys/pem.h"
+#include "net/grpc/framing.h"
+#include "terminal/command_line.h"
+#include "tests/fuzz/memory_file.h"
+#include "tests/offline/export_sample.h"
+#include "text/duration.h"
+#include "text/json_input.h"
+#include "text/lines.h"
+#include "text/packed.h"
+#include "text/text.h"
+#include "text/time_input.h"
+
+namespace cairn::fuzz {
+namespace {
+
+void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
+  std::size_t wrong_at = 0;
+  if (const auto command = terminal::ParseCommandLine(line.text, &wrong_at); command.ok()) {
+    (void)terminal::ParseNodeIds(command->arguments);
+    (void)api::ParseTraceKinds(command->arguments);
+  }
+  (void)terminal::ParseWords(line.text, &wrong_at);
+  (void)cli::ParseOperation(line, cli::SecondKey::kIsMistake);
+  if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
+    text::Json document = std::move(parsed).value();
+    (void)exports->Translate(&document);
+    (void)json::ReadTransaction(document);
+  }
+}
+
+}  // namespace
+
+void ClusterFiles(std::string_view bytes) { (void)config::LoadCluster(FileWith(bytes)); }
+
+std::vector<std::string> ClusterFileSamples(std::uint64_t seed) {
+  const std::string key = keys::NewLinkKeys().public_key.Text();
+  return {"[cluster]\nname = \"x\"\nallow_faults = true\n[[node]]\nid = " +
+          std::to_string(seed % 9 + 1) +
+          "\nhost = \"127.0.0.1\"\nclient_port = 5001\npeer_port = 5101\nkey = \"" + key +
+          "\"\n[[client]]\nname = \"c\"\nkey = \"" + keys::NewLinkKeys().public_key.Text() +
+          "\"\nrole = \"reader\"\nprefixes = [\"a/\"]\n"};
+}
+
+void KeyFiles(std::string_view bytes) {
+  (void)keys::LoadKeyFile(FileWith(bytes));
+  (void)keys::SplitPem(bytes);
+}
+
+std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
+  const keys::KeyFile file = keys::NewKeyFile("node" + std::to_string(seed));
+  const std::string key = "cairn-key 1\nname " + file.name + "\nlink-public " +
+                          file.link.public_key.Text() + "\nlink-secret " +
+                          text::Base64(ViewOf(file.link.secret.bytes)) + "\nsigning-public " +
+                          file.signing_public.Text() + "\nsigning-secret " +
+                          text::Base64(ViewOf(file.signing_seed.bytes)) + "\n";
+  CAIRN_CHECK(keys::LoadKeyFile(FileWith(key)).ok(), "the sample is a valid key file");
+  return {key,
+          "-----BEGIN CERTIFICATE-----\r\nMIIB\r\n-----END CERTIFICATE-----\n# comment\n"
+          "  -----BEGIN PRIVATE KEY-----\nMC4C\n-----END PRIVATE KEY-----\n"};
+}
+
+void Commands(std::string_view bytes) {
+  (void)cli::ParseTransaction(bytes);
+  (void)text::BareText(bytes);
+  const std::size_t piece = 1 + bytes.size() % 97;
+  text::LineReader reader;
+  cli::ExportReader exports;
+  while (!reader.ended()) {
+    reader.Add(bytes.substr(0, piece));
+    bytes.remove_prefix(std::min(piece, bytes.size()));
+    while (const std::optional<text::Line> line = reader.Next()) {
+      ReadCommandLine(*line, &exports);
+    }
+  }
+}
+
+std::vector<std::string> CommandSamples(std::uint64_t seed) {
+  using namespace std::string_literals;
+  const std::string number = std::to_string(seed);
+  return {
+      "Operation(put, \"a\\x41\", {\"b\": [1]})\r\nfailLink(P1, " + number + ")\ntrace paxos\n",
+      "value(\"a\") = \"1\"\nmod(\"b\") > \"" + number +
+          "\"\n\nput a 2 --prev-kv\ndel a b\n\n# else\nget a --prefix --limit 3\n",
+      R"({"compare":[{"key":"b","version":3,"is":">"}],"then":[{"put":"a","value":"2"},{"txn":{"else":[{"del":"b","to":"c"}]}}]})",
+      "\xff\xfeg\0e\0t\0 \0\x3d\xd8\0\xde\n\0"s, offline::testing::kSampleExport};
+}
+
+void Arguments(std::string_view bytes) {
+  const std::string word(bytes);
+  (void)text::ParseDuration(word);
+  (void)text::ParseTime(word);
+  (void)text::AdviceIfPacked(word);
+  (void)terminal::ParseNumber(word, 1000);
+  (void)ParseHash(word);
+  (void)json::ParseLease(word);
+  (void)keys::ParsePublicKey(word);
+  (void)chain::ParseRecovery(word);
+  (void)client::ParsePolicy(word, false);
+  (void)config::IsHostName(word);
+  (void)config::PlainHost(word);
+  (void)door::etcd::ParsePeerUrl(word);
+  (void)net::grpc::ParseTimeout(word);
+  if (const std::optional<std::string> decoded = text::FromBase64(word)) {
+    CAIRN_CHECK(text::Base64(*decoded) == word, "base64 has one form");
+  }
+  const auto command = terminal::ParseCommandLine("get " + text::Quote(word, word.size()));
+  CAIRN_CHECK(command.ok() && command->arguments == std::vector{word},
+              "a console reads back what it has quoted");
+}
+
+std::vector<std::string> ArgumentSamples(std::uint64_t seed) {
+  const std::string number = std::to_string(seed);
+  return {number + "h30.5m",
+          "2026-05-01T12:00:00.5+02:00",
+          number + ":" + Hash{}.Hex(),
+          Hash{}.Hex(),
+          keys::PublicKey{}.Text(),
+          "https://[::1]:" + number,
+          number + "S",
+          "compacted",
+          "node-1.example:80"};
+}
+
+}  // namespace cairn::fuzz
