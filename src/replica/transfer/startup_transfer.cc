@@ -41,9 +41,10 @@ void StartupTransfer::NoteDamagedBase(checkpoint::IndexPtr index,
   lacks_base_ = !parts.empty();
   base_exists_ = true;
   lacks_index_ = false;
-  fetch_.reset();
   if (lacks_base_) {
     fetch_.emplace(options_.base, std::move(index), parts, now_);
+  } else {
+    fetch_.reset();
   }
 }
 
