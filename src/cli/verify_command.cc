@@ -1,10 +1,9 @@
 #include "cli/verify_command.h"
 
-#include <unistd.h>
-
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -51,8 +50,12 @@ int VerifyFiles(VerifyWords words, const Context& context) {
   }
   const std::string& first = words.paths.front();
   std::error_code error;
-  if (std::filesystem::is_regular_file(first, error) && ::access(first.c_str(), R_OK) != 0) {
-    return refuse(Status::Other("can't read " + first + ": " + storage::ErrnoText(errno)));
+  if (std::filesystem::is_regular_file(first, error)) {
+    std::ifstream file(first);
+    file.peek();
+    if (file.fail()) {
+      return refuse(Status::Other("can't read " + first + ": " + storage::ErrnoText(errno)));
+    }
   }
   const FileKind kind = KindOfFile(first);
   if (kind == FileKind::kProof) {
