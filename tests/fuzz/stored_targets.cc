@@ -8,7 +8,9 @@
 #include "common/roster.h"
 #include "kv/state_machine.h"
 #include "storage/directory/identity.h"
+#include "storage/ledger/block_files.h"
 #include "storage/ledger/guard.h"
+#include "storage/ledger/log_scan.h"
 #include "storage/ledger/schema.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/net/random_messages.h"
@@ -38,6 +40,23 @@ std::string GuardFileOf(std::string slot) {
   slot = WithChecksum(slot, 504);
   slot.resize(4096 + 512);
   return slot;
+}
+
+/// Corrects the checksum of each fragment, except where it is zero; storage/ledger/log_scan.h has the
+/// layout.
+std::string WithFragmentChecksums(std::string log) {
+  constexpr std::size_t kFragmentHeader = 7;
+  for (std::size_t at = 0; at + kFragmentHeader <= log.size();) {
+    Reader header(std::string_view(log).substr(at));
+    const bool stays_damaged = header.U32() == 0;
+    const std::size_t low = header.U8();
+    const std::size_t length = low + (std::size_t{header.U8()} << 8);
+    if (!stays_damaged) {
+      log.replace(at, 4, Writer().U32(storage::MaskedCrc(log.substr(at + 6, 1 + length))).bytes());
+    }
+    at += kFragmentHeader + length;
+  }
+  return log;
 }
 
 Members SampleMembers() {
@@ -93,6 +112,7 @@ void Records(std::string_view bytes) {
   (void)storage::ParseIdentity(WithCheckLine(bytes), "identity");
   (void)storage::DecodeBlockRecord(bytes, 1);
   (void)storage::HeaderOfRecord(bytes);
+  (void)storage::LocationIn(bytes);
   (void)storage::SlotOfKey(bytes);
   (void)DecodeMembers(bytes);
   (void)DecodeIncarnations(bytes);
@@ -108,8 +128,7 @@ std::vector<std::string> RecordSamples(std::uint64_t seed) {
   identity.incarnation = random.Wide();
   identity.formed = random.AnyHash();
   const std::string text = storage::FormatIdentity(identity);
-  CAIRN_CHECK(WithCheckLine(text) == text,
-              "the target computes the check line as the program does");
+  CAIRN_CHECK(WithCheckLine(text) == text, "the target computes the check line as cairn does");
   storage::HeadRecord head;
   head.lifecycle.base = seed % 2;
   return {text,
@@ -138,14 +157,38 @@ std::vector<std::string> GuardSamples(std::uint64_t seed) {
   }
   const auto read = storage::Guard::Read(FileWith(GuardFileOf(slot.bytes())));
   CAIRN_CHECK(read.ok() && read.value() && read.value()->copy,
-              "the target computes the guard's checksums as the program does");
+              "the target computes the guard's checksums as cairn does");
   return {slot.Take()};
+}
+
+void LedgerLogs(std::string_view bytes) {
+  for (const std::string& log : {std::string(bytes), WithFragmentChecksums(std::string(bytes))}) {
+    CAIRN_CHECK(storage::ScanLog(log).sound <= log.size(), "the intact part lies within the log");
+  }
+}
+
+std::vector<std::string> LedgerLogSamples(std::uint64_t seed) {
+  const auto fragment = [](std::uint8_t type, std::size_t length) {
+    return Writer()
+        .U32(1)
+        .U8(static_cast<std::uint8_t>(length))
+        .U8(static_cast<std::uint8_t>(length >> 8))
+        .U8(type)
+        .Raw(std::string(length, 'a'))
+        .Take();
+  };
+  // In some samples, the second record fills its block of 32 KiB and ends in the next one.
+  const std::size_t first_part = seed % 20 == 0 ? 32768 - 2 * 7 - 10 : seed;
+  const std::string log =
+      WithFragmentChecksums(fragment(1, 10) + fragment(2, first_part) + fragment(4, 20));
+  CAIRN_CHECK(storage::ScanLog(log).records.size() == 2, "the sample is a valid log");
+  return {log + std::string(seed, '\0')};
 }
 
 void AppliedRequests(std::string_view bytes) {
   static const BlockPtr genesis = chain::MakeGenesis({"fuzz", {1, 2, 3}, kSampleSessions});
   kv::MemoryTable table;
-  kv::StateMachine machine(&table, kSampleSessions);
+  kv::StateMachine machine(&table, kSampleSessions, /*session_rest=*/2);
   BlockPtr block = genesis;
   for (Reader input(bytes); input.ok() && input.left() > 0;) {
     const Slot slot = block->slot() + 1;
@@ -180,7 +223,13 @@ std::vector<std::string> RequestSamples(std::uint64_t seed) {
       BlockInput({MakeFormRequest({{1, 11}, {2, 12}, {3, 13}})}) +
       BlockInput({MakeIdentifyRequest(0, {{1, {11, {}}}, {2, {12, {}}}, {3, {13, {}}}})}) +
       BlockInput({VersionRequest(4), MembersRequest({0, SampleMembers().all})});
+  std::string too_many_sessions = start;
+  for (ClientId client = 1; client <= kSampleSessions + 2; ++client) {
+    too_many_sessions +=
+        BlockInput({{.client = client, .sequence = 1, .first_open = 1, .key = "a"}});
+  }
   return {
+      too_many_sessions,
       start +
           BlockInput({of_client(Op::kPut, "a", std::to_string(seed % 2)),
                       of_client(Op::kLease, "", api::EncodeGrant({7, 5})),

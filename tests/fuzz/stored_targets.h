@@ -16,6 +16,10 @@ std::vector<std::string> RecordSamples(std::uint64_t seed);
 void GuardSlots(std::string_view bytes);
 std::vector<std::string> GuardSamples(std::uint64_t seed);
 
+/// The ledger's write-ahead log, as salvage reads it.
+void LedgerLogs(std::string_view bytes);
+std::vector<std::string> LedgerLogSamples(std::uint64_t seed);
+
 /// Requests that are sealed into blocks and applied. The state must stay readable.
 void AppliedRequests(std::string_view bytes);
 std::vector<std::string> RequestSamples(std::uint64_t seed);

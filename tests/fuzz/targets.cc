@@ -469,15 +469,21 @@ std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {
           R"({"create_request":{"key":"YQ==","filters":["NOPUT"]}} {"progress_request":{}})"};
 }
 
-/// Everything that the HTTP door reads from a request's target and headers.
+/// Runs the HTTP port's checks of a request's target and headers.
 void ReadHttpHead(net::http::Request request) {
   const door::HttpRealm realm{.sites = {{.host = "a", .port = 80, .urls = {"https://b/c"}}},
                               .port = 80};
+  const door::TokenRule tokens{.who_has =
+                                   [](const std::string& token) {
+                                     return token == "abc" ? std::make_shared<const api::Caller>()
+                                                           : nullptr;
+                                   },
+                               .is_open = door::IsForMachines};
   std::shared_ptr<const api::Caller> caller;
-  (void)door::Intercept(request, realm, {}, &caller);
+  (void)door::Intercept(request, realm, tokens, &caller);
   (void)door::CheckParameters(request, {"a", "revision"});
   (void)door::ConditionsOf(request, "key");
-  request.peer = std::make_shared<net::http::Peer>();
+  request.peer = std::make_shared<net::http::Peer>(net::http::Peer{.name = "c", .names = 1});
   (void)door::CertifiedName(request);
 }
 
@@ -506,7 +512,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 22> kTargets = {{
+constexpr std::array<Target, 23> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -524,6 +530,7 @@ constexpr std::array<Target, 22> kTargets = {{
     {"etcd-messages", EtcdMessages, EtcdMessageSamples},
     {"records", Records, RecordSamples},
     {"guard", GuardSlots, GuardSamples},
+    {"ledger-log", LedgerLogs, LedgerLogSamples},
     {"requests", AppliedRequests, RequestSamples},
     {"cluster-file", ClusterFiles, ClusterFileSamples},
     {"key-file", KeyFiles, KeyFileSamples},

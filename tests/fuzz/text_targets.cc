@@ -75,12 +75,12 @@ std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
 void Commands(std::string_view bytes) {
   (void)cli::ParseTransaction(bytes);
   (void)text::BareText(bytes);
-  const std::size_t piece = 1 + bytes.size() % 97;
+  const std::size_t chunk = 1 + bytes.size() % 97;
   text::LineReader reader;
   cli::ExportReader exports;
   while (!reader.ended()) {
-    reader.Add(bytes.substr(0, piece));
-    bytes.remove_prefix(std::min(piece, bytes.size()));
+    reader.Add(bytes.substr(0, chunk));
+    bytes.remove_prefix(std::min(chunk, bytes.size()));
     while (const std::optional<text::Line> line = reader.Next()) {
       ReadCommandLine(*line, &exports);
     }
