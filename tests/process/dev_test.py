@@ -105,10 +105,12 @@ class DevByCommand(ProcessTest):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = clean_environment(XDG_STATE_HOME=self.folder / "state")
+        self.program = PROGRAM
 
     def cairn(self, *words, code=0):
         """Names no cluster file."""
-        done = run_cairn(*words, environment=self.environment, cwd=self.folder)
+        done = run_cairn(*words, program=self.program, environment=self.environment,
+                         cwd=self.folder)
         self.assertEqual(done.code, code, done)
         return done
 
@@ -162,6 +164,8 @@ class DevByCommand(ProcessTest):
         def pids():
             return [node["pid"] for node in self.cairn("dev", "status", "--json").json["nodes"]]
 
+        # The binary of a clone would find the log that scripts/demo.sh leaves in data/.
+        self.program = shutil.copy(PROGRAM, self.enterContext(tempfile.TemporaryDirectory()))
         for command in ("status", "restart", "logs"):
             self.assertIn("no `cairn dev` is running", self.cairn("dev", command, code=4).err)
         self.assertEqual(list(self.folder.iterdir()), [])
