@@ -91,11 +91,7 @@ OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, 
     const ops::Step step = op.Next(now);
     switch (step.kind) {
       case ops::Step::Kind::kCall:
-        // A retry starts at the next node, so that slow nodes can't hide the only one that serves.
-        if (last.code == Code::kUnavailable && !options_.only_preferred) {
-          const auto next = links_.upper_bound(first);
-          first = (next == links_.end() ? links_.begin() : next)->first;
-        }
+        first = NextStart(options_, links_, first, last);
         std::swap(options_.preferred, first);
         last = Execute(step.call, node);
         std::swap(options_.preferred, first);

@@ -198,6 +198,31 @@ TEST_F(ClientCallsTest, AReadOfThePastWaitsForItsNodeToRestart) {
   EXPECT_EQ(result.slot, 7U);
 }
 
+TEST_F(ClientCallsTest, AfterARetryAScanStaysWithTheNodeThatAnswered) {
+  const Micros serves_at = fake_.now + client_.timeout() * 3 / 2;
+  int pages = 0;
+  fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
+  fake_.nodes[4].answer = [&](const api::CallBody& body) -> api::ReplyBody {
+    if (fake_.now < serves_at) {
+      return FakeCluster::NoMajority();
+    }
+    if (++pages == 1) {
+      fake_.order.clear();
+    }
+    const std::string& key = std::get<api::RangeCall>(body).from;
+    return api::RangePart{.entries = {{.key = key}},
+                          .count = 1,
+                          .next = pages < 3 ? key + "k" : "",
+                          .slot = 7,
+                          .revision = 2};
+  };
+  const Status status = client_.Scan(
+      {.from = "k", .view = api::View::kAt, .revision = 2}, false, 0, [](const api::Entry&) {},
+      nullptr);
+  EXPECT_TRUE(status.ok()) << status.message();
+  EXPECT_EQ(fake_.order, (std::vector<NodeId>{4, 4}));
+}
+
 TEST_F(ClientCallsTest, RefusesAChainWhoseLinksDoNotHold) {
   std::vector<BlockPtr> blocks = MakeChain(4);
   blocks[3] = chain::Seal(3, blocks[1]->hash, 9000, {});

@@ -62,6 +62,15 @@ bool RunsElsewhere(const api::StatusReport& report, const Member& member) {
          (runs.host != member.address.host || runs.client_port != member.address.client_port);
 }
 
+NodeId NextStart(const Options& options, const Links& links, NodeId first,
+                 const OperationResult& last) {
+  if (last.code == Code::kUnavailable && !options.only_preferred) {
+    const auto next = links.upper_bound(first);
+    return (next == links.end() ? links.begin() : next)->first;
+  }
+  return first != options.preferred && last.node != 0 ? last.node : first;
+}
+
 Route::Route(const Options& options, const Links* links, const ClusterView* view)
     : preferred_(options.preferred),
       only_(options.only_preferred ? options.preferred : 0),

@@ -11,6 +11,7 @@
 
 #include "client/link/cluster_view.h"
 #include "client/link/link.h"
+#include "client/operation.h"
 #include "client/options.h"
 
 namespace cairn::client {
@@ -27,6 +28,12 @@ void FollowMembers(const Environment* environment, ClusterView* view, Links* lin
 
 /// Whether the node runs at another address than the table has for it. Its successor may run there.
 [[nodiscard]] bool RunsElsewhere(const api::StatusReport& report, const Member& member);
+
+/// The preferred node for an operation's next call, after a call that preferred `first` has ended with
+/// `last`. A retry starts at the next node, so that slow nodes can't hide the only one that serves. The
+/// calls after a retry start at the node that answered it.
+[[nodiscard]] NodeId NextStart(const Options& options, const Links& links, NodeId first,
+                               const OperationResult& last);
 
 class Route {
  public:
