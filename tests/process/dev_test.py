@@ -182,6 +182,9 @@ class DevByCommand(ProcessTest):
         self.assertEqual(self.cairn("get", "color", "--timeout", str(PATIENCE)).text, "green\n")
         self.assertIn("there is no node 3", self.cairn("dev", "restart", "3", code=2).err)
         self.cairn("dev", "stop")
+        (self.folder / "data").mkdir()
+        shutil.copy(self.folder / "cairn-dev" / "cluster.toml", self.folder / "data")
+        (self.folder / "data" / "dev.log").write_text("the log of a clone's demo\n")
         log = self.cairn("dev", "logs", "2").text
         self.assertIn("node 2 was ended by SIGKILL", log)
         self.assertNotIn("node 1 info", log)

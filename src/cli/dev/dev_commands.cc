@@ -8,6 +8,7 @@
 #include <memory>
 #include <ostream>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "cli/dev/dev.h"
@@ -70,23 +71,36 @@ NodeId NodeOfLogLine(std::string_view line) {
   return digit >= '1' && digit <= '9' ? static_cast<NodeId>(digit - '0') : 0;
 }
 
-/// Also works after `cairn dev` has stopped.
-int PrintDevLog(const DevOrderWords& words, const std::string& directory, const Streams& streams) {
+/// Also works after `cairn dev` has stopped. If the user names no folder and none is running, the log
+/// in the working directory comes before that of a clone's demo.
+Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
-  const std::string path = folder.ok() ? folder.value() + kDevLog : "";
-  std::ifstream log(path);
-  Status status = folder.ok()
-                      ? Status::NotFound("can't read " + path + ": " + storage::ErrnoText(errno))
-                      : folder.status();
-  if (!log && directory.empty() && !config::IsClusterFileNamed(words.config) &&
-      config::RunningDevs(".").empty()) {
-    log.open(std::string(config::kDevFolder) + kDevLog);
-    status = Status::Unavailable("no `cairn dev` is running, and there is no log in " +
-                                 std::string(config::kDevFolder) +
-                                 "; `cairn dev DIR logs` names another folder");
+  if (!directory.empty() || config::IsClusterFileNamed(words.config) ||
+      !config::RunningDevs(".").empty()) {
+    return folder.ok() ? Result<std::string>(folder.value() + kDevLog) : folder.status();
   }
-  if (!log.is_open()) {
-    return Refuse(streams, words.json, "dev logs", status);
+  std::error_code error;
+  for (const std::string& place :
+       {std::string(config::kDevFolder), folder.ok() ? folder.value() : ""}) {
+    if (!place.empty() && std::filesystem::exists(place + kDevLog, error)) {
+      return place + kDevLog;
+    }
+  }
+  return Status::Unavailable("no `cairn dev` is running, and there is no log in " +
+                             std::string(config::kDevFolder) +
+                             "; `cairn dev DIR logs` names another folder");
+}
+
+int PrintDevLog(const DevOrderWords& words, const std::string& directory, const Streams& streams) {
+  const Result<std::string> path = FindDevLog(words, directory);
+  if (!path.ok()) {
+    return Refuse(streams, words.json, "dev logs", path.status());
+  }
+  std::ifstream log(path.value());
+  if (!log) {
+    return Refuse(
+        streams, words.json, "dev logs",
+        Status::NotFound("can't read " + path.value() + ": " + storage::ErrnoText(errno)));
   }
   for (std::string line; std::getline(log, line);) {
     const NodeId node = NodeOfLogLine(line);
