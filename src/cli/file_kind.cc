@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <ostream>
@@ -11,6 +12,7 @@
 #include "backup/format.h"
 #include "common/printable.h"
 #include "offline/new_cluster_words.h"
+#include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
@@ -78,7 +80,7 @@ std::string AdviceForFile(FileKind kind, const std::string& path) {
 
 }  // namespace
 
-FileKind KindOfFile(const std::string& path) {
+Result<FileKind> KindOfFile(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path + "/ledger", error)) {
     return FileKind::kDataDirectory;
@@ -89,6 +91,9 @@ FileKind KindOfFile(const std::string& path) {
   std::string front(kRecognizedBytes, '\0');
   std::ifstream file(path, std::ios::binary);
   file.read(front.data(), static_cast<std::streamsize>(front.size()));
+  if (file.fail() && !file.eof()) {
+    return Status::Other("can't read " + path + ": " + storage::ErrnoText(errno));
+  }
   if (front.substr(kBoltMagicOffset).starts_with(kBoltMagic)) {
     return FileKind::kEtcdSnapshot;
   }
@@ -129,7 +134,8 @@ void ExplainWrongFiles(const CLI::App& app, std::ostream& err) {
       continue;
     }
     for (const std::string& path : option->results()) {
-      const FileKind kind = KindOfFile(path);
+      const Result<FileKind> found = KindOfFile(path);
+      const FileKind kind = found.ok() ? found.value() : FileKind::kUnknown;
       if (kind != FileKind::kUnknown && std::ranges::count(argument.kinds, kind) == 0) {
         err << "cairn " << name << ": " << AdviceForFile(kind, path) << "\n";
       }

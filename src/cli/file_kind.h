@@ -5,6 +5,8 @@
 #include <iosfwd>
 #include <string>
 
+#include "common/status.h"
+
 namespace cairn::cli {
 
 enum class FileKind {
@@ -19,8 +21,9 @@ enum class FileKind {
   kClusterFile,
 };
 
-/// Judges by the first bytes alone. Never reads from a pipe or a device.
-[[nodiscard]] FileKind KindOfFile(const std::string& path);
+/// Judges by the first bytes alone. Never reads from a pipe or a device. Fails if a regular file can't
+/// be read.
+[[nodiscard]] Result<FileKind> KindOfFile(const std::string& path);
 
 /// Call this after the parsed command has failed. Prints a line for each of its arguments that names
 /// another kind of file than the command reads.

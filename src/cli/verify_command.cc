@@ -1,9 +1,7 @@
 #include "cli/verify_command.h"
 
-#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -49,18 +47,15 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     words.trust.cluster_key = file->cluster_key;
   }
   const std::string& first = words.paths.front();
-  std::error_code error;
-  if (std::filesystem::is_regular_file(first, error)) {
-    std::ifstream file(first);
-    file.peek();
-    if (file.fail()) {
-      return refuse(Status::Other("can't read " + first + ": " + storage::ErrnoText(errno)));
-    }
+  const Result<FileKind> found = KindOfFile(first);
+  if (!found.ok()) {
+    return refuse(found.status());
   }
-  const FileKind kind = KindOfFile(first);
+  const FileKind kind = found.value();
   if (kind == FileKind::kProof) {
     return VerifyProofFiles(words.paths, words.trust, global.json, context.streams);
   }
+  std::error_code error;
   // Only a backup can come from a pipe, or begin with an archive directory.
   if (kind == FileKind::kBackup ||
       (kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error))) {

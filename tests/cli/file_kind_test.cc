@@ -15,7 +15,7 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
   storage::TempDirectory directory;
   const auto kind_of = [path = directory.Sub("file")](const std::string& bytes) {
     std::ofstream(path) << bytes;
-    return KindOfFile(path);
+    return KindOfFile(path).value();
   };
   EXPECT_EQ(kind_of(""), FileKind::kUnknown);
   EXPECT_EQ(kind_of("cairn-fork@v1\nolder "), FileKind::kEvidence);
@@ -29,7 +29,12 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
 TEST(FileKindTest, DoesNotOpenAPipe) {
   storage::TempDirectory directory;
   ASSERT_EQ(::mkfifo(directory.Sub("pipe").c_str(), 0600), 0);
-  EXPECT_EQ(KindOfFile(directory.Sub("pipe")), FileKind::kUnknown);
+  EXPECT_EQ(KindOfFile(directory.Sub("pipe")).value(), FileKind::kUnknown);
+}
+
+TEST(FileKindTest, ReportsAFileThatOpensButFailsToRead) {
+  EXPECT_EQ(KindOfFile("/proc/self/mem").status().message(),
+            "can't read /proc/self/mem: Input/output error");
 }
 
 }  // namespace
