@@ -216,9 +216,8 @@ TEST_F(ClientCallsTest, AfterARetryAScanStaysWithTheNodeThatAnswered) {
                           .slot = 7,
                           .revision = 2};
   };
-  const Status status = client_.Scan(
-      {.from = "k", .view = api::View::kAt, .revision = 2}, false, 0, [](const api::Entry&) {},
-      nullptr);
+  const Status status = client_.Range(
+      {.from = "k", .view = api::View::kAt, .revision = 2}, 0, [](const api::Entry&) {}, nullptr);
   EXPECT_TRUE(status.ok()) << status.message();
   EXPECT_EQ(fake_.order, (std::vector<NodeId>{4, 4}));
 }
