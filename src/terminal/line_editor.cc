@@ -4,17 +4,21 @@
 #include <langinfo.h>
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <clocale>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <cwchar>
 #include <mutex>
 #include <string_view>
 
+#include "system/file.h"
 #include "terminal/command_line.h"
 #include "text/lines.h"
 
@@ -46,7 +50,21 @@ std::size_t Columns(std::string_view text) {
       text, [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0) != 0x80; }));
 }
 
+/// The window has another size, or the process continues after a stop.
+sigset_t RedrawSignals() {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGWINCH);
+  sigaddset(&set, SIGCONT);
+  return set;
+}
+
 }  // namespace
+
+void BlockRedrawSignals() {
+  const sigset_t set = RedrawSignals();
+  ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
+}
 
 Completion Complete(const std::string& start, const std::vector<std::string>& commands) {
   Completion completion;
@@ -75,6 +93,7 @@ struct LineEditor::Impl {
   // On a terminal.
   EditLine* edit = nullptr;
   History* past = nullptr;
+  system::FileDescriptor redraw_signals;
   // From a pipe.
   text::LineReader reader;
   std::size_t number = 0;
@@ -147,15 +166,23 @@ struct LineEditor::Impl {
 
   /// Releases `drawing` meanwhile, so that other threads may draw. Requires: this thread holds it.
   void WaitForKey() {
-    pollfd input{STDIN_FILENO, POLLIN, 0};
-    waits_for_key = true;
-    drawing.unlock();
-    const int ready = ::poll(&input, 1, -1);
-    drawing.lock();
-    waits_for_key = false;
-    if (ready < 0) {
-      el_resize(edit);  // a signal: the window was resized, or the process was stopped
-      el_set(edit, EL_REFRESH);
+    std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
+    while (items[0].revents == 0) {
+      waits_for_key = true;
+      drawing.unlock();
+      ::poll(items.data(), items.size(), -1);
+      drawing.lock();
+      waits_for_key = false;
+      if (signalfd_siginfo info{}; ::read(redraw_signals.get(), &info, sizeof info) > 0) {
+        if (info.ssi_signo == SIGCONT) {
+          // A shell may have changed the terminal's mode, and libedit sets only a mode that is new to it.
+          el_set(edit, EL_PREP_TERM, 0);
+          el_set(edit, EL_PREP_TERM, 1);
+        }
+        el_resize(edit);
+        Erase();
+        el_set(edit, EL_REFRESH);
+      }
     }
   }
 
@@ -187,6 +214,9 @@ struct LineEditor::Impl {
     el_set(edit, EL_GETCFN, &Impl::GetCharacter);
     // On a signal, libedit first restores the terminal.
     el_set(edit, EL_SIGNAL, 1);
+    BlockRedrawSignals();
+    const sigset_t set = RedrawSignals();
+    redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
     el_set(edit, EL_BIND, "^I", "cairn-complete", nullptr);
     past = history_init();

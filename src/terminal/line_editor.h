@@ -13,6 +13,11 @@
 
 namespace cairn::terminal {
 
+/// Blocks SIGWINCH and SIGCONT in this thread and in those that it starts. libedit's handlers for them crash
+/// beside other threads, so the editor reads them from a descriptor. Call this first if threads start before
+/// the editor is constructed.
+void BlockRedrawSignals();
+
 class LineEditor {
  public:
   /// Reads standard input. `commands` are the words that TAB completes at the start of a line, in

@@ -185,6 +185,18 @@ class ServerTerminal(ProcessTest):
         terminal.type("Operation(put, k, v)\r")
         terminal.sees(r"`cairn client 1`")
 
+    def test_resizes_and_continues_at_the_end_of_a_line_do_not_end_it(self):
+        cluster = self.make_cluster(1)
+        terminal = Terminal(cluster, 1)
+        self.addCleanup(terminal.close)
+        terminal.sees(r"node 1 leads")
+        for _ in range(200):
+            terminal.type("\r" * 20 + "printQueue\r")
+            for number in (signal.SIGWINCH, signal.SIGCONT) * 20:
+                terminal.process.send_signal(number)
+            terminal.sees(r"0 waiting")
+        cluster.put("k", "served still")
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)
