@@ -4,6 +4,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "terminal/line_editor.h"
+
 namespace cairn::cli {
 
 class TerminalKeeper {
@@ -14,7 +16,7 @@ class TerminalKeeper {
   TerminalKeeper& operator=(const TerminalKeeper&) = delete;
 
   void Restore() const {
-    if (kept_) {
+    if (kept_ && !terminal::IsInBackground()) {
       ::tcsetattr(STDIN_FILENO, TCSANOW, &before_);
     }
   }

@@ -50,7 +50,7 @@ std::size_t Columns(std::string_view text) {
       text, [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0) != 0x80; }));
 }
 
-/// The window has another size, or the process continues after a stop.
+/// Returns the signals that require a redraw: a resize, and a continue after a stop.
 sigset_t RedrawSignals() {
   sigset_t set;
   sigemptyset(&set);
@@ -60,6 +60,11 @@ sigset_t RedrawSignals() {
 }
 
 }  // namespace
+
+bool IsInBackground() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return foreground > 0 && foreground != ::getpgrp();
+}
 
 void BlockRedrawSignals() {
   const sigset_t set = RedrawSignals();
@@ -173,17 +178,31 @@ struct LineEditor::Impl {
       ::poll(items.data(), items.size(), -1);
       drawing.lock();
       waits_for_key = false;
-      if (signalfd_siginfo info{}; ::read(redraw_signals.get(), &info, sizeof info) > 0) {
-        if (info.ssi_signo == SIGCONT) {
-          // A shell may have changed the terminal's mode, and libedit sets only a mode that is new to it.
-          el_set(edit, EL_PREP_TERM, 0);
-          el_set(edit, EL_PREP_TERM, 1);
-        }
-        el_resize(edit);
-        Erase();
-        el_set(edit, EL_REFRESH);
-      }
+      RedrawAfterSignals();
     }
+  }
+
+  void RedrawAfterSignals() {
+    bool resized = false;
+    bool continued = false;
+    for (signalfd_siginfo info{}; ::read(redraw_signals.get(), &info, sizeof info) > 0;) {
+      (info.ssi_signo == SIGCONT ? continued : resized) = true;
+    }
+    if ((!resized && !continued) || IsInBackground()) {
+      return;
+    }
+    el_resize(edit);
+    if (continued) {
+      // The shell may have changed the terminal's mode. libedit skips a change to the mode that it set
+      // last, so switch raw mode off and on.
+      el_set(edit, EL_PREP_TERM, 0);
+      el_set(edit, EL_PREP_TERM, 1);
+      std::printf("\r\x1b[J");  // The rows above are the shell's.
+      std::fflush(stdout);
+    } else {
+      Erase();
+    }
+    el_set(edit, EL_REFRESH);
   }
 
   /// Removes the prompt and the typed text from the terminal, and moves the cursor to their

@@ -27,11 +27,11 @@ def take_the_terminal():
 class Terminal:
     """A server on a terminal of its own, and what a person sees there."""
 
-    def __init__(self, cluster, node_id):
+    def __init__(self, cluster, node_id, command=None):
         self._person, server = pty.openpty()
         self.process = cluster.adopt(
             subprocess.Popen(
-                [PROGRAM, "server", str(node_id)],
+                command or [PROGRAM, "server", str(node_id)],
                 stdin=server,
                 stdout=server,
                 stderr=server,
@@ -41,6 +41,7 @@ class Terminal:
         )
         os.close(server)
         self.seen = ""
+        self.last = ""  # What the last wait has seen, with the terminal's escapes.
 
     def type(self, keys):
         os.write(self._person, keys.encode())
@@ -54,7 +55,7 @@ class Terminal:
             if select.select([self._person], [], [], 0.2)[0]:
                 self.seen += os.read(self._person, 65536).decode("utf-8", "replace")
                 fresh = re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", self.seen)
-        self.seen = ""
+        self.last, self.seen = self.seen, ""
         return found
 
     def close(self):
@@ -196,6 +197,23 @@ class ServerTerminal(ProcessTest):
                 terminal.process.send_signal(number)
             terminal.sees(r"0 waiting")
         cluster.put("k", "served still")
+
+    def test_a_suspended_node_keeps_the_shells_output_and_can_be_killed(self):
+        cluster = self.make_cluster(1)
+        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        script = (f"set -m; {job}; echo suspended; fg; kill %1;"
+                  " while kill -0 %1 2>/dev/null; do sleep 0.1; done; echo ended")
+        terminal = Terminal(cluster, 1, ["bash", "-c", script])
+        self.addCleanup(terminal.close)
+        terminal.sees(r"node 1 leads")
+        terminal.type("x" * 200 + "y")
+        terminal.sees(r"xy")
+        terminal.type("\x1a")  # Ctrl-Z
+        # Only a move of the cursor upwards could erase the shell's rows.
+        terminal.sees(r"(?s)suspended.*xy")
+        self.assertNotRegex(terminal.last.partition("suspended")[2], r"\x1b\[\d+A")
+        terminal.type("\x1a")
+        terminal.sees(r"(?s)stops cleanly.*ended")
 
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
