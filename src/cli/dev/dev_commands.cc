@@ -71,8 +71,8 @@ NodeId NodeOfLogLine(std::string_view line) {
   return digit >= '1' && digit <= '9' ? static_cast<NodeId>(digit - '0') : 0;
 }
 
-/// Also works after `cairn dev` has stopped. If the user names no folder and none is running, the log
-/// in the working directory comes before that of a clone's demo.
+/// Returns the path of the log. If the user names no folder and no `cairn dev` is running, prefers
+/// cairn-dev/dev.log to the log of a clone's demo.
 Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
   if (!directory.empty() || config::IsClusterFileNamed(words.config) ||
@@ -80,10 +80,10 @@ Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& di
     return folder.ok() ? Result<std::string>(folder.value() + kDevLog) : folder.status();
   }
   std::error_code error;
-  for (const std::string& place :
+  for (const std::string& candidate :
        {std::string(config::kDevFolder), folder.ok() ? folder.value() : ""}) {
-    if (!place.empty() && std::filesystem::exists(place + kDevLog, error)) {
-      return place + kDevLog;
+    if (!candidate.empty() && std::filesystem::exists(candidate + kDevLog, error)) {
+      return candidate + kDevLog;
     }
   }
   return Status::Unavailable("no `cairn dev` is running, and there is no log in " +
