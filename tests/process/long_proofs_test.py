@@ -6,7 +6,13 @@ from cluster import wait_until
 
 
 def newest_head(node):
-    return max((path.name for path in node.data.glob("history/heads/" + "?" * 20)), default="")
+    """Returns the number of blocks that the node's newest kept head covers."""
+    return max((int(path.name) for path in node.data.glob("history/heads/" + "?" * 20)), default=0)
+
+
+def wait_for_head_above(cluster, size):
+    wait_until("all nodes keep the next head",
+               lambda: min(map(newest_head, cluster.nodes.values())) > size)
 
 
 def change_keys(cluster, times):
@@ -19,8 +25,7 @@ def change_keys(cluster, times):
         for path in node.data.glob("key*"):
             path.unlink()
         node.start()
-        wait_until("all nodes keep the next head",
-                   lambda before=before: min(map(newest_head, cluster.nodes.values())) > before)
+        wait_for_head_above(cluster, before)
 
 
 class LongProofsSoak(ProcessTest):
@@ -40,6 +45,8 @@ class LongProofsSoak(ProcessTest):
         self.assertTrue(verifiers.holds(receipt.read_bytes(), key, [value]))
         self.assertFalse(verifiers.holds(receipt.read_bytes(), key))
         self.assertNotIn("changes of keys", cluster.cairn("status").text)
+        # Otherwise change_keys could take the renewal's head for the head of a new key.
+        wait_for_head_above(cluster, int(value.partition(":")[0]))
         return value
 
     def test_a_warning_comes_first_and_proofs_and_backups_never_stop(self):
@@ -51,8 +58,13 @@ class LongProofsSoak(ProcessTest):
         cluster[cluster.leader()].says("proofs contain 500 changes of keys")
         self.assertEqual(cluster.cairn("key", "recover").code, 0)
         first = self.assert_proves_from(cluster, key)
-        change_keys(cluster, 1010)
-        self.assertNotEqual(self.assert_proves_from(cluster, key), first)
+        change_keys(cluster, 990)
+        wait_until("the leader renews the keys",
+                   lambda: "changes of keys" not in cluster.cairn("status").text)
+        second = self.assert_proves_from(cluster, key)
+        self.assertNotEqual(second, first)
+        change_keys(cluster, 20)
+        self.assertEqual(self.assert_proves_from(cluster, key), second)
         self.assertEqual(cluster.cairn("prove", "verify", old, "--cluster-key", key).code, 0)
         cluster.stop()
         cluster.verify_all()
