@@ -307,10 +307,11 @@ std::optional<std::string> LineEditor::Next() {
 
 void LineEditor::Beside(const std::function<void()>& write) {
   const std::lock_guard<std::mutex> lock(impl_->drawing);
-  if (!impl_->waits_for_key) {
+  if (!impl_->waits_for_key || IsInBackground()) {
     write();
     return;
   }
+  impl_->RedrawAfterSignals();  // After a continue, Erase would remove the shell's rows.
   impl_->Erase();
   write();
   el_set(impl_->edit, EL_REFRESH);

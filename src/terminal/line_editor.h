@@ -34,8 +34,8 @@ class LineEditor {
   /// read. Blocks.
   std::optional<std::string> Next();
   /// Prints while a line is being edited. It removes the prompt and the typed text from the
-  /// terminal, calls `write`, and draws them again below. If no line is being edited it only calls
-  /// `write`. Any thread may call it.
+  /// terminal, calls `write`, and draws them again below. If no line is being edited, or in the
+  /// background, it only calls `write`. Any thread may call it.
   void Beside(const std::function<void()>& write);
   /// Of the last line from a pipe or a file; 0 on a terminal.
   [[nodiscard]] std::size_t line_number() const;

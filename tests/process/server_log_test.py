@@ -201,19 +201,24 @@ class ServerTerminal(ProcessTest):
     def test_a_suspended_node_keeps_the_shells_output_and_can_be_killed(self):
         cluster = self.make_cluster(1)
         job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
-        script = (f"set -m; {job}; echo suspended; fg; kill %1;"
+        # SIGUSR1 makes the node log a line as soon as it continues.
+        rounds = 20
+        script = (f"set -m; {job}; {'echo suspended; kill -USR1 %1; fg; ' * rounds} echo suspended; kill %1;"
                   " while kill -0 %1 2>/dev/null; do sleep 0.1; done; echo ended")
         terminal = Terminal(cluster, 1, ["bash", "-c", script])
         self.addCleanup(terminal.close)
-        terminal.sees(r"node 1 leads")
+        terminal.sees(r"(?s)(?=.*node 1 leads).*belongs to the cluster")
         terminal.type("x" * 200 + "y")
         terminal.sees(r"xy")
-        terminal.type("\x1a")  # Ctrl-Z
-        # Only a move of the cursor upwards could erase the shell's rows.
-        terminal.sees(r"(?s)suspended.*xy")
-        self.assertNotRegex(terminal.last.partition("suspended")[2], r"\x1b\[\d+A")
+        cursor_up = r"\x1b\[\d+A"
+        for _ in range(rounds):
+            terminal.type("\x1a")  # Ctrl-Z
+            terminal.sees(r"(?s)suspended.*SIGUSR1.*xy")
+            # A move upwards before the typed text is drawn again would erase the shell's rows.
+            self.assertNotRegex(terminal.last.partition("suspended")[2].partition("xy")[0], cursor_up)
         terminal.type("\x1a")
         terminal.sees(r"(?s)stops cleanly.*ended")
+        self.assertNotRegex(terminal.last.partition("suspended")[2], cursor_up)
 
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
