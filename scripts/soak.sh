@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the long tests of real processes (soak.* in ctest, some minutes): lossy networks, and a pruning
-# node with a crash at every step and damage in every file. Then runs random seeds of the simulator on all
-# cores until the time is over, with a progress line, and prints a summary at the end.
+# Runs the long tests of real processes (soak.* in ctest, up to an hour): lossy networks, many key changes,
+# a crash at every step of pruning and of a migration, and damage in every file. Then runs random seeds of the
+# simulator on all cores for MINUTES, with a progress line, and prints a summary at the end.
 # The first failing seed is shrunk and printed with the command that replays it.
 #
 #   scripts/soak.sh MINUTES
