@@ -195,7 +195,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The nodes have computed different answers for a proof, so one of them has a wrong state.
-          action: "`cairn status` names the node. Stop it, and run `cairn verify` on its directory."
+          action: "`cairn status` names the nodes, and says what to do."
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#the-nodes-have-different-states
 
       - alert: CairnProofsLong

@@ -183,7 +183,7 @@ void Statements::Evaluate(Collection* collection) {
       by_digest, [quorum](const auto& group) { return group.second.size() >= quorum; });
   for (const auto& [node, answer] : collection->answers) {
     if (majority != by_digest.end() && answer.digest != majority->first) {
-      Report(node, "the majority", collection);
+      Report(node, /*is_outvoted=*/true, collection);
     }
   }
   const auto own = collection->answers.find(self);
@@ -198,7 +198,7 @@ void Statements::Evaluate(Collection* collection) {
   } else if (Awaited(*collection).empty() || core_.now >= collection->deadline) {
     for (const auto& [node, answer] : collection->answers) {
       if (answer.digest != own->second.digest) {
-        Report(node, "node " + std::to_string(self), collection);
+        Report(node, /*is_outvoted=*/false, collection);
       }
     }
     collection->verdict = ExplainFailure(*collection);
@@ -227,15 +227,23 @@ Status Statements::ExplainFailure(const Collection& collection) const {
           "no majority of the nodes has signed the answer" + reasons};
 }
 
-void Statements::Report(NodeId node, const std::string& than, Collection* collection) {
-  if (collection->reported.insert(node).second) {
-    ++mismatch_count_;
-    mismatches_[node] = {"node " + std::to_string(node) + " has computed another answer than " +
-                             than + " for a proof at slot " +
-                             std::to_string(collection->head.size - 1) +
-                             ": stop it, and run `cairn verify` on its directory",
-                         core_.now};
+void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
+  if (!collection->reported.insert(node).second) {
+    return;
   }
+  ++mismatch_count_;
+  Mismatch& mismatch = mismatches_[node];
+  if (mismatch.is_outvoted && !is_outvoted) {
+    return;  // The majority's verdict says more.
+  }
+  const std::string than =
+      is_outvoted ? "the majority" : "node " + std::to_string(core_.options.self);
+  const std::string advice =
+      is_outvoted ? ": stop it, and run `cairn verify` on its directory"
+                  : ", and either may be wrong: start the other nodes, and ask for the proof again";
+  mismatch = {"node " + std::to_string(node) + " has computed another answer than " + than +
+                  " for a proof at slot " + std::to_string(collection->head.size - 1) + advice,
+              core_.now, is_outvoted};
 }
 
 void Statements::Tick() {

@@ -31,6 +31,8 @@ class Statements {
   struct Mismatch {
     std::string message;
     Micros at = 0;
+    /// If false, the answer differs only from this node's, and either of the two may be wrong.
+    bool is_outvoted = false;
   };
 
   /// Owns neither argument.
@@ -88,7 +90,7 @@ class Statements {
   /// Compares the answers, and sets the verdict if it is known.
   void Evaluate(Collection* collection);
   [[nodiscard]] Status ExplainFailure(const Collection& collection) const;
-  void Report(NodeId node, const std::string& than, Collection* collection);
+  void Report(NodeId node, bool is_outvoted, Collection* collection);
 
   Core& core_;
   const Heads& heads_;

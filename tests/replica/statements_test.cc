@@ -71,6 +71,26 @@ TEST_F(StatementsTest, ANodeThatTheMajorityContradictsReportsItself) {
   EXPECT_TRUE(node_->statements().mismatches().contains(1));
 }
 
+TEST_F(StatementsTest, OnlyAMajoritySaysWhichNodeToStop) {
+  const auto differ = [this](bool with_majority) {
+    const Statements::Id id = Begin();
+    Reply(2, id, 7);
+    if (with_majority) {
+      Reply(3, id, 1);
+    }
+    node_.Pass(3 * kSecond);
+    EXPECT_EQ(VerdictOf(id).ok(), with_majority);
+    return node_->statements().mismatches().at(2).message;
+  };
+  const std::string open = differ(/*with_majority=*/false);
+  EXPECT_NE(open.find("either may be wrong"), std::string::npos) << open;
+  EXPECT_EQ(open.find("stop"), std::string::npos) << open;
+  const std::string decided = differ(/*with_majority=*/true);
+  EXPECT_NE(decided.find("stop it"), std::string::npos) << decided;
+  EXPECT_EQ(differ(/*with_majority=*/false), decided);
+  EXPECT_EQ(node_->statements().mismatch_count(), 3U);
+}
+
 TEST_F(StatementsTest, OlderReleasesAreNotAsked) {
   SetReleases({2, 3}, false);
   const Status verdict = VerdictOf(Begin());

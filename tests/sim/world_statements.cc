@@ -99,7 +99,8 @@ void World::WorkOnStatements(NodeId id) {
     ComputeStatements(id);
   }
   for (const auto& [node, mismatch] : statements.mismatches()) {
-    if (!suspects_.test(node)) {
+    // Without a majority, the report names both nodes.
+    if (!suspects_.test(node) && (mismatch.is_outvoted || !suspects_.test(id))) {
       Fail("S2: " + mismatch.message);
     }
   }
