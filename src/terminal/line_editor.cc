@@ -17,6 +17,7 @@
 #include <cwchar>
 #include <mutex>
 #include <string_view>
+#include <utility>
 
 #include "system/file.h"
 #include "terminal/command_line.h"
@@ -26,6 +27,7 @@ namespace cairn::terminal {
 namespace {
 
 constexpr int kHistorySize = 1000;
+constexpr int kForegroundCheckMillis = 100;
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
@@ -106,6 +108,7 @@ struct LineEditor::Impl {
   // while it waits for a key.
   std::mutex drawing;
   bool waits_for_key = false;
+  bool continued = false;  // since the last redraw
   Status error;
 
   ~Impl() {
@@ -172,10 +175,14 @@ struct LineEditor::Impl {
   /// Releases `drawing` meanwhile, so that other threads may draw. Requires: this thread holds it.
   void WaitForKey() {
     std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
-    while (items[0].revents == 0) {
+    while (items[0].revents == 0 || IsInBackground()) {
+      // In the background the keys are the shell's, and reading one would stop this process. No signal
+      // announces the return of a running job to the foreground.
+      const bool in_background = IsInBackground();
+      items[0].fd = in_background ? -1 : STDIN_FILENO;
       waits_for_key = true;
       drawing.unlock();
-      ::poll(items.data(), items.size(), -1);
+      ::poll(items.data(), items.size(), in_background ? kForegroundCheckMillis : -1);
       drawing.lock();
       waits_for_key = false;
       RedrawAfterSignals();
@@ -184,7 +191,6 @@ struct LineEditor::Impl {
 
   void RedrawAfterSignals() {
     bool resized = false;
-    bool continued = false;
     for (signalfd_siginfo info{}; ::read(redraw_signals.get(), &info, sizeof info) > 0;) {
       (info.ssi_signo == SIGCONT ? continued : resized) = true;
     }
@@ -192,7 +198,7 @@ struct LineEditor::Impl {
       return;
     }
     el_resize(edit);
-    if (continued) {
+    if (std::exchange(continued, false)) {
       // The shell may have changed the terminal's mode. libedit skips a change to the mode that it set
       // last, so switch raw mode off and on.
       el_set(edit, EL_PREP_TERM, 0);

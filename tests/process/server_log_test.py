@@ -220,6 +220,26 @@ class ServerTerminal(ProcessTest):
         terminal.sees(r"(?s)stops cleanly.*ended")
         self.assertNotRegex(terminal.last.partition("suspended")[2], cursor_up)
 
+    def test_a_node_in_the_background_serves_and_leaves_the_keys_to_the_shell(self):
+        cluster = self.make_cluster(1)
+        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        go_on = cluster.directory / "go-on"
+        script = (f"set -m; {job}; bg; echo detached; until [ -e {go_on} ]; do sleep 0.1; done;"
+                  " read word; echo shell got $word; fg")
+        terminal = Terminal(cluster, 1, ["bash", "-c", script])
+        self.addCleanup(terminal.close)
+        terminal.sees(r"node 1 leads")
+        terminal.type("print")
+        terminal.sees(r"print")
+        terminal.type("\x1a")  # Ctrl-Z
+        terminal.sees(r"detached")
+        terminal.type("ls\r")
+        cluster.put("k", "served still")
+        go_on.touch()
+        terminal.sees(r"(?s)shell got ls.*server 1> print")
+        terminal.type("Queue\r")
+        terminal.sees(r"0 waiting")
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)
