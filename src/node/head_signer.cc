@@ -135,9 +135,10 @@ void HeadSigner::SayWhoIsTheCluster() {
     spdlog::info("the cluster key is {}: anyone who has it can verify proofs", cluster_key_);
   }
   const auto& mismatches = replica_->statements().mismatches();
-  std::erase_if(mismatches_, [&mismatches](NodeId node) { return !mismatches.contains(node); });
+  std::erase_if(mismatches_,
+                [&](const auto& logged) { return !mismatches.contains(logged.first); });
   for (const auto& [node, mismatch] : mismatches) {
-    if (mismatches_.insert(node).second) {
+    if (mismatches_.emplace(node, mismatch.is_outvoted).second) {
       spdlog::error("THE STATES DIFFER: {}", mismatch.message);
     }
   }

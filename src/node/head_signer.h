@@ -36,12 +36,12 @@ class HeadSigner {
 
   replica::Replica* replica_;
   DurableState* memory_;
-  std::string cluster_key_;                     // as logged
-  std::size_t forks_ = 0;                       // as logged
-  std::set<NodeId> mismatches_;                 // as logged
-  std::optional<api::LostProofs> lost_proofs_;  // as logged
-  bool long_proofs_ = false;                    // as logged
-  std::optional<std::deque<Slot>> unchecked_;   // sizes of stored heads; nothing: not listed yet
+  std::string cluster_key_;                       // as logged
+  std::size_t forks_ = 0;                         // as logged
+  std::set<std::pair<NodeId, bool>> mismatches_;  // logged: the node, and whether it is outvoted
+  std::optional<api::LostProofs> lost_proofs_;    // as logged
+  bool long_proofs_ = false;                      // as logged
+  std::optional<std::deque<Slot>> unchecked_;     // sizes of stored heads; nothing: not listed yet
   std::vector<replica::HeadToKeep> unstored_;
   Micros store_at_ = 0;
 };

@@ -232,18 +232,25 @@ void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
     return;
   }
   ++mismatch_count_;
-  Mismatch& mismatch = mismatches_[node];
-  if (mismatch.is_outvoted && !is_outvoted) {
-    return;  // The majority's verdict says more.
+  // A majority's verdict on either of two nodes explains why they differ.
+  const NodeId self = core_.options.self;
+  const auto has_verdict = [this](NodeId id) {
+    return mismatches_.contains(id) && mismatches_.at(id).is_outvoted;
+  };
+  if (!is_outvoted && (has_verdict(node) || has_verdict(self))) {
+    return;
   }
-  const std::string than =
-      is_outvoted ? "the majority" : "node " + std::to_string(core_.options.self);
+  if (node == self) {
+    std::erase_if(mismatches_, [](const auto& each) { return !each.second.is_outvoted; });
+  }
+  const std::string than = is_outvoted ? "the majority" : "node " + std::to_string(self);
   const std::string advice =
       is_outvoted ? ": stop it, and run `cairn verify` on its directory"
                   : ", and either may be wrong: start the other nodes, and ask for the proof again";
-  mismatch = {"node " + std::to_string(node) + " has computed another answer than " + than +
-                  " for a proof at slot " + std::to_string(collection->head.size - 1) + advice,
-              core_.now, is_outvoted};
+  mismatches_[node] = {"node " + std::to_string(node) + " has computed another answer than " +
+                           than + " for a proof at slot " +
+                           std::to_string(collection->head.size - 1) + advice,
+                       core_.now, is_outvoted};
 }
 
 void Statements::Tick() {

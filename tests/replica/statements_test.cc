@@ -63,10 +63,16 @@ TEST_F(StatementsTest, ADifferingAnswerIsReportedEvenAfterTheProofIsComplete) {
 }
 
 TEST_F(StatementsTest, ANodeThatTheMajorityContradictsReportsItself) {
+  const auto differ_without_majority = [this] {
+    Reply(2, Begin(), 7);
+    node_.Pass(3 * kSecond);
+  };
+  differ_without_majority();
   const Statements::Id id = Begin();
   Reply(2, id, 7);
   Reply(3, id, 7);
   EXPECT_EQ(VerdictOf(id).code(), Code::kIntegrity);
+  differ_without_majority();
   EXPECT_EQ(node_->statements().mismatches().size(), 1U);
   EXPECT_TRUE(node_->statements().mismatches().contains(1));
 }
