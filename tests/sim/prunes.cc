@@ -58,7 +58,7 @@ void TryCompact(World* world, std::uint64_t dice) {
   KeepAsking(world, ask, std::nullopt, random, 3);
 }
 
-std::optional<std::string> FinishPruning(World* world, bool full) {
+std::optional<std::string> FinishPruning(World* world, bool full, bool may_repeat) {
   for (const NodeId id : world->ids()) {
     world->FillDisk(id, full ? 3600 * kSecond : 0, kAmpleReserve);
   }
@@ -86,6 +86,10 @@ std::optional<std::string> FinishPruning(World* world, bool full) {
   }
   const auto is_wrong = [world](NodeId id) { return world->table(id).Get(kStrayRow).has_value(); };
   if (std::ranges::any_of(world->ids(), is_wrong)) {
+    // A fetched checkpoint does not test the node's state, but the next one must.
+    if (may_repeat && world->skipped_by_spoiled() >= answer->slot) {
+      return FinishPruning(world, full, /*may_repeat=*/false);
+    }
     return "P2: a node has moved its base, and its wrong state was not found";
   }
   return std::nullopt;

@@ -20,6 +20,7 @@ void TryCompact(World* world, std::uint64_t dice);
 /// Orders a prune, with all disks below their reserve if `full` is set. All nodes must move their bases and
 /// keep no needless file, and none may have a wrong state afterwards. Returns nothing, or a sentence about a
 /// breach. Requires: no fault is under way, and the nodes have converged at cluster version 3.
-[[nodiscard]] std::optional<std::string> FinishPruning(World* world, bool full);
+[[nodiscard]] std::optional<std::string> FinishPruning(World* world, bool full,
+                                                       bool may_repeat = true);
 
 }  // namespace cairn::sim

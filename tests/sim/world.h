@@ -129,6 +129,8 @@ class World {
   /// The node's state gets a row that no block has written. Only one node of an era is ever hit, and only
   /// if the others are a quorum and can take checkpoints. Returns false if nothing happens.
   bool SpoilState(NodeId node);
+  /// The last checkpoint that the spoiled node has skipped, because it was writing an older one (P3).
+  [[nodiscard]] Slot skipped_by_spoiled() const { return pruning_.skipped_by_spoiled; }
   /// Cuts one direction.
   void Cut(NodeId from, NodeId to) { cuts_.insert({from, to}); }
   void CutBoth(NodeId a, NodeId b) {
@@ -298,6 +300,7 @@ class World {
     std::set<Revision> revisions = {};  // of all bases
     bool ordered = false;               // an admin has asked to prune
     NodeId spoiled = 0;                 // see SpoilState
+    Slot skipped_by_spoiled = 0;
   };
   struct Changes {
     bool begun = false;

@@ -114,6 +114,11 @@ void World::TakeCheckpoint(NodeId id, Slot slot) {
     if (nodes_.at(id).taking != taking) {
       return;
     }
+    const auto& retention = machine(id).retention();
+    if (const Slot last = std::max(retention.pending.slot, retention.agreed.slot);
+        id == pruning_.spoiled && last > slot) {
+      pruning_.skipped_by_spoiled = last;
+    }
     const bool is_stored = !fails && nodes_.at(id).room != replica::Room::kNone;
     situations_.Note(is_stored ? Situation::kCheckpointTaken : Situation::kCheckpointFailed);
     if (is_stored) {
