@@ -98,7 +98,8 @@ struct LineEditor::Impl {
   std::string prompt;
   std::vector<std::string> commands;
   // On a terminal.
-  EditLine* edit = nullptr;
+  bool is_terminal = false;
+  EditLine* edit = nullptr;  // from the first line on
   History* past = nullptr;
   system::FileDescriptor redraw_signals;
   // From a pipe.
@@ -228,7 +229,6 @@ struct LineEditor::Impl {
   }
 
   void Open() {
-    UseUtf8();
     edit = el_init("cairn", stdin, stdout, stderr);
     if (edit == nullptr) {
       return;
@@ -239,7 +239,6 @@ struct LineEditor::Impl {
     el_set(edit, EL_GETCFN, &Impl::GetCharacter);
     // On a signal, libedit first restores the terminal.
     el_set(edit, EL_SIGNAL, 1);
-    BlockRedrawSignals();
     const sigset_t set = RedrawSignals();
     redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
@@ -252,7 +251,18 @@ struct LineEditor::Impl {
   }
 
   std::optional<std::string> NextFromTerminal() {
+    // libedit changes the terminal's mode when it opens and before each line.
+    while (IsInBackground()) {
+      ::poll(nullptr, 0, kForegroundCheckMillis);
+    }
     const std::lock_guard<std::mutex> lock(drawing);
+    if (edit == nullptr) {
+      Open();
+    }
+    if (edit == nullptr) {
+      error = Status::Other("libedit can't open the terminal");
+      return std::nullopt;
+    }
     int length = 0;
     const char* line = nullptr;
     do {
@@ -295,8 +305,10 @@ LineEditor::LineEditor(std::string prompt, std::vector<std::string> commands)
     : impl_(std::make_unique<Impl>()) {
   impl_->prompt = std::move(prompt);
   impl_->commands = std::move(commands);
-  if (isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1) {
-    impl_->Open();
+  impl_->is_terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+  if (impl_->is_terminal) {
+    UseUtf8();
+    BlockRedrawSignals();
   }
 }
 
@@ -327,6 +339,6 @@ std::size_t LineEditor::line_number() const { return impl_->number; }
 
 const Status& LineEditor::error() const { return impl_->error; }
 
-bool LineEditor::interactive() const { return impl_->edit != nullptr; }
+bool LineEditor::interactive() const { return impl_->is_terminal; }
 
 }  // namespace cairn::terminal

@@ -240,6 +240,20 @@ class ServerTerminal(ProcessTest):
         terminal.type("Queue\r")
         terminal.sees(r"0 waiting")
 
+    def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
+        for ending in ("kill %1; wait", "fg"):
+            cluster = self.make_cluster(1)
+            job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+            terminal = Terminal(cluster, 1, ["bash", "-c", f"set -m; {job} & read word; {ending}"])
+            self.addCleanup(terminal.close)
+            terminal.sees(r"node 1 leads")
+            cluster.put("k", "served")
+            terminal.type("\r")
+            if ending == "fg":
+                terminal.sees(r"server 1> ")
+                terminal.type("quit\r")
+            terminal.sees(r"stops cleanly")
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)
