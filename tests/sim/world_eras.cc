@@ -22,6 +22,7 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
   invariants_.BeginWith(first.blocks());
   seen_requests_.clear();
   pruning_.spoiled = 0;
+  pruning_.skipped_by_spoiled = 0;
   changes_.checked = closing();
   changes_.leaving.reset();
   changes_.proposed.clear();
