@@ -30,7 +30,6 @@
 #include "server/log.h"
 #include "server/server_console.h"
 #include "server/service_manager.h"
-#include "server/terminal_keeper.h"
 #include "start/restart.h"
 #include "start/start_up.h"
 #include "system/clock.h"
@@ -184,16 +183,14 @@ bool AnswerConsole(ConsoleChannel* channel, Console* console) {
 /// a ledger or wait for other nodes, and no limit on that time would be right.
 class SignalsDuringStart {
  public:
-  SignalsDuringStart(Signals& signals, const TerminalKeeper& keeper, ServiceManager* manager)
-      : over_(::eventfd(0, EFD_CLOEXEC)) {
+  SignalsDuringStart(Signals& signals, ServiceManager* manager) : over_(::eventfd(0, EFD_CLOEXEC)) {
     CAIRN_CHECK(over_ >= 0, "a start has descriptors to spare");
-    thread_ = std::thread([this, &signals, &keeper, manager] {
+    thread_ = std::thread([this, &signals, manager] {
       std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {over_, POLLIN, 0}}};
       while (::poll(items.data(), items.size(), manager->patience_ms()) < 0 ||
              items[1].revents == 0) {
         manager->Alive();
         if (signals.TakeStop()) {
-          keeper.Restore();
           spdlog::info("stops cleanly, before its start-up finished");
           ::_exit(0);
         }
@@ -259,9 +256,8 @@ Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
 class JoinFileWatch {
  public:
   /// None of the arguments is owned.
-  JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster,
-                const TerminalKeeper& keeper)
-      : command_(command), keeper_(keeper), used_(TextOf(cluster)), last_(used_) {}
+  JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster)
+      : command_(command), used_(TextOf(cluster)), last_(used_) {}
 
   void Poll() {
     const Result<config::Cluster> file = ClusterToServe(command_);
@@ -272,7 +268,6 @@ class JoinFileWatch {
       return;
     }
     if (file.ok()) {
-      keeper_.Restore();
       start::RestartAfterProgress("the cluster file " + file->path + " has changed");
     }
     if (std::exchange(logged_, text) != text) {
@@ -286,29 +281,24 @@ class JoinFileWatch {
   }
 
   const ServerCommand& command_;
-  const TerminalKeeper& keeper_;
   const std::string used_;
   std::string last_;
   std::string logged_;
 };
 
 Result<node::DurableState> StartUpAloud(const ServerCommand& command,
-                                        const config::Cluster& cluster,
-                                        const TerminalKeeper& keeper, Signals& signals,
+                                        const config::Cluster& cluster, Signals& signals,
                                         ServiceManager* manager) {
-  const SignalsDuringStart obeyed(signals, keeper, manager);
+  const SignalsDuringStart obeyed(signals, manager);
   const std::string directory =
       command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
   ProgressBar bar;
-  JoinFileWatch watch(command, cluster, keeper);
+  JoinFileWatch watch(command, cluster);
   return start::StartUp(
       directory, cluster, command.id,
       {[](const std::string& line) { spdlog::warn(line); },
        [&bar](Slot done, Slot all) { bar.Show(done, all); },
-       [&keeper](const std::string& why) {
-         keeper.Restore();
-         start::RestartNow(why);
-       },
+       [](const std::string& why) { start::RestartNow(why); },
        [](const std::string& line) { spdlog::info(line); },
        [manager](const std::string& line) { manager->Waiting(line); }, [&watch] { watch.Poll(); }});
 }
@@ -403,7 +393,6 @@ int RunServer(const ServerCommand& command) {
   if (!cluster.ok()) {
     return Complain(cluster.status());
   }
-  const TerminalKeeper keeper;
   Signals signals;  // before any thread starts
   BeginLog(command.id, command.log);
   if (!command.archive.empty()) {
@@ -412,7 +401,7 @@ int RunServer(const ServerCommand& command) {
     }
   }
   ServiceManager manager;
-  auto memory = StartUpAloud(command, cluster.value(), keeper, signals, &manager);
+  auto memory = StartUpAloud(command, cluster.value(), signals, &manager);
   if (!memory.ok()) {
     return Complain(memory.status());
   }
@@ -433,7 +422,7 @@ int RunServer(const ServerCommand& command) {
   node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
   Serve(node->get(), command.id, signals, &manager);
   if (const auto& why = node.value()->must_restart()) {
-    keeper.Restore();
+    terminal::RestoreTerminal();
     if (node.value()->has_new_base()) {
       start::RestartAfterProgress(*why);
     }
@@ -443,7 +432,7 @@ int RunServer(const ServerCommand& command) {
   Depart(node->get(), signals);
   if (const auto& why = node.value()->must_restart()) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
-    keeper.Restore();
+    terminal::RestoreTerminal();
     ::_exit(0);  // The node has given up its data, so nothing may be written.
   }
   {
@@ -451,10 +440,9 @@ int RunServer(const ServerCommand& command) {
     const std::unique_ptr<node::Node> closed = std::move(node).value();
   }
   spdlog::info("stops cleanly");
-  if (Status flushed = remembered.state->Flush(); !flushed.ok()) {
-    return Complain(flushed);
-  }
-  return 0;
+  const Status flushed = remembered.state->Flush();
+  terminal::RestoreTerminal();
+  return flushed.ok() ? 0 : Complain(flushed);
 }
 
 }  // namespace cairn::cli

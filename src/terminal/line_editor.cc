@@ -5,10 +5,12 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <clocale>
 #include <csignal>
@@ -29,6 +31,10 @@ namespace {
 constexpr int kHistorySize = 1000;
 constexpr int kForegroundCheckMillis = 100;
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+
+// The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
+termios original_mode{};
+std::atomic<bool> has_original_mode = false;
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
 void UseUtf8() {
@@ -61,11 +67,35 @@ sigset_t RedrawSignals() {
   return set;
 }
 
-}  // namespace
-
+/// True if another job has the terminal. Reading it or changing its mode would then stop this process.
 bool IsInBackground() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   return foreground > 0 && foreground != ::getpgrp();
+}
+
+/// Reads standard input like read(2). If that is the terminal, it waits while another job has it.
+ssize_t ReadInForeground(std::string* buffer) {
+  // With SIGTTIN blocked, a read in the background fails with EIO, and the process keeps running.
+  sigset_t stop;
+  sigemptyset(&stop);
+  sigaddset(&stop, SIGTTIN);
+  ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
+  for (;;) {
+    const bool is_our_terminal = ::tcgetpgrp(STDIN_FILENO) > 0;
+    const ssize_t got = ::read(STDIN_FILENO, buffer->data(), buffer->size());
+    if (got >= 0 || errno != EIO || !is_our_terminal) {
+      return got;
+    }
+    ::poll(nullptr, 0, kForegroundCheckMillis);
+  }
+}
+
+}  // namespace
+
+void RestoreTerminal() {
+  if (has_original_mode && !IsInBackground()) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &original_mode);
+  }
 }
 
 void BlockRedrawSignals() {
@@ -229,6 +259,9 @@ struct LineEditor::Impl {
   }
 
   void Open() {
+    if (!has_original_mode) {
+      has_original_mode = ::tcgetattr(STDIN_FILENO, &original_mode) == 0;
+    }
     edit = el_init("cairn", stdin, stdout, stderr);
     if (edit == nullptr) {
       return;
@@ -290,7 +323,7 @@ struct LineEditor::Impl {
         return std::nullopt;
       }
       std::string piece(kPieceBytes, '\0');
-      const ssize_t got = ::read(STDIN_FILENO, piece.data(), piece.size());
+      const ssize_t got = ReadInForeground(&piece);
       if (got >= 0) {
         reader.Add({piece.data(), static_cast<std::size_t>(got)});
       } else if (errno != EINTR) {

@@ -13,8 +13,9 @@
 
 namespace cairn::terminal {
 
-/// True if another job has the terminal of standard input. Changing its mode would then stop this process.
-[[nodiscard]] bool IsInBackground();
+/// Restores the mode that the terminal had when an editor opened it. Call it before the process ends while
+/// another thread edits a line. Does nothing in the background.
+void RestoreTerminal();
 
 /// Blocks SIGWINCH and SIGCONT in this thread and in those that it starts. libedit's handlers for them crash
 /// beside other threads, so the editor reads them from a descriptor. Call this first if threads start before

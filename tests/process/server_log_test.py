@@ -254,6 +254,38 @@ class ServerTerminal(ProcessTest):
                 terminal.type("quit\r")
             terminal.sees(r"stops cleanly")
 
+    def test_a_node_with_redirected_output_serves_in_the_background(self):
+        for start, keys in ((">{log} 2>&1 &", ""), (">{log} 2>&1; bg;", "\x1a"), ("2>&1 | cat >{log} &", "")):
+            for ending in ("kill %1; wait", "fg"):
+                with self.subTest(start=start, ending=ending):
+                    cluster = self.make_cluster(1)
+                    log = cluster.directory / "out.log"
+                    job = f"setpriv --pdeathsig KILL {PROGRAM} server 1 {start.format(log=log)}"
+                    script = f"set -m; {job} echo detached; read word; echo shell got $word; {ending}; echo ended"
+                    terminal = Terminal(cluster, 1, ["bash", "-c", script])
+                    self.addCleanup(terminal.close)
+                    cluster.put("k", "served")
+                    terminal.type(keys)
+                    terminal.sees(r"detached")
+                    cluster.put("k", "served still")
+                    terminal.type("ls\r" + "printQueue\rquit\r" * (ending == "fg"))
+                    terminal.sees(r"(?s)shell got ls.*ended")
+                    if ending == "fg":
+                        self.assertRegex(log.read_text(), r"(?s)0 waiting.*stops cleanly")
+
+    def test_the_terminal_gets_back_the_mode_that_it_had_when_the_console_opened(self):
+        cluster = self.make_cluster(1)
+        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        # The node starts while the terminal is raw, as under a shell's own line editor.
+        script = f"set -m; stty -icanon -echo; {job} & read word; stty icanon echo; fg; stty -a; read word"
+        terminal = Terminal(cluster, 1, ["dash", "-c", script])  # After `fg`, bash would restore the mode itself.
+        self.addCleanup(terminal.close)
+        terminal.sees(r"node 1 leads")
+        terminal.type("\n")
+        terminal.sees(r"server 1> ")
+        terminal.type("\x03")  # Ctrl-C
+        self.assertEqual(terminal.sees(r"(\S*icanon) iexten (\S*echo) ").groups(), ("icanon", "echo"))
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)

@@ -30,7 +30,6 @@
 #include "net/http/server.h"
 #include "node/http.h"
 #include "render/colours.h"
-#include "server/terminal_keeper.h"
 #include "terminal/line_editor.h"
 #include "text/text.h"
 
@@ -338,7 +337,6 @@ void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micro
 
 /// Runs the cluster to the end of the process. Returns only if it can't begin. `starter`: null in the foreground.
 Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
-  const TerminalKeeper keeper;
   std::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = TakeEndSignals();  // before any thread starts
   // In the background, standard output already goes to the log.
@@ -367,7 +365,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
       EndDevOrders(site->folder);
     }
     site->presence->Withdraw();
-    keeper.Restore();
+    terminal::RestoreTerminal();
   };
   EndAtSignal(signals, site, stop);
   net::http::Loop loop;
