@@ -18,7 +18,7 @@ REQUEST_BYTES = 4 + 42
 # As the generators of the others.
 POLL_SECONDS = 0.003
 # A poll that a starting node does not answer adds up to this time to the measurement.
-POLL_TIMEOUT_SECONDS = 0.1
+POLL_TIMEOUT_SECONDS = 0.01
 
 
 class Cairn(System):
