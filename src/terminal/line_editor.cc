@@ -82,6 +82,9 @@ ssize_t ReadInForeground(std::string* buffer) {
   ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
   for (;;) {
     const bool is_our_terminal = ::tcgetpgrp(STDIN_FILENO) > 0;
+    // A read that blocks would take the shell's next keys if this job lost the terminal meanwhile.
+    pollfd input = {STDIN_FILENO, POLLIN, 0};
+    ::poll(&input, 1, -1);
     const ssize_t got = ::read(STDIN_FILENO, buffer->data(), buffer->size());
     if (got >= 0 || errno != EIO || !is_our_terminal) {
       return got;

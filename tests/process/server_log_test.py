@@ -273,6 +273,22 @@ class ServerTerminal(ProcessTest):
                     if ending == "fg":
                         self.assertRegex(log.read_text(), r"(?s)0 waiting.*stops cleanly")
 
+    def test_a_node_that_outlives_its_launcher_leaves_the_keys_to_the_shell(self):
+        cluster = self.make_cluster(1)
+        go_on = cluster.directory / "go-on"
+        launcher = (f"{PROGRAM} server 1 </dev/tty >/dev/null 2>&1 & echo pid $!.;"
+                    f" until [ -e {go_on} ]; do sleep 0.1; done")
+        script = f"set -m; bash -c '{launcher}'; echo detached; read word; echo shell got $word; read word"
+        terminal = Terminal(cluster, 1, ["bash", "-c", script])
+        self.addCleanup(terminal.close)
+        self.addCleanup(os.kill, int(terminal.sees(r"pid (\d+)\.")[1]), signal.SIGKILL)
+        cluster.put("k", "served")
+        go_on.touch()
+        terminal.sees(r"detached")
+        terminal.type("ls\r")
+        terminal.sees(r"shell got ls")
+        cluster.put("k", "served still")
+
     def test_the_terminal_gets_back_the_mode_that_it_had_when_the_console_opened(self):
         cluster = self.make_cluster(1)
         job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
