@@ -89,9 +89,6 @@ void CutOffAWhile(World* world, NodeId leader, Random& dice) {
 }
 
 void Ambush(World* world, NodeId leader, Random dice) {
-  if (world->healed()) {
-    return;
-  }
   const std::uint64_t how = dice.Below(6);
   if (how == 0) {
     KillAllFor(world, dice);
@@ -199,8 +196,8 @@ void AmbushChanges(World* world, std::uint64_t dice) {
     if (random.Chance(0.4)) {
       // Up to the record that closes the change.
       const Micros later = random.Below(random.Chance(0.6) ? 3'000 : 150'000);
-      world->At(world->now() + later,
-                [=, own = Random(random.Next())] { Ambush(world, leader, own); });
+      world->FaultAt(world->now() + later,
+                     [=, own = Random(random.Next())] { Ambush(world, leader, own); });
     }
   });
 }

@@ -163,8 +163,8 @@ class Striker {
   /// Several nodes stand for election repeatedly, while the old leader still sends.
   void Duel() {
     for (std::uint64_t i = dice_.Between(2, 12); i > 0; --i) {
-      world_->At(world_->now() + dice_.Below(200'000),
-                 [world = world_, id = Any()] { world->MakeStand(id); });
+      world_->FaultAt(world_->now() + dice_.Below(200'000),
+                      [world = world_, id = Any()] { world->MakeStand(id); });
     }
   }
 
@@ -197,10 +197,10 @@ class Striker {
   /// Sends a false message; an election and a restart follow, which must not suffer from it.
   void Lie() {
     world_->LieNext(dice_.Next());
-    world_->At(world_->now() + dice_.Below(300'000),
-               [world = world_, id = Any()] { world->MakeStand(id); });
-    world_->At(world_->now() + dice_.Between(300'000, 600'000),
-               [world = world_, id = Any()] { world->KillFor(id, 100'000); });
+    world_->FaultAt(world_->now() + dice_.Below(300'000),
+                    [world = world_, id = Any()] { world->MakeStand(id); });
+    world_->FaultAt(world_->now() + dice_.Between(300'000, 600'000),
+                    [world = world_, id = Any()] { world->KillFor(id, 100'000); });
   }
 
   /// The others prune while one node is cut off. It may have undecided blocks, or a lost one.
@@ -208,11 +208,12 @@ class Striker {
     const NodeId id = dice_.Chance(0.6) ? LeaderOrAny() : Any();
     std::ranges::for_each(world_->ids(), [&](NodeId other) { world_->CutBoth(id, other); });
     if (dice_.Chance(0.5)) {
-      world_->At(world_->now() + dice_.Below(400'000), [world = world_, id, dice = dice_.Next()] {
-        if (!world->healed() && world->RotBlock(id, dice)) {
-          world->KillFor(id, 50'000);
-        }
-      });
+      world_->FaultAt(world_->now() + dice_.Below(400'000),
+                      [world = world_, id, dice = dice_.Next()] {
+                        if (world->RotBlock(id, dice)) {
+                          world->KillFor(id, 50'000);
+                        }
+                      });
     }
     TryPrune(world_, dice_.Next());
     world_->At(world_->now() + dice_.Between(kSecond, 2 * kSecond),
@@ -237,11 +238,7 @@ class Striker {
   void RollingRestart() {
     Micros at = world_->now();
     for (const NodeId id : world_->ids()) {
-      world_->At(at, [world = world_, id] {
-        if (!world->healed()) {
-          world->KillFor(id, 150'000);
-        }
-      });
+      world_->FaultAt(at, [world = world_, id] { world->KillFor(id, 150'000); });
       at += 300'000;
     }
   }

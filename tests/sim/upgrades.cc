@@ -107,8 +107,8 @@ void TryUpgrade(World* world, std::uint64_t dice) {
   if (random.Chance(0.6)) {
     for (const NodeId id : world->ids()) {
       if (id != dead) {
-        world->At(world->now() + random.Below(300'000),
-                  [=] { world->Install(id, std::max(version, world->speaks(id)), 20'000); });
+        world->FaultAt(world->now() + random.Below(300'000),
+                       [=] { world->Install(id, std::max(version, world->speaks(id)), 20'000); });
       }
     }
   }

@@ -278,6 +278,8 @@ class World {
   [[nodiscard]] Micros TrueTime() const;
   /// Whether EndAllFaults was called.
   [[nodiscard]] bool healed() const { return healed_.has_value(); }
+  /// Like At, but does nothing if all faults have ended by then. Later checks assume that none strikes.
+  void FaultAt(Micros time, std::function<void()> fault);
   [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
   /// The lost eras and the present one.
   [[nodiscard]] std::vector<Era> Eras() const;

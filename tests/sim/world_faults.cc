@@ -336,6 +336,14 @@ NodeId World::PlaceOf(NodeId speaker, NodeId to) const {
 
 void World::KillAtNextCommit(NodeId id, bool before) { nodes_.at(id).kill_at_commit = before; }
 
+void World::FaultAt(Micros time, std::function<void()> fault) {
+  At(time, [this, fault = std::move(fault)] {
+    if (!healed_) {
+      fault();
+    }
+  });
+}
+
 void World::EndAllFaults() {
   Heal();
   options_.loss = 0;
