@@ -359,6 +359,8 @@ class World {
   void WriteAtLostEra(NodeId id, const Request& request);
   /// Whether a copy of the node was empty, and so has joined the present era or may do so.
   [[nodiscard]] bool HasTwin(NodeId id) const;
+  /// Whether the chain has given the node's vote to such a copy.
+  [[nodiscard]] bool IsReplacedByTwin(NodeId id) const;
   /// False if the node's program refuses its disk. Then it soon gets the new program.
   bool MayStart(NodeId id);
   /// Once a disk needs a newer program than a node has, that node gets the newest one.

@@ -100,6 +100,13 @@ bool World::HasTwin(NodeId id) const {
          (disk(place).head().tip == 0 || disk(place).era() == era_hash_);
 }
 
+bool World::IsReplacedByTwin(NodeId id) const {
+  const NodeId place = id + kCopies;
+  const auto voter = roll().voters().find(id);
+  return era() > 0 && nodes_.contains(place) && voter != roll().voters().end() &&
+         voter->second == disk(place).incarnation() && voter->second != disk(id).incarnation();
+}
+
 void World::WriteAtLostEra(NodeId id, const Request& request) {
   const NodeId place = id + kCopies;
   if (era() > 0 && nodes_.contains(place) && Up(place) && random_.Chance(0.3)) {

@@ -248,7 +248,7 @@ void World::BeginAnew(NodeId id) {
     return;
   }
   Node& node = nodes_.at(id);
-  if (!std::exchange(node.old, false)) {
+  if (!std::exchange(node.old, false) && !IsReplacedByTwin(id)) {
     Fail("R7: node " + std::to_string(id) + " gives up its memory, which is whole");
   }
   node.disk.BeginAnew(random_.Next() | 1);
