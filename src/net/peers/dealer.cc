@@ -11,6 +11,9 @@ constexpr std::int64_t kMostBytesBack = 4096;
 // Milliseconds; ZeroMQ adds up to as much again. A restarted node should be found soon.
 constexpr int kConnectEvery = 35;
 constexpr int kConnectFor = 2000;
+// Milliseconds. libzmq 4.3 aborts if a connection fails at the instant when it drops a half-sent
+// multipart message. Without a linger time that is likely, because both ends often close together.
+constexpr int kDealerLinger = 100;
 
 }  // namespace
 
@@ -28,6 +31,7 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
     zmq::socket_t& socket = dealer->socket_.get();
     socket.set(zmq::sockopt::sndhwm, 0);  // the outbox counts bytes
     socket.set(zmq::sockopt::immediate, true);
+    socket.set(zmq::sockopt::linger, kDealerLinger);
     socket.set(zmq::sockopt::maxmsgsize, kMostBytesBack);
     socket.set(zmq::sockopt::reconnect_ivl, kConnectEvery);
     socket.set(zmq::sockopt::connect_timeout, kConnectFor);
