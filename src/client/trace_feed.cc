@@ -75,7 +75,8 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
   if (source.question && !overdue) {
     return;
   }
-  const auto id = source.link.Send(api::TraceCall{kinds_, source.life, source.last, now - began_});
+  const Micros within = now - began_ + source.delay;
+  const auto id = source.link.Send(api::TraceCall{kinds_, source.life, source.last, within});
   source.asked_at = now;
   source.question = id.ok() ? std::optional(id.value()) : std::nullopt;
 }
@@ -100,6 +101,13 @@ void TraceFeed::Take(Source& source, const api::ClientReply& reply, std::vector<
   const auto* part = std::get_if<api::TracePart>(&reply.body);
   if (part == nullptr) {
     return;  // it does not serve clients yet
+  }
+  // A node counts back from the time when it reads its first call. If that was late, the answer
+  // lacks the oldest events, so the next call asks for more.
+  const Micros took = environment_.now() - source.asked_at;
+  if (part->life != source.life && took > source.delay + kRound) {
+    source.delay = took;
+    return;
   }
   if (!std::exchange(source.answers, true)) {
     news->push_back({.node = node, .kind = News::Kind::kAnswers});

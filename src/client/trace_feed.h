@@ -41,6 +41,7 @@ class TraceFeed {
     Link link;
     std::optional<std::uint64_t> question = std::nullopt;  // the open call
     Micros asked_at = 0;
+    Micros delay = 0;  // how late the node may read a call
     bool opened = false;
     bool answers = false;
     bool refuses = false;

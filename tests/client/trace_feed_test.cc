@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "client/fake_cluster.h"
 
 namespace cairn::client {
@@ -55,6 +57,18 @@ TEST_F(TraceFeedTest, ANodeThatComesUpLaterTellsOfItsStart) {
   fake_.nodes[1].up = true;
   EXPECT_EQ(Count(News::Kind::kAnswers), 1);
   EXPECT_GT(asked_.at(0).within, kSecond / 2);
+}
+
+TEST_F(TraceFeedTest, ANodeThatReadsTheFirstCallLateLeavesNothingOut) {
+  const Micros began = fake_.now;
+  constexpr Micros kDelay = 300'000;
+  fake_.nodes[1].delay = kDelay;
+  EXPECT_EQ(Count(News::Kind::kAnswers, 30), 1);
+  const auto continues = std::ranges::find(asked_, life_, &api::TraceCall::life);
+  ASSERT_NE(continues, asked_.end());
+  const auto first_used = static_cast<std::size_t>(continues - asked_.begin()) - 1;
+  const Micros read_at = fake_.nodes[1].calls.at(first_used).first + kDelay;
+  EXPECT_LE(read_at - asked_.at(first_used).within, began);
 }
 
 TEST_F(TraceFeedTest, ANodeThatGoesAndComesBackIsNewsOnceEach) {
