@@ -278,7 +278,7 @@ class World {
   [[nodiscard]] Micros TrueTime() const;
   /// Whether EndAllFaults was called.
   [[nodiscard]] bool healed() const { return healed_.has_value(); }
-  /// Like At, but does nothing if all faults have ended by then. Later checks assume that none strikes.
+  /// Like At, but does nothing if all faults have ended by then. Later checks assume no faults.
   void FaultAt(Micros time, std::function<void()> fault);
   [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
   /// The lost eras and the present one.
@@ -359,7 +359,7 @@ class World {
   void WriteAtLostEra(NodeId id, const Request& request);
   /// Whether a copy of the node was empty, and so has joined the present era or may do so.
   [[nodiscard]] bool HasTwin(NodeId id) const;
-  /// Whether the chain has given the node's vote to such a copy.
+  /// Whether the chain has given the node's vote to a copy of it that was empty.
   [[nodiscard]] bool IsReplacedByTwin(NodeId id) const;
   /// False if the node's program refuses its disk. Then it soon gets the new program.
   bool MayStart(NodeId id);

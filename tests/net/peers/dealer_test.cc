@@ -8,7 +8,6 @@
 #include <chrono>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "net/peers/multipart.h"
 #include "tests/net/ports.h"
@@ -19,27 +18,28 @@ namespace {
 /// A dealer that has begun to send a multipart message to a peer that has stopped reading.
 class StalledDealerTest : public ::testing::Test {
  protected:
-  StalledDealerTest() { EXPECT_EQ(listen(listener_, 1), 0); }
-  ~StalledDealerTest() override { close(listener_); }
-
   void Stall() {
-    dealer_ = Dealer::Open(sockets_.get(), "127.0.0.1", port_, std::nullopt).value();
-    peer_ = accept(listener_, nullptr, nullptr);
+    // Each round has its own port, because a closed dealer may still connect again.
+    const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const std::uint16_t port = testing::BindToAny(listener);
+    const timeval timeout{.tv_sec = 60, .tv_usec = 0};  // The accepted socket inherits it.
+    ASSERT_EQ(setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
+    ASSERT_EQ(listen(listener, 1), 0);
+    dealer_ = Dealer::Open(sockets_.get(), "127.0.0.1", port, std::nullopt).value();
+    peer_ = accept(listener, nullptr, nullptr);
+    close(listener);
     std::string handshake("\xff\0\0\0\0\0\0\0\1\x7f\3\1NULL", 16);
     handshake.resize(64);
     handshake.append("\4\x1c\5READY\x0bSocket-Type\0\0\0\6ROUTER", 30);
     ASSERT_EQ(write(peer_, handshake.data(), handshake.size()), std::ssize(handshake));
-    while (!EventsOf(dealer_->socket().get()).can_send) {
-      std::this_thread::yield();
-    }
+    zmq::pollitem_t writable{dealer_->socket().get().handle(), 0, ZMQ_POLLOUT, 0};
+    ASSERT_EQ(zmq::poll(&writable, 1, std::chrono::seconds(timeout.tv_sec)), 1);
     zmq::message_t frame(kMaxPeerFrameBytes / 4);  // more than the kernel's buffers hold
     ASSERT_TRUE(SendInParts(&dealer_->socket(), frame));
     std::array<char, 1000> first{};
     ASSERT_EQ(recv(peer_, first.data(), first.size(), MSG_WAITALL), std::ssize(first));
   }
 
-  const int listener_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const std::uint16_t port_ = testing::BindToAny(listener_);
   std::unique_ptr<SocketSet> sockets_ = SocketSet::Open().value();
   std::unique_ptr<Dealer> dealer_;
   int peer_ = -1;
@@ -57,7 +57,7 @@ TEST_F(StalledDealerTest, BothEndsMayCloseAtOnce) {
   }
 }
 
-TEST_F(StalledDealerTest, ANodeStopsAlthoughItsPeerReadsNothing) {
+TEST_F(StalledDealerTest, TheSocketsCloseAlthoughThePeerReadsNothing) {
   ASSERT_NO_FATAL_FAILURE(Stall());
   dealer_.reset();
   sockets_.reset();
