@@ -1,5 +1,6 @@
 #include "storage/ledger/log_scan.h"
 
+#include <algorithm>
 #include <array>
 #include <optional>
 
