@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <variant>
+
 #include "sim/scenario.h"
 #include "sim/tenant.h"
 
@@ -111,6 +114,25 @@ TEST(LeaseTimesTest, TimeWithoutALeaderDoesNotCountAgainstALease) {
     const Micros left = s.tenant.TimeToLive(5 * kSecond).value();
     EXPECT_GT(left, 2 * kSecond);
     EXPECT_LT(left, 3 * kSecond - kSecond / 4);
+  }
+}
+
+// The heartbeats that have waited for a paused node look like long round trips.
+TEST(LeaseTimesTest, ALeaderThatWasPausedSoonRepeatsALostQuestionForTheAges) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    Let s(3, seed, 60);
+    const NodeId next = s.followers[0];
+    s.world.Pause(next, kSecond);
+    s.world.RunFor(kSecond + kSecond / 100);
+    std::set<NodeId> lost;
+    s.world.LoseWhere([&](NodeId from, const replica::Outbound& out) {
+      const auto* ask = std::get_if<replica::AskAges>(&out.message);
+      return ask != nullptr && from == next && ask->ballot.node == next &&
+             lost.insert(out.to).second;
+    });
+    s.world.MakeStand(next);
+    ASSERT_TRUE(s.world.RunUntil([&] { return lost.size() == 2; }, kSecond)) << "seed " << seed;
+    EXPECT_TRUE(s.tenant.TimeToLive(kSecond / 5).has_value()) << "seed " << seed;
   }
 }
 
