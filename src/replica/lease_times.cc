@@ -146,9 +146,11 @@ void LeaseTimes::Vouch(std::span<const api::LeaseId> renewed) {
 // --- questions and answers
 
 void LeaseTimes::Ask(const Ballot& ballot, api::LeaseId from) {
-  // The first pause ignores the measured round trips, which may date from a fault that is over.
-  question_ =
-      Question{.ask = {ballot, core_.Random(0), from}, .pause = core_.options.timing.heartbeat};
+  // The first page ignores the measured round trips, which may date from a fault that is over. Later
+  // pages wait for them, because duplicates of full pages would congest a slow link.
+  const Micros heartbeat = core_.options.timing.heartbeat;
+  question_ = Question{.ask = {ballot, core_.Random(0), from},
+                       .pause = from == 0 ? heartbeat : core_.AtLeast(heartbeat)};
 }
 
 TellAges LeaseTimes::Tell(const AskAges& ask) const {
@@ -319,6 +321,7 @@ void LeaseTimes::AskLeader(api::LeaseId from) {
   // A repeated question has a new number, so that the keep-alives since it was asked stay few.
   const Micros pause = question_ && question_->ask.from == from ? 2 * question_->pause : 0;
   Ask(source_->ballot, from);
+  // The first pause does not rest on old round trips: they may date from a fault that is over.
   const paxos::Timing& timing = core_.options.timing;
   question_->pause =
       std::clamp(pause, std::min(2 * timing.heartbeat, timing.patience), timing.patience);
