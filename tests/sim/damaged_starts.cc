@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "sim/insist.h"
+
 namespace cairn::sim {
 namespace {
 
@@ -58,7 +60,7 @@ std::optional<std::string> AllStartDamaged(World* world) {
     }
     world->At(world->now() + random.Below(kSecond), [world, id] { world->Start(id); });
   }
-  if (!world->RunUntil([world] { return world->Converged(); }, 60 * kSecond)) {
+  if (!AwaitCatchingUp(world, [world] { return world->Converged(); }, 60 * kSecond)) {
     return world->failure().value_or("R8: nodes that all start damaged do not repair each other");
   }
   const auto is_same = [&](NodeId id) { return world->disk(id).incarnation() == before.at(id); };

@@ -4,6 +4,7 @@
 
 #include "chain/closing.h"
 #include "chain/head.h"
+#include "sim/insist.h"
 
 namespace cairn::sim {
 
@@ -179,7 +180,7 @@ std::optional<std::string> Prover::AllProveAfterLosses(bool twice) {
       break;
     }
   }
-  if (!world.RunUntil([&] { return world.Converged(); }, 20 * kSecond)) {
+  if (!AwaitCatchingUp(&world, [&] { return world.Converged(); }, 20 * kSecond)) {
     return world.failure().value_or("R7: lost disks are not readmitted within 20 s");
   }
   world.RunFor(world.random().Below(kSecond / 2));

@@ -81,7 +81,7 @@ std::optional<std::string> FinishPruning(World* world, bool full, bool may_repea
   for (const NodeId id : world->ids()) {
     world->FillDisk(id, 0);
   }
-  if (!world->RunUntil([world] { return world->Converged(); }, 20 * kSecond)) {
+  if (!AwaitCatchingUp(world, [world] { return world->Converged(); }, 20 * kSecond)) {
     return world->failure().value_or("R8: the nodes do not come to one chain after a prune");
   }
   const auto is_wrong = [world](NodeId id) { return world->table(id).Get(kStrayRow).has_value(); };
