@@ -54,12 +54,18 @@ class EtcdClient:
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True,
                               text=True, timeout=4 * PATIENCE, check=False)
 
-    def assert_bounded_memory(self):
+    def fill(self, start, count, size=MEGABYTE):
+        keys = [f"{start}{number:03}" for number in range(count)]
+        for key in keys:
+            self.put(key, "v" * size)
+        return keys
+
+    def assert_bounded_memory(self, megabytes=512):
         status = pathlib.Path(f"/proc/{self.cluster[1].process.pid}/status").read_bytes()
         peak = int(re.search(rb"VmHWM:\s+(\d+) kB", status).group(1)) * 1024
         # A sanitizer multiplies the memory.
         if not re.search(rb"__[at]san_init", pathlib.Path(PROGRAM).read_bytes()):
-            self.assertLess(peak, 512 * MEGABYTE)
+            self.assertLess(peak, megabytes * MEGABYTE)
 
 
 class EtcdAbandonedWrites(EtcdClient, ProcessTest):
@@ -108,27 +114,12 @@ class EtcdFreshAnswers(EtcdClient, ProcessTest):
         self.assertGreater(int(self.put("term", "2", follower)["header"]["raft_term"]), before)
 
 
-class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
+class EtcdLargePreviousValues(EtcdClient, SharedClusterTest):
     size = 1
     options = {"etcd": True}
 
-    def fill(self, start, count, size=MEGABYTE):
-        keys = [f"{start}{number:03}" for number in range(count)]
-        for key in keys:
-            self.put(key, "v" * size)
-        return keys
-
-    def test_a_transaction_answers_with_a_range_between_its_writes(self):
-        self.fill("t/", 3, 100_000)
-        puts = [{"request_put": {"key": encoded(key), "value": encoded("new")}}
-                for key in ("t/a", "t/b")]
-        operations = [puts[0], {"request_range": prefix("t/")}, puts[1]]
-        found = self.ask("kv/txn", {"success": operations})["responses"][1]["response_range"]
-        self.assertEqual([entry["key"] for entry in found["kvs"]],
-                         [encoded(key) for key in ("t/000", "t/001", "t/002", "t/a")])
-
     def test_parallel_puts_all_return_their_large_previous_values(self):
-        keys = self.fill("p/", 150)
+        keys = self.fill("p/", 400)
 
         def replace(key):
             request = {"key": encoded(key), "value": encoded("new"), "prev_kv": True}
@@ -139,7 +130,22 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
             replies = list(pool.map(replace, keys))
         self.assertEqual({len(json.loads(reply)["prev_kv"]["value"]) for reply in replies},
                          {len(encoded("v" * MEGABYTE))})
-        self.assert_bounded_memory()
+        # The limits on replies keep the peak near 550 MB. All values and replies would take 930 MB.
+        self.assert_bounded_memory(700)
+
+
+class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
+    size = 1
+    options = {"etcd": True}
+
+    def test_a_transaction_answers_with_a_range_between_its_writes(self):
+        self.fill("t/", 3, 100_000)
+        puts = [{"request_put": {"key": encoded(key), "value": encoded("new")}}
+                for key in ("t/a", "t/b")]
+        operations = [puts[0], {"request_range": prefix("t/")}, puts[1]]
+        found = self.ask("kv/txn", {"success": operations})["responses"][1]["response_range"]
+        self.assertEqual([entry["key"] for entry in found["kvs"]],
+                         [encoded(key) for key in ("t/000", "t/001", "t/002", "t/a")])
 
     def test_ranges_have_any_size_and_wait_for_their_readers(self):
         keys = self.fill("r/", 36)
