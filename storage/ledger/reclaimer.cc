@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/convenience.h"
+#include "storage/files/unused_files.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {
@@ -79,6 +80,9 @@ void Reclaimer::Work() {
   }
   rocksdb::Status status = DropTables(base);
   status = status.ok() ? Compact(base) : status;
+  if (status.ok()) {
+    DeleteUnusedFiles(db_, stop_);
+  }
   result_ = stop_ ? Status::Ok() : report_(status);
 }
 

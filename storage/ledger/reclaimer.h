@@ -5,6 +5,7 @@
 //
 //   1 drop the tables that hold only pruned blocks          needs no free space
 //   2 compact the tables that still hold pruned blocks      rewrites those at the two ends of the range
+//   3 delete the replaced tables                            waits for their readers
 //
 // Step 2 uses a compaction filter. A range tombstone would be an unsynced record in the log
 // (log_scan.h), and its table would overlap all others (schema.h).

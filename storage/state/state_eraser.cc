@@ -25,8 +25,6 @@ std::vector<std::string> NamesInState(const std::string& path) {
   return names.ok() ? std::move(names).value() : std::vector<std::string>();
 }
 
-std::string WithoutFolder(const std::string& path) { return path.substr(path.rfind('/') + 1); }
-
 bool HasSnapshotBefore(rocksdb::DB* db, std::uint64_t sequence) {
   std::uint64_t count = 0;
   std::uint64_t oldest = 0;
@@ -67,7 +65,7 @@ bool StateEraser::RunStep() {
         return false;
       }
       sequence_ = db->GetLatestSequenceNumber();
-      old_files_ = LiveFiles();
+      old_files_ = LiveFiles(db);
       return true;
     case Step::kSnapshots:
       return !HasSnapshotBefore(db, sequence_);
@@ -78,17 +76,10 @@ bool StateEraser::RunStep() {
       if ((compaction_.valid() || LargeValuesIn(db).garbage > 0) && !Compact(true)) {
         return false;
       }
-      old_files_ = UnusedFiles();
+      old_files_ = UnusedFiles(db);
       return true;
-    case Step::kOldFiles: {
-      // The output of a running compaction is unused too, until that compaction ends.
-      const Names unused = UnusedFiles();
-      std::erase_if(old_files_, [&](const std::string& name) { return !unused.contains(name); });
-      if (old_files_.empty()) {
-        Record();
-      }
-      return old_files_.empty();
-    }
+    case Step::kOldFiles:
+      return DeleteOldFiles();
     case Step::kDone:
     case Step::kFailed:
       break;
@@ -111,7 +102,7 @@ bool StateEraser::Compact(bool moves_large_values) {
     return false;
   }
   obstacle_.clear();
-  old_files_ = LiveFiles();
+  old_files_ = LiveFiles(db);
   compaction_ = std::async(std::launch::async, [this, db, moves_large_values] {
     const rocksdb::Status status = MergeAll(db, moves_large_values, &stop_);
     return status.ok() ? std::string()
@@ -120,32 +111,18 @@ bool StateEraser::Compact(bool moves_large_values) {
   return false;
 }
 
-StateEraser::Names StateEraser::LiveFiles() const {
-  rocksdb::ColumnFamilyMetaData files;
-  state_->impl_->db->GetColumnFamilyMetaData(&files);
-  Names names;
-  for (const rocksdb::LevelMetaData& level : files.levels) {
-    for (const rocksdb::SstFileMetaData& table : level.files) {
-      names.insert(WithoutFolder(table.name));
-    }
+bool StateEraser::DeleteOldFiles() {
+  rocksdb::DB* const db = state_->impl_->db.get();
+  KeepUnused(db, &old_files_);
+  if (deleter_.IsBusy()) {
+    return false;
   }
-  for (const rocksdb::BlobMetaData& blob : files.blob_files) {
-    names.insert(WithoutFolder(blob.blob_file_name));
+  if (!old_files_.empty()) {
+    deleter_.Post([this, db] { DeleteUnusedFiles(db, stop_); });
+    return false;
   }
-  return names;
-}
-
-StateEraser::Names StateEraser::UnusedFiles() const {
-  const Names live = LiveFiles();
-  const std::string incoming = WithoutFolder(IncomingFile(state_->impl_->path));
-  Names unused;
-  for (const std::string& name : NamesInState(state_->impl_->path)) {
-    if ((name.ends_with(".sst") || name.ends_with(".blob")) && name != incoming &&
-        !live.contains(name)) {
-      unused.insert(name);
-    }
-  }
-  return unused;
+  Record();
+  return true;
 }
 
 std::string StateEraser::Files() const {

@@ -6,7 +6,7 @@
 //   2 wait for older snapshots, for which RocksDB would keep the values
 //   3 on a thread: compact all tables
 //   4 on a thread: move the large values out of their files, if any of these has garbage
-//   5 wait until RocksDB has deleted the old files, which an iterator can delay
+//   5 on a thread: have RocksDB delete the old files, which a reader can delay
 //
 // An empty file `erased-SLOT` in the state's folder then records the base, so that a start does not repeat
 // the work. The file is not synced: if it is lost, the node erases again.
@@ -14,11 +14,12 @@
 #include <atomic>
 #include <cstdint>
 #include <future>
-#include <set>
 #include <string>
 
 #include "common/types.h"
+#include "storage/files/unused_files.h"
 #include "storage/state/state.h"
+#include "system/worker.h"
 
 namespace cairn::storage {
 
@@ -52,16 +53,13 @@ class StateEraser {
     kDone,
     kFailed
   };
-  using Names = std::set<std::string>;
 
   /// Returns true if the current step has ended.
   bool RunStep();
   /// Starts or polls a compaction of all tables, and returns true when it has succeeded.
   bool Compact(bool moves_large_values);
-  /// The table and blob files that the database uses now.
-  [[nodiscard]] Names LiveFiles() const;
-  /// The table and blob files in the folder that the database does not use.
-  [[nodiscard]] Names UnusedFiles() const;
+  /// Starts or polls step 5, and returns true when it has ended.
+  bool DeleteOldFiles();
   void Record() const;
 
   State* const state_;
@@ -69,11 +67,12 @@ class StateEraser {
   const std::uint64_t generation_;
   Step step_ = Step::kWrite;
   std::uint64_t sequence_ = 0;  // RocksDB's, after step 1.
-  Names old_files_;             // The files that the current step is to remove.
+  FileNames old_files_;         // The files that the current step is to remove.
   std::string obstacle_;
   std::atomic<bool> stop_ = false;
-  std::future<std::string>
-      compaction_;  // Yields the error. Declared last, so that its thread ends first.
+  // Declared last, so that their threads end first.
+  std::future<std::string> compaction_;  // Yields the error.
+  system::Worker deleter_;
 };
 
 }  // namespace cairn::storage

@@ -1,5 +1,6 @@
 #include "storage/state/state_shrinker.h"
 
+#include "storage/files/unused_files.h"
 #include "storage/state/full_merge.h"
 #include "storage/state/state_impl.h"
 
@@ -38,6 +39,7 @@ void StateShrinker::Run() {
     if (4 * large.garbage > large.all && HasRoomToMerge(db, true)) {
       MergeAll(db, true, &stop_).PermitUncheckedError();
     }
+    DeleteUnusedFiles(db, stop_);
   }
   is_done_ = true;
 }

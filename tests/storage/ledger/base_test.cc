@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <random>
 #include <thread>
 
@@ -12,6 +13,7 @@
 #include "storage/salvage/readable_chain.h"
 #include "storage/salvage/salvage.h"
 #include "tests/storage/chains.h"
+#include "tests/storage/interrupted_reads.h"
 #include "tests/storage/ledger_editor.h"
 #include "tests/storage/temp_directory.h"
 
@@ -378,6 +380,23 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfTheFlushOfAPruneStartsAnAutomaticComp
   ledger_.reset();
   // Block 100 and two copies of block 99 may stay, because a prune writes the base's block again.
   EXPECT_LT(BytesOf(".sst"), 4 * 100'000U);
+}
+
+TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfAReadKeptTheTablesDuringTheCompaction) {
+  Fill(20, 20, 20, 40'000);
+  const InterruptedReads reads;
+  Ledger::Options options = Ours();
+  options.env = reads.env();
+  Reopen(options);
+  InterruptedReads::DuringNextRead([this] {
+    ledger_->MoveBase(19, digest_);
+    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+  });
+  EXPECT_TRUE(ledger_->Read(20).ok());
+  EXPECT_TRUE(InterruptedReads::HasRun());
+  Reclaimed();
+  EXPECT_LT(BytesOf(".sst"), 4 * 40'000U);
+  ledger_.reset();
 }
 
 TEST_F(LedgerBaseTest, DamageThatTheReclaimerMeetsIsReported) {

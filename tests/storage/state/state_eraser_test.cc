@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "storage/files/files.h"
+#include "tests/storage/interrupted_reads.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -49,7 +50,8 @@ class StateEraserTest : public ::testing::TestWithParam<std::size_t> {
 
   TempDirectory directory_;
   std::string path_ = directory_.Sub("node");
-  std::unique_ptr<State> state_ = State::Open(path_, {}).value();
+  InterruptedReads reads_;
+  std::unique_ptr<State> state_ = State::Open(path_, {.env = reads_.env()}).value();
 };
 
 TEST_P(StateEraserTest, WaitsForAnOlderSnapshotAndThenErasesASingleValue) {
@@ -64,6 +66,15 @@ TEST_P(StateEraserTest, WaitsForAnOlderSnapshotAndThenErasesASingleValue) {
   EXPECT_TRUE(IsInAFile(2));
   EXPECT_EQ(state_->Get("s2"), ValueOf(2));
   EXPECT_EQ(StateEraser::LastErased(*state_), 7U);
+}
+
+TEST_P(StateEraserTest, DeletesTheFilesThatAReadKeptDuringTheCompaction) {
+  StateEraser eraser(state_.get(), 7);
+  InterruptedReads::DuringNextRead([&eraser] { EXPECT_FALSE(EndsWithin(&eraser, 300)); });
+  EXPECT_EQ(state_->Get("s2"), ValueOf(2));
+  ASSERT_TRUE(InterruptedReads::HasRun());
+  ASSERT_TRUE(EndsWithin(&eraser, 30'000)) << eraser.Files();
+  EXPECT_FALSE(IsInAFile(1));
 }
 
 INSTANTIATE_TEST_SUITE_P(Values, StateEraserTest, ::testing::Values(1000, 100'000));

@@ -1,0 +1,81 @@
+#include "storage/files/unused_files.h"
+
+#include <chrono>
+#include <thread>
+#include <vector>
+
+#include "rocksdb/env.h"
+#include "rocksdb/version.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr int kDeletionAttempts = 200;
+constexpr std::chrono::milliseconds kDeletionPause(50);
+
+std::string WithoutFolder(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+/// RocksDB names its files by numbers. A file that waits to be ingested has another name.
+bool IsTableOrBlobFile(const std::string& name) {
+  return (name.ends_with(".sst") || name.ends_with(".blob")) && name[0] >= '0' && name[0] <= '9';
+}
+
+/// Enabling deletions makes RocksDB look for obsolete files. The call must not force them: RocksDB
+/// disables deletions itself after a failed write of its manifest.
+void PurgeObsoleteFiles(rocksdb::DB* db) {
+  if (db->DisableFileDeletions().ok()) {
+#if ROCKSDB_MAJOR >= 9
+    db->EnableFileDeletions().PermitUncheckedError();
+#else
+    db->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+#endif
+  }
+}
+
+}  // namespace
+
+FileNames LiveFiles(rocksdb::DB* db) {
+  rocksdb::ColumnFamilyMetaData files;
+  db->GetColumnFamilyMetaData(&files);
+  FileNames names;
+  for (const rocksdb::LevelMetaData& level : files.levels) {
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      names.insert(WithoutFolder(table.name));
+    }
+  }
+  for (const rocksdb::BlobMetaData& blob : files.blob_files) {
+    names.insert(WithoutFolder(blob.blob_file_name));
+  }
+  return names;
+}
+
+FileNames UnusedFiles(rocksdb::DB* db) {
+  const FileNames live = LiveFiles(db);
+  std::vector<std::string> names;
+  db->GetEnv()->GetChildren(db->GetName(), &names).PermitUncheckedError();
+  FileNames unused;
+  for (const std::string& name : names) {
+    if (IsTableOrBlobFile(name) && !live.contains(name)) {
+      unused.insert(name);
+    }
+  }
+  return unused;
+}
+
+void KeepUnused(rocksdb::DB* db, FileNames* names) {
+  const FileNames unused = UnusedFiles(db);
+  std::erase_if(*names, [&](const std::string& name) { return !unused.contains(name); });
+}
+
+void DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop) {
+  FileNames left = UnusedFiles(db);
+  for (int attempt = 0; !left.empty() && !stop && attempt < kDeletionAttempts; ++attempt) {
+    if (attempt > 0) {
+      std::this_thread::sleep_for(kDeletionPause);
+    }
+    PurgeObsoleteFiles(db);
+    KeepUnused(db, &left);
+  }
+}
+
+}  // namespace cairn::storage
