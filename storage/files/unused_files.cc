@@ -1,6 +1,7 @@
 #include "storage/files/unused_files.h"
 
 #include <chrono>
+#include <cstdint>
 #include <thread>
 #include <vector>
 
@@ -67,7 +68,7 @@ void KeepUnused(rocksdb::DB* db, FileNames* names) {
   std::erase_if(*names, [&](const std::string& name) { return !unused.contains(name); });
 }
 
-void DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop) {
+rocksdb::Status DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop) {
   FileNames left = UnusedFiles(db);
   for (int attempt = 0; !left.empty() && !stop && attempt < kDeletionAttempts; ++attempt) {
     if (attempt > 0) {
@@ -76,6 +77,10 @@ void DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop) {
     PurgeObsoleteFiles(db);
     KeepUnused(db, &left);
   }
+  std::uint64_t running = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &running);
+  return left.empty() || running > 0 ? rocksdb::Status::OK()
+                                     : rocksdb::Status::IOError(*left.begin(), "not deleted");
 }
 
 }  // namespace cairn::storage

@@ -23,7 +23,7 @@ using FileNames = std::set<std::string>;
 void KeepUnused(rocksdb::DB* db, FileNames* names);
 
 /// Has RocksDB delete the files that are unused now. Waits for their readers until `stop` is set, or for
-/// about 10 s.
-void DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop);
+/// about 10 s. Fails if a file is left, unless a compaction runs, whose end deletes it.
+[[nodiscard]] rocksdb::Status DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop);
 
 }  // namespace cairn::storage

@@ -80,9 +80,7 @@ void Reclaimer::Work() {
   }
   rocksdb::Status status = DropTables(base);
   status = status.ok() ? Compact(base) : status;
-  if (status.ok()) {
-    DeleteUnusedFiles(db_, stop_);
-  }
+  status = status.ok() ? DeleteUnusedFiles(db_, stop_) : status;
   result_ = stop_ ? Status::Ok() : report_(status);
 }
 

@@ -118,7 +118,7 @@ bool StateEraser::DeleteOldFiles() {
     return false;
   }
   if (!old_files_.empty()) {
-    deleter_.Post([this, db] { DeleteUnusedFiles(db, stop_); });
+    deleter_.Post([this, db] { DeleteUnusedFiles(db, stop_).PermitUncheckedError(); });
     return false;
   }
   Record();

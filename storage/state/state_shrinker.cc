@@ -39,7 +39,7 @@ void StateShrinker::Run() {
     if (4 * large.garbage > large.all && HasRoomToMerge(db, true)) {
       MergeAll(db, true, &stop_).PermitUncheckedError();
     }
-    DeleteUnusedFiles(db, stop_);
+    DeleteUnusedFiles(db, stop_).PermitUncheckedError();
   }
   is_done_ = true;
 }

@@ -399,6 +399,22 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfAReadKeptTheTablesDuringTheCompaction
   ledger_.reset();
 }
 
+TEST_F(LedgerBaseTest, ATableThatStaysIsReported) {
+  Fill(20, 20, 20, 40'000);
+  const InterruptedReads reads;
+  Ledger::Options options = Ours();
+  options.env = reads.env();
+  Reopen(options);
+  Status reclaimed;
+  InterruptedReads::DuringNextRead([&] {
+    ledger_->MoveBase(19, digest_);
+    reclaimed = ledger_->AwaitReclaim();
+  });
+  EXPECT_TRUE(ledger_->Read(20).ok());
+  EXPECT_NE(reclaimed.message().find(".sst: not deleted"), std::string::npos);
+  ledger_.reset();
+}
+
 TEST_F(LedgerBaseTest, DamageThatTheReclaimerMeetsIsReported) {
   Fill(20, 20, 20, 40'000);
   Reopen();
