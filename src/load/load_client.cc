@@ -51,7 +51,7 @@ bool LoadClient::Transmit(client::Transport* transport, Slot decided, Micros now
   if (!is_write_) {
     return transport->Send(id, read_).ok();
   }
-  session_.Stamp(&write_->request(), decided);
+  write_->Stamp(decided);
   const bool sent = transport->Send(id, write_->call()).ok();
   if (sent) {
     write_->Sent(now);

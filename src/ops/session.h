@@ -47,7 +47,9 @@ class Session {
   /// `decided` is a slot that is known as decided now. The base only falls, which is always safe: the
   /// cluster only treats the session as evicted sooner.
   void Learn(Slot decided);
-  /// Learns, and sets the base of a numbered request, which may be of an earlier session.
+  /// Learns, and sets the base of a numbered request, which may be of an earlier session. Not for a write
+  /// in doubt: a lower base could get it applied below the old one, and a copy with the old base would then
+  /// pass for a new request once the session is evicted.
   void Stamp(Request* request, Slot decided);
 
   /// Sets client, sequence, first_open and base. False: the request must wait until others have ended.

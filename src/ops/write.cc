@@ -31,6 +31,12 @@ bool Write::Number(Micros now) {
   return session_->Number(&request(), now);
 }
 
+void Write::Stamp(Slot decided) {
+  if (!sent_.Doubtful()) {
+    session_->Stamp(&request(), decided);
+  }
+}
+
 void Write::Sent(Micros now) {
   sent_.Sent();
   phase_ = Phase::kOpen;

@@ -31,9 +31,11 @@ class Write final : public Op {
   [[nodiscard]] Request& request() { return std::get<api::Write>(call_).request; }
 
   // A driver that keeps several transmissions open uses these in place of Next: Number, then for each
-  // transmission Session::Stamp, call() and Sent, and Take for each reply, until ended() or Cancel.
+  // transmission Stamp, call() and Sent, and Take for each reply, until ended() or Cancel.
   /// True if the request has its number. False: try again when another write of the session has ended.
   [[nodiscard]] bool Number(Micros now);
+  /// Session::Stamp, unless the write is in doubt.
+  void Stamp(Slot decided);
   [[nodiscard]] const api::CallBody& call() const { return call_; }
   void Sent(Micros now);
   [[nodiscard]] const api::Transmissions& transmissions() const { return sent_; }

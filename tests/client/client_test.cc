@@ -65,23 +65,26 @@ TEST_F(ClientTest, RetriesTheSameSequenceOverALeaderChange) {
   EXPECT_EQ(fake_.nodes[3].WriteAt(0), fake_.nodes[1].WriteAt(0));
 }
 
-TEST_F(ClientTest, DiscardsWaitingCopiesBeforeItLowersItsBase) {
+TEST_F(ClientTest, LowersItsBaseOnlyForAWriteThatIsNotInDoubt) {
+  fake_.SetAnswers([](const api::CallBody& call) {
+    return std::get<api::Write>(call).request.session_base > 3
+               ? FakeCluster::Failed(Code::kUnavailable, "the chain was restored to slot 3", 3)
+               : FakeCluster::Ok(4);
+  });
   fake_.nodes[1].answer = [this](const api::CallBody&) {
     fake_.nodes[1].up = false;
     return std::nullopt;
   };
-  fake_.nodes[2].answer = [](const api::CallBody&) {
-    return FakeCluster::Failed(Code::kUnavailable, "the chain was restored to slot 3", 3);
+  fake_.nodes[3].answer = [this, answer = fake_.nodes[3].answer](const api::CallBody& call) {
+    if (fake_.order.size() == 3) {
+      EXPECT_TRUE(fake_.nodes[1].transport.expired()) << "the copies that wait there are discarded";
+      EXPECT_FALSE(fake_.nodes[2].transport.expired());
+    }
+    return answer(call);
   };
-  fake_.nodes[3].answer = [this](const api::CallBody&) {
-    EXPECT_TRUE(fake_.nodes[1].transport.expired());
-    EXPECT_FALSE(fake_.nodes[2].transport.expired());
-    return FakeCluster::Ok(4);
-  };
-  fake_.nodes[3].welcome.decided = 3;
-  ASSERT_TRUE(client_.Put("k", "v").ok());
-  EXPECT_EQ(fake_.nodes[1].WriteAt(0).session_base, 10U);
-  EXPECT_EQ(fake_.nodes[3].WriteAt(0).session_base, 3U);
+  EXPECT_EQ(client_.Put("k", "v").code, Code::kUnknownOutcome);
+  EXPECT_EQ(fake_.nodes[3].WriteAt(0).session_base, 10U);
+  EXPECT_TRUE(client_.Put("k", "w").ok());
 }
 
 TEST_F(ClientTest, FollowsTheHintOfALeaderAtOnce) {

@@ -163,11 +163,14 @@ TEST(Write, TakesAnswersToSeveralTransmissions) {
   Session session([] { return 7; }, Session::Base::kByDriver);
   Write write(&session, PutOf("v"));
   ASSERT_TRUE(write.Number(1));
-  for (const Slot decided : {Slot{9}, Slot{5}, Slot{8}}) {
-    session.Stamp(&write.request(), decided);
+  write.Stamp(9);
+  write.Sent(1);
+  write.Take(api::Answer{Code::kUnavailable, "the chain ends at slot 5", 5, {}});
+  for (const Slot decided : {Slot{5}, Slot{8}, Slot{3}}) {
+    write.Stamp(decided);
     write.Sent(1);
+    EXPECT_EQ(write.request().session_base, 5U) << "it falls only while the write is not in doubt";
   }
-  EXPECT_EQ(write.request().session_base, 5U);
   write.Take(api::Answer{Code::kDenied, "not here", 0, {}});
   EXPECT_FALSE(write.ended());
   write.Take(api::Answer{Code::kOk, "", 12, {}});

@@ -265,7 +265,7 @@ bool Exchange::WorthAsking() const {
 
 /// Sends the single call and waits for the answer. Returns false if the node does not answer.
 bool Exchange::SendCall(Link& link) {
-  if (prepare_) {
+  if (prepare_ && !items_[0].tracker.Doubtful()) {
     prepare_();
   }
   const Micros until = std::min(deadline_, Now() + options_.try_timeout);
@@ -360,7 +360,7 @@ Result<std::uint64_t> Exchange::Send(Link& link, Item& item) {
   if (!item.write) {
     return item.read_only ? link.Send(*item.read_only) : link.Send(api::Read{item.operation->key});
   }
-  session_->Stamp(&item.write->request(), view_->decided);
+  item.write->Stamp(view_->decided);
   Result<std::uint64_t> id = link.Send(item.write->call());
   if (id.ok()) {
     item.write->Sent(Now());

@@ -35,7 +35,7 @@ class Exchange {
   Exchange(Options options, const Environment* environment, Links* links, ClusterView* view);
 
   /// `name` names the operation in messages. Only an api::Write can end with an unknown outcome.
-  /// `prepare`, if it is set, may update the call before each transmission.
+  /// `prepare`, if it is set, may update the call before each transmission, unless a write is in doubt.
   OperationResult RunCall(const std::string& name, const api::CallBody& call,
                           std::function<void()> prepare = {});
 

@@ -18,8 +18,8 @@ namespace cairn::client {
 
 using Links = std::map<NodeId, Link>;
 
-/// Discards the calls that wait for a connection. R10 needs this before a session's base falls: a copy of a
-/// write with the old base could arrive after the session's eviction, and would be applied again.
+/// Discards the calls that wait for a connection. Call it before a session's base falls: an abandoned write
+/// with the old base could arrive after the session's eviction, and would overtake later writes.
 void DropWaitingCalls(Links* links);
 
 /// Makes the links follow the view's table of members, if that is new. No link is ever erased, so references
