@@ -112,7 +112,7 @@ class Client:
             reply = self._transmit(write=wire.Write(request=request))
             answer = reply.answer if reply else shared.Answer(code=shared.CODE_UNKNOWN_OUTCOME)
             if answer.code == shared.CODE_UNAVAILABLE:
-                if 0 < answer.slot < request.session_base:
+                if 0 < answer.slot < request.session_base and not in_doubt:
                     request.session_base = answer.slot
             elif answer.code == shared.CODE_UNKNOWN_OUTCOME:
                 if answer.slot > 0:
