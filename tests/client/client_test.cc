@@ -87,6 +87,14 @@ TEST_F(ClientTest, LowersItsBaseOnlyForAWriteThatIsNotInDoubt) {
   EXPECT_TRUE(client_.Put("k", "w").ok());
 }
 
+TEST_F(ClientTest, SendsNoWriteOnAConnectionThatBrokeWhileItWasIdle) {
+  ASSERT_TRUE(client_.Put("k", "v").ok());
+  for (auto& [id, node] : fake_.nodes) {
+    node.up = false;
+  }
+  EXPECT_EQ(client_.Put("k", "w").code, Code::kUnavailable);
+}
+
 TEST_F(ClientTest, FollowsTheHintOfALeaderAtOnce) {
   fake_.nodes[1].answer = [](const api::CallBody&) {
     return FakeCluster::Failed(Code::kUnavailable, "ask the leader", 0, 4);

@@ -121,8 +121,9 @@ void Exchange::Ask(Link& link) {
   route_.Asked(link.node());
   hint_ = 0;
   refuses_ = false;
-  if (command_needs_ != 0) {
-    link.GreetAgain();  // The Welcome reports which release the node runs now.
+  // A command needs the release that the Welcome reports. A broken connection would put a write in doubt.
+  if (command_needs_ != 0 || link.IsBroken()) {
+    link.GreetAgain();
   }
   if (!link.greeted()) {
     link.Greet(options_, deadline_, Receiver(link));
