@@ -86,7 +86,9 @@ class Compactor(threading.Thread):
             return False
         words = ("--node", source["id"], "--from", len(self._copied), "--to", slot, "--timeout", 1)
         done = self._cluster.cairn("chain", "--json", *map(str, words), patience=10 * PATIENCE)
-        assert done.code != 3, f"blocks are pruned that nobody has compacted: {done}"
+        # A source that was wiped after its status answers not_found.
+        assert done.code != 3 or done.lines[-1]["error"] == "not_found", (
+            f"blocks are pruned that nobody has compacted: {done}")
         with open(self.chain, "ab") as file:
             for line in done.out.splitlines(keepends=True):
                 block = json.loads(line)

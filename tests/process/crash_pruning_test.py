@@ -1,0 +1,54 @@
+"""The crash loop's copy of the chain tells a wiped node from blocks that were pruned too early."""
+
+import shutil
+from unittest import mock
+
+from case import ProcessTest
+from cluster import wait_until
+from crash_pruning import Compactor, bases
+
+
+class CopyOfChain(ProcessTest):
+    def setUp(self):
+        self.cluster = self.make_cluster(3)
+        self.cluster.form()
+        self.compactor = Compactor(self.cluster, load=None, compacts=False)
+
+    def write(self):
+        """Returns the slot of a put, once all nodes have its block."""
+        slot = self.cluster.put("key", "value")["slot"]
+        self.cluster.settle()
+        return slot
+
+    def test_a_source_that_is_wiped_after_its_status_gives_nothing(self):
+        self.assertTrue(self.compactor.copy_up_to(self.write()))
+        slot = self.write()
+        run = self.cluster.cairn
+        errors = []
+
+        def wipe_before_chain(*words, **options):
+            if words[0] != "chain":
+                return run(*words, **options)
+            source = int(words[words.index("--node") + 1])
+            self.cluster.kill(*self.cluster.nodes)
+            shutil.rmtree(self.cluster[source].data)
+            self.cluster.start(source)
+            done = wait_until("the wiped node answers", lambda: answer(words, options))
+            errors.append(done.json["error"])
+            return done
+
+        def answer(words, options):
+            done = run(*words, **options)
+            return done if done.code == 3 else None
+
+        with mock.patch.object(self.cluster, "cairn", wipe_before_chain):
+            self.assertFalse(self.compactor.copy_up_to(slot))
+        self.assertEqual(errors, ["not_found"])
+
+    def test_blocks_that_are_pruned_before_they_are_copied_fail_the_loop(self):
+        slot = self.write()
+        done = self.cluster.cairn("prune", "--yes")
+        self.assertEqual(done.code, 0, done)
+        self.assertGreater(min(bases(self.cluster).values()), 1)
+        with self.assertRaisesRegex(AssertionError, "blocks are pruned that nobody has compacted"):
+            self.compactor.copy_up_to(slot)
