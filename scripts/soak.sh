@@ -37,9 +37,9 @@ worker() {
   done
 }
 
-# sum WORD…: adds up the numbers before these words in the reports.
+# sum WORD: adds up the number before this word in the first line of each report.
 sum() {
-  cat "$logs"/sum.* 2>/dev/null | awk -v what="$1" '{ for (i = 2; i <= NF; ++i) { word = $i; sub(/,$/, "", word); sub(/:$/, "", word)
+  cat "$logs"/sum.* 2>/dev/null | awk -v what="$1" '/^[0-9]/ { for (i = 2; i <= NF; ++i) { word = $i; sub(/,$/, "", word); sub(/:$/, "", word)
     if (word == what) total += $(i - 1) } } END { printf "%.0f", total }'
 }
 
@@ -59,4 +59,7 @@ printf '%d seeds held in %d minutes: %d.%02d virtual hours, %d events, %d operat
   "$(sum runs)" $((SECONDS / 60)) $(($(sum virtual) / 3600)) $(($(sum virtual) % 3600 * 100 / 3600)) "$(sum events)" "$(sum acknowledged)" \
   "$(sum faults)" "$(sum leader)"
 echo "what happened, by kind:"
-cat "$logs"/sum.* | awk '/^  [0-9]/ { n = $1; $1 = ""; count[$0] += n } END { for (k in count) printf "%12d %s\n", count[k], k }' | sort -k2
+# A report has one line for each kind: "  COUNT KIND (in RUNS of the runs)".
+sed -n 's/^  \([0-9]*\) \(.*\) (in \([0-9]*\) of the runs)$/\1\t\2\t\3/p' "$logs"/sum.* |
+  awk -F '\t' '{ count[$2] += $1; runs[$2] += $3 }
+    END { for (k in count) printf "%12d  %s (in %d of the runs)\n", count[k], k, runs[k] }' | sort -k2
