@@ -236,6 +236,7 @@ class Disks(AtThePage):
         self.says("busy", f"node {a} has a full disk", "Writes go on")
         self.press("Fill its disk", b)
         self.says("bad", "writes are refused", f"nodes {a} and {b} have full disks")
+        self.happened(f"Node {b} has a full disk")  # the page omits a change that is undone at once
         self.write("color", "green")
         self.reads("#written .bad", "full")
         self.picture("full-disks")
