@@ -3,6 +3,7 @@ keeps its memory, and serves the others."""
 
 import os
 import random
+import statistics
 import time
 
 from case import ProcessTest, steady_leader
@@ -153,8 +154,13 @@ class KeptMemory(ProcessTest):
                 self.assertEqual(cluster.cairn("put", "large", "-", stdin=VALUE).code, 0)
             return (self.faults(cluster[1]) - before) / puts
 
-        # Each value is copied several times, 256 pages a copy.
-        self.assertLess(min(new_pages() for _ in range(10)), 80)
+        # The heap grows with the node's write buffers and caches for about 130 puts.
+        for _ in range(15):
+            new_pages()
+        # Each value is copied several times, 256 pages a copy. The lower quartile leaves out the
+        # rounds in which the heap still grows.
+        rounds = [new_pages() for _ in range(11)]
+        self.assertLess(statistics.quantiles(rounds, n=4)[0], 80, rounds)
 
     def faults(self, node):
         with open(f"/proc/{node.process.pid}/stat", encoding="utf-8") as file:
