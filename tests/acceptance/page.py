@@ -236,7 +236,8 @@ class Disks(AtThePage):
         self.says("busy", f"node {a} has a full disk", "Writes go on")
         self.press("Fill its disk", b)
         self.says("bad", "writes are refused", f"nodes {a} and {b} have full disks")
-        self.happened(f"Node {b} has a full disk")  # the page omits a change that is undone at once
+        # The page lists a change only after 600 ms without another, so wait for it.
+        self.happened(f"Node {b} has a full disk")
         self.write("color", "green")
         self.reads("#written .bad", "full")
         self.picture("full-disks")

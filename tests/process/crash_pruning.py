@@ -86,7 +86,8 @@ class Compactor(threading.Thread):
             return False
         words = ("--node", source["id"], "--from", len(self._copied), "--to", slot, "--timeout", 1)
         done = self._cluster.cairn("chain", "--json", *map(str, words), patience=10 * PATIENCE)
-        # A source that was wiped after its status answers not_found.
+        # Pruned blocks return `compacted`. A chain that has become shorter since the status call,
+        # as after a wipe, returns `not_found`; the final check of all hashes covers that node.
         assert done.code != 3 or done.lines[-1]["error"] == "not_found", (
             f"blocks are pruned that nobody has compacted: {done}")
         with open(self.chain, "ab") as file:

@@ -1,4 +1,4 @@
-"""The crash loop's copy of the chain tells a wiped node from blocks that were pruned too early."""
+"""The crash loop's copy of the chain tolerates a wiped node, but not blocks pruned too early."""
 
 import shutil
 from unittest import mock
@@ -20,26 +20,26 @@ class CopyOfChain(ProcessTest):
         self.cluster.settle()
         return slot
 
-    def test_a_source_that_is_wiped_after_its_status_gives_nothing(self):
+    def test_copy_returns_false_if_the_source_is_wiped(self):
         self.assertTrue(self.compactor.copy_up_to(self.write()))
         slot = self.write()
         run = self.cluster.cairn
         errors = []
 
-        def wipe_before_chain(*words, **options):
-            if words[0] != "chain":
-                return run(*words, **options)
-            source = int(words[words.index("--node") + 1])
+        def answer(args, options):
+            done = run(*args, **options)
+            return done if done.code == 3 else None
+
+        def wipe_before_chain(*args, **options):
+            if args[0] != "chain":
+                return run(*args, **options)
+            source = int(args[args.index("--node") + 1])
             self.cluster.kill(*self.cluster.nodes)
             shutil.rmtree(self.cluster[source].data)
             self.cluster.start(source)
-            done = wait_until("the wiped node answers", lambda: answer(words, options))
+            done = wait_until("the wiped node answers", lambda: answer(args, options))
             errors.append(done.json["error"])
             return done
-
-        def answer(words, options):
-            done = run(*words, **options)
-            return done if done.code == 3 else None
 
         with mock.patch.object(self.cluster, "cairn", wipe_before_chain):
             self.assertFalse(self.compactor.copy_up_to(slot))

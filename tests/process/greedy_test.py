@@ -154,7 +154,7 @@ class KeptMemory(ProcessTest):
                 self.assertEqual(cluster.cairn("put", "large", "-", stdin=VALUE).code, 0)
             return (self.faults(cluster[1]) - before) / puts
 
-        # The heap grows with the node's write buffers and caches for about 130 puts.
+        # The heap grows with the node's write buffers and caches, mostly in the first 130 puts.
         for _ in range(15):
             new_pages()
         # Each value is copied several times, 256 pages a copy. The lower quartile leaves out the
