@@ -81,8 +81,10 @@ def join(folder, entries, flags, count):
         path.write_text("".join(f'#include "{source}"\n' for source in sources), encoding="utf-8")
         # The flags are those of g++. A joined file's sources see each other's names.
         # libstdc++ 12 calls a deprecated function in stable_sort. The builds report our own calls.
+        # Clang 21 and later reject the consteval format check of fmt 10 (Debian 13). The builds
+        # check format strings.
         words = [*flags, "-Wno-unknown-warning-option", "-Wno-shadow",
-                 "-Wno-deprecated-declarations"]
+                 "-Wno-deprecated-declarations", "-DFMT_CONSTEVAL="]
         command = f"c++ -std=c++20 {' '.join(words)} -c {path}"
         joined.append(({"directory": str(folder), "command": command, "file": str(path)}, keys))
     commands = json.dumps([entry for entry, _ in joined])
