@@ -12,8 +12,9 @@ is not tested. The scripts install all else themselves. The steps:
          scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types
          the session of docs/use/getting-started.md there. Then its systemd passes service.py
 
-It needs root and a network, and takes an hour on two cores. Mounts and processes are in namespaces
-of their own and end with the run. The network is the host's, so the demo's ports must be free.
+It needs root and a network, and takes two hours on two cores. Mounts and processes are in
+namespaces of their own and end with the run. The network is the host's, so the demo's ports must be
+free.
 
 packages: debootstrap git iproute2
 """
