@@ -47,6 +47,19 @@ class Rot(ProcessTest):
         self.node.says("leads")
         self.node.stop()
 
+    def merge_tables(self):
+        """Leaves at most two tables, so that the next start begins no compaction. A start turns the
+        log into a table, and the fourth table begins one."""
+        def tables():
+            return len(list(self.node.data.glob("ledger/*.sst")))
+
+        while tables() > 2:
+            self.node.start()
+            self.cluster.put("next table", "value")
+            self.cluster.settle(*self.cluster.nodes)
+            wait_until("the tables are merged", lambda: tables() < 4)
+            self.node.stop()
+
     def lose_the_older_table(self):
         """The newer one has the head, which tells what the node has promised."""
         ledger = self.node.data / "ledger"
@@ -184,6 +197,7 @@ class Rot(ProcessTest):
     def test_a_byte_that_changes_under_a_running_node_is_found_by_its_scrub(self):
         # So long a chain that the first pass, from the newest block down, takes a while.
         self.form(large_puts, each=180)
+        self.merge_tables()  # A compaction could replace the damaged table with a sound copy.
         self.node.start()
         self.node.says("listens on")
         oldest = self.acknowledged[0].split()[2]
