@@ -12,6 +12,10 @@
 #include "rocksdb/table.h"
 #include "storage/files/files.h"
 
+#if __has_include("rocksdb/advanced_cache.h")  // Newer releases define Cache there.
+#include "rocksdb/advanced_cache.h"
+#endif
+
 namespace cairn::storage {
 namespace {
 
@@ -73,6 +77,11 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   }
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
+}
+
+void DropCachedBlocks(const rocksdb::DB& db) {
+  const auto tables = db.GetOptions().table_factory;
+  tables->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache->EraseUnRefEntries();
 }
 
 bool IsDamage(const rocksdb::Status& status, const Refusals& refusals) {

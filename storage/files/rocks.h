@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "common/status.h"
+#include "rocksdb/db.h"
 #include "rocksdb/options.h"
 #include "rocksdb/slice.h"
 #include "rocksdb/status.h"
@@ -25,6 +26,9 @@ struct RocksSizes {
 /// Options with modest memory, bounded files and logs, all of RocksDB's checks, and no automatic
 /// retry after an error. The caller adds what is specific to its database.
 [[nodiscard]] rocksdb::Options BaseOptions(const RocksSizes& sizes);
+
+/// Empties the block cache, so that the next reads go to the files.
+void DropCachedBlocks(const rocksdb::DB& db);
 
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system
 /// refused nothing (refusals.h).

@@ -325,6 +325,7 @@ Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {
 
 Ledger::Checked Ledger::Check(Slot first, Slot last,
                               const std::optional<Hash>& hash_of_last) const {
+  DropCachedBlocks(*impl_->db);  // A sound copy in the cache would hide damage of the file.
   return impl_->CheckRange(first, last, hash_of_last);
 }
 

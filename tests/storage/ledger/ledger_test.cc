@@ -294,6 +294,22 @@ TEST(LedgerTest, AGuardBehindItsLedgerIsNormal) {
   EXPECT_EQ(OpenOrFail(dir.path())->commits(), 2U);
 }
 
+TEST(LedgerTest, CheckFindsDamageInTheFileOfABlockThatWasReadBefore) {
+  const TempDirectory dir;
+  const auto chain = Chain(6);
+  OpenOrFail(dir.path())->Commit(Decide(1, {chain.begin() + 1, chain.end()}));
+  const auto ledger = OpenOrFail(dir.path());  // Moves the log into a table.
+  ASSERT_TRUE(ledger->Read(1).ok());           // RocksDB now has a sound copy in its cache.
+  for (const auto& entry : std::filesystem::directory_iterator(dir.Sub("ledger"))) {
+    if (entry.path().extension() == ".sst") {
+      FlipBit(entry.path(), 10);
+    }
+  }
+  const Ledger::Checked checked = ledger->Check(1, 1, chain[1]->hash);
+  EXPECT_EQ(checked.highest_bad, Slot{1});
+  EXPECT_EQ(checked.problem.code(), Code::kIntegrity);
+}
+
 TEST(LedgerTest, NoFlippedBitInATableGivesAWrongBlock) {
   const TempDirectory dir;
   const auto chain = Chain(6);
