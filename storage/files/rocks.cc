@@ -12,7 +12,7 @@
 #include "rocksdb/table.h"
 #include "storage/files/files.h"
 
-#if __has_include("rocksdb/advanced_cache.h")  // Newer releases define Cache there.
+#if __has_include("rocksdb/advanced_cache.h")  // RocksDB 9 defines Cache there.
 #include "rocksdb/advanced_cache.h"
 #endif
 

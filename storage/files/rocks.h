@@ -27,7 +27,7 @@ struct RocksSizes {
 /// retry after an error. The caller adds what is specific to its database.
 [[nodiscard]] rocksdb::Options BaseOptions(const RocksSizes& sizes);
 
-/// Empties the block cache, so that the next reads go to the files.
+/// Drops the cached blocks that no reader holds, so that the next reads go to the files.
 void DropCachedBlocks(const rocksdb::DB& db);
 
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system

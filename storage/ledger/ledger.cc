@@ -1,9 +1,11 @@
 #include "storage/ledger/ledger.h"
 
 #include <algorithm>
+#include <set>
 
 #include "chain/block_format.h"
 #include "common/coding.h"
+#include "rocksdb/sst_file_reader.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
@@ -22,6 +24,16 @@ std::shared_ptr<Block> TakeOne(std::vector<std::shared_ptr<Block>>* spares) {
   std::shared_ptr<Block> one = std::move(spares->back());
   spares->pop_back();
   return one;
+}
+
+std::set<std::string> PathsOfLiveTables(rocksdb::DB* db) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db->GetLiveFilesMetaData(&tables);
+  std::set<std::string> paths;
+  for (const rocksdb::LiveFileMetaData& table : tables) {
+    paths.insert(table.directory + "/" + table.relative_filename);
+  }
+  return paths;
 }
 
 /// Reads blocks from the top down, usually with one backward step of an iterator.
@@ -327,6 +339,26 @@ Ledger::Checked Ledger::Check(Slot first, Slot last,
                               const std::optional<Hash>& hash_of_last) const {
   DropCachedBlocks(*impl_->db);  // A sound copy in the cache would hide damage of the file.
   return impl_->CheckRange(first, last, hash_of_last);
+}
+
+Status Ledger::VerifyIndexes(const std::function<bool()>& goes_on) const {
+  rocksdb::DB* const db = impl_->db.get();
+  const rocksdb::Options options = db->GetOptions();
+  for (const std::string& table : PathsOfLiveTables(db)) {
+    const rocksdb::Status status = rocksdb::SstFileReader(options).Open(table);
+    // A compaction may have deleted the table meanwhile.
+    if (!status.ok() && PathsOfLiveTables(db).contains(table)) {
+      const std::string cause = ": RocksDB says \"" + status.ToString() + "\".";
+      return IsDamage(status, *impl_->refusals)
+                 ? Status::Integrity("the table " + table + " is damaged" + cause)
+                 : Status::Other("could not read the table " + table + cause + " " +
+                                 impl_->refusals->first().value_or("Start the node again."));
+    }
+    if (!goes_on()) {
+      break;
+    }
+  }
+  return Status::Ok();
 }
 
 Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,

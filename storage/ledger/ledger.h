@@ -203,8 +203,11 @@ class Ledger {
   /// Reads the blocks from `last` down to `first` and verifies each: by itself, and by the hash
   /// that the block above it names. The caller gives the hash for `last`, if it knows it. Known
   /// holes and pruned slots are skipped. For decided slots, this may be called from any thread while
-  /// another one commits.
+  /// another one commits. It drops RocksDB's cached blocks first.
   [[nodiscard]] Checked Check(Slot first, Slot last, const std::optional<Hash>& hash_of_last) const;
+  /// Verifies the index and footer of each table file. Check can't, because RocksDB keeps them in
+  /// memory. Calls `goes_on` after each file, and stops if it returns false. For any thread.
+  [[nodiscard]] Status VerifyIndexes(const std::function<bool()>& goes_on) const;
 
  private:
   struct Impl;

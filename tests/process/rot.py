@@ -21,6 +21,21 @@ def flip(path, part):
     return at, before
 
 
+def flip_in_index(path):
+    """Flips a bit in the index of a table. The footer has 53 bytes: the type of checksum, and then
+    varints with the offset and size of the metaindex and of the index."""
+    numbers = [0]
+    shift = 0
+    for byte in path.read_bytes()[-52:]:
+        numbers[-1] |= (byte & 0x7F) << shift
+        shift += 7
+        if byte < 0x80:
+            numbers.append(0)
+            shift = 0
+    offset, size = numbers[2:4]
+    flip(path, (offset + size / 2) / path.stat().st_size)
+
+
 def flip_in_value(directory, value):
     """Flips a bit in each copy of a random value in a RocksDB directory, and returns the changed
     files. A put that was sent again may be stored in two blocks."""

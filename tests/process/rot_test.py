@@ -10,7 +10,7 @@ import signal
 from case import ProcessTest
 from cluster import wait_until
 from load import Writer, unique_puts
-from rot import flip, flip_in_value, table_of
+from rot import flip, flip_in_index, flip_in_value, table_of
 
 FLIPPED = 0.4  # of the table: among its blocks, not in its index
 
@@ -194,15 +194,15 @@ class Rot(ProcessTest):
         self.assert_whole()
         self.assertLess({"guard-1", "ledger-1"}, set(self.quarantine()))
 
-    def test_a_byte_that_changes_under_a_running_node_is_found_by_its_scrub(self):
+    def assert_scrub_finds(self, damage):
+        """`damage` changes a table in the running node's ledger, and returns its path."""
         # So long a chain that the first pass, from the newest block down, takes a while.
         self.form(large_puts, each=180)
         self.merge_tables()  # A compaction could replace the damaged table with a sound copy.
         self.node.start()
         self.node.says("listens on")
-        oldest = self.acknowledged[0].split()[2]
         self.node.signal(signal.SIGSTOP)  # The search may take longer than that pass.
-        (table,) = flip_in_value(self.node.data / "ledger", oldest.encode())
+        table = damage(self.node.data / "ledger")
         self.node.signal(signal.SIGCONT)
         self.node.says(r"(?s)is damaged.*This node restarts")
         self.assertIn(str(table), self.node.log())
@@ -210,6 +210,21 @@ class Rot(ProcessTest):
         self.node.says("leads")
         self.assert_whole()
         self.assert_same_life()
+
+    def test_a_byte_that_changes_under_a_running_node_is_found_by_its_scrub(self):
+        def damage(ledger):
+            (table,) = flip_in_value(ledger, self.acknowledged[0].split()[2].encode())
+            return table
+
+        self.assert_scrub_finds(damage)
+
+    def test_the_scrub_finds_damage_in_the_index_of_a_table(self):
+        def damage(ledger):
+            table = table_of(ledger)
+            flip_in_index(table)
+            return table
+
+        self.assert_scrub_finds(damage)
 
     def test_damage_that_a_compaction_meets_within_a_commit_is_salvaged_by_the_next_start(self):
         self.form(large_puts, each=60)

@@ -109,6 +109,10 @@ bool Scrub::Pass() {
     began = system::MonotonicNow();
     return !leaves;
   };
+  if (const Status status = ledger_->VerifyIndexes([&] { return goes_on(0); });
+      leaves || (!status.ok() && !Judge(false, status))) {
+    return false;
+  }
   VerifyBase(goes_on);
   if (leaves) {
     return false;
