@@ -40,6 +40,7 @@ from ports import Ports  # noqa: E402
 from readme_test import type_session  # noqa: E402
 
 SYSTEMS = ("bookworm", "trixie")
+SECURITY = "http://deb.debian.org/debian-security"
 STEPS = ("demo", "keys", "data", "test", "package")
 SCRIPTS = {"demo": ["scripts/demo.sh"], "keys": ["scripts/demo.sh", "--keys"],
            "test": [".ci/run"]}
@@ -83,8 +84,12 @@ def bootstrap(system, path, mirror):
     if not (path / "etc/debian_version").exists() or (path / "debootstrap").exists():
         run("unshare", "--mount", "debootstrap", "--variant=minbase", system, path,
             *([mirror] if mirror else []))
-    if not (path / "etc/hosts").exists():  # an installer would write it
-        (path / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")
+    # Debian's installer writes both files, and debootstrap writes neither.
+    for name, text in (
+            ("hosts", "127.0.0.1 localhost\n::1 localhost\n"),
+            ("apt/sources.list.d/security.list", f"deb {SECURITY} {system}-security main\n")):
+        if not (path / "etc" / name).exists():
+            (path / "etc" / name).write_text(text)
 
 
 class Root:
