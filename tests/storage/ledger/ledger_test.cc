@@ -315,29 +315,28 @@ TEST(LedgerTest, AnOpenLedgerFindsEachFlippedBitThatWouldStopItsNextStart) {
   const auto chain = Chain(6);
   OpenOrFail(dir.path())->Commit(Decide(1, {chain.begin() + 1, chain.end()}));
   const auto ledger = OpenOrFail(dir.path());  // Moves the log into a table.
-  const auto is_sound = [&] {
-    return !ledger->Check(0, 6, chain[6]->hash).highest_bad &&
-           ledger->VerifyIndexes([] { return true; }).ok();
-  };
+  const auto blocks_are_intact = [&] { return !ledger->Check(0, 6, chain[6]->hash).highest_bad; };
+  const auto verify_indexes = [&] { return ledger->VerifyIndexes([] { return true; }); };
   std::string table;
   for (const auto& entry : std::filesystem::directory_iterator(dir.Sub("ledger"))) {
     table = entry.path().extension() == ".sst" ? entry.path().string() : table;
   }
   Ledger::Options read_only = Ours();
   read_only.read_only = true;
-  std::size_t fatal = 0;
+  std::size_t outside_blocks = 0;
   for (std::size_t offset = 0; offset < std::filesystem::file_size(table); offset += 11) {
     FlipBit(table, offset);
     const TempDirectory copy;
     std::filesystem::copy(dir.path(), copy.path(), std::filesystem::copy_options::recursive);
-    if (!Ledger::Open(copy.path(), Genesis(), read_only).ok()) {
-      ++fatal;
-      EXPECT_FALSE(is_sound()) << "offset " << offset;
+    if (!Ledger::Open(copy.path(), Genesis(), read_only).ok() && blocks_are_intact()) {
+      ++outside_blocks;
+      EXPECT_FALSE(verify_indexes().ok()) << "offset " << offset;
     }
     FlipBit(table, offset);
   }
-  EXPECT_GT(fatal, 0U);
-  EXPECT_TRUE(is_sound());
+  EXPECT_GT(outside_blocks, 0U);
+  EXPECT_TRUE(blocks_are_intact());
+  EXPECT_TRUE(verify_indexes().ok());
 }
 
 TEST(LedgerTest, NoFlippedBitInATableGivesAWrongBlock) {
