@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <set>
 #include <vector>
 
 #include "rocksdb/cache.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/filter_policy.h"
+#include "rocksdb/sst_file_reader.h"
 #include "rocksdb/table.h"
 #include "storage/files/files.h"
 
@@ -38,6 +40,25 @@ int OpenFilesOfOne() {
   }
   const std::uint64_t left = limit.rlim_max > kForTheRest ? limit.rlim_max - kForTheRest : 0;
   return static_cast<int>(std::clamp<std::uint64_t>(left / 3, 1, kMost));
+}
+
+std::set<std::string> PathsOfLiveTables(rocksdb::DB* db) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db->GetLiveFilesMetaData(&tables);
+  std::set<std::string> paths;
+  for (const rocksdb::LiveFileMetaData& table : tables) {
+    paths.insert(table.directory + "/" + table.relative_filename);
+  }
+  return paths;
+}
+
+rocksdb::Status CheckTable(const std::string& path, const rocksdb::Options& options,
+                           TableCheck check) {
+  rocksdb::SstFileReader reader(options);
+  const rocksdb::Status opened = reader.Open(path);  // Reads the footer and the index.
+  rocksdb::ReadOptions once;
+  once.fill_cache = false;
+  return opened.ok() && check == TableCheck::kAllBlocks ? reader.VerifyChecksum(once) : opened;
 }
 
 }  // namespace
@@ -89,6 +110,29 @@ bool IsDamage(const rocksdb::Status& status, const Refusals& refusals) {
                             status.IsTimedOut() || status.IsTryAgain() || status.IsAborted() ||
                             status.IsShutdownInProgress() || status.IsIncomplete();
   return !status.ok() && !surroundings && !refusals.any();
+}
+
+std::optional<TableFailure> CheckLiveTables(rocksdb::DB* db, rocksdb::Env* env, TableCheck check,
+                                            const std::function<bool()>& proceed) {
+  std::optional<TableFailure> failure;
+  for (const std::string& path : PathsOfLiveTables(db)) {
+    const auto refusals = std::make_shared<Refusals>();
+    const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(env, refusals);
+    rocksdb::Options options = db->GetOptions();
+    options.env = watched.get();
+    const rocksdb::Status status = CheckTable(path, options, check);
+    // A compaction may have deleted the table meanwhile.
+    if (!status.ok() && PathsOfLiveTables(db).contains(path)) {
+      failure = {.path = path, .status = status, .refusals = refusals};
+      if (IsDamage(status, *refusals)) {
+        break;
+      }
+    }
+    if (!proceed()) {
+      break;
+    }
+  }
+  return failure;
 }
 
 Status OpenFailure(const std::string& path, const rocksdb::Status& status, const Refusals& refusals,

@@ -1,6 +1,9 @@
 #pragma once
 // RocksDB settings and helpers that the ledger and the state share.
 
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,6 +36,22 @@ void DropCachedBlocks(const rocksdb::DB& db);
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system
 /// refused nothing (refusals.h).
 [[nodiscard]] bool IsDamage(const rocksdb::Status& status, const Refusals& refusals);
+
+enum class TableCheck { kIndex, kAllBlocks };
+
+struct TableFailure {
+  std::string path;
+  rocksdb::Status status;
+  std::shared_ptr<Refusals> refusals;  ///< Of this table's check alone.
+};
+
+/// Opens each live table of `db` anew and compares checksums. Returns the first damaged table, or
+/// else the last one that could not be read. Calls `proceed` after each table, and stops if it
+/// returns false. `env` (null: the real one) must not be the watched one of `db`, where one refused
+/// open would hide all later damage.
+[[nodiscard]] std::optional<TableFailure> CheckLiveTables(rocksdb::DB* db, rocksdb::Env* env,
+                                                          TableCheck check,
+                                                          const std::function<bool()>& proceed);
 
 /// The Status of a database that could not be opened or read: Integrity if it is damaged, otherwise
 /// Other with advice. `next` says what to do about damage.

@@ -1,11 +1,9 @@
 #include "storage/ledger/ledger.h"
 
 #include <algorithm>
-#include <set>
 
 #include "chain/block_format.h"
 #include "common/coding.h"
-#include "rocksdb/sst_file_reader.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
@@ -24,16 +22,6 @@ std::shared_ptr<Block> TakeOne(std::vector<std::shared_ptr<Block>>* spares) {
   std::shared_ptr<Block> one = std::move(spares->back());
   spares->pop_back();
   return one;
-}
-
-std::set<std::string> PathsOfLiveTables(rocksdb::DB* db) {
-  std::vector<rocksdb::LiveFileMetaData> tables;
-  db->GetLiveFilesMetaData(&tables);
-  std::set<std::string> paths;
-  for (const rocksdb::LiveFileMetaData& table : tables) {
-    paths.insert(table.directory + "/" + table.relative_filename);
-  }
-  return paths;
 }
 
 /// Reads blocks from the top down, usually with one backward step of an iterator.
@@ -341,24 +329,17 @@ Ledger::Checked Ledger::Check(Slot first, Slot last,
   return impl_->CheckRange(first, last, hash_of_last);
 }
 
-Status Ledger::VerifyIndexes(const std::function<bool()>& goes_on) const {
-  rocksdb::DB* const db = impl_->db.get();
-  const rocksdb::Options options = db->GetOptions();
-  for (const std::string& table : PathsOfLiveTables(db)) {
-    const rocksdb::Status status = rocksdb::SstFileReader(options).Open(table);
-    // A compaction may have deleted the table meanwhile.
-    if (!status.ok() && PathsOfLiveTables(db).contains(table)) {
-      const std::string cause = ": RocksDB says \"" + status.ToString() + "\".";
-      return IsDamage(status, *impl_->refusals)
-                 ? Status::Integrity("the table " + table + " is damaged" + cause)
-                 : Status::Other("could not read the table " + table + cause + " " +
-                                 impl_->refusals->first().value_or("Start the node again."));
-    }
-    if (!goes_on()) {
-      break;
-    }
+Status Ledger::VerifyIndexes(const std::function<bool()>& proceed) const {
+  const std::optional<TableFailure> failure =
+      CheckLiveTables(impl_->db.get(), impl_->unwatched_env, TableCheck::kIndex, proceed);
+  if (!failure) {
+    return Status::Ok();
   }
-  return Status::Ok();
+  const std::string cause = ": RocksDB says \"" + failure->status.ToString() + "\".";
+  return IsDamage(failure->status, *failure->refusals)
+             ? Status::Integrity("the table " + failure->path + " is damaged" + cause)
+             : Status::Other("could not read the table " + failure->path + cause + " " +
+                             failure->refusals->first().value_or("Start the node again."));
 }
 
 Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,

@@ -206,8 +206,8 @@ class Ledger {
   /// another one commits. It drops RocksDB's cached blocks first.
   [[nodiscard]] Checked Check(Slot first, Slot last, const std::optional<Hash>& hash_of_last) const;
   /// Verifies the index and footer of each table file. Check can't, because RocksDB keeps them in
-  /// memory. Calls `goes_on` after each file, and stops if it returns false. For any thread.
-  [[nodiscard]] Status VerifyIndexes(const std::function<bool()>& goes_on) const;
+  /// memory. Calls `proceed` after each file, and stops if it returns false. For any thread.
+  [[nodiscard]] Status VerifyIndexes(const std::function<bool()>& proceed) const;
 
  private:
   struct Impl;

@@ -35,6 +35,7 @@ struct Ledger::Impl {
   std::string path;       // The database.
   std::string guard_path;
   std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();  // Since Open.
+  rocksdb::Env* unwatched_env = nullptr;
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;
   std::vector<TornTail> tails;  // The torn ends that this read-only ledger ignores.

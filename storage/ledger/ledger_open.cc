@@ -96,6 +96,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
     }
   }
   rocksdb::Options chosen = LedgerOptions(options, create);
+  unwatched_env = chosen.env;
   refusals = std::make_shared<Refusals>();
   std::shared_ptr<rocksdb::FileSystem> files =
       std::make_shared<WatchedFiles>(chosen.env->GetFileSystem(), refusals);

@@ -299,7 +299,11 @@ Status State::Flush() {
 }
 
 Status State::VerifyFiles(const std::function<bool(std::size_t bytes)>& goes_on) const {
-  const rocksdb::Status status = VerifyChecksums(impl_->db.get(), goes_on);
+  if (const std::optional<TableFailure> failure = CheckLiveTables(
+          impl_->db.get(), impl_->options.env, TableCheck::kAllBlocks, [] { return true; })) {
+    return StateFailure("verify", impl_->path, failure->status, *failure->refusals);
+  }
+  const rocksdb::Status status = VerifyLargeValues(impl_->db.get(), goes_on);
   return status.ok() ? Status::Ok() : StateFailure("verify", impl_->path, status, *impl_->refusals);
 }
 

@@ -139,13 +139,13 @@ rocksdb::Status SetCollecting(rocksdb::DB* db) {
                                {"blob_garbage_collection_age_cutoff", std::to_string(part)}});
 }
 
-rocksdb::Status VerifyChecksums(rocksdb::DB* db,
-                                const std::function<bool(std::size_t bytes)>& goes_on) {
+rocksdb::Status VerifyLargeValues(rocksdb::DB* db,
+                                  const std::function<bool(std::size_t bytes)>& goes_on) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  rocksdb::Status status = db->VerifyChecksum(options);
-  // That leaves out the files of large values, which are verified when they are read. Each part has an
-  // iterator of its own, because an iterator keeps all files that are there.
+  rocksdb::Status status;
+  // RocksDB verifies a large value when it reads it. Each part has an iterator of its own, because an
+  // iterator keeps all files that are there.
   std::uint64_t large = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &large);
   std::string next;

@@ -64,8 +64,8 @@ struct LargeValueBytes {
 [[nodiscard]] Status StateFailure(const char* what, const std::string& path,
                                   const rocksdb::Status& status, const Refusals& refusals);
 
-/// As State::VerifyFiles.
-[[nodiscard]] rocksdb::Status VerifyChecksums(
+/// The part of State::VerifyFiles that covers the files of large values.
+[[nodiscard]] rocksdb::Status VerifyLargeValues(
     rocksdb::DB* db, const std::function<bool(std::size_t bytes)>& goes_on);
 /// The bytes that RocksDB has read from its files on this thread.
 [[nodiscard]] std::uint64_t LoadedByThisThread();

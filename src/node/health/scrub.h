@@ -1,9 +1,10 @@
 #pragma once
-// The scrub: a thread that slowly reads and verifies the whole chain, the file of its base and the state's
-// files, again and again. The first pass after a start is faster, because the start itself has read only what
-// was written last. A pass goes from the newest block down, so that each block is checked against
-// the hash that the block above names. It ends at the base, whose file remembers its damaged parts:
-// the running node fetches them (checkpoints/checkpointer.h).
+// The scrub: a thread that slowly reads and verifies the whole chain, the indexes of its tables,
+// the file of its base and the state's files, again and again. The first pass after a start is
+// faster, because the start itself has read only what was written last. A pass goes from the newest
+// block down, so that each block is checked against the hash that the block above names. It ends at
+// the base, whose file remembers its damaged parts: the running node fetches them
+// (checkpoints/checkpointer.h).
 
 #include <atomic>
 #include <condition_variable>

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
 #include <thread>
 
 #include "rocksdb/env.h"
@@ -28,11 +29,15 @@ class UnreadableFiles final : public rocksdb::FileSystemWrapper {
   const char* Name() const override { return "UnreadableFiles"; }
 
   std::atomic<bool> unreadable = false;
+  std::atomic<bool> refuses_opens = false;
 
   rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
                                         const rocksdb::FileOptions& options,
                                         std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
                                         rocksdb::IODebugContext* context) override {
+    if (refuses_opens) {
+      return rocksdb::IOStatus::IOError("While open a file", "Too many open files");
+    }
     std::unique_ptr<rocksdb::FSRandomAccessFile> file;
     rocksdb::IOStatus status = target()->NewRandomAccessFile(path, options, &file, context);
     if (status.ok()) {
@@ -69,7 +74,9 @@ class ScrubTest : public ::testing::Test {
     auto ledger = storage::Ledger::Open(dir_.path(), storage::Genesis(), options);
     ASSERT_TRUE(ledger.ok()) << ledger.status().message();
     ledger_ = std::move(ledger).value();
-    auto state = storage::State::Open(dir_.path(), {});
+    State::Options state_options;
+    state_options.env = env;
+    auto state = State::Open(dir_.path(), state_options);
     ASSERT_TRUE(state.ok()) << state.status().message();
     state_ = std::move(state).value();
   }
@@ -183,6 +190,38 @@ TEST_F(ScrubTest, AReadThatFailsIsNoDamageAndTheNextPassTriesAgain) {
     EXPECT_FALSE(scrub.trouble());
   }
   ledger_.reset();
+  state_.reset();
+}
+
+TEST_F(ScrubTest, ARefusedOpenDoesNotHideLaterDamage) {
+  Fill(200);
+  ledger_.reset();
+  state_.reset();
+  const auto files = std::make_shared<UnreadableFiles>();
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+  Open(env.get());
+  state_->Put("key", std::string(200, 'x'));
+  state_->EndBlock();
+  EXPECT_TRUE(state_->Flush().ok());
+
+  files->refuses_opens = true;
+  for (const Status& refused :
+       {ledger_->VerifyIndexes([] { return true; }), state_->VerifyFiles()}) {
+    EXPECT_EQ(refused.code(), Code::kOther);
+    EXPECT_NE(refused.message().find("Too many open files"), std::string::npos)
+        << refused.message();
+  }
+  files->refuses_opens = false;
+
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(dir_.path())) {
+    if (entry.path().extension() == ".sst") {
+      storage::FlipBit(entry.path(), 10);
+    }
+  }
+  EXPECT_EQ(ledger_->Check(1, 200, chain_[200]->hash).problem.code(), Code::kIntegrity);
+  EXPECT_EQ(state_->VerifyFiles().code(), Code::kIntegrity);
+  ledger_.reset();
+  state_.reset();
 }
 
 }  // namespace
