@@ -65,7 +65,7 @@ class CrashLoop(_CrashLoopCase):
         verdict, words = judge(history, chain)
         self.assertTrue(verdict["ok"], words)
         self.assertGreater(verdict["acknowledged_writes"], 100)
-        self.lose_a_write(chain)
+        self.lose_a_write(history, chain)
         verdict, words = judge(history, chain)
         self.assertFalse(verdict["ok"])
         self.assertIn("C2 loss", words)
@@ -79,11 +79,19 @@ class CrashLoop(_CrashLoopCase):
         self.assertEqual(len(re.findall(r"ok  the history against the chain", text)), 2, text)
         self.assertIn("no revision repeats", text)
 
-    def lose_a_write(self, chain):
-        """Takes the first put that a client made out of the chain."""
+    def lose_a_write(self, history, chain):
+        """Removes the first acknowledged put from the chain, with its retries.
+
+        The chain's first put would not do: its client may have timed out, and then it is no loss.
+        """
+        records = [json.loads(line) for line in history.read_text("utf-8").splitlines()]
+        put = next(r for r in records if r["op"] == "put" and r["code"] == "ok")
+        lost = (put["client"], put["sequence"])
         blocks = [json.loads(line) for line in chain.read_text("utf-8").splitlines()]
-        block = next(b for b in blocks if any(r["op"] == "put" for r in b["requests"]))
-        block["requests"] = [r for r in block["requests"] if r["op"] != "put"]
+        for block in blocks:
+            block["requests"] = [
+                r for r in block["requests"] if (r.get("client"), r.get("sequence")) != lost
+            ]
         chain.write_text("".join(json.dumps(b) + "\n" for b in blocks), "utf-8")
 
     def test_ctrl_c_ends_all_that_it_started_and_deletes_its_directory(self):
