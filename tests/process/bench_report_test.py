@@ -17,7 +17,9 @@ import bench  # noqa: E402
 import disk_report  # noqa: E402
 import goals  # noqa: E402
 import plot  # noqa: E402
+from cluster import PROGRAM  # noqa: E402
 from results import Results  # noqa: E402
+from system import BenchError, Running  # noqa: E402
 
 
 def load(system, run, throughput, **changes):
@@ -132,6 +134,11 @@ class BenchReport(unittest.TestCase):
             with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
                 bench.parse([option, name])
             self.assertIn(".jsonl", said.getvalue())
+
+    def test_a_load_that_cannot_start_fails_with_its_reason(self):
+        running = Running([PROGRAM, "bench", "--json", "--config", self.directory / "missing.toml"])
+        with self.assertRaisesRegex(BenchError, "can't read the cluster file"):
+            running.figures()
 
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"

@@ -69,10 +69,12 @@ class Running:
             self._process.kill()
             self._process.communicate()
             raise BenchError(f"a load did not end within {patience} s: {self._words}") from None
-        for line in out.splitlines():
-            if line.startswith("{"):
-                return json.loads(line)
-        raise BenchError(f"a load has no figures ({' '.join(map(str, self._words))}): {err[-600:]}")
+        result = next((json.loads(line) for line in out.splitlines() if line.startswith("{")), None)
+        # If cairn can't start the load, its JSON is an error with a message.
+        if result is not None and "message" not in result:
+            return result
+        reason = result["message"] if result else err[-600:]
+        raise BenchError(f"a load has no figures ({' '.join(map(str, self._words))}): {reason}")
 
 
 class System:
