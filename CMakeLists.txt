@@ -198,6 +198,8 @@ target_link_libraries(cairn_library INTERFACE protobuf::libprotobuf-lite OpenSSL
                       Threads::Threads)
 target_compile_features(cairn_library INTERFACE cxx_std_20)
 
+include(scripts/cmake/unity.cmake)
+cairn_generate_unity_sources()
 include(scripts/cmake/install.cmake)
 include(scripts/cmake/package.cmake)
 

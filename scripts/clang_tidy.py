@@ -59,7 +59,7 @@ def key_of(entry, folders, common):
 def sources_in(build):
     """The entries of the compile commands that are sources of the program, joined or single."""
     entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
-    ours = (f"{ROOT}/src/", f"{ROOT}/storage/", f"{build}/CMakeFiles/")
+    ours = (f"{ROOT}/src/", f"{ROOT}/storage/", f"{build}/unity/")
     return [entry for entry in entries if entry["file"].startswith(ours)]
 
 

@@ -41,7 +41,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
 # The units that Debian enables and starts when it installs a package.
 declare -A unit_of=([etcd-server]=etcd.service [prometheus]=prometheus.service [man-db]=man-db.timer)
 
-# Lets checkouts in different folders share compiled files, except unity sources, which hold absolute paths.
+# Lets checkouts in different folders share compiled files.
 export CCACHE_BASEDIR=$cairn_root CCACHE_NOHASHDIR=1
 
 # Prints one sentence on standard error and exits.

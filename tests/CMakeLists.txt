@@ -241,3 +241,5 @@ if(benchmark_FOUND)
   target_link_libraries(cairn-micro-bench PRIVATE cairn_server benchmark::benchmark)
   set_target_properties(cairn-micro-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()
+
+cairn_generate_unity_sources()
