@@ -14,13 +14,14 @@ packaging_packages=(dpkg-dev file git)
 # Debian 12 has promtool only in the package of the Prometheus server.
 promtool_package=promtool
 if grep -qs '^12\.' /etc/debian_version; then promtool_package=prometheus; fi
-# Also needed to test it. clang-format and clang-tidy are named with their version, the same on
-# Debian 12 and 13, because each version has its own verdicts.
-test_packages=(clang-format-19 flake8 shellcheck eslint mypy git make patch procps xz-utils openssl
-  strace tmux etcd-client curl python3-pytest "$promtool_package" systemd zsh man-db libfaketime
-  python3-cryptography nodejs)
+# Also needed by the unit tests and the process tests.
+test_packages=(git make patch procps xz-utils openssl strace tmux etcd-client curl python3-pytest
+  "$promtool_package" systemd zsh man-db libfaketime python3-cryptography nodejs)
+# Needed by the linters. clang-format and clang-tidy are named with their version, the same on
+# Debian 12 and 13, because each version reports different things.
+lint_packages=(clang-format-19 flake8 shellcheck eslint mypy clang-tidy-22 git)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
-sanitizer_packages=(clang libclang-rt-dev llvm clang-tidy-22)
+sanitizer_packages=(clang libclang-rt-dev llvm)
 
 # How to see on a system without apt that a package is there: a header, or a program.
 declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
@@ -163,8 +164,8 @@ ensure_packages() {
 }
 
 # configure PRESET DIRECTORY [OPTION]...: creates the build directory; silent unless it fails. Ninja
-# reruns CMake itself when a CMakeLists.txt changes. Warnings are errors only with CAIRN_WERROR=ON, as
-# in the test run: a newer compiler must not stop a user's build.
+# reruns CMake itself when a CMakeLists.txt changes. Warnings are errors only with CAIRN_WERROR=ON,
+# which only CI sets: a newer compiler must not stop a user's build.
 configure() {
   local preset=$1 directory=$2 werror=CMAKE_COMPILE_WARNING_AS_ERROR:BOOL=${CAIRN_WERROR:-OFF}
   shift 2
