@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the heavy acceptance tests, which need other programs or much time, and are no part of
 # scripts/test.sh. Each file tests/acceptance/NAME.py is a part. It says what it tests, and which
-# Debian packages it needs beyond those of cairn ("packages: ..."); they are installed.
+# Debian packages it needs beyond those of cairn ("packages: ..."). Servers among them are unpacked
+# into build/tools, and the others are installed.
 #
 #   scripts/acceptance.sh                      all parts
 #   scripts/acceptance.sh NAME [OPTION]...     one part; its options: --help

@@ -164,11 +164,13 @@ def move_nothing(etcd):
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--etcd", type=pathlib.Path, default="/usr/bin/etcd", metavar="PATH",
+    parser.add_argument("--etcd", type=pathlib.Path, default=shutil.which("etcd"), metavar="PATH",
                         help="the program etcd, of release 3.4 or later")
     parser.add_argument("--keep", type=pathlib.Path, metavar="DIR",
                         help="write etcd's snapshot and its state there, as samples for tests")
     options = parser.parse_args()
+    if not options.etcd:
+        parser.error("etcd is not on PATH; pass --etcd, or run scripts/acceptance.sh etcd_snapshot")
     with tempfile.TemporaryDirectory(prefix="cairn-etcd-snapshot-") as folder:
         etcd = Etcd(options.etcd.resolve(), pathlib.Path(folder))
         file, state = move_in(etcd, options.keep)

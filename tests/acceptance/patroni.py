@@ -1,7 +1,7 @@
 """Patroni keeps a PostgreSQL database available, with cairn in the place of etcd: two databases, three
 nodes of cairn, all unmodified. Each step says what it does.
 
-packages: patroni postgresql-15 python3-etcd
+packages: patroni postgresql python3-etcd
 """
 
 import contextlib
@@ -27,7 +27,8 @@ import psycopg2  # noqa: E402  Patroni needs it, too.
 from cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
 from ports import Ports  # noqa: E402
 
-PROGRAMS = "/usr/lib/postgresql/15/bin"
+TOOLS = pathlib.Path(__file__).resolve().parents[2] / "build" / "tools"
+NOBODY = pwd.getpwnam("nobody")
 # Seconds: initdb alone takes a minute on a busy machine.
 PATIENCE = 300
 TTL = 20
@@ -40,6 +41,21 @@ def say(sentence):
     print(f"{time.strftime('%H:%M:%S')}  {sentence}", flush=True)
 
 
+def copy_tools(folder):
+    """Copies the unpacked packages, because the user nobody may have no access to the checkout."""
+    for name in ("bin", "patroni", "postgresql"):
+        if (TOOLS / name).exists():
+            shutil.copytree(TOOLS / name, folder / name, symlinks=True)
+
+
+def postgres_binaries(folder):
+    """Returns the directory of the PostgreSQL that was copied to `folder`, or of an installed one."""
+    for root in (folder / "postgresql", pathlib.Path("/")):
+        if found := list(root.glob("usr/lib/postgresql/*/bin/postgres")):
+            return str(max(found).parent)
+    raise FileNotFoundError("PostgreSQL is missing; run scripts/acceptance.sh patroni")
+
+
 class Database:
     """One Patroni and its PostgreSQL. PostgreSQL refuses to run as root."""
 
@@ -50,7 +66,7 @@ class Database:
         self.log_path = folder / f"{self.name}.log"
         self.port, self.rest = ports
         self.process = None
-        self.user = {"user": "postgres", "group": "postgres"} if os.getuid() == 0 else {}
+        self.user = {"user": NOBODY.pw_uid, "group": NOBODY.pw_gid} if os.getuid() == 0 else {}
         address = f"127.0.0.1:{self.port}"
         rest = f"127.0.0.1:{self.rest}"
         accounts = {"superuser": "postgres", "replication": "rep", "rewind": "rewinder"}
@@ -67,7 +83,7 @@ class Database:
             },
             "postgresql": {
                 "listen": address, "connect_address": address, "data_dir": str(self.data),
-                "bin_dir": PROGRAMS, "pgpass": str(folder / f"pgpass{number}"),
+                "bin_dir": postgres_binaries(folder), "pgpass": str(folder / f"pgpass{number}"),
                 "authentication": {role: {"username": name, "password": "x"}
                                    for role, name in accounts.items()},
                 "parameters": {"unix_socket_directories": str(folder), "shared_buffers": "16MB"},
@@ -75,8 +91,9 @@ class Database:
         }))
 
     def run(self, *words, **options):
+        path = f"{self.config.parent}/bin:{os.environ['PATH']}"
         return subprocess.Popen(words, cwd=self.config.parent, stdin=subprocess.DEVNULL,
-                                env={"PATH": os.environ["PATH"], "HOME": str(self.config.parent)},
+                                env={"PATH": path, "HOME": str(self.config.parent)},
                                 # So that Patroni stops its PostgreSQL.
                                 preexec_fn=lambda: die_with_the_tests(signal.SIGTERM),
                                 **self.user, **options)
@@ -166,15 +183,15 @@ class Patroni(unittest.TestCase):
         self.addCleanup(self.cairn.close)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="cairn-postgres-"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        copy_tools(self.folder)
         ports = Ports(4)
         self.addCleanup(ports.release)
         hosts = ",".join(f"127.0.0.1:{self.cairn.etcd_port(node)}" for node in self.cairn.nodes)
         self.databases = [Database(n, self.folder, hosts, (ports[2 * n - 2], ports[2 * n - 1]))
                           for n in (1, 2)]
         if os.getuid() == 0:
-            owner = pwd.getpwnam("postgres")
-            for path in (self.folder, *self.folder.iterdir()):
-                os.chown(path, owner.pw_uid, owner.pw_gid)
+            for path in (self.folder, *self.folder.rglob("*")):
+                os.chown(path, NOBODY.pw_uid, NOBODY.pw_gid, follow_symlinks=False)
         for database in self.databases:
             self.addCleanup(database.kill)
 

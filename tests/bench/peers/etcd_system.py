@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import urllib.error
 import urllib.request
 
@@ -12,7 +13,7 @@ class Etcd(Peer):
     name = "etcd"
     title = "etcd"
     generator = "etcd-load"
-    program = "/usr/bin/etcd"
+    program = shutil.which("etcd") or "etcd"
     _defragments = False
     _state = "new"
 

@@ -1,11 +1,14 @@
 """ZooKeeper from Debian's package, with the heap that the package gives it."""
 
+import pathlib
 import re
 import socket
 
 from system import Peer, run
 
-CLASSES = "/etc/zookeeper/conf:/usr/share/java/zookeeper.jar"
+UNPACKED = pathlib.Path(__file__).resolve().parents[3] / "build/tools/zookeeper"
+# The logging settings come from the installed package, or else from the unpacked one.
+CLASSES = f"/etc/zookeeper/conf:{UNPACKED}/etc/zookeeper/conf_example:/usr/share/java/zookeeper.jar"
 # What zkEnv.sh of the package says.
 HEAP = "-Xmx1000m"
 
@@ -18,7 +21,8 @@ class ZooKeeper(Peer):
 
     @classmethod
     def version(cls):
-        return run(["dpkg-query", "-W", "-f", "${Version}", "zookeeper"], "dpkg-query").split("-")[0]
+        version = run(["dpkg-query", "-W", "-f", "${Version}", "libzookeeper-java"], "dpkg-query")
+        return version.split("-")[0]
 
     def command_of(self, node_id):
         directory = self.directory_of(node_id)

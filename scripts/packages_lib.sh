@@ -1,0 +1,225 @@
+# Defines ensure_packages, which provides Debian packages without installing a service. lib.sh
+# sources this file.
+
+# shellcheck shell=bash
+
+tools_directory=${cairn_root:?}/build/tools
+[[ :$PATH: == *":$tools_directory/bin:"* ]] || export PATH=$tools_directory/bin:$PATH
+
+# Installing one of these packages would add a server or enable a unit, so it is unpacked into
+# build/tools/PACKAGE instead. The values are the binaries that appear in build/tools/bin.
+declare -A binaries_of=([prometheus]=promtool [etcd-server]=etcd [man-db]="man lexgrog"
+  [systemd]=systemd-analyze [patroni]="patroni patronictl" [buildah]=buildah [postgresql]=""
+  [zookeeper]="")
+# These dependencies are unpacked into the same folder as the package that needs them.
+bundled_dependencies='^(libsystemd-shared|postgresql(-client)?-[0-9]+|golang-github-containers-common)$'
+# These dependencies serve only the setup of a service, or a feature that no test uses.
+unused_dependencies='^(adduser|debconf|init-system-helpers|ucf|systemd.*|locales|ssl-cert|default-jre|'
+unused_dependencies+='postgresql.*-common|libjs-.*|fonts-.*|golang-.*|container-network-stack|netavark)$'
+# With apt's default choices, Chromium depends on systemd and D-Bus, and GPGME on the agents of
+# GnuPG. These alternatives meet the same dependencies and have no units.
+declare -A alternative_for=([dbus-user-session]=dbus-x11 [gnupg]=gpg)
+# Like the keys of binaries_of, these packages must not be installed as dependencies either.
+other_services='^(dbus|systemd-sysv|postgresql-common|containernetworking-plugins|netavark|gpg-agent)$'
+
+# How to see on a system without apt that a package is there: a header, or a program.
+declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
+  [pkg-config]=pkg-config [python3]=python3 [librocksdb-dev]=rocksdb/db.h [libzmq3-dev]=zmq.h
+  [cppzmq-dev]=zmq.hpp [libsodium-dev]=sodium.h [libprotobuf-dev]=google/protobuf/message.h
+  [protobuf-compiler]=protoc [libssl-dev]=openssl/evp.h [libgtest-dev]=gtest/gtest.h
+  [libcli11-dev]=CLI/CLI.hpp [libtomlplusplus-dev]=toml++/toml.h [libspdlog-dev]=spdlog/spdlog.h
+  [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
+  [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
+  [libboost-dev]=boost/beast.hpp
+  [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
+  [clang-tidy-22]=clang-tidy-22 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
+  [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
+  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
+  [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
+  [nodejs]=node)
+
+# Prints the named packages that are not installed, on one line.
+missing_packages() {
+  local package state missing=()
+  for package in "$@"; do
+    state=$(dpkg-query -W -f '${db:Status-Abbrev}' "$package" 2>/dev/null || true)
+    [[ $state == ?i* ]] || missing+=("$package")
+  done
+  echo "${missing[*]}"
+}
+
+# Prints the prefix that runs a command as root: nothing or sudo. Fails if there is none.
+root_command() {
+  if [[ $(id -u) == 0 ]]; then
+    return 0
+  fi
+  command -v sudo >/dev/null || return 1
+  if [[ -t 0 ]]; then
+    echo "sudo"
+  elif sudo -n true 2>/dev/null; then
+    echo "sudo -n"
+  else
+    return 1
+  fi
+}
+
+# Whether the header or the program is there.
+has_sign() {
+  if [[ $1 == *.h || $1 == *.hpp ]]; then
+    [[ -f /usr/include/$1 ]] || printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" |
+      "${CXX:-c++}" -E -x c++ - &>/dev/null
+  else
+    command -v "$1" >/dev/null
+  fi
+}
+
+# For a system without apt: says which of the named packages are missing. That is no error, because
+# CMake may find a library where the compiler alone does not.
+name_missing_packages() {
+  local package sign missing=() unknown=()
+  for package in "$@"; do
+    sign=${sign_of[$package]:-}
+    if [[ -z $sign ]]; then
+      unknown+=("$package")
+    elif ! has_sign "$sign"; then
+      missing+=("$sign (in Debian: $package)")
+    fi
+  done
+  if ((${#missing[@]} > 0)); then
+    echo "These are missing, and this system has no apt; install them by its own means:"
+    printf '  %s\n' "${missing[@]}"
+  fi
+  ((${#unknown[@]} == 0)) || echo "Needed, and not checked without apt: ${unknown[*]}"
+}
+
+# Updates apt's package lists, at most once in a script. A failure is not an error, because only one
+# of many sources may have failed.
+update_package_lists() {
+  local as_root
+  [[ -z ${package_lists_updated:-} ]] || return 0
+  package_lists_updated=yes
+  as_root=$(root_command) || return 0
+  $as_root env DEBIAN_FRONTEND=noninteractive apt-get update -qq </dev/null >/dev/null || true
+}
+
+# Prints all packages that apt would add in order to install the named ones.
+planned_packages() {
+  apt-get install --simulate --no-install-recommends "$@" 2>/dev/null |
+    awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }'
+}
+
+# Installs the named packages, unless their dependencies include a service.
+install_packages() {
+  local package as_root output by_hand packages=("$@")
+  update_package_lists
+  for package in $(planned_packages "$@"); do
+    [[ -z ${alternative_for[$package]:-} ]] || packages+=("${alternative_for[$package]}")
+  done
+  by_hand="apt-get update && apt-get install --no-install-recommends ${packages[*]}"
+  as_root=$(root_command) ||
+    fail "packages are missing and only root can install them. Run as root: $by_hand"
+  for package in $(planned_packages "${packages[@]}"); do
+    [[ -z ${binaries_of[$package]+yes} && ! $package =~ $other_services ]] ||
+      fail "the missing packages depend on $package, and this script installs no service." \
+        "To install it yourself, run as root: $by_hand"
+  done
+  echo "Installing Debian packages: ${packages[*]}"
+  if ! output=$($as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
+    --no-install-recommends "${packages[@]}" </dev/null 2>&1); then
+    tail -n 15 <<<"$output" >&2
+    fail "the packages above could not be installed (is there a network?). Run as root: $by_hand"
+  fi
+}
+
+# extract_package PACKAGE FOLDER: downloads the package and its bundled dependencies, and extracts
+# them into the folder. Appends the dependencies that must be installed to FOLDER/dependencies.
+extract_package() {
+  local package=$1 folder=$2 dependency dependencies
+  (cd "$folder" && apt-get download -qq "$package") || return
+  dpkg-deb --extract "$folder/$package"_*.deb "$folder" || return
+  # shellcheck disable=SC2016  # dpkg-deb expands the fields.
+  dependencies=$(dpkg-deb --show --showformat '${Pre-Depends},${Depends}' "$folder/$package"_*.deb)
+  rm "$folder/$package"_*.deb
+  # Takes the first of several alternatives, without its version and architecture.
+  for dependency in $(tr , '\n' <<<"$dependencies" | sed 's/^ //; s/[ :].*//'); do
+    if [[ $dependency =~ $bundled_dependencies ]]; then
+      extract_package "$dependency" "$folder" || return
+    elif [[ ! $dependency =~ $unused_dependencies ]]; then
+      echo "$dependency" >>"$folder/dependencies" || return
+    fi
+  done
+}
+
+# Creates build/tools/PACKAGE. The folder gets that name only when it is complete.
+unpack_package() {
+  local partial=$tools_directory/$1.partial
+  rm -rf "$partial" && mkdir "$partial" && touch "$partial/dependencies" &&
+    extract_package "$1" "$partial" && mv -T "$partial" "$tools_directory/$1"
+}
+
+# launcher_text PACKAGE BINARY: prints a script that runs the unpacked binary. The script finds the
+# package relative to itself, so the folder can be moved or copied.
+# shellcheck disable=SC2016  # The launcher expands the variables.
+launcher_text() {
+  local options=
+  echo '#!/bin/sh'
+  echo 'root=${0%/*}/../'"$1"
+  case $1 in
+    man-db) echo 'export LD_LIBRARY_PATH="$root/usr/lib/man-db"' ;;
+    patroni) echo 'export PYTHONPATH="$root/usr/lib/python3/dist-packages"' ;;
+    systemd)
+      echo 'for folder in "$root"/usr/lib/*/systemd; do export LD_LIBRARY_PATH="$folder"; done'
+      ;;
+  esac
+  [[ $2 != man ]] || options=' --config-file "$root/etc/manpath.config"'
+  echo "exec \"\$root/usr/bin/$2\"$options \"\$@\""
+}
+
+# Unpacks the package and writes its launchers, as far as that has not been done.
+provide_unpacked() {
+  local package=$1 output binary launcher text
+  if [[ ! -d $tools_directory/$package ]]; then
+    echo "Unpacking the Debian package $package into build/tools"
+    # The download needs no root, unless the package lists are empty or out of date.
+    if ! unpack_package "$package" &>/dev/null; then
+      update_package_lists
+      if ! output=$(unpack_package "$package" 2>&1); then
+        tail -n 15 <<<"$output" >&2
+        fail "$package could not be downloaded and unpacked. Check the network, run" \
+          "\`apt-get update\` as root, and try again."
+      fi
+    fi
+  fi
+  for binary in ${binaries_of[$package]}; do
+    launcher=$tools_directory/bin/$binary
+    text=$(launcher_text "$package" "$binary")
+    if [[ ! -x $launcher || $(<"$launcher") != "$text" ]]; then
+      { echo "$text" >"$launcher" && chmod +x "$launcher"; } || fail "can't write $launcher."
+    fi
+  done
+}
+
+# Provides those of the named Debian packages that are missing: unpacks the ones in binaries_of, and
+# installs the others. Prints nothing if none is missing.
+ensure_packages() {
+  if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+    name_missing_packages "$@" >&2
+    return 0
+  fi
+  local package needed=()
+  for package in $(missing_packages "$@"); do
+    if [[ -n ${binaries_of[$package]+yes} ]]; then
+      mkdir -p "$tools_directory/bin" || fail "can't create $tools_directory."
+      # The lock keeps two scripts from unpacking into the same folder.
+      {
+        flock 9
+        provide_unpacked "$package"
+      } 9<"$tools_directory"
+      mapfile -t -O "${#needed[@]}" needed < <(sort -u "$tools_directory/$package/dependencies")
+    else
+      needed+=("$package")
+    fi
+  done
+  read -ra needed <<<"$(missing_packages "${needed[@]}")"
+  ((${#needed[@]} == 0)) || install_packages "${needed[@]}"
+}
