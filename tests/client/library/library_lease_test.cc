@@ -34,20 +34,17 @@ TEST_F(LibraryLeaseTest, ALeaseIsKeptAliveUntilTheClusterNoLongerHasItAndThenItI
     return client::FakeCluster::Ok(
         11, ++asked < 3 ? api::EncodeLeases({{id, 1, kSecond}}) : api::EncodeLeases({}));
   });
-  // A machine that stalls for a third of a second costs a lease by itself, but not each time.
-  for (int tries = 1; asked != 3 && tries <= 20; ++tries) {
-    asked = 0;
-    std::promise<void> lost;
-    std::unique_ptr<Lease> lease;
-    const Client::LeaseOptions options{.life = std::chrono::seconds(1),
-                                       .lost = [&lost] { lost.set_value(); }};
-    ASSERT_TRUE(client_.HoldLease(options, &lease).ok());
-    EXPECT_NE(lease->id(), 0U);
-    lost.get_future().wait();
-    EXPECT_FALSE(lease->held());
-    lease.reset();
-    EXPECT_EQ(ended, tries);
-  }
+  std::promise<void> lost;
+  std::unique_ptr<Lease> lease;
+  // The lease runs on the real clock, and survives a stall of a third of its TTL.
+  const Client::LeaseOptions options{.life = std::chrono::seconds(12),
+                                     .lost = [&lost] { lost.set_value(); }};
+  ASSERT_TRUE(client_.HoldLease(options, &lease).ok());
+  EXPECT_NE(lease->id(), 0U);
+  lost.get_future().wait();
+  EXPECT_FALSE(lease->held());
+  lease.reset();
+  EXPECT_EQ(ended, 1);
   EXPECT_EQ(asked, 3);
 }
 
