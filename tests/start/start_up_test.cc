@@ -12,6 +12,7 @@
 #include "rocksdb/env.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/older_release.h"
 
 namespace cairn::start {
@@ -22,8 +23,7 @@ using node::testing::MakeCluster;
 using node::testing::Recall;
 using node::testing::Said;
 
-/// Waits for the compactions that RocksDB has queued in this process, and holds later ones back until it
-/// is destroyed. It does so by occupying every compaction thread.
+/// Holds back the compactions of this process until it is destroyed, by occupying their threads.
 class CompactionPause {
  public:
   CompactionPause() {
@@ -216,7 +216,7 @@ TEST_F(StartUpTest, AStateThatFailsBeforeItIsReplacedMakesTheNodeRestart) {
       // The compaction runs while its folder is gone, so it can't create its output.
       std::filesystem::rename(node_ + "/state", dir_.Sub("away"));
       paused.reset();
-      paused.emplace();
+      storage::AwaitRocksDb();
       std::filesystem::rename(dir_.Sub("away"), node_ + "/state");
     }
   };

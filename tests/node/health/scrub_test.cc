@@ -9,6 +9,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
 #include "tests/node/fixture.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/ledger_editor.h"
 
@@ -204,6 +205,7 @@ TEST_F(ScrubTest, ARefusedOpenDoesNotHideLaterDamage) {
   state_->EndBlock();
   EXPECT_TRUE(state_->Flush().ok());
 
+  storage::AwaitRocksDb();
   files->refuses_opens = true;
   for (const Status& refused :
        {ledger_->VerifyIndexes([] { return true; }), state_->VerifyFiles()}) {

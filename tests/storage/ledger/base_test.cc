@@ -10,8 +10,10 @@
 
 #include "storage/files/files.h"
 #include "storage/ledger/guard.h"
+#include "storage/ledger/ledger_fragments.h"
 #include "storage/salvage/readable_chain.h"
 #include "storage/salvage/salvage.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/interrupted_reads.h"
 #include "tests/storage/ledger_editor.h"
@@ -118,6 +120,7 @@ class LedgerBaseTest : public ::testing::Test {
     EXPECT_FALSE(ledger_->damage());
   }
   [[nodiscard]] std::vector<std::string> Files(const std::string& ending) const {
+    AwaitRocksDb();
     return ListFiles(dir_.Sub("ledger"), ending).value();
   }
   [[nodiscard]] std::uintmax_t BytesOf(const std::string& ending) const {
@@ -388,9 +391,18 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfAReadKeptTheTablesDuringTheCompaction
   Ledger::Options options = Ours();
   options.env = reads.env();
   Reopen(options);
-  InterruptedReads::DuringNextRead([this] {
+  const std::string newest = Files(".sst").back();
+  // Only the compaction writes the genesis block to a newer table.
+  const auto is_compacted = [&](const std::string& name) {
+    const auto facts = ReadTableFacts(dir_.Sub("ledger/" + name), nullptr);
+    return name > newest && facts.ok() && facts.value() && facts.value()->first == 0U;
+  };
+  InterruptedReads::DuringNextRead([&] {
     ledger_->MoveBase(19, digest_);
-    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    while (std::ranges::none_of(Files(".sst"), is_compacted)) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+    AwaitRocksDb();
   });
   EXPECT_TRUE(ledger_->Read(20).ok());
   EXPECT_TRUE(InterruptedReads::HasRun());

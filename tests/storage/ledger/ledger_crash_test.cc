@@ -5,6 +5,7 @@
 
 #include "storage/files/files.h"
 #include "storage/ledger/ledger.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/forgetful_file_system.h"
 #include "tests/storage/temp_directory.h"
@@ -94,8 +95,9 @@ void CommitOverRot(const std::string& directory) {
     replica::LedgerWrite write = Accept(1, {last});
     write.head.decided = last->slot() - 1;
     ledger->Commit(write);
+    AwaitRocksDb();
     const std::vector<std::string> tables = ListFiles(directory + "/ledger", ".sst").value();
-    if (!rotten && tables.size() > 1) {  // The first table is complete.
+    if (!rotten && !tables.empty()) {
       const std::string table = directory + "/ledger/" + tables.front();
       for (std::size_t at = 0; at < std::filesystem::file_size(table) * 3 / 4; at += 500) {
         FlipBit(table, at);

@@ -9,6 +9,7 @@
 #include "storage/directory/open_or_salvage.h"
 #include "storage/files/files.h"
 #include "storage/ledger/salvage_mark.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/forgetful_file_system.h"
 #include "tests/storage/older_release.h"
@@ -160,6 +161,7 @@ TEST_F(LedgerMigrationTest, AFailedWriteIsNoDamageAndDeletesNoFile) {
   EXPECT_EQ(Migrate(ledger.get()).code(), Code::kOther);
   ledger.reset();
   EXPECT_TRUE(std::filesystem::exists(File(1)));
+  AwaitRocksDb();
   // A database that met an error keeps its lock.
   std::filesystem::copy(path_, dir_.Sub("next"), std::filesystem::copy_options::recursive);
   ExpectMigrated(dir_.Sub("next"));

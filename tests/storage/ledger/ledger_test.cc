@@ -8,6 +8,7 @@
 #include "rocksdb/db.h"
 #include "storage/ledger/schema.h"
 #include "tests/common/contains.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/older_release.h"
 #include "tests/storage/temp_directory.h"
@@ -300,6 +301,7 @@ TEST(LedgerTest, CheckFindsDamageInTheFileOfABlockThatWasReadBefore) {
   OpenOrFail(dir.path())->Commit(Decide(1, {chain.begin() + 1, chain.end()}));
   const auto ledger = OpenOrFail(dir.path());  // Moves the log into a table.
   ASSERT_TRUE(ledger->Read(1).ok());           // RocksDB now has a sound copy in its cache.
+  AwaitRocksDb();
   for (const auto& entry : std::filesystem::directory_iterator(dir.Sub("ledger"))) {
     if (entry.path().extension() == ".sst") {
       FlipBit(entry.path(), 10);
@@ -315,6 +317,7 @@ TEST(LedgerTest, AnOpenLedgerFindsEachFlippedBitThatWouldStopItsNextStart) {
   const auto chain = Chain(6);
   OpenOrFail(dir.path())->Commit(Decide(1, {chain.begin() + 1, chain.end()}));
   const auto ledger = OpenOrFail(dir.path());  // Moves the log into a table.
+  AwaitRocksDb();
   const auto blocks_are_intact = [&] { return !ledger->Check(0, 6, chain[6]->hash).highest_bad; };
   const auto verify_indexes = [&] { return ledger->VerifyIndexes([] { return true; }); };
   std::string table;

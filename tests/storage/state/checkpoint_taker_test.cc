@@ -7,6 +7,7 @@
 
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/state/frozen_state.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/base_stage.h"
 
 namespace cairn::storage {
@@ -105,6 +106,7 @@ TEST_F(CheckpointTakerTest, AValueThatCantBeReadLeavesNoFile) {
   ASSERT_TRUE(state_->Flush().ok());
   ApplyUpTo(kBase);
   ASSERT_TRUE(state_->Flush().ok());
+  AwaitRocksDb();
   const std::string file = path_ + "/rotten/" + ListFiles(path_ + "/rotten", ".blob")->back();
   FlipBit(file, ReadFile(file).find("290xxxxx") + 1000);
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).status().code(), Code::kIntegrity);

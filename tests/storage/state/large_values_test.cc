@@ -9,6 +9,7 @@
 #include "kv/state_machine.h"
 #include "storage/files/files.h"
 #include "storage/state/state.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
 
@@ -118,6 +119,7 @@ TEST_F(LargeValuesTest, ACrashCostsTheReplayOfFewValues) {
 TEST_F(LargeValuesTest, AValueThatHasRottedIsNeverServed) {
   Apply({Of(Op::kPut, "a", Value(50'000)), Of(Op::kPut, "b", Value(50'000))});
   ASSERT_TRUE(state_->Flush().ok());
+  AwaitRocksDb();
   FlipBit(dir_.Sub("state/" + ListFiles(dir_.Sub("state"), ".blob")->at(0)), 25'000);
   Open();
   EXPECT_THROW((void)machine_->Get("a"), Damaged);

@@ -11,6 +11,7 @@
 #include "storage/state/state.h"
 #include "storage/state/state_files.h"
 #include "storage/state/state_writer.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/state/state_life.h"
 
 namespace cairn::storage {
@@ -67,6 +68,7 @@ std::vector<CrashImage> RunAndWreck(const std::string& directory, std::size_t fi
       written = number;
     }
   }
+  AwaitRocksDb();
   return wrecks;
 }
 
@@ -134,6 +136,7 @@ TEST(StateCrashTest, ZeroesInThePlaceOfLostBytesAreNeverBelieved) {
 }
 
 std::vector<std::string> TableFiles(const std::string& directory) {
+  AwaitRocksDb();
   std::vector<std::string> files;
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     if (entry.path().extension() == ".sst") {
@@ -239,8 +242,10 @@ TEST(StateCrashTest, VerifyingTheFilesFindsWhatNobodyHasRead) {
   const TempDirectory dir;
   StateLife life(dir.path());
   life.Open();
-  life.Apply(1);  // With more files, a merge may replace them while they are being damaged.
-  ASSERT_TRUE(life.state().Flush().ok());
+  for (int number = 1; number <= 3; ++number) {
+    life.Apply(number);
+    ASSERT_TRUE(life.state().Flush().ok());
+  }
   EXPECT_TRUE(life.state().VerifyFiles().ok());
   DamageTables(dir.Sub("state"));
   const Status verified = life.state().VerifyFiles();
@@ -257,6 +262,7 @@ TEST(StateCrashTest, VerifyingTheFilesFindsADamagedLargeValue) {
     life.Apply(number, kLarge);
     ASSERT_TRUE(life.state().Flush().ok());
   }
+  AwaitRocksDb();
   std::size_t read = 0;
   const auto count = [&read](std::size_t bytes) {
     read += bytes;

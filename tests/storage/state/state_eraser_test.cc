@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "storage/files/files.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/interrupted_reads.h"
 #include "tests/storage/temp_directory.h"
 
@@ -58,11 +59,13 @@ TEST_P(StateEraserTest, WaitsForAnOlderSnapshotAndThenErasesASingleValue) {
   auto snapshot = state_->Snapshot();
   StateEraser eraser(state_.get(), 7);
   EXPECT_FALSE(EndsWithin(&eraser, 200));
+  AwaitRocksDb();
   EXPECT_TRUE(IsInAFile(1));
   EXPECT_EQ(StateEraser::LastErased(*state_), 0U);
   snapshot.reset();
   ASSERT_TRUE(EndsWithin(&eraser, 60'000));
   EXPECT_FALSE(IsInAFile(1));
+  AwaitRocksDb();
   EXPECT_TRUE(IsInAFile(2));
   EXPECT_EQ(state_->Get("s2"), ValueOf(2));
   EXPECT_EQ(StateEraser::LastErased(*state_), 7U);

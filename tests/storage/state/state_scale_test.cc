@@ -14,6 +14,7 @@
 #include "kv/range.h"
 #include "rocksdb/perf_context.h"
 #include "storage/state/state.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -81,6 +82,7 @@ class EmptiedStore {
       index_.Add(*chain_.back(), machine_);
     }
     ASSERT_TRUE(state_->Flush().ok() && versions_->Flush().ok());
+    AwaitRocksDb();
   }
 
   Cost Read(api::RangeCall call) {

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "storage/files/files.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -44,12 +45,13 @@ class StateShrinkerTest : public ::testing::TestWithParam<std::size_t> {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
   }
-  /// Of the closed state, whose obsolete files are surely gone.
-  std::uint64_t Space() {
+  [[nodiscard]] std::uint64_t Space() const {
+    AwaitRocksDb();
+    return SpaceOf(path_);
+  }
+  void Reopen() {
     state_.reset();
-    const std::uint64_t space = SpaceOf(path_);
     state_ = State::Open(path_, {}).value();
-    return space;
   }
 
   TempDirectory directory_;
@@ -61,6 +63,7 @@ class StateShrinkerTest : public ::testing::TestWithParam<std::size_t> {
 TEST_P(StateShrinkerTest, ErasedRowsGiveTheirSpaceBackWithoutFurtherWrites) {
   Shrink(GetParam());
   EXPECT_LT(Space(), kBytes / 8);
+  Reopen();
   EXPECT_EQ(state_->Get(KeyOf(0)), ValueOf(0));
   EXPECT_EQ(state_->Get(KeyOf(1)), std::nullopt);
 }
@@ -78,7 +81,7 @@ TEST_P(StateShrinkerTest, TheStateIsWrittenMeanwhileAndItMayBeCancelled) {
     state_->Put(KeyOf(number), ValueOf(number));
     ASSERT_TRUE(state_->Flush().ok());
   }
-  (void)Space();
+  Reopen();
   for (std::size_t number = 0; number < 21; ++number) {
     EXPECT_EQ(state_->Get(KeyOf(number)).value_or(""), number < 20 ? ValueOf(number) : "");
   }
