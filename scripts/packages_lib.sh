@@ -8,17 +8,15 @@ tools_directory=${cairn_root:?}/build/tools
 
 # Installing one of these packages would add a server or enable a unit, so it is unpacked into
 # build/tools/PACKAGE instead. The values are the binaries that appear in build/tools/bin.
-declare -A binaries_of=([prometheus]=promtool [etcd-server]=etcd [man-db]="man lexgrog"
+declare -A binaries_of=([prometheus]=promtool [etcd-server]="etcd etcdutl" [man-db]="man lexgrog"
   [systemd]=systemd-analyze [patroni]="patroni patronictl" [buildah]=buildah [postgresql]=""
   [zookeeper]="")
 # These dependencies are unpacked into the same folder as the package that needs them.
-bundled_dependencies='^(libsystemd-shared|postgresql(-client)?-[0-9]+|golang-github-containers-common)$'
+bundled_dependencies='^(libsystemd-shared|postgresql(-client)?-[0-9]+|libgpgme.*|'
+bundled_dependencies+='netavark|golang-github-containers-common)$'
 # These dependencies serve only the setup of a service, or a feature that no test uses.
 unused_dependencies='^(adduser|debconf|init-system-helpers|ucf|systemd.*|locales|ssl-cert|default-jre|'
-unused_dependencies+='postgresql.*-common|libjs-.*|fonts-.*|golang-.*|container-network-stack|netavark)$'
-# With apt's default choices, Chromium depends on systemd and D-Bus, and GPGME on the agents of
-# GnuPG. These alternatives meet the same dependencies and have no units.
-declare -A alternative_for=([dbus-user-session]=dbus-x11 [gnupg]=gpg)
+unused_dependencies+='postgresql.*-common|libjs-.*|fonts-.*|golang-.*|gnupg|gpg)$'
 # Like the keys of binaries_of, these packages must not be installed as dependencies either.
 other_services='^(dbus|systemd-sysv|postgresql-common|containernetworking-plugins|netavark|gpg-agent)$'
 
@@ -112,9 +110,8 @@ planned_packages() {
 install_packages() {
   local package as_root output by_hand packages=("$@")
   update_package_lists
-  for package in $(planned_packages "$@"); do
-    [[ -z ${alternative_for[$package]:-} ]] || packages+=("${alternative_for[$package]}")
-  done
+  # Chromium depends on a session bus. apt's default brings systemd, while dbus-x11 has no unit.
+  [[ $(planned_packages "$@") != *dbus-user-session* ]] || packages+=(dbus-x11)
   by_hand="apt-get update && apt-get install --no-install-recommends ${packages[*]}"
   as_root=$(root_command) ||
     fail "packages are missing and only root can install them. Run as root: $by_hand"
@@ -142,6 +139,7 @@ extract_package() {
   rm "$folder/$package"_*.deb
   # Takes the first of several alternatives, without its version and architecture.
   for dependency in $(tr , '\n' <<<"$dependencies" | sed 's/^ //; s/[ :].*//'); do
+    [[ $dependency != container-network-stack ]] || dependency=netavark # A virtual package.
     if [[ $dependency =~ $bundled_dependencies ]]; then
       extract_package "$dependency" "$folder" || return
     elif [[ ! $dependency =~ $unused_dependencies ]]; then
@@ -167,6 +165,10 @@ launcher_text() {
   case $1 in
     man-db) echo 'export LD_LIBRARY_PATH="$root/usr/lib/man-db"' ;;
     patroni) echo 'export PYTHONPATH="$root/usr/lib/python3/dist-packages"' ;;
+    buildah)
+      echo 'export CONTAINERS_HELPER_BINARY_DIR="$root/usr/lib/podman"'
+      echo 'for folder in "$root"/usr/lib/*-linux-*; do export LD_LIBRARY_PATH="$folder"; done'
+      ;;
     systemd)
       echo 'for folder in "$root"/usr/lib/*/systemd; do export LD_LIBRARY_PATH="$folder"; done'
       ;;
@@ -177,7 +179,7 @@ launcher_text() {
 
 # Unpacks the package and writes its launchers, as far as that has not been done.
 provide_unpacked() {
-  local package=$1 output binary launcher text
+  local package=$1 output binary launcher text as_root
   if [[ ! -d $tools_directory/$package ]]; then
     echo "Unpacking the Debian package $package into build/tools"
     # The download needs no root, unless the package lists are empty or out of date.
@@ -190,7 +192,12 @@ provide_unpacked() {
       fi
     fi
   fi
+  # Debian 13's systemd-analyze fails without this directory, which only root can create.
+  if [[ $package == systemd && ! -d /run/systemd ]] && as_root=$(root_command); then
+    $as_root mkdir -p /run/systemd
+  fi
   for binary in ${binaries_of[$package]}; do
+    [[ -e $tools_directory/$package/usr/bin/$binary ]] || continue # Debian 12 has no etcdutl.
     launcher=$tools_directory/bin/$binary
     text=$(launcher_text "$package" "$binary")
     if [[ ! -x $launcher || $(<"$launcher") != "$text" ]]; then

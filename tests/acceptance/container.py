@@ -41,6 +41,9 @@ BUILDAH = (
     "--storage-driver",
     "vfs",
 )
+# An unpacked buildah has no policy file in /etc.
+POLICY_FILE = ROOT / "build/tools/buildah/etc/containers/policy.json"
+POLICY = ("--signature-policy", POLICY_FILE) if POLICY_FILE.exists() else ()
 # Arguments: the image's root, the hosts file, the user, the working directory, volumes as
 # SOURCE:TARGET, then -- and the command. A new volume takes the owner of its mount point.
 ENTER = """
@@ -80,11 +83,12 @@ def build_image():
     run(*BUILDAH, "rmi", "--all", "--force")
     scratch = run(*BUILDAH, "from", "scratch")
     run(*BUILDAH, "add", scratch, base, "/")
-    run(*BUILDAH, "commit", "--quiet", "--rm", scratch, "debian-base")
+    run(*BUILDAH, "commit", *POLICY, "--quiet", "--rm", scratch, "debian-base")
     subprocess.run(
         [
             *BUILDAH,
             "build",
+            *POLICY,
             "--isolation",
             "chroot",
             "--pull-never",
@@ -185,7 +189,7 @@ class Image(unittest.TestCase):
         cls.config = json.loads(run(*BUILDAH, "inspect", "--type", "image", "cairn"))["OCIv1"][
             "config"
         ]
-        name = run(*BUILDAH, "from", "--pull-never", "cairn")
+        name = run(*BUILDAH, "from", *POLICY, "--pull-never", "cairn")
         cls.addClassCleanup(run, *BUILDAH, "rm", name)
         cls.root = run(*BUILDAH, "mount", name)
         pathlib.Path(cls.root, "etc/hosts").touch()
