@@ -134,8 +134,9 @@ class ShippedFiles(ProcessTest):
         tests = [rule_test("healthy", healthy, []),
                  rule_test("no node is scraped", {}, ["CairnHasNoMajority"]),
                  *(rule_test(name, healthy | fault, [name]) for name, fault in FAULTS.items())]
-        self.must("promtool", "test", "rules",
-                  self.write_json("tests.yaml", {"rule_files": [str(ALERTS)], "tests": tests}))
+        # Every series is linear and only the last minute is checked, so a few evaluations suffice.
+        suite = {"rule_files": [str(ALERTS)], "evaluation_interval": "10m", "tests": tests}
+        self.must("promtool", "test", "rules", self.write_json("tests.yaml", suite))
 
     def test_prometheus_parses_the_queries_of_the_dashboard(self):
         dashboard = json.loads((DATA / "monitoring" / "dashboard.json").read_text("utf-8"))
