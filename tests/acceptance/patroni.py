@@ -49,7 +49,7 @@ def copy_tools(folder):
 
 
 def postgres_binaries(folder):
-    """Returns the directory of the PostgreSQL that was copied to `folder`, or of an installed one."""
+    """Returns the directory of the PostgreSQL in `folder`, or of an installed one."""
     for root in (folder / "postgresql", pathlib.Path("/")):
         if found := list(root.glob("usr/lib/postgresql/*/bin/postgres")):
             return str(max(found).parent)

@@ -38,11 +38,12 @@ Depends: adduser, libone (>= 2) | libtwo, python3:any
 @unittest.skipUnless(shutil.which("dpkg-deb"), "needs dpkg-deb")
 class EnsurePackages(unittest.TestCase):
     def setUp(self):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cairn apt ")))
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cairn ")))
         shutil.copytree(SCRIPTS, self.home / "scripts")
         self.installed = self.home / "installed"
         self.installed.touch()
-        for name, text in (("DEBIAN/control", CONTROL), ("usr/bin/promtool", '#!/bin/sh\necho "$1"')):
+        for name, text in (("DEBIAN/control", CONTROL),
+                           ("usr/bin/promtool", '#!/bin/sh\necho "$1"')):
             path = self.home / "package" / name
             path.parent.mkdir(parents=True)
             path.write_text(text)
