@@ -154,13 +154,10 @@ class Backup(SharedClusterTest):
 
 class BackupAlone(ProcessTest):
     def test_a_follower_serves_it(self):
-        cluster = self.make_cluster(3).form()
-
-        def scenario():
-            cluster.settle()
-            return steady_leader(cluster) != backup(cluster, cluster.directory / "full")["node"]
-
-        self.undisturbed(scenario)
+        cluster = self.make_steady_cluster(3).form()
+        cluster.settle()
+        leader = steady_leader(cluster)
+        self.assertNotEqual(backup(cluster, cluster.directory / "full")["node"], leader)
 
 
 class BackupAndNodes(ProcessTest):

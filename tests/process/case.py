@@ -1,11 +1,9 @@
 """Test cases over clusters: what was started is ended, and a failure shows what the nodes said."""
 
-import functools
 import sys
-import traceback
 import unittest
 
-from cluster import Cluster, wait_until
+from cluster import Cluster, slow_clock, wait_until
 from stalls import repeat_after_stalls
 
 
@@ -31,28 +29,6 @@ def steady_leader(cluster):
     return wait_until("all nodes follow one leader", steady)[0]
 
 
-def with_one_leader(test):
-    """Decorates a test whose checks hold only if one node leads throughout. Each try gets a new
-    cluster from the method `form` of the class, and calls `test(self, cluster, leader)`. A failed
-    check counts at once, unless there was an election: then `undisturbed` decides."""
-
-    def passes(self):
-        cluster = self.form()
-        leader = steady_leader(cluster)
-        ballot = report_of(cluster, leader)["ballot"]
-        try:
-            test(self, cluster, leader)
-        except AssertionError:
-            if report_of(cluster, leader)["ballot"] == ballot:
-                raise
-            print(f"node {leader} lost the leadership.\n{traceback.format_exc()}", file=sys.stderr)
-            cluster.kill()
-            return False
-        return True
-
-    return functools.wraps(test)(lambda self: self.undisturbed(lambda: passes(self)))
-
-
 class ProcessTest(unittest.TestCase):
     """A test with clusters of its own."""
 
@@ -67,9 +43,16 @@ class ProcessTest(unittest.TestCase):
         type(self)._clusters.append(cluster)
         return cluster
 
+    def make_steady_cluster(self, size, **options):
+        """Like make_cluster, for checks that an election or a node's timeout would break."""
+        cluster = self.make_cluster(size, **options)
+        cluster.wrap_of = slow_clock
+        return cluster
+
     def undisturbed(self, scenario, tries=3):
-        """`scenario` must return true: for rules about leaders that stay. A machine that stalls
-        costs a leader by itself, so a failed try is repeated if a stall was measured during it."""
+        """`scenario` returns whether the leader stayed, or a handover was in time, and asserts all
+        else. A false result is void, and measured again, if the machine stalled meanwhile. A
+        failed assertion is final."""
         name = type(self).__name__
         if not name.endswith(("Alone", "AloneSoak")):
             self.fail(f"move this test from {name} to a class whose name ends in Alone, so that "

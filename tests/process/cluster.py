@@ -128,6 +128,14 @@ def run_cairn(*words, stdin=b"", patience=PATIENCE, program=PROGRAM, environment
     return Done(words, completed)
 
 
+def slow_clock(_node):
+    """For Cluster.wrap_of: makes the node's timeouts ten times longer. A stall of the machine then
+    causes no election unless it lasts for seconds, so a test can rely on one leader."""
+    library = pathlib.Path(PROGRAM).parent / "libcairn-slow-clock.so"
+    assert library.exists(), f"{library} is not built"
+    return ["env", f"LD_PRELOAD={library} {os.environ.get('LD_PRELOAD', '')}"]
+
+
 def hand_over(command):
     """Calls `command`, which asks for a handover and returns a Done, and returns that result. A
     handover that misses its time is repeated if the machine stalled, and fails otherwise."""
@@ -193,6 +201,29 @@ class Node:
         """The clean stop; returns the exit code."""
         self.signal(signal.SIGTERM)
         return self.wait_exit()
+
+    def await_rocksdb(self):
+        """Waits until the node has no flush, compaction or deletion of files under way or queued.
+        Call it before a test lists, measures, copies or damages the databases of a running node.
+
+        Such work keeps a thread runnable or waiting for the disk, so it is over when all threads
+        sleep at the same instant. Two scans with equal counts of context switches prove that."""
+        tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
+
+        def scan():
+            return {task.name: re.findall(r"(?:State|ctxt_switches):\s+(\w+)",
+                                          (task / "status").read_text("utf-8"))
+                    for task in tasks.iterdir()}
+
+        def all_threads_sleep():
+            assert self.running, f"node {self.id} has exited"
+            try:
+                threads = scan()
+                return all(state == "S" for state, *_ in threads.values()) and scan() == threads
+            except (FileNotFoundError, ProcessLookupError):  # A thread has exited.
+                return False
+
+        wait_until(f"node {self.id} has no background work", all_threads_sleep)
 
     def log(self):
         """What this life of the node said on standard error."""

@@ -9,6 +9,7 @@ from case import ProcessTest, steady_leader
 from cluster import wait_until
 from etcd_promises_test import MEGABYTE, EtcdClient, encoded, prefix
 from grpc_connection import GrpcConnection, field
+from slow_disk_test import _SlowDiskCase
 from trace import fields_of
 
 
@@ -194,30 +195,25 @@ class EtcdPagedLists(_ConcurrencyCase):
         self.assertTrue(self.version_indexes(), "the test must go beyond the undo log")
 
 
-class EtcdReadsDuringCommits(_ConcurrencyCase):
-    def reads_overtake_a_write(self, leader, millis):
-        """Returns whether every node has answered a linearizable get during the commit of a put."""
+class EtcdReadsDuringCommits(EtcdClient, _SlowDiskCase):
+    def test_a_get_is_answered_while_a_write_is_open_and_does_not_see_it(self):
+        self.cluster = self.make_steady_cluster(3, etcd=True).form()
+        leader = steady_leader(self.cluster)
         self.put("key", "old", leader)
         tip = self.cluster.settle()[0]["tip"]
         for node in self.cluster.nodes.values():
-            node.answers(f"slowDisk {millis}", "ms longer")
+            node.answers("slowDisk 1", "ms longer")  # A slow disk's commits run in the background.
+        releases = [self.slow_down(node, 600) for node in self.cluster.nodes.values()]
         write = self.send("kv/put", {"key": encoded("key"), "value": encoded("new")}, leader)
         wait_until("all nodes have the block of the put",
                    lambda: all((node["tip"] or 0) > tip for node in self.cluster.status()["nodes"]))
-        during = self.values()
-        is_open = not select.select([write.sock], [], [], 0)[0]
-        for node in self.cluster.nodes.values():
-            node.answers("slowDisk 0", "at normal speed")
+        self.assertEqual(self.values(), {encoded("old")})
+        self.assertFalse(select.select([write.sock], [], [], 0)[0], "the put must still be open")
+        for release in releases:
+            release()
         self.read(write)
         self.assertEqual(self.values(), {encoded("new")})
-        return is_open and during == {encoded("old")}
 
     def values(self):
         return {self.ask("kv/range", {"key": encoded("key")}, node)["kvs"][0]["value"]
                 for node in self.cluster.nodes}
-
-    def test_a_get_is_answered_while_a_write_is_open_and_does_not_see_it(self):
-        leader = self.form(3)
-        # On a busy machine the gets may arrive too late, so the test has several tries.
-        self.assertTrue(any(self.reads_overtake_a_write(leader, ms) for ms in (700, *[1100] * 8)),
-                        "the gets waited for the put, or saw it before it was durable")

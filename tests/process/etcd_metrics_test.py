@@ -7,7 +7,7 @@ import subprocess
 import time
 import urllib.request
 
-from case import ProcessTest, steady_leader, with_one_leader
+from case import ProcessTest, steady_leader
 from cluster import PATIENCE, wait_until
 from manual_test import page, section
 
@@ -15,10 +15,6 @@ PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
 
 
 class _EtcdMetricsCase(ProcessTest):
-    def form(self):
-        self.cluster = self.make_cluster(3, etcd=True).form()
-        return self.cluster
-
     def text(self, node):
         url = f"http://127.0.0.1:{self.cluster.etcd_port(node)}/metrics"
         with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
@@ -44,8 +40,9 @@ class _EtcdMetricsCase(ProcessTest):
 
 
 class EtcdMetricsAlone(_EtcdMetricsCase):
-    @with_one_leader
-    def test_the_series_follow_a_write_and_a_failed_call(self, cluster, leader):
+    def test_the_series_follow_a_write_and_a_failed_call(self):
+        cluster = self.cluster = self.make_steady_cluster(3, etcd=True).form()
+        leader = steady_leader(cluster)
         node = next(other for other in cluster.nodes if other != leader)
         ids = self.member_ids()
         self.reaches(node, "etcd_server_has_leader", bool)
@@ -82,7 +79,6 @@ class EtcdMetricsAlone(_EtcdMetricsCase):
         now = self.series(node)
         self.assertEqual(now['etcd_server_version{server_version="3.6.5"}'], 1)
         self.assertEqual(now['etcd_cluster_version{cluster_version="3.6"}'], 1)
-        self.assertAlmostEqual(now["process_start_time_seconds"], time.time(), delta=3600)
         self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"],
                         now["etcd_server_quota_backend_bytes"])
@@ -95,7 +91,7 @@ class EtcdMetricsAlone(_EtcdMetricsCase):
 
 class EtcdMetrics(_EtcdMetricsCase):
     def test_the_series_follow_the_death_of_nodes(self):
-        self.form()
+        self.cluster = self.make_cluster(3, etcd=True).form()
         ids = self.member_ids()
         leader = steady_leader(self.cluster)
         node, third = (other for other in (1, 2, 3) if other != leader)
@@ -103,6 +99,7 @@ class EtcdMetrics(_EtcdMetricsCase):
         active = f'etcd_network_active_peers{{Local="{ids[node]}",Remote="{ids[leader]}"}}'
         self.reaches(node, active, bool)
         now = self.series(node)
+        self.assertAlmostEqual(now["process_start_time_seconds"], time.time(), delta=3600)
 
         self.cluster.kill(leader)
         for name in ("etcd_server_leader_changes_seen_total",

@@ -6,7 +6,7 @@ import signal
 import threading
 
 from case import ProcessTest, report_of, steady_leader
-from cluster import wait_until
+from cluster import TOO_LATE_TO_LEAD, wait_until
 from load import Writer, put_and_delete
 
 
@@ -45,13 +45,6 @@ class Handover(_HandoverCase):
 
 
 class HandoverAlone(_HandoverCase):
-    def etcd(self, node_id):
-        connection = http.client.HTTPConnection(
-            "127.0.0.1", self.cluster.etcd_port(node_id), timeout=60
-        )
-        self.addCleanup(connection.close)
-        return connection
-
     def test_each_node_leads_when_asked(self):
         cluster = self.cluster
         writer = Writer(cluster, 1, put_and_delete("w"))
@@ -60,9 +53,11 @@ class HandoverAlone(_HandoverCase):
             for node_id in (1, 2, 3, 3):
                 writer.wait_for(5)
                 done = cluster.cairn("member", "lead", str(node_id))
-                if (done.code, cluster.leader()) != (0, node_id):
+                if TOO_LATE_TO_LEAD in done.err:
                     return False
-                self.assertEqual(done.text, f"node {node_id} leads\n")
+                self.assertEqual((done.code, done.text), (0, f"node {node_id} leads\n"), done)
+                if cluster.leader() != node_id:
+                    return False
             return True
 
         self.undisturbed(all_lead_in_turn)
@@ -72,20 +67,6 @@ class HandoverAlone(_HandoverCase):
             cluster.cairn("member", "lead", "3", "--json").json,
             {"ok": True, "op": "member lead", "leader": 3},
         )
-
-    def test_etcd_moves_the_leader(self):
-        door = self.etcd(1)
-        members = post(door, "cluster/member/list", {})[1]["members"]
-
-        def moves():
-            target = steady_leader(self.cluster) % 3 + 1
-            request = {"targetID": members[target - 1]["ID"]}
-            status, _ = post(door, "maintenance/transfer-leadership", request)
-            return (status, self.cluster.leader()) == (200, target)
-
-        self.undisturbed(moves)
-        status, body = post(door, "maintenance/transfer-leadership", {"targetID": "5"})
-        self.assertEqual((status, body["message"]), (412, "etcdserver: bad leader transferee"))
 
     def test_no_request_fails_during_a_rolling_restart(self):
         cluster = self.cluster
@@ -113,30 +94,47 @@ class HandoverAlone(_HandoverCase):
             # A deletion that is applied twice would be answered "not found".
             self.assertEqual(writer.refused, [])
 
+
+class EtcdHandover(ProcessTest):
+    def setUp(self):
+        self.cluster = self.make_steady_cluster(3, http=True, etcd=True).form()
+
+    def etcd(self, node_id):
+        connection = http.client.HTTPConnection(
+            "127.0.0.1", self.cluster.etcd_port(node_id), timeout=60
+        )
+        self.addCleanup(connection.close)
+        return connection
+
+    def test_etcd_moves_the_leader(self):
+        door = self.etcd(1)
+        members = post(door, "cluster/member/list", {})[1]["members"]
+        target = steady_leader(self.cluster) % 3 + 1
+        request = {"targetID": members[target - 1]["ID"]}
+        status, _ = post(door, "maintenance/transfer-leadership", request)
+        self.assertEqual((status, self.cluster.leader()), (200, target))
+        status, body = post(door, "maintenance/transfer-leadership", {"targetID": "5"})
+        self.assertEqual((status, body["message"]), (412, "etcdserver: bad leader transferee"))
+
     def test_a_busy_connection_over_http_is_told_to_go_before_it_is_closed(self):
         cluster = self.cluster
+        leader = steady_leader(cluster)
+        door = self.etcd(leader)
+        statuses = []
 
-        def ends_in_order():
-            leader = steady_leader(cluster)
-            door = self.etcd(leader)
-            statuses = []
+        def write():
+            # The library drops the socket when a response says "Connection: close".
+            while not statuses or door.sock is not None:
+                try:
+                    statuses.append(post(door, "kv/put", {"key": "aw==", "value": "dg=="})[0])
+                except (OSError, http.client.HTTPException):
+                    statuses.append(None)
+                    return
 
-            def write():
-                # The library drops the socket when a response says "Connection: close".
-                while not statuses or door.sock is not None:
-                    try:
-                        statuses.append(post(door, "kv/put", {"key": "aw==", "value": "dg=="})[0])
-                    except (OSError, http.client.HTTPException):
-                        statuses.append(None)
-                        return
-
-            thread = threading.Thread(target=write, daemon=True)
-            thread.start()
-            wait_until("the client writes", lambda: len(statuses) > 5)
-            cluster[leader].signal(signal.SIGTERM)
-            self.assertEqual(cluster[leader].wait_exit(), 0)
-            thread.join()
-            cluster[leader].start()
-            return set(statuses) == {200}
-
-        self.undisturbed(ends_in_order)
+        thread = threading.Thread(target=write, daemon=True)
+        thread.start()
+        wait_until("the client writes", lambda: len(statuses) > 5)
+        cluster[leader].signal(signal.SIGTERM)
+        self.assertEqual(cluster[leader].wait_exit(), 0)
+        thread.join()
+        self.assertEqual(set(statuses), {200})

@@ -3,7 +3,7 @@
 import signal
 import subprocess
 
-from case import ProcessTest, steady_leader, with_one_leader
+from case import ProcessTest, steady_leader
 from cluster import PATIENCE, run_cairn, wait_until
 from load import Shell, Writer, unique_puts
 
@@ -228,13 +228,10 @@ class MemberRefusals(ProcessTest):
 
 
 class MemberRefusalsAlone(ProcessTest):
-    def form(self):
-        cluster = self.make_cluster(2).form()
+    def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self):
+        cluster = self.make_steady_cluster(2).form()
         cluster.lead(1)
-        return cluster
-
-    @with_one_leader
-    def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self, cluster, _):
+        steady_leader(cluster)
         cluster.enlist(3)
         # Node 2 does not learn of its removal, and so it signs no head that covers it.
         cairn(cluster, "fault", "hold", 1, "decided")

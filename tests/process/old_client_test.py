@@ -61,13 +61,8 @@ class OldClient(ProcessTest):
 
 class OldClientAlone(ProcessTest):
     def test_a_get_names_the_leader(self):
-        cluster = self.make_cluster(3).form()
+        cluster = self.make_steady_cluster(3).form()
         cluster.put("k", "v")
-
-        def all_name_it():
-            leader = steady_leader(cluster)
-            return {leader} == {
-                cluster.cairn("get", key, "--json", "--node", str(node), *stale).json["leader"]
-                for key in ("k", "absent") for node in cluster.nodes for stale in ([], ["--stale"])}
-
-        self.undisturbed(all_name_it)
+        self.assertEqual({steady_leader(cluster)}, {
+            cluster.cairn("get", key, "--json", "--node", str(node), *stale).json["leader"]
+            for key in ("k", "absent") for node in cluster.nodes for stale in ([], ["--stale"])})

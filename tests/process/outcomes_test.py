@@ -66,7 +66,7 @@ class RefusedWritesAlone(ProcessTest):
         cluster.kill(2, 3)
         wait_until("node 1 has no majority",
                    lambda: not json.loads(ask(port, "/status")[1])["quorum"])
-        self.undisturbed(lambda: ask(port, "/put?key=k", "POST", b"v")[0] == 503)
+        self.assertEqual(ask(port, "/put?key=k", "POST", b"v")[0], 503)
         cluster.start(2, 3)
         self.assertIsNone(cluster.get("k"))
 

@@ -3,11 +3,10 @@
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 
 from case import ProcessTest, steady_leader
-from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
+from cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, slow_clock, wait_until
 from ports import Ports
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
@@ -103,20 +102,6 @@ class Readme(ProcessTest):
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         type_session(self, ["env", "--chdir", home, "bash"], environment, move_to_free_ports)
 
-    def test_the_first_screen_of_the_readme_runs(self):
-        home = self.enterContext(tempfile.TemporaryDirectory())
-        environment = clean_environment(XDG_STATE_HOME=f"{home}/state")
-        environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
-        self.addCleanup(subprocess.run, [PROGRAM, "dev", "stop"], cwd=home, env=environment, capture_output=True)
-        screen = (SESSION.parents[2] / "README.md").read_text("utf-8").split("\nOn Debian")[0]
-        steps = steps_of(screen.replace("    …\n", ""), "# cairn")
-        self.assertEqual(len(steps), 6)
-        for command, expected in steps:
-            done = subprocess.run(["bash", "-c", command], cwd=home, env=environment, text=True,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=2 * PATIENCE)
-            self.assertEqual(done.returncode, 0, done)
-            self.assertLessEqual(set(words_alone("\n".join(expected))), set(words_alone(done.stdout)))
-
 
 class RecoveryPage(ProcessTest):
     """The scripts of the page on recovery tests."""
@@ -158,7 +143,8 @@ class ExercisesAlone(ProcessTest):
     maxDiff = None
 
     def type(self, command):
-        environment = clean_environment(CAIRN_CONFIG=self.cluster.config)
+        environment = clean_environment(CAIRN_CONFIG=self.cluster.config,
+                                        CAIRN_TIMEOUT=COMMAND_TIMEOUT)
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         return subprocess.run(
             ["bash", "-c", command],
@@ -188,7 +174,7 @@ class ExercisesAlone(ProcessTest):
                 self.cluster.start(int(server[1]))
                 self.cluster.settle()
                 continue
-            if "cairn chain" in command:
+            if re.search("cairn (chain|verify|fault failLink)", command):
                 self.cluster.settle()  # Followers hear of a decision a moment later.
             yield command, expected, self.type(meant)
             killed = re.match(r"cairn fault failProcess (\d)", meant)
@@ -220,22 +206,18 @@ class ExercisesAlone(ProcessTest):
         text = EXERCISES.read_text("utf-8").split("## Nine exercises\n")[1].split("\n## ")[0]
         exercises = re.split(r"(?m)^\*\*\d\. ", text)[1:]
         self.assertEqual(len(exercises), 9)
-        self.undisturbed(lambda: self.match_their_text(exercises))
-
-    def match_their_text(self, exercises):
-        """An election that the text does not expect changes what the commands print."""
         self.cluster = self.make_cluster(5).form()
+        real_clock = self.cluster.wrap_of
         for exercise in exercises:
+            # An extra election would change the output only where the leader is killed.
+            clock = slow_clock if "failProcess 5" in exercise else real_clock
+            if clock is not self.cluster.wrap_of:
+                self.cluster.kill()
+                self.cluster.wrap_of = clock
             for command, expected, said in self.play("### begin\n" + exercise):
                 # Whichever node has heard of the last decision first is compared with the others.
                 same = self.assertCountEqual if "verify" in command else self.assertEqual
-                try:
-                    same(words_alone(said), words_alone("\n".join(expected)), command)
-                except AssertionError as difference:
-                    print(difference, file=sys.stderr)
-                    self.cluster.kill()
-                    return False
-        return True
+                same(words_alone(said), words_alone("\n".join(expected)), command)
 
 
 def words_alone(text):

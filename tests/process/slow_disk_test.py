@@ -1,6 +1,7 @@
 """A disk that takes seconds for a sync. If all disks do, the leader stays, every write waits, and the
 node names device and times. If only the leader's does, the others go on without it."""
 
+import pathlib
 import re
 import subprocess
 
@@ -26,13 +27,16 @@ class _SlowDiskCase(ProcessTest):
                 stderr=subprocess.PIPE,
             )
         )
-        status = f"/proc/{node.process.pid}/status"
+        tasks = pathlib.Path(f"/proc/{node.process.pid}/task")
 
         def attached():
             if process.poll() is not None:
                 self.skipTest(f"strace can't attach: {process.stderr.read().decode()}")
-            with open(status, encoding="ascii") as file:
-                return not re.search(r"^TracerPid:\s+0$", file.read(), re.MULTILINE)
+            try:
+                return not any(re.search(r"(?m)^TracerPid:\s+0$", status.read_text("utf-8"))
+                               for status in tasks.glob("*/status"))
+            except (FileNotFoundError, ProcessLookupError):  # A thread has exited.
+                return False
 
         wait_until("strace is there", attached)
         self.addCleanup(process.stderr.close)

@@ -1,7 +1,7 @@
 """Stops: what a person can have a node suffer, where faults are allowed. Each is shown by the status,
 ends with its opposite, and breaks no rule."""
 
-from case import ProcessTest, SharedClusterTest, report_of, with_one_leader
+from case import ProcessTest, SharedClusterTest, report_of, steady_leader
 from cluster import wait_until
 
 
@@ -101,12 +101,11 @@ class Stops(_StopsCase, SharedClusterTest):
 
 
 class StopsAlone(_StopsCase):
-    def form(self):
-        self.cluster = self.make_cluster(3).form()
-        return self.cluster
+    def setUp(self):
+        self.cluster = self.make_steady_cluster(3).form()
 
-    @with_one_leader
-    def test_what_nobody_says_is_accepted_is_decided_after_the_release(self, cluster, leader):
+    def test_what_nobody_says_is_accepted_is_decided_after_the_release(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         others = [n for n in cluster.nodes if n != leader]
         for node_id in others:
             self.stop("hold", node_id, "accepted")
@@ -117,8 +116,8 @@ class StopsAlone(_StopsCase):
             self.assertRegex(self.stop("release", node_id), r"[1-9]\d* messages? leaves? now")
         self.assertEqual(cluster.get("held"), b"value")
 
-    @with_one_leader
-    def test_who_is_not_told_what_is_decided_does_not_apply_it(self, cluster, leader):
+    def test_who_is_not_told_what_is_decided_does_not_apply_it(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         cluster.settle()
         self.stop("hold", leader, "decided")
         first = cluster.put("told", "1")["slot"]
@@ -132,8 +131,8 @@ class StopsAlone(_StopsCase):
         cluster.settle()
         self.assertEqual(cluster.get("told", "--stale", "--node", str(follower)), b"2")
 
-    @with_one_leader
-    def test_a_node_dies_right_before_or_right_after_a_commit(self, cluster, leader):
+    def test_a_node_dies_right_before_or_right_after_a_commit(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         victim = next(n for n in cluster.nodes if n != leader)
         node = cluster[victim]
         for when, has_it in (("before", False), ("after", True)):

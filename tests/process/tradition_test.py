@@ -4,7 +4,7 @@ and what happened judged by the trace: in which order promises, syncs, votes and
 import copy
 import unittest
 
-from case import ProcessTest, report_of, steady_leader, with_one_leader
+from case import ProcessTest, report_of, steady_leader
 from cluster import Cluster, wait_until
 from load import Shell
 from watch import Watch, in_order, judge
@@ -113,16 +113,15 @@ class Tradition(_TraditionCase):
 
 
 class TraditionAlone(_TraditionCase):
-    def form(self):
-        self.cluster = self.make_cluster(SIZE)
+    def setUp(self):
+        self.cluster = self.make_steady_cluster(SIZE)
         self.watch = Watch(self.cluster)
         self.cluster.form()
         self.rest()
         self.since = len(self.watch.events)
-        return self.cluster
 
-    @with_one_leader
-    def test_an_operation_of_a_client_is_served_by_the_leader(self, cluster, leader):
+    def test_an_operation_of_a_client_is_served_by_the_leader(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         follower = next(node for node in cluster.nodes if node != leader)
         slot = cluster.put("a", "1", "--node", str(follower))["slot"]
         at_leader = {"node": leader}
@@ -134,8 +133,8 @@ class TraditionAlone(_TraditionCase):
             at_leader | {"event": "ForwardAnswer", "to": follower, "slot": slot},
         )
 
-    @with_one_leader
-    def test_a_follower_fails_comes_back_and_catches_up(self, cluster, leader):
+    def test_a_follower_fails_comes_back_and_catches_up(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         follower = next(node for node in cluster.nodes if node != leader)
         tip = cluster.settle()[0]["tip"]
         cluster.kill(follower)
@@ -156,8 +155,8 @@ class TraditionAlone(_TraditionCase):
         )
         cluster[follower].says(f"{slot - tip} blocks behind")
 
-    @with_one_leader
-    def test_a_link_fails_and_is_fixed(self, cluster, leader):
+    def test_a_link_fails_and_is_fixed(self):
+        cluster, leader = self.cluster, steady_leader(self.cluster)
         follower = next(node for node in cluster.nodes if node != leader)
         ends = (str(leader), str(follower))
         self.assertEqual(cluster.cairn("fault", "failLink", *ends).code, 0)

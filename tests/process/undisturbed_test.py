@@ -1,4 +1,4 @@
-"""A scenario or a handover is repeated only if the machine stalled during the failed try."""
+"""A stall voids a measurement of leadership, but never a failed assertion."""
 
 import contextlib
 import io
@@ -7,7 +7,7 @@ import subprocess
 import time
 from unittest import mock
 
-from case import ProcessTest, with_one_leader
+from case import ProcessTest, report_of, steady_leader
 from cluster import Cluster, Done
 from stalls import STALL, Stalls
 
@@ -61,39 +61,20 @@ class UndisturbedAlone(_StallsCase):
             self.undisturbed(scenario)
         self.assertEqual(len(tries), 2)
 
-    def fail_once_with_one_leader(self, *ballots):
-        """Runs a test that fails in its first try, while the leader reports these ballots. Returns
-        the cluster of each try."""
-        self.form = mock.Mock
-        self.enterContext(mock.patch("case.steady_leader", return_value=1))
-        reports = [{"ballot": ballot} for ballot in ballots]
-        self.enterContext(mock.patch("case.report_of", side_effect=reports))
-        clusters = []
-
-        @with_one_leader
-        def test(_, cluster, _leader):
-            clusters.append(cluster)
-            self.assertGreater(len(clusters), 1, "the check failed")
-
-        test(self)
-        return clusters
-
-    def test_a_failed_check_under_one_leader_counts_despite_a_stall(self):
+    def test_a_failed_assertion_is_final_despite_a_stall(self):
         self.measure(STALL, 0)
         with self.assertRaisesRegex(AssertionError, "the check failed"):
-            self.fail_once_with_one_leader("1.1", "1.1", "1.1")
+            self.undisturbed(mock.Mock(side_effect=[AssertionError("the check failed"), True]))
 
-    def test_an_election_without_a_stall_excuses_no_failed_check(self):
-        self.measure(0, 0)
-        with self.assertRaisesRegex(AssertionError, "did not stall"):
-            self.fail_once_with_one_leader("1.1", "2.2", "1.1")
-        self.assertIn("the check failed", self.log.getvalue())
-
-    def test_after_an_election_and_a_stall_the_test_is_repeated_on_a_new_cluster(self):
-        self.measure(STALL, 0)
-        first, second = self.fail_once_with_one_leader("1.1", "2.2", "1.1")
-        self.assertIsNot(first, second)
-        first.kill.assert_called_once_with()
+    def test_a_steady_cluster_keeps_a_leader_that_stalls(self):
+        cluster = self.make_steady_cluster(3).form()
+        leader = steady_leader(cluster)
+        ballot = report_of(cluster, leader)["ballot"]
+        cluster[leader].signal(signal.SIGSTOP)
+        time.sleep(7 * STALL)
+        cluster[leader].signal(signal.SIGCONT)
+        cluster.put("key", "value")
+        self.assertEqual(report_of(cluster, steady_leader(cluster))["ballot"], ballot)
 
 
 class UndisturbedBesideOthers(ProcessTest):
