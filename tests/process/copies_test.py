@@ -80,6 +80,7 @@ class Copies(ProcessTest):
         cluster = self.form(3)
         before = self.identities(cluster)
         copy = cluster.directory / "copy"
+        cluster[1].await_rocksdb()
         shutil.copytree(cluster[1].data, copy)
         done = cluster.cairn("server", "1", "--data", str(copy))
         self.assertEqual(done.code, 1, done)

@@ -18,5 +18,7 @@ class Stage(Cluster):
                 text = text.replace(f"= {port_of(original, node_id)}\n", f"= {port_of(self, node_id)}\n")
         self.config.write_text(text, encoding="utf-8")
         for node_id in ids:
+            if original[node_id].running:
+                original[node_id].await_rocksdb()
             shutil.copytree(original[node_id].data, self[node_id].data)
             (self[node_id].data / "LOCK").unlink(missing_ok=True)

@@ -163,6 +163,7 @@ class Environment(ProcessTest):
 
     def test_an_empty_node_takes_little_room(self):
         cluster = self.make_cluster(1).form()
+        cluster[1].await_rocksdb()
         blocks = sum(path.stat().st_blocks for path in cluster[1].data.rglob("*"))
         self.assertLess(blocks * 512, 8 * MIB)
 

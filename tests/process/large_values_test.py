@@ -82,6 +82,8 @@ class LargeValues(ProcessTest):
             self.cluster.settle(*self.cluster.nodes)))
 
     def rot(self, node, key, folder="ledger"):
+        if node.running:
+            node.await_rocksdb()
         return flip_in_value(node.data / folder, self.values[key].encode())
 
     def assert_serves_all(self, node):

@@ -208,6 +208,7 @@ class Recover(ProcessTest):
         cluster.start()
         cluster.put("early", "in the copy")
         cluster.settle()
+        cluster[4].await_rocksdb()
         shutil.copytree(data / "ledger", cluster.directory / "copy")
         cluster.put("late", "not in the copy")
         cluster.settle()

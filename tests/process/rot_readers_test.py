@@ -64,6 +64,7 @@ class RotUnderReaders(ProcessTest):
         self.node.start()
         self.await_rest()
         steady_leader(self.cluster)  # until then, a client may pass node 1 over
+        self.node.await_rocksdb()
 
     def await_rest(self):
         def rests():
@@ -209,6 +210,7 @@ class RotUnderReaders(ProcessTest):
             self.read_everything()
             self.node.says(words)
             self.await_rest()
+        self.node.await_rocksdb()
         known = self.files(*READ_WHILE_RUNNING, *sum(READ_AT_A_START, []), *OF_THE_INCARNATION)
         for folder, folders, names in os.walk(self.node.data):
             folders[:] = set(folders) - {"quarantine"}

@@ -45,6 +45,7 @@ class Rot(ProcessTest):
         """A start moves what is in the log into a table."""
         self.node.start()
         self.node.says("leads")
+        self.node.await_rocksdb()
         self.node.stop()
 
     def merge_tables(self):
@@ -57,7 +58,7 @@ class Rot(ProcessTest):
             self.node.start()
             self.cluster.put("next table", "value")
             self.cluster.settle(*self.cluster.nodes)
-            wait_until("the tables are merged", lambda: tables() < 4)
+            self.node.await_rocksdb()
             self.node.stop()
 
     def lose_the_older_table(self):

@@ -1,0 +1,25 @@
+"""Node.await_rocksdb waits for the background work of a running node."""
+
+import durability_test
+from case import ProcessTest
+
+setUpModule = durability_test.setUpModule
+
+
+class AwaitRocksDb(ProcessTest):
+    def test_it_waits_for_a_compaction_and_the_deletion_of_its_inputs(self):
+        cluster = self.make_cluster(1)
+        node = cluster[1]
+        # Each restart turns the log into a table, and the fourth table starts a compaction.
+        while len(inputs := list(node.data.glob("ledger/*.sst"))) < 3:
+            node.start()
+            cluster.put("key", "value")
+            node.stop()
+        # Slow deletions expose a wait that ends early. A correct wait passes at any speed.
+        node.start(wrap=[
+            "strace", "-D", "-f", "--seccomp-bpf", "-o", cluster.directory / "strace",
+            "-e", "trace=/^unlink", "-e", "inject=/^unlink:delay_enter=500000",
+            *(f"--trace-path={table}" for table in inputs)])
+        node.says("listens on")
+        node.await_rocksdb()
+        self.assertEqual([table for table in inputs if table.exists()], [])
