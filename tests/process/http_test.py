@@ -118,6 +118,11 @@ class Http(ProcessTest):
             self.assertEqual(wait_until("it answers", answer.read_text), expected)
 
     def test_strangers_cost_the_loop_nothing(self):
+        node, calls = self.cluster[1], self.cluster.directory / "strace"
+        node.stop()
+        node.start(wrap=["strace", "-D", "-f", "--seccomp-bpf", "-o", calls,
+                         "-e", "trace=read,readv,recvfrom,recvmsg"])
+        node.says("listens on")
         address = ("127.0.0.1", self.cluster.http_port(1))
         slow = [socket.create_connection(address) for _ in range(SLOW_CONNECTIONS)]
         for number, connection in enumerate(slow):
@@ -129,7 +134,9 @@ class Http(ProcessTest):
             except OSError:
                 pass  # it had to make room for another one
         self.assertEqual(self.ask("/livez"), (200, "ok\n"))
-        self.cluster.put("b", "2")
+        self.cluster.put("b", "2", "--node", "1")
         wait_until("the node is ready", lambda: self.ask("/readyz")[0] == 200)
-        report = next(n for n in self.cluster.status()["nodes"] if n["id"] == 1)
-        self.assertLess(report["longest_turn_us"], 20_000)
+        readers = set(re.findall(r'(?m)^(\d+) .*"(?:GET|POST) /', calls.read_text("utf-8")))
+        self.assertTrue(readers)
+        # The loop runs on the main thread, whose id is the process id.
+        self.assertNotIn(str(node.process.pid), readers)

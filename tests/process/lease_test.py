@@ -181,10 +181,9 @@ class Leases(ProcessTest):
         return int(self.cluster.cairn("get", "L/", "--prefix", "--count").text)
 
     def test_a_lock_ends_with_its_command(self):
-        began = time.monotonic()
-        self.assertEqual(self.lock("exit 7", ttl="30").wait(60), 7)
-        self.assertEqual(self.lock("exit 0", ttl="30").wait(60), 0)
-        self.assertLess(time.monotonic() - began, 30, "the second one did not wait for the lease")
+        for code in (7, 0):
+            self.assertEqual(self.lock(f"exit {code}", ttl="3600").wait(60), code)
+            self.assertEqual(self.queue(), 0, "the lock must not wait for its lease to expire")
 
 
 class LockedCommands(ProcessTest):
