@@ -175,7 +175,7 @@ set_source_files_properties(${PROJECT_BINARY_DIR}/release.cc PROPERTIES
 # The allocator. Requests are allocated and freed by the hundred, which exceeds glibc's per-thread
 # cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
 # mimalloc 3.0 (Debian 13) is left out: with it, a node that serves values of 1 MiB grows to 1 GiB
-# instead of 50 MiB (process.Greedy).
+# instead of 50 MiB (process.GreedyMemory).
 find_package(mimalloc REQUIRED)
 if(NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
   target_link_libraries(cairn PRIVATE mimalloc)

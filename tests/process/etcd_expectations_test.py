@@ -105,12 +105,14 @@ class EtcdExpectations(ProcessTest):
         for words in (("user", "list"), ("role", "add", "r"), ("auth", "enable")):
             self.assertIn("[[client]]", port.ctl(*user, *words).stderr)
 
+
+class EtcdUnreadResultsMemory(ProcessTest):
     def test_transactions_whose_results_are_not_read_take_bounded_memory(self):
         def frame(kind, flags, stream, payload=b""):
             return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload
 
-        cluster = self.cluster = self.make_cluster(1, etcd=True).form()
-        self.ok("put", "k", "-", stdin=b"v" * 1_000_000)
+        cluster = self.make_cluster(1, etcd=True).form()
+        self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"v" * 1_000_000).code, 0)
         fields = {b":method": b"POST", b":scheme": b"http", b":path": b"/etcdserverpb.KV/Txn",
                   b":authority": b"localhost", b"content-type": b"application/grpc"}
         head = b"".join(b"\0%c%s%c%s" % (len(name), name, len(value), value)

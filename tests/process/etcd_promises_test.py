@@ -147,6 +147,11 @@ class EtcdLargeAnswers(EtcdClient, SharedClusterTest):
         self.assertEqual([entry["key"] for entry in found["kvs"]],
                          [encoded(key) for key in ("t/000", "t/001", "t/002", "t/a")])
 
+
+class EtcdLargeRanges(EtcdClient, SharedClusterTest):
+    size = 1
+    options = {"etcd": True}
+
     def test_ranges_have_any_size_and_wait_for_their_readers(self):
         keys = self.fill("r/", 36)
         unread = [self.send("kv/range", {**prefix("r/"), "limit": 25}) for _ in range(20)]

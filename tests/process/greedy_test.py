@@ -30,13 +30,13 @@ class _GreedyCase(ProcessTest):
         self.addCleanup(client.close)
         return client
 
-
-class Greedy(_GreedyCase):
     def everybody_lives_and_serves(self):
         for node_id, node in self.cluster.nodes.items():
             self.assertTrue(node.running, node.log())
             self.cluster.put("serves", str(node_id), "--node", str(node_id))
 
+
+class Greedy(_GreedyCase):
     def test_one_who_does_not_read_and_goes_away_ends_no_node(self):
         leader = self.cluster.leader()
         chance = random.Random(1)
@@ -52,6 +52,37 @@ class Greedy(_GreedyCase):
             greedy.close(abort=turn % 2 == 1)
         self.everybody_lives_and_serves()
 
+    def test_all_answers_come_to_one_who_reads_them(self):
+        reader = self.client(self.cluster.leader())
+        reader.say(b"".join(get("large", number) for number in range(300)))
+        heard = 0
+        while heard < 300 * len(VALUE):
+            heard += len(reader.hear())
+        reader.close()
+
+    def test_two_connections_of_one_name_end_no_node(self):
+        for node_id in self.cluster.nodes:
+            for turn in range(3):
+                name = f"twin {node_id} {turn}".encode()
+                first = self.client(node_id, name)
+                first.say(status())
+                first.hear()
+                second = self.client(node_id, name)
+                second.say(status())
+                second.hear()
+                for _ in range(10):
+                    first.say(status())
+                first.close(abort=True)
+                second.say(status())
+                second.hear()
+        # For longer than the heartbeat of a library that would meet the wreck of the first.
+        until = time.monotonic() + 1.5
+        while time.monotonic() < until:
+            self.cluster.put("meanwhile", "served")
+        self.everybody_lives_and_serves()
+
+
+class GreedyMemory(_GreedyCase):
     def megabytes(self, node_id, which="VmRSS"):
         """What the node has in memory; VmHWM: what it had at most."""
         with open(f"/proc/{self.cluster[node_id].process.pid}/status", encoding="ascii") as file:
@@ -89,35 +120,6 @@ class Greedy(_GreedyCase):
                 self.assertLess(self.megabytes(node_id), before + 256)
             for client in greedy:
                 client.close()
-        self.everybody_lives_and_serves()
-
-    def test_all_answers_come_to_one_who_reads_them(self):
-        reader = self.client(self.cluster.leader())
-        reader.say(b"".join(get("large", number) for number in range(300)))
-        heard = 0
-        while heard < 300 * len(VALUE):
-            heard += len(reader.hear())
-        reader.close()
-
-    def test_two_connections_of_one_name_end_no_node(self):
-        for node_id in self.cluster.nodes:
-            for turn in range(3):
-                name = f"twin {node_id} {turn}".encode()
-                first = self.client(node_id, name)
-                first.say(status())
-                first.hear()
-                second = self.client(node_id, name)
-                second.say(status())
-                second.hear()
-                for _ in range(10):
-                    first.say(status())
-                first.close(abort=True)
-                second.say(status())
-                second.hear()
-        # For longer than the heartbeat of a library that would meet the wreck of the first.
-        until = time.monotonic() + 1.5
-        while time.monotonic() < until:
-            self.cluster.put("meanwhile", "served")
         self.everybody_lives_and_serves()
 
 

@@ -17,7 +17,7 @@ def resident(node):
     return int(re.search(r"VmRSS:\s+(\d+) kB", status).group(1)) * 1024
 
 
-class Links(ProcessTest):
+class StoppedPeerMemory(ProcessTest):
     def stand_still(self, stop, go_on):
         cluster = self.make_cluster(3).form()
         leader = steady_leader(cluster)
@@ -48,6 +48,8 @@ class Links(ProcessTest):
 
         self.stand_still(fault("pause"), fault("resume"))
 
+
+class Links(ProcessTest):
     def test_idle_connections_leave_a_node_of_nine_descriptors_at_its_lowest_limit(self):
         cluster = self.make_cluster(9)
         cluster.form(wrap_of=lambda _: ["prlimit", "--nofile=192:192"])

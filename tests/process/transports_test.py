@@ -21,7 +21,7 @@ def frames(connection):
             yield head[3], stream.read(int.from_bytes(head[:3], "big"))
 
 
-class Transports(ProcessTest):
+class _TransportsCase(ProcessTest):
     def form(self, tls=False):
         cluster = self.make_cluster(1, http=True, etcd=True)
         if tls:
@@ -34,6 +34,8 @@ class Transports(ProcessTest):
                 "[cluster]", '[cluster]\nhttp_cert = "http.pem"\nhttp_key = "http.key"', 1))
         return cluster.form()
 
+
+class Transports(_TransportsCase):
     def check_curl(self, cluster, scheme, options):
         for option, version in options:
             def curl(port, path, *words, body=None):
@@ -78,6 +80,8 @@ class Transports(ProcessTest):
             cluster[1].stop()
             self.assertIn((GOAWAY, bytes(8)), list(received))
 
+
+class ConnectionMemory(_TransportsCase):
     def crowd(self, cluster, count, wrap):
         """Holds so many connections at etcd_port. Returns the node's bytes of memory for each."""
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

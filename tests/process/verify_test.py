@@ -33,6 +33,8 @@ class VerifyDirectory(ProcessTest):
         self.assertEqual(done.code, 1, done)
         self.assertIn("Permission denied", done.err)
 
+
+class VerifyMemory(ProcessTest):
     def test_it_needs_less_memory_than_the_store_has_bytes_and_leaves_nothing_behind(self):
         cluster = self.make_cluster(1).form()
         megabytes = 320  # The buffers of verify have fixed sizes, and take up to 175 MB.
