@@ -12,6 +12,6 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}" "${test_packages[@]}"
 scripts/build.sh >/dev/null
-build_quietly cairn-crash cairn-power-loss cairn-refuse cairn-lag
+build_quietly process_test_tools cairn-lag
 LD_PRELOAD=$cairn_root/build/libcairn-lag.so exec ctest --test-dir build --output-on-failure \
   --parallel 4 --no-tests=error --repeat "until-fail:$1" --tests-regex "^process\.(${2:-.})"

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Tests the manual: types its sessions into real clusters on free ports, compares the output, and checks
-# its lists and links. Part of scripts/test.sh as process.Readme, process.RecoveryPage,
-# process.ExercisesAlone and process.Manual.
+# its lists and links. scripts/test.sh --all includes these tests.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 cd "$cairn_root"
 scripts/build.sh
+build_quietly cairn-slow-clock
 ensure_packages python3-pytest
 cd tests/process
-exec python3 -B -m unittest -v readme_test manual_test upkeep_pages_test
+exec python3 -B -m unittest -v first_screen_test readme_test manual_test upkeep_pages_test

@@ -13,7 +13,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 minutes=$1
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}"
-build_quietly cairn cairn-sim cairn-power-loss
+build_quietly cairn cairn-sim process_test_tools
 ctest --test-dir build --output-on-failure --no-tests=error --tests-regex '^soak\.'
 SECONDS=0
 

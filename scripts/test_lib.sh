@@ -1,65 +1,52 @@
-# Functions that test.sh and sanitize.sh share. Source this file, don't run it.
+# Runs parts of the test schedule (tests/schedule.cmake). Source this file, don't run it.
 
 # shellcheck shell=bash
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-export CAIRN_WERROR=ON
-jobs=$(nproc)
-current=
-
-# step TITLE COMMAND...: runs the command under a heading and prints how long it took.
-step() {
-  local start=$SECONDS
-  current=$1
-  shift
-  printf '\n== %s\n' "$current"
-  # Don't call the command in a condition: set -e would have no effect inside it.
-  "$@"
-  printf -- '-- %s: ok, %d s\n' "$current" $((SECONDS - start))
-  current=
+# build_targets PRESET DIRECTORY TARGET...: builds all targets that compile, and fails if one does not.
+build_targets() {
+  (($# > 2)) || return 0
+  printf '\n== Building the tests in %s\n' "$2"
+  configure "$1" "$2"
+  ninja -C "$2" -j "$(nproc)" -k 0 "${@:3}" || fail "the tests do not compile; see the errors above."
 }
 
-# For the EXIT trap: names the step that did not finish.
-report_failed_step() {
-  [[ -z $current ]] ||
-    printf '\n%s: "%s" failed; see its output above. The later steps did not run.\n' \
-      "$(basename "$0")" "$current" >&2
-}
-
-# Builds the binary, and the tools and libraries that the process tests use.
-build_for_process_tests() {
-  scripts/build.sh
-  cmake --build --preset release --parallel "$jobs" --target cairn-crash cairn-power-loss cairn-refuse
-}
-
-# run_ctest OPTION...: runs the selected tests of the release build. One more runs at a time than there
-# are processors, because process tests wait most of the time.
-run_ctest() {
-  ctest --test-dir build --output-on-failure --parallel $((jobs + 1)) --no-tests=error "$@"
-}
-
-# run_unit_tests BUILD [PROGRAM...]: runs the programs, by default those of the target unit_tests, in
-# eight shards each and several at a time. A process for each test would double the time, because
-# sanitizers start slowly.
-run_unit_tests() {
-  local build=$1 program shard programs=("${@:2}")
-  ((${#programs[@]} > 0)) || mapfile -t programs <"$build/tests/unit_tests.txt"
-  ((${#programs[@]} > 0)) || fail "$build has no test programs"
-  for program in "${programs[@]}"; do
-    "$build/tests/$program" --gtest_list_tests | grep '^  ' >/dev/null || fail "$program has no tests"
+# prepare_tests LABEL...: installs and builds what the jobs with these labels need.
+prepare_tests() {
+  local label packages=() release=() asan=() tsan=()
+  for label in "$@"; do
+    case $label in
+      quick) packages+=(strace etcd-client) release+=(quick_tests) ;;
+      full) packages+=("${test_packages[@]}") release+=(all_tests) ;;
+      heavy) packages+=("${test_packages[@]}") release+=(process_test_tools) ;;
+      lint | clang-tidy) packages+=("${lint_packages[@]}") ;;
+      asan-net) packages+=("${sanitizer_packages[@]}") asan+=(cairn_net_suite cairn_fuzz_test) ;;
+      asan) packages+=("${sanitizer_packages[@]}") asan+=(unit_tests cairn-sim) ;;
+      tsan) packages+=("${sanitizer_packages[@]}") tsan+=(cairn_threads_suite) ;;
+      *) fail "the test schedule has no label $label." ;;
+    esac
   done
-  for program in "${programs[@]}"; do
-    for shard in {0..7}; do echo "$build/tests/$program" "$shard"; done
-  done | xargs -P "$jobs" -n 2 bash -c 'run_shard "$@"' shard
+  mapfile -t packages < <(printf '%s\n' "${build_packages[@]}" "${packages[@]}" | sort -u)
+  ensure_packages "${packages[@]}"
+  scripts/build.sh || exit
+  build_targets release build "${release[@]}"
+  build_targets asan build/asan "${asan[@]}"
+  build_targets tsan build/tsan "${tsan[@]}"
 }
 
-run_shard() {
-  local output
-  if ! output=$(GTEST_TOTAL_SHARDS=8 GTEST_SHARD_INDEX=$2 timeout 900 "$1" --gtest_brief=1 2>&1); then
-    printf '%s\n%s, shard %d of 8: failed\n' "$output" "$1" $(($2 + 1))
-    return 1
-  fi
-  printf '%-24s %d: %s\n' "$(basename "$1")" $(($2 + 1)) "$(grep -o '[0-9]* tests\? from.*' <<<"$output")"
+# run_tests LABEL...: runs all jobs with one of these labels, also after a failure, and prints the
+# counts. Requires: the current directory is $cairn_root.
+run_tests() {
+  local labels="$*" results=$cairn_root/build/results-$1.xml code=0
+  prepare_tests "$@"
+  printf '\n== Running the tests, longest first\n'
+  rm -f "$results"
+  # Process tests often wait, so one more job runs than there are processors. The report reads the
+  # counts at the end of each job's output.
+  ctest --test-dir build -C all --label-regex "^(${labels// /|})\$" --parallel $(($(nproc) + 1)) \
+    --no-tests=error --no-label-summary --output-on-failure --output-junit "$results" \
+    --test-output-size-passed 300000 --test-output-truncation head || code=1
+  [[ -f $results ]] && scripts/test_report.py "$results" || code=1
+  return "$code"
 }
-export -f run_shard

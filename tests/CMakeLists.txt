@@ -1,6 +1,5 @@
-# One test program for each folder: tests/net with its subfolders tests src/net and becomes
-# cairn_net_test.
-include(GoogleTest)
+# The test binaries and tools. schedule.cmake registers the tests with ctest.
+
 # A whole suite in one unit takes up to 3 GB.
 set(large_unit_size ${CMAKE_UNITY_BUILD_BATCH_SIZE})
 if(megabytes_per_core LESS 4000)
@@ -18,6 +17,13 @@ foreach(function seed_keypair detached verify_detached)  # sim/signatures.cc
   target_link_options(cairn_simulator PUBLIC -Wl,--wrap=crypto_sign_${function})
 endforeach()
 
+# Only this library knows the path of the source tree, so that clones share all other objects in ccache.
+add_library(cairn_source_tree STATIC source_tree.cc)
+target_include_directories(cairn_source_tree PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_definitions(cairn_source_tree PRIVATE CAIRN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+
+# One test program for each folder: tests/net with its subfolders tests src/net and becomes
+# cairn_net_test.
 function(cairn_test name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cc)
   list(FILTER sources EXCLUDE REGEX "main\\.cc$")
@@ -27,7 +33,7 @@ function(cairn_test name)
   if(NOT sources)
     return()
   endif()
-  add_executable(cairn_${name}_test ${sources})
+  add_executable(cairn_${name}_test EXCLUDE_FROM_ALL ${sources})
   target_include_directories(cairn_${name}_test PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   target_link_libraries(cairn_${name}_test PRIVATE ${ARGN} GTest::gtest GTest::gtest_main)
   set_property(GLOBAL APPEND PROPERTY test_folders ${name})
@@ -36,8 +42,6 @@ function(cairn_test name)
     # the time.
     target_compile_options(cairn_${name}_test PRIVATE -O0)
   endif()
-  gtest_discover_tests(cairn_${name}_test TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST
-                       PROPERTIES TIMEOUT 300 COST 2)
 endfunction()
 
 cairn_test(common cairn_base)
@@ -83,16 +87,12 @@ set_target_properties(cairn-refuse PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT
 target_link_libraries(cairn_start_test PRIVATE cairn-refuse)
 
 # Scenarios as text: each file of scenarios/cases is a test. CAIRN_REWRITE=1 rewrites them.
-cairn_test(scenarios cairn_core)
+cairn_test(scenarios cairn_core cairn_source_tree)
 target_sources(cairn_scenarios_test PRIVATE sim/checkpoint_maker.cc sim/describe.cc
                sim/invariants.cc sim/replay.cc sim/retention_model.cc sim/roll.cc)
-target_compile_definitions(cairn_scenarios_test PRIVATE
-                           CAIRN_SCENARIO_CASES="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/cases")
 
 # The fuzzers: scripts/fuzz.sh.
-cairn_test(fuzz cairn_cli)
-target_compile_definitions(cairn_fuzz_test PRIVATE
-                           CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
+cairn_test(fuzz cairn_cli cairn_source_tree)
 if(CAIRN_SANITIZE MATCHES "fuzzer")
   # Single sources of the upper libraries, which would double the build time as a whole.
   set(parsers cli/data/export_reader.cc cli/data/transaction_input.cc terminal/command_line.cc)
@@ -147,23 +147,20 @@ cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup
             replica config USES cairn_core cairn_config)
 cairn_suite(net FOLDERS codec net door client load USES cairn_door cairn_load)
 # Without start, whose tests fork: a child lacks the threads that RocksDB started in earlier tests.
-cairn_suite(node FOLDERS node attacks offline render server terminal cli fuzz USES cairn_cli)
-target_compile_definitions(cairn_node_suite PRIVATE
-                           CAIRN_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/found")
+cairn_suite(node FOLDERS node attacks offline render server terminal cli fuzz
+            USES cairn_cli cairn_source_tree)
 # Separate, so that storage/leaks.cc hides no leak of other code.
 cairn_suite(storage FOLDERS storage USES cairn_server)
 # The code that uses threads, for the thread sanitizer.
 cairn_suite(threads FOLDERS storage/checkpoints storage/state node net door client USES cairn_server)
 target_sources(cairn_threads_suite PRIVATE storage/forgetful_file_system.cc system/worker_test.cc)
 
-# All unit tests but the simulator's: the suites, slowest first, and the folders that are in none.
+# All unit tests but the simulator's: the suites, and the folders that are in none.
 list(REMOVE_ITEM single_folders sim)
 list(TRANSFORM single_folders REPLACE "^.+$" "cairn_\\0_test")
-set(programs cairn_storage_suite cairn_node_suite cairn_net_suite ${single_folders} cairn_core_suite)
+set(unit_binaries cairn_core_suite cairn_storage_suite cairn_node_suite cairn_net_suite ${single_folders})
 add_custom_target(unit_tests)
-add_dependencies(unit_tests ${programs})
-list(JOIN programs "\n" programs)
-file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/unit_tests.txt "${programs}\n")
+add_dependencies(unit_tests ${unit_binaries})
 
 # A library that is preloaded into a node, so that a kill can act as a power loss
 # (process/power_loss.py).
@@ -176,41 +173,19 @@ add_library(cairn-lag SHARED EXCLUDE_FROM_ALL process/lag.cc)
 target_link_libraries(cairn-lag PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# Tests of real processes: each class of process/*_test.py is the test process.<Class>.
-# A class whose name ends in Soak is soak.<Class>, which scripts/soak.sh runs. One whose name ends in
-# Alone runs while nothing else does. The slowest classes run in scripts/sanitize.sh, not scripts/test.sh.
-set(slow_classes BenchReport Blackout CrashLoop CrashLoopUpkeep Crowd Drill ExercisesAlone Leases
-                 Links MigrationSteps PruningOfFullDisks PruningSteps Recover Rot RotUnderReaders
-                 SlowNetworkAlone Transports Upgrade)
-# Nodes under strace: two cores leave no room for other tests beside them.
-set(traced_classes Durability SlowDisk)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-file(GLOB process_tests CONFIGURE_DEPENDS process/*_test.py)
-foreach(file ${process_tests})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
-  get_filename_component(module ${file} NAME_WE)
-  file(STRINGS ${file} classes REGEX "^class [A-Za-z]+\\(")
-  foreach(line ${classes})
-    string(REGEX REPLACE "^class ([A-Za-z]+).*" "\\1" class "${line}")
-    set(test process.${class})
-    set(seconds 600)
-    if(class MATCHES "Soak$")
-      set(test soak.${class})
-      set(seconds 3600)
-    endif()
-    add_test(NAME ${test}
-             COMMAND ${Python3_EXECUTABLE} -B -m unittest -v ${module}.${class}
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
-    set_tests_properties(${test} PROPERTIES TIMEOUT ${seconds}
-                         ENVIRONMENT "CAIRN_PROGRAM=$<TARGET_FILE:cairn>")
-    if(class MATCHES "Alone$" OR class IN_LIST traced_classes)
-      set_tests_properties(${test} PROPERTIES RUN_SERIAL ON LABELS alone)
-    endif()
-    if(class IN_LIST slow_classes)
-      set_property(TEST ${test} APPEND PROPERTY LABELS slow)
-    endif()
-  endforeach()
-endforeach()
+# A library that is preloaded into nodes to lengthen their timeouts: slow_clock in process/cluster.py.
+add_library(cairn-slow-clock SHARED process/slow_clock.cc)
+set_target_properties(cairn-slow-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+# The tools and libraries that process tests use.
+add_custom_target(process_test_tools)
+add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse cairn-slow-clock)
+
+# What the tests with the label `quick` need besides cairn, and what all tests need.
+add_custom_target(quick_tests)
+add_dependencies(quick_tests cairn-sim cairn_core_suite cairn_storage_suite cairn-power-loss cairn-slow-clock)
+add_custom_target(all_tests ALL)
+add_dependencies(all_tests quick_tests unit_tests cairn_sim_test process_test_tools)
 
 # Sends requests to a cluster one by one, for the parts of scripts/acceptance.sh: build/cairn-ask.
 add_executable(cairn-ask EXCLUDE_FROM_ALL acceptance/ask_main.cc)
@@ -243,3 +218,4 @@ if(benchmark_FOUND)
 endif()
 
 cairn_generate_unity_sources()
+include(schedule.cmake)

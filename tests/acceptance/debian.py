@@ -7,14 +7,13 @@ is not tested. The scripts install all else themselves. The steps:
   keys   scripts/demo.sh --keys
   data   a cluster is written on one system, then verified, read and written on the other, and then
          on the first again; with merged tables, large values, and a log that a kill has left
-  test   .ci/run, which calls scripts/test.sh and scripts/sanitize.sh
+  test   .ci/run, which calls scripts/test.sh and then the other tests and checks
   package
          scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types
          the session of docs/use/getting-started.md there. Then its systemd passes service.py
 
 It needs root and a network, and takes two hours on two cores. Mounts and processes are in
-namespaces of their own and end with the run. The network is the host's, so the demo's ports must be
-free.
+namespaces of their own and end with the run. The network is the host's.
 
 packages: debootstrap git iproute2
 """

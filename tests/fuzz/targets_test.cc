@@ -10,6 +10,8 @@
 #include <iterator>
 #include <random>
 
+#include "tests/source_tree.h"
+
 namespace cairn::fuzz {
 namespace {
 
@@ -31,7 +33,7 @@ TEST(FuzzTargetsTest, NoChangedSampleEndsTheProcess) {
 }
 
 TEST(FuzzTargetsTest, WhatWasFoundOnceIsHarmlessNow) {
-  const std::filesystem::path found = CAIRN_FUZZ_FOUND;
+  const std::filesystem::path found = SourcePath("tests/fuzz/found");
   for (const auto& entry : std::filesystem::directory_iterator(found)) {
     std::ifstream file(entry.path(), std::ios::binary);
     const std::string bytes(std::istreambuf_iterator<char>(file), {});

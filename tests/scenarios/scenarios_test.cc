@@ -12,16 +12,19 @@
 
 #include "scenarios/case_file.h"
 #include "scenarios/script.h"
+#include "tests/source_tree.h"
 
 namespace cairn::scenarios {
 namespace {
 
 namespace fs = std::filesystem;
 
+constexpr char kCases[] = "tests/scenarios/cases";
+
 /// The names of the cases, without the extension.
 std::vector<std::string> Cases() {
   std::vector<std::string> cases;
-  for (const auto& entry : fs::directory_iterator(CAIRN_SCENARIO_CASES)) {
+  for (const auto& entry : fs::directory_iterator(SourcePath(kCases))) {
     if (entry.path().extension() == ".txt") {
       cases.push_back(entry.path().stem().string());
     }
@@ -73,7 +76,7 @@ std::vector<std::string> Play(Script* script, const CaseBlock& block, const std:
 class ScenarioTest : public testing::TestWithParam<std::string> {};
 
 TEST_P(ScenarioTest, TellsWhatTheFileSays) {
-  const fs::path path = fs::path(CAIRN_SCENARIO_CASES) / (GetParam() + ".txt");
+  const fs::path path = fs::path(SourcePath(kCases)) / (GetParam() + ".txt");
   const auto text = ReadText(path);
   ASSERT_TRUE(text.ok()) << text.status().message();
   const auto parsed = ParseCase(text.value());
