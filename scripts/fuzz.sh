@@ -3,6 +3,7 @@
 # undefined-behaviour sanitizers, and prints how many inputs each has survived, and its coverage.
 #
 #   scripts/fuzz.sh [MINUTES [TARGET ...]]     for each target (default: 1); one target for each core
+#   scripts/fuzz.sh --list                     prints the targets
 #
 # The inputs that reach new code are kept in build/fuzz/corpus. An input that breaks a decoder is kept
 # in tests/fuzz/found, where the tests run it from then on.
@@ -11,9 +12,9 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 minutes=${1:-1}
-[[ $minutes =~ ^[0-9]+$ ]] || { echo "usage: scripts/fuzz.sh [MINUTES [TARGET ...]]" >&2; exit 2; }
+[[ $minutes =~ ^([0-9]+|--list)$ ]] || { echo "usage: scripts/fuzz.sh [--list | MINUTES [TARGET ...]]" >&2; exit 2; }
 shift $(($# > 0 ? 1 : 0))
-ensure_packages "${build_packages[@]}" "${sanitizer_packages[@]}"
+ensure_packages "${build_packages[@]}" "${sanitizer_packages[@]}" >&2
 cd "$cairn_root"
 configure fuzz build/fuzz
 cmake --build build/fuzz --target cairn-fuzz --parallel "$(nproc)" >build/fuzz/build.log ||
@@ -22,6 +23,10 @@ program=$cairn_root/build/fuzz/cairn-fuzz
 targets=("$@")
 if ((${#targets[@]} == 0)); then
   read -ra targets < <(CAIRN_FUZZ='' "$program" 2>&1 | sed -n 's/.*must be one of: //p')
+fi
+if [[ $minutes == --list ]]; then
+  printf '%s\n' "${targets[@]}"
+  exit
 fi
 
 fuzz() {

@@ -1,0 +1,118 @@
+"""The scripts that run the checks never report a check as passed that did not pass."""
+
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from cluster import PATIENCE, wait_until
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PARTS = """
+part unit-1 "source one/command; echo unit-1 >>ran" one
+part unit-2 "source two/command; echo unit-2 >>ran" two
+part last "echo last >>ran" one two
+"""
+
+
+class _InAFolder(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(" with space")))
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def execute(self, *words, code=0):
+        done = subprocess.run(words, cwd=self.folder, text=True, timeout=PATIENCE, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+
+class ReleaseScript(_InAFolder):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(ROOT / "scripts", self.folder / "scripts")
+        self.write("scripts/release_parts.sh", PARTS)
+        self.write("one/command", "true")
+        self.write("two/command", "true")
+        self.execute("git", "init")
+        self.commit()
+
+    def commit(self):
+        self.execute("git", "add", ".")
+        self.execute("git", "-c", "user.name=test", "-c", "user.email=test@example.invalid",
+                     "commit", "--no-gpg-sign", "--no-verify", "-m", "test")
+
+    def parts_run_by(self, *words, code=0):
+        self.write("ran", "")
+        self.output = self.execute("scripts/release.sh", *words, code=code)
+        return (self.folder / "ran").read_text().split()
+
+    def test_a_part_runs_again_only_after_a_change_of_its_inputs(self):
+        self.assertEqual(self.parts_run_by("--status", code=1), [])
+        self.assertEqual(self.parts_run_by("unit"), ["unit-1", "unit-2"])
+        self.assertIn("Still open: 1 of 3", self.output)
+        self.assertEqual(self.parts_run_by(), ["last"])
+        self.assertEqual(self.parts_run_by("--status"), [])
+        self.write("two/untracked", "")
+        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+        self.commit()
+        self.assertEqual(self.parts_run_by(), [])
+        (self.folder / "two/untracked").unlink()
+        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+
+    def test_a_failed_part_stays_open_and_the_later_parts_run(self):
+        self.write("one/command", "false")
+        self.assertEqual(self.parts_run_by(code=1), ["unit-2", "last"])
+        self.assertRegex(self.output, "unit-1 +open: failed")
+
+    def test_a_part_stays_open_if_its_inputs_change_while_it_runs(self):
+        self.write("one/command", "touch one/new")
+        self.parts_run_by("unit-1", code=1)
+        self.assertIn("Still open: 3 of 3", self.output)
+
+    def test_an_interrupted_run_resumes_at_its_unfinished_part(self):
+        self.write("two/command", "[[ -e started ]] || { touch started; cat; }")
+        with subprocess.Popen(["scripts/release.sh"], cwd=self.folder, start_new_session=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as first:
+            wait_until("the second part starts", (self.folder / "started").exists)
+            self.parts_run_by(code=1)
+            self.assertIn("another run", self.output)
+            os.killpg(first.pid, signal.SIGTERM)
+        self.assertEqual(first.returncode, 130)
+        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+
+    def test_an_unknown_part_runs_nothing(self):
+        self.assertEqual(self.parts_run_by("last", "uni", code=1), [])
+        self.assertIn("no part 'uni'", self.output)
+
+
+class TestReports(_InAFolder):
+    def test_the_report_counts_cases_and_names_every_failed_job(self):
+        self.write("cases.py", "import unittest\nclass Cases(unittest.TestCase):\n"
+                   "  def test_a(self): pass\n  def test_b(self): self.fail()\n"
+                   "  def test_c(self): self.skipTest('no disk')\n")
+        self.write("leak.sh", "echo '[==========] 7 tests from 2 test suites ran.'\n"
+                   "echo '[  PASSED  ] 7 tests.'; exit 1")
+        self.write("CTestTestfile.cmake",
+                   f'add_test(process.Cases "{sys.executable}" -m unittest -v cases)\n'
+                   "add_test(unit.leak sh leak.sh)\nadd_test(check.missing ./missing)\n")
+        self.execute("ctest", "--output-junit", "results.xml", code=8)
+        report = self.execute(ROOT / "scripts/test_report.py", "results.xml", code=1)
+        for text in ("Total: 7 passed, 3 failed, 1 skipped", "process.Cases: no disk",
+                     "^process.Cases$", "^unit.leak$", "^check.missing$"):
+            self.assertIn(text, report)
+
+    def test_the_shards_of_seeds_must_together_reach_every_situation(self):
+        self.write("1", "  2 crash (in 1 of the runs)\n  0 wipe (in 0 of the runs)\n")
+        self.write("2", "  0 crash (in 0 of the runs)\n  1 wipe (in 1 of the runs)\n")
+        check = (sys.executable, ROOT / "tests/sim/check_situations.py")
+        self.execute(*check, "1", "2")
+        self.assertIn("wipe", self.execute(*check, "1", code=1))
