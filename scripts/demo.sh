@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Demonstrates cairn with five real nodes on this machine: writes, a crash, a restart that replays
-# and catches up, a cut link, and finally a verification of every chain.
+# Demonstrates cairn with five real nodes on this machine: writes, failProcess, a restart that
+# replays and catches up, a cut link, and finally a verification of every chain.
 #
 #   scripts/demo.sh          runs the demo, stops the nodes, leaves data/node1 … data/node5
 #   scripts/demo.sh --stay   the same, but leaves the cluster running, so that you can try it
 #   scripts/demo.sh --page   the same, and then shows the cluster on a page where you can break it yourself
 #   scripts/demo.sh --keys   the same on encrypted links; the cluster file, the keys and the data are
 #                            in data/with-keys
+#
+# If a port of data/cluster.toml is in use, the demo runs on free ports, in data/free-ports-1.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -28,11 +30,11 @@ done
 cd "$cairn_root"
 "$cairn_root/scripts/build.sh" || fail "the program could not be built; see above."
 cairn=$cairn_root/build/cairn
-folder=data${keys:+/with-keys}
-export CAIRN_CONFIG=$cairn_root/$folder/cluster.toml
 scratch=$(mktemp -d)
 # Use a new state directory, so that the demo's clients know no older cluster of this cluster file.
 export XDG_STATE_HOME=$scratch/state
+# The default timeout of 5 s can expire on a busy machine.
+export CAIRN_TIMEOUT=${CAIRN_TIMEOUT:-60}
 running=
 step=0
 
@@ -71,94 +73,178 @@ await() { "$cairn" wait "$@" || broken "\`cairn wait $*\` has failed."; }
 write() {
   local acknowledged
   acknowledged=$(for ((i = $1; i <= $2; i++)); do echo "Operation(put, demo/$i, written at step $step)"; done |
-    "$cairn" client "$3" --json --timeout 10 | grep -c '"ok":true' || true)
+    "$cairn" client "$3" --json | grep -c '"ok":true' || true)
   [[ $acknowledged == $(($2 - $1 + 1)) ]] || broken "only $acknowledged of $(($2 - $1 + 1)) writes were acknowledged."
   detail "$acknowledged writes acknowledged through client $3"
 }
 
+# quietly ARGUMENT…: runs cairn, and prints its output only if it fails.
+quietly() {
+  local output
+  output=$("$cairn" "$@" 2>&1) || broken "\`cairn $*\` has failed: $output"
+}
+
+# Prints the command line, and then runs it like `show`.
+show_command() {
+  detail "\$ build/cairn $*"
+  show "$@"
+}
+
+# show_log NODE PATTERN: waits for a matching line that the node has logged after byte $log_offset,
+# and prints it without its time and hash.
+show_log() {
+  local line deadline=$((SECONDS + 60))
+  until line=$(tail -c "+$((log_offset + 1))" "$folder/dev.log" | grep -oE "node $1 info .*($2).*"); do
+    ((SECONDS < deadline)) || broken "node $1 has logged no line that matches \"$2\"."
+    sleep 0.1
+  done
+  sed -E 's/ \([0-9a-f]+\)//; s/^/    /' <<<"$line"
+}
+
+# ports taken: reads a cluster file from standard input, and prints its first port that is in use.
+# ports move:  prints that file with free ports. They lie below the kernel's ephemeral range, so that
+#              no outgoing connection takes one while the nodes are down.
+ports() {
+  python3 -c '
+import random, re, socket, sys
+
+def is_free(port):
+    with socket.socket() as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            probe.bind(("127.0.0.1", int(port)))
+        except OSError:
+            return False
+    return True
+
+setting = re.compile(r"(?m)^(\s*\w+_port\s*=\s*)(\d+)")
+text = sys.stdin.read()
+if sys.argv[1] == "taken":
+    print(next((port for _, port in setting.findall(text) if not is_free(port)), ""))
+else:
+    free = filter(is_free, random.sample(range(15000, 30000), 15000))
+    print(setting.sub(lambda match: f"{match[1]}{next(free)}", text), end="")
+' "$1"
+}
+
+# Sets $folder to the first of the demo's clusters whose ports are all free, or creates a cluster on
+# free ports. An existing cluster file is never changed, because its nodes may be running.
+choose_folder() {
+  local number=0 taken
+  folder=data${keys:+/with-keys}
+  while [[ -f $folder/cluster.toml ]]; do
+    taken=$(ports taken <"$folder/cluster.toml")
+    [[ -n $taken ]] || return 0
+    echo "Port $taken of $folder/cluster.toml is in use, so the demo takes free ports."
+    number=$((number + 1))
+    folder=data/free-ports-$number${keys:+-with-keys}
+  done
+  quietly init "$folder" --nodes 5 --allow-faults ${keys:+--keys}
+  ports move <"$folder/cluster.toml" >"$scratch/cluster.toml"
+  cp "$scratch/cluster.toml" "$folder/cluster.toml"
+}
+
+show_config_hint() {
+  [[ $folder == data ]] || detail "export CAIRN_CONFIG=$folder/cluster.toml"
+}
+
+choose_folder
+export CAIRN_CONFIG=$cairn_root/$folder/cluster.toml
+
 if [[ -n $keys ]]; then
-  say "Every node gets a key, and so does the client. From now on links are encrypted, and strangers are refused."
-  [[ -f $CAIRN_CONFIG ]] || "$cairn" init "$folder" --nodes 5 --keys --allow-faults >/dev/null
-  detail "$(echo "$folder"/keys/*)"
+  say "Every node has a key, and so does the client. Links are encrypted, and unknown keys are refused."
+  detail "the keys are in $folder/keys"
 fi
 
-say "Five nodes start, each a process of its own with its data in $folder/node1 … node5."
-show dev "$folder" --background
+say "Five nodes start. Each is a process with its own data directory: $folder/node1 … node5."
+quietly dev "$folder" --background
 running=yes
 leader=$(await --leader)
 detail "node $leader leads"
 
-say "A client writes twenty keys; each is acknowledged once a majority has it on disk."
+say "A client writes twenty keys. Each write is acknowledged once a majority has synced its block to RocksDB."
 write 1 20 1
 detail "read back through node 4: demo/20 = $("$cairn" get demo/20 --node 4)"
 
-say "The leader, node $leader, is made to fail: its process dies at once, as by kill -9."
-dead=$leader
-show dev kill "$dead"
-leader=$(await --new-leader "$dead")
+dead=$(await --leader)
+say "failProcess crashes the leader, node $dead: its process dies at once, as by kill -9."
+show_command fault failProcess "$dead"
+leader=$(await --new-leader "$dead" --down "$dead")
 detail "the others elected node $leader"
 
-say "Four of five go on: twenty more writes."
+say "Four of five nodes go on: twenty more writes, which node $dead misses."
 write 21 40 "$leader"
-detail "node $dead is down and knows nothing of them"
 
-say "Node $dead is started again, with no flag and no help."
+say "Node $dead restarts. It replays the chain in $folder/node$dead, and catches up from its peers. Its log shows both:"
+log_offset=$(wc -c <"$folder/dev.log")
 show dev start "$dead"
 await --same-tip
-grep -E "Z node $dead .*(verified|leads)" "$folder/dev.log" | tail -n 2 | sed 's/^/    /'
-detail "all five have the same tip:"
-"$cairn" status | sed 's/^/      /'
+show_log "$dead" "replayed in"
+show_log "$dead" "has fetched them|has caught up"
+value=$("$cairn" get demo/40 --stale --node "$dead") || broken "node $dead does not have demo/40."
+detail "read from node $dead alone: demo/40 = $value"
 
 leader=$(await --leader)
 mapfile -t others < <(for id in 1 2 3 4 5; do [[ $id == "$leader" ]] || echo "$id"; done)
-say "The links between the leader, node $leader, and the nodes ${others[0]} and ${others[1]} are cut, in both directions."
-show fault failLink "$leader" "${others[0]}"
-show fault failLink "$leader" "${others[1]}"
-write 41 50 "${others[0]}"
-detail "the cluster works around it: client ${others[0]} was served although its node can't hear node $leader"
+say "failLink cuts the leader, node $leader, off from nodes ${others[0]} and ${others[1]}. It still reaches a majority."
+quietly fault failLink "$leader" "${others[0]}"
+quietly fault failLink "$leader" "${others[1]}"
+# Each write goes to a cut-off node first, and takes over a second.
+write 41 42 "${others[0]}"
 
-say "The links are mended, and everybody comes to the same tip again."
-show fault fixLink "$leader" "${others[0]}"
-show fault fixLink "$leader" "${others[1]}"
+say "fixLink restores both links."
+quietly fault fixLink "$leader" "${others[0]}"
+quietly fault fixLink "$leader" "${others[1]}"
 await --same-tip
-show verify --cluster
+quietly verify --cluster
+detail "all five nodes have the same chain"
 
-for ((i = 1; i <= 50; i++)); do
-  "$cairn" get "demo/$i" >/dev/null || broken "demo/$i was acknowledged and is not there."
+stored=$("$cairn" get demo/ --prefix) || broken "the keys could not be read."
+for ((i = 1; i <= 42; i++)); do
+  [[ $stored == *"\"demo/$i\" = "* ]] || broken "demo/$i was acknowledged and is not there."
 done
-detail "all 50 acknowledged keys are there"
+detail "all 42 acknowledged keys are there"
 
 if [[ -n $stay ]]; then
-  say "The cluster stays up. Talk to it:"
-  [[ -z $keys ]] || detail "export CAIRN_CONFIG=$folder/cluster.toml"
-  detail "build/cairn put color green          build/cairn get color"
-  detail "build/cairn status                   build/cairn chain --from 1 --to 3"
-  detail "build/cairn client 1                 (a console: help lists its commands)"
-  detail "build/cairn dev kill $leader               then: build/cairn dev start $leader"
-  detail "The nodes write to $folder/dev.log. To stop them: build/cairn dev stop"
+  say "The cluster stays up. Try these commands in $cairn_root:"
+  show_config_hint
+  detail "build/cairn put color green"
+  detail "build/cairn get color"
+  detail "build/cairn status"
+  detail "build/cairn chain --from 1 --to 3"
+  detail "build/cairn client 1       # a console: help lists its commands"
+  detail "build/cairn fault failProcess $leader"
+  detail "build/cairn dev start $leader"
+  detail "build/cairn dev logs $leader"
+  detail "build/cairn dev status     # the addresses of the page and of etcd's API"
+  detail "build/cairn dev stop       # stops all nodes"
   exit 0
 fi
 
 if [[ -n $keys ]]; then
-  say "A stranger comes by: a client with a new key that is in nobody's cluster file."
-  "$cairn" keys new stranger --out "$scratch/stranger.key" >/dev/null 2>&1
-  if "$cairn" get demo/1 --key "$scratch/stranger.key" >"$scratch/stranger" 2>&1; then
-    broken "the stranger was served."
+  say "A client whose key is not in the cluster file is refused."
+  quietly keys new unknown --out "$scratch/unknown.key"
+  if "$cairn" get demo/1 --key "$scratch/unknown.key" >"$scratch/refusal" 2>&1; then
+    broken "the client with the unknown key was served."
   fi
-  sed 's/^/    /' "$scratch/stranger"
+  sed 's/^/    /' "$scratch/refusal"
 fi
 
-say "All nodes are stopped, and every chain is verified from its files alone."
+say "All nodes stop, and \`cairn verify\` checks every chain from its files alone."
 show dev stop
 running=
 for id in 1 2 3 4 5; do
-  show verify "$folder/node$id"
+  quietly verify "$folder/node$id"
 done
+detail "all five chains are intact"
 
 printf '\nNothing that was acknowledged is lost. The chains are in %s/node1 … node5.\n' "$folder"
 
 if [[ -n $page ]]; then
   say "The nodes start once more, and a page shows them."
-  trap - EXIT
-  exec "$cairn" dev data
+  show_config_hint
+  page_options=()
+  [[ $folder == data && -z $(ports taken <<<"page_port = 8000") ]] || page_options=(--free-ports)
+  rm -rf "$scratch"
+  XDG_STATE_HOME=/dev/null exec "$cairn" dev "$folder" "${page_options[@]}"
 fi
