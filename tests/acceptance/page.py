@@ -461,13 +461,16 @@ class Readme(AtThePage):
     def show(self):
         self.is_well()
         self.browser.open(self.url, *SIZES["wide"])
-        leader, (a, b, c, _) = self.is_well()
-        for key in ("greeting", "service/web/host", "service/web/port", "service/db/host"):
+        leader, (_, b, c, _) = self.is_well()
+        for key in ("greeting", "web/host", "web/port"):
             self.cairn("put", key, "a value")
-        self.press("Wipe its disk", a)
-        self.happened("is readmitted")
         self.press("Kill it", leader)
         self.happened("leads now")
+        for key in ("db/host", "db/port"):
+            self.cairn("put", key, "a value")
+        self.press("Start it", leader)
+        self.happened(f"Node {leader} is back")
+        self.says("good", "all 5 nodes are up")
         self.select(self.leader())
         self.write("color", "green", through=b if self.leader() == c else c)
         self.reads("#written .good", "decided")
@@ -479,6 +482,8 @@ class Readme(AtThePage):
               .forEach((each) => { each.pause(); each.currentTime = delay + duration / 2; });
             return true""")
         self.reads("#blocks li:last-child", "color")
+        self.browser.run("""document.querySelector('#blocks').getAnimations({ subtree: true })
+            .forEach((each) => each.finish())""")
         self.browser.picture(self.file)
 
 
