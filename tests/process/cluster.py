@@ -21,6 +21,7 @@ import time
 
 from ports import Ports
 from stalls import repeat_after_stalls
+from threads import all_threads_sleep
 
 PROGRAM = os.path.abspath(
     os.environ.get("CAIRN_PROGRAM")
@@ -205,25 +206,9 @@ class Node:
     def await_rocksdb(self):
         """Waits until the node has no flush, compaction or deletion of files under way or queued.
         Call it before a test lists, measures, copies or damages the databases of a running node.
-
-        Such work keeps a thread runnable or waiting for the disk, so it is over when all threads
-        sleep at the same instant. Two scans with equal counts of context switches prove that."""
-        tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
-
-        def scan():
-            return {task.name: re.findall(r"(?:State|ctxt_switches):\s+(\w+)",
-                                          (task / "status").read_text("utf-8"))
-                    for task in tasks.iterdir()}
-
-        def all_threads_sleep():
-            assert self.running, f"node {self.id} has exited"
-            try:
-                threads = scan()
-                return all(state == "S" for state, *_ in threads.values()) and scan() == threads
-            except (FileNotFoundError, ProcessLookupError):  # A thread has exited.
-                return False
-
-        wait_until(f"node {self.id} has no background work", all_threads_sleep)
+        Such work keeps a thread runnable or waiting for the disk."""
+        assert self.running, f"node {self.id} has exited"
+        wait_until(f"node {self.id} is idle", lambda: all_threads_sleep(self.process.pid))
 
     def log(self):
         """What this life of the node said on standard error."""
