@@ -140,6 +140,7 @@ choose_folder() {
     folder=data/free-ports-$number${keys:+-with-keys}
   done
   quietly init "$folder" --nodes 5 --allow-faults ${keys:+--keys}
+  ((number > 0)) || [[ -n $(ports taken <"$folder/cluster.toml") ]] || return 0
   ports move <"$folder/cluster.toml" >"$scratch/cluster.toml"
   cp "$scratch/cluster.toml" "$folder/cluster.toml"
 }

@@ -71,8 +71,12 @@ class Demo(_CloneTest):
         self.shell("! build/cairn dev status")
 
     def test_keys(self):
+        # A taken port keeps the demo from creating a cluster on the default ports.
+        self.enterContext(socket.create_server(("127.0.0.1", self.port_for["2379"])))
+        (self.clone / "data/with-keys").mkdir()
+        shutil.copy(self.config, self.clone / "data/with-keys")
         output = self.shell("scripts/demo.sh --keys")
-        self.check_recovery(output, "data/with-keys")
+        self.check_recovery(output, "data/free-ports-1-with-keys")
         self.assertIn("not in the cluster file is refused", output)
 
     def test_stay_and_then_page_on_free_ports_if_one_port_is_taken(self):
