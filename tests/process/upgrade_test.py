@@ -72,7 +72,8 @@ class Upgrade(ProcessTest):
                 continue
             for node in cluster.nodes.values():
                 shutil.rmtree(node.data)
-            done = cluster.cairn("restore", backup, "--out", out,
+            series = [backup, *cluster.directory.glob("incremental.cairn")]
+            done = cluster.cairn("restore", *series, "--out", out,
                                  "--cluster-key", recorded["cluster_key"], *recorded["accepted"])
             self.assertEqual(done.code, 0, done)
             cluster.take_directories(out)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, a
-backup, and what the release answers about its data. process.Upgrade asks today's program the same.
+"""Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, two
+backups, and what the release answers about its data. process.Upgrade asks today's binary the same.
 
     CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node] NAME
 """
@@ -162,6 +162,7 @@ def fill(cluster):
     wait_until("node 3 is readmitted, and its new key is in the chain", lambda: re.search(
         r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
     steady_leader(cluster)
+    ok(cluster, "backup", cluster.directory / "backup.cairn", *accepted)
     write_across_restarts(cluster)
     fill_index(cluster)
     ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
@@ -200,14 +201,14 @@ def sample_of_cluster(cluster):
         file.write(f'{table}prefixes = ["billing/"]\n')
     accepted = fill(cluster.form())
     recorded = {**record(cluster), "accepted": accepted}
-    ok(cluster, "backup", root / "backup.cairn", *accepted)
+    ok(cluster, "backup", root / "incremental.cairn", "--after", root / "backup.cairn", *accepted)
     assert cluster.stop() == [0, 0, 0]
     return {
         "cluster.toml": re.sub(r"(?m)^(\w+_port) = \d+$", r"\1 = 0",
                                cluster.config.read_text().replace(ADDRESS, "127.0.0.1")).encode(),
         "recorded.json": json.dumps(recorded, indent=1).encode(),
         **files_of(root, [*root.glob("node?/**/*"), *root.glob("keys/*"), root / "contract.proof",
-                          root / "backup.cairn"]),
+                          root / "backup.cairn", root / "incremental.cairn"]),
     }
 
 
