@@ -5,7 +5,6 @@ import json
 import pathlib
 import random
 import shlex
-import subprocess
 import sys
 import tarfile
 import tempfile
@@ -15,10 +14,25 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"
 import attacks  # noqa: E402
 from case import ProcessTest  # noqa: E402
 from chain import PUT, TXN, Chain, record, text, u8, u32  # noqa: E402
-from cluster import PROGRAM, clean_environment  # noqa: E402
-from verifiers import ROOT, judge, python_verifier  # noqa: E402
+from cluster import clean_environment, run_cairn  # noqa: E402
+from samples import SAMPLES, extract, fields_of  # noqa: E402
+from verifiers import ROOT, judge, python_exit_codes  # noqa: E402
 
-SOME = 3000
+
+def share_refused(flips):
+    """Has the verifiers judge `flips` copies of each genuine file, each with one changed bit, and
+    returns the share of the copies that they refuse."""
+    chain, chance = Chain(), random.Random(6962)
+    changed = [bytearray(file.encode()) for file in attacks.right(chain).values()
+               for _ in range(flips)]
+    for file in changed:
+        file[chance.randrange(len(file))] ^= 1 << chance.randrange(8)
+    return sum(not verdict["ok"] for verdict in judge(changed, chain.origin)) / len(changed)
+
+
+class ProofFilesSoak(ProcessTest):
+    def test_they_agree_on_thousands_of_files_with_one_changed_bit(self):
+        self.assertGreater(share_refused(flips=150), 0.9)
 
 
 class ProofFiles(ProcessTest):
@@ -31,15 +45,7 @@ class ProofFiles(ProcessTest):
                 self.assertEqual(verdict["ok"], holds, f"{name}: {verdict}")
 
     def test_they_agree_on_files_with_one_changed_bit(self):
-        chain, chance = Chain(), random.Random(6962)
-        samples = [file.encode() for file in attacks.right(chain).values()]
-        changed = []
-        for _ in range(SOME):
-            file = bytearray(chance.choice(samples))
-            file[chance.randrange(len(file))] ^= 1 << chance.randrange(8)
-            changed.append(bytes(file))
-        refused = [verdict for verdict in judge(changed, chain.origin) if not verdict["ok"]]
-        self.assertGreater(len(refused), 0.9 * SOME)
+        self.assertGreater(share_refused(flips=10), 0.9)
 
     def test_a_recovery_holds_only_for_those_who_name_its_block(self):
         chain = Chain()
@@ -47,25 +53,6 @@ class ProofFiles(ProcessTest):
         word = "90:" + chain.blocks[90].hash.hex()
         self.assertIn("--accept-recovery " + word, judge([file], chain.origin)[0]["message"])
         self.assertTrue(judge([file], chain.origin, [word])[0]["ok"])
-
-    def test_the_receipts_of_older_releases_hold(self):
-        archives = sorted((ROOT / "tests/upgrade/clusters").glob("*.tar.xz"))
-        self.assertGreaterEqual(len(archives), 5)
-        for path in archives:
-            with self.subTest(path.name), tarfile.open(path) as archive:
-                wanted = {pathlib.Path(each.name).name: each for each in archive}
-                receipt = archive.extractfile(wanted["contract.proof"]).read()
-                recorded = json.load(archive.extractfile(wanted["recorded.json"]))
-                accepted = recorded.get("accepted", [])[1::2]
-                (verdict,) = judge([receipt], recorded["cluster_key"], accepted)
-                self.assertTrue(verdict["ok"], verdict)
-
-    def test_the_first_proofs_with_statements_hold(self):
-        folder = ROOT / "tests/upgrade/statements"
-        files = [(folder / f"{name}.proof").read_bytes() for name in ("outcome", "entries")]
-        outcome, entries = judge(files, (folder / "cluster-key.txt").read_text().strip())
-        self.assertEqual(outcome["outcome"]["changes"][0]["key"], "admins/alice")
-        self.assertEqual([item["value"] for item in entries["entries"]["items"]], ["yes"])
 
     def test_files_from_mail_and_editors_hold(self):
         chain = Chain()
@@ -96,7 +83,7 @@ class ProofFiles(ProcessTest):
         name, key = f"{chain.origin}/1".encode(), attacks.public("1")
         typed, key_id = base64.b64encode(b"\4" + key), attacks.sha(name, b"\n\4", key)[:4].hex()
         signer = f"{name.decode()}+{key_id}+{typed.decode()}"
-        for line, code in (
+        cases = (
             ("put --key color --value green --slot 20", 0), ("put --key colour", 6),
             ("put --value red", 6), ("put --value absent", 2), ("put --slot 21", 6),
             ("put --author nobody", 6), ("put --max-age 9999999999", 0), ("put --max-age 0", 6),
@@ -105,12 +92,13 @@ class ProofFiles(ProcessTest):
             ("put --accept-recovery 9", 2), ("put --cluster-key cairn/12", 2),
             ("txn --key color", 2), ("head --key color", 2), ("head", 0), ("absent", 2),
             ("put green absent", 6),
-        ):
-            for command in ([PROGRAM, "prove", "verify"], python_verifier()):
-                done = subprocess.run([*command, *shlex.split(line)], cwd=folder,
-                                      capture_output=True,
-                                      env=clean_environment(CAIRN_CLUSTER_KEY=chain.origin))
-                self.assertEqual(done.returncode, code, (command, line, done.stderr))
+        )
+        commands = [shlex.split(line) for line, _ in cases]
+        environment = clean_environment(CAIRN_CLUSTER_KEY=chain.origin)
+        codes = python_exit_codes(commands, cwd=folder, env=environment)
+        for (_, code), words, python_code in zip(cases, commands, codes, strict=True):
+            done = run_cairn("prove", "verify", *words, cwd=folder, environment=environment)
+            self.assertEqual((done.code, python_code), (code, code), done)
 
     def test_a_value_stays_text(self):
         value = "\x1b[2J\n\"<b>\u202e\u0085é😀".encode() + b"\xff\xe2\x80"
@@ -119,3 +107,48 @@ class ProofFiles(ProcessTest):
         (verdict,) = judge([chain.early().encode()], chain.origin)
         self.assertEqual(verdict["request"]["text"],
                          r'put "color" = "\x1b[2J\x0a\"<b>\xe2\x80\xae\xc2\x85é😀\xff\xe2\x80"')
+
+
+class ReleasedProofs(ProcessTest):
+    """The proofs that a release has written keep their meaning in every later release."""
+
+    def test_the_receipts_of_older_releases_hold(self):
+        archives = sorted((ROOT / "tests/upgrade/clusters").glob("*.tar.xz"))
+        self.assertGreaterEqual(len(archives), 5)
+        for path in archives:
+            with self.subTest(path.name), tarfile.open(path) as archive:
+                wanted = {pathlib.Path(each.name).name: each for each in archive}
+                receipt = archive.extractfile(wanted["contract.proof"]).read()
+                recorded = json.load(archive.extractfile(wanted["recorded.json"]))
+                accepted = recorded.get("accepted", [])[1::2]
+                (verdict,) = judge([receipt], recorded["cluster_key"], accepted)
+                self.assertTrue(verdict["ok"], verdict)
+
+    def test_the_first_proofs_with_statements_hold(self):
+        folder = ROOT / "tests/upgrade/statements"
+        files = [(folder / f"{name}.proof").read_bytes() for name in ("outcome", "entries")]
+        outcome, entries = judge(files, (folder / "cluster-key.txt").read_text().strip())
+        self.assertEqual(outcome["outcome"]["changes"][0]["key"], "admins/alice")
+        self.assertEqual([item["value"] for item in entries["entries"]["items"]], ["yes"])
+
+    def test_each_kind_of_proof_has_its_recorded_meaning(self):
+        archives = sorted(SAMPLES.glob("proofs/*.tar.xz"))
+        self.assertTrue(archives)
+        for archive in archives:
+            folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            recorded = extract(archive, folder)
+            for group in recorded["groups"]:
+                files = [(folder / name).read_bytes() for name in group["verdicts"]]
+                verdicts = judge(files, group["cluster_key"], group["recoveries"])
+                for (name, then), now in zip(group["verdicts"].items(), verdicts):
+                    self.assert_same(then, now, f"{archive.name}: {name}")
+            for answer in recorded["answers"]:
+                done = run_cairn(*answer["words"], "--json", cwd=folder)
+                self.assertEqual((done.code, len(done.lines)), (0, len(answer["lines"])), done)
+                for then, now in zip(answer["lines"], done.lines):
+                    self.assert_same(then, now, f"{archive.name}: {answer['words'][:2]}")
+
+    def assert_same(self, then, now, name):
+        # assertEqual would take minutes to print the difference of large values.
+        if fields_of(then, now) != then:
+            self.fail(f"{name}\nrecorded: {then!s:.3000}\ntoday: {now!s:.3000}")

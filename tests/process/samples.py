@@ -7,21 +7,27 @@ import tarfile
 SAMPLES = pathlib.Path(__file__).resolve().parents[1] / "upgrade"
 
 
-def unpack(archive, cluster):
-    """Gives the cluster the files of a sample, for their owner alone; returns what is recorded."""
+def extract(archive, directory):
+    """Extracts a sample with modes for the owner alone, and returns its recorded.json."""
     with tarfile.open(archive) as files:
         for member in files:
-            path = cluster.directory / member.name
+            path = directory / member.name
             for folder in reversed(pathlib.Path(member.name).parents):
-                (cluster.directory / folder).mkdir(mode=0o700, exist_ok=True)
+                (directory / folder).mkdir(mode=0o700, exist_ok=True)
             path.write_bytes(files.extractfile(member).read())
             path.chmod(0o600)
+    return json.loads((directory / "recorded.json").read_text())
+
+
+def unpack(archive, cluster):
+    """Gives the cluster the files of a sample, and returns its recorded.json."""
+    recorded = extract(archive, cluster.directory)
     text = cluster.config.read_text()
     for node_id in cluster.nodes:
         text = text.replace("client_port = 0", f"client_port = {cluster.client_port(node_id)}", 1)
         text = text.replace("peer_port = 0", f"peer_port = {cluster.peer_port(node_id)}", 1)
     cluster.config.write_text(text)
-    return json.loads((cluster.directory / "recorded.json").read_text())
+    return recorded
 
 
 def fields_of(then, now):

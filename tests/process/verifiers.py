@@ -10,6 +10,19 @@ import tempfile
 from cluster import PROGRAM, clean_environment
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+_CALL_MAIN = """
+import json, sys
+sys.path.insert(0, sys.argv[1])
+import cairn_verify
+codes = []
+for arguments in json.load(sys.stdin):
+    sys.argv[1:] = arguments
+    try:
+        codes.append(cairn_verify.main())
+    except SystemExit as stop:
+        codes.append(stop.code)
+print(json.dumps(codes))
+"""
 
 
 @functools.cache
@@ -23,7 +36,10 @@ def python_verifier():
 
 
 def _verdicts(command, count, has_code=True):
-    done = subprocess.run(command, capture_output=True, env=clean_environment(), timeout=300)
+    environment = clean_environment()
+    # Node parses these certificates at each start, which takes longer than verifying a proof.
+    environment.pop("NODE_EXTRA_CA_CERTS", None)
+    done = subprocess.run(command, capture_output=True, env=environment, timeout=300)
     verdicts = [json.loads(line) for line in done.stdout.splitlines()]
     code = 6 if has_code and not all(verdict["ok"] for verdict in verdicts) else 0
     assert (len(verdicts), done.returncode) == (count, code), (command[0], done.stderr)
@@ -62,6 +78,16 @@ def exit_code(*words):
              for command in ([PROGRAM, "prove", "verify"], python_verifier())]
     assert codes[0].returncode == codes[1].returncode, codes
     return codes[0].returncode
+
+
+def python_exit_codes(commands, **options):
+    """Returns the exit code of cairn_verify.py for each list of arguments. All of them run in one
+    interpreter, whose start takes far longer than a verification."""
+    *python, script = python_verifier()
+    done = subprocess.run([*python, "-c", _CALL_MAIN, script.parent], capture_output=True,
+                          input=json.dumps(commands).encode(), **options)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout.splitlines()[-1])
 
 
 def holds(file, cluster_key, recoveries=()):
