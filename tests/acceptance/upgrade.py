@@ -1,5 +1,6 @@
-"""A cluster of the release bab981bf, with keys and large values, is upgraded node by node under
-load, taken back, and upgraded again. In between it prunes and replaces members.
+"""A cluster of the release 62662c85, and one of bab981bf, with keys and large values, is upgraded
+node by node under load, taken back, and upgraded again. In between it prunes and replaces members.
+The client of 62662c85 also runs its commands against today's nodes.
 
 A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
 keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
@@ -32,17 +33,21 @@ from cluster import (  # noqa: E402
     PATIENCE, PROGRAM, Node, clean_environment, run_cairn, wait_until)
 from history import program_of  # noqa: E402
 from mixed_cluster import Client, MixedCluster  # noqa: E402
-from old_client import OldClient  # noqa: E402
+from old_client import ClientOfRelease04, OldClient  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
 NEWEST = 4  # cluster version
-# For each client: the bytes of its values, and the seconds that it rests after a put. Both
-# releases store the largest values in block files.
+# For each client: the bytes of its values, and the seconds that it rests after a put. Releases
+# up to 0.3 store the largest values in block files.
 LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
 
 
 class Story:
     """The steps of one upgrade, its way back, and the upgrade for good."""
+
+    loads = LOADS
+    # The kinds of binary that sign and verify statements.
+    with_statements = ("new",)
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -127,17 +132,20 @@ class Story:
         self.cut_and_mend(leader, odd)
 
     def ask_for_statements(self):
-        """Only a majority of new nodes signs statements. Otherwise a receipt has no outcome."""
+        """A receipt has an outcome only if a majority of the nodes supports statements."""
         cluster = self.cluster
         new = [node for node, kind in cluster.kinds.items() if kind == "new"]
         words = (cluster.directory / "mixed.proof", "--node", str(new[0]), "--timeout", "30")
         put = cluster.ok("put", "proven/mixed", "signed", "--receipt", *words, kind="new")
         get = cluster.cairn("get", "proven/mixed", "--proof", *words, kind="new")
-        if len(new) == 1:
+        if sum(kind in self.with_statements for kind in cluster.kinds.values()) == 1:
             assert "does not show the request's outcome" in put.err, put
             assert get.code == 2 and "older release" in get.err, get
         else:
             assert get.code == 0, get
+            for kind in self.with_statements:
+                cluster.ok("prove", "verify", words[0], "--key", "proven/mixed",
+                           "--cluster-key", cluster.ok("key").text.strip(), kind=kind)
         self.say(f"{len(new)} new nodes: {get.err.strip()}")
 
     def change_all_to(self, kind):
@@ -184,8 +192,9 @@ class Story:
         for kind, node in itertools.product(readers, cluster.nodes.values()):
             tips.add(cluster.ok("verify", node.data, "--json", kind=kind).json["tip_hash"])
         for kind in cluster.programs:
-            # An older release can't read the outcome in a receipt that a new client has asked for.
-            known = [path for path in receipts if kind == "new" or path.stem == "old"]
+            # Releases up to 0.3 can't read the outcome in the receipt of a new client.
+            known = [path for path in receipts
+                     if kind in self.with_statements or path.stem == "old"]
             cluster.ok("prove", "verify", *known, "--cluster-key", cluster_key, kind=kind)
         assert len(tips) == 1, f"the chains end in {tips}"
         # A node that takes its data for damaged fetches them again, and no client notices.
@@ -196,7 +205,7 @@ class Story:
 
     def begin_load(self, name):
         self.clients = [Client(self.cluster, name, node, *load)
-                        for node, load in zip(self.cluster.nodes, LOADS)]
+                        for node, load in zip(self.cluster.nodes, self.loads)]
         self.await_puts()
 
     def new_status(self, field):
@@ -392,23 +401,12 @@ class Growth(Story):
         self.verify([old_receipt], cluster_key, readers=("new",))
 
 
-class Migration(Story):
-    """The old release has block files, and a state without large values. Each start of the new
-    release on one of its directories migrates both."""
+class RoundTrip(Story):
+    """Upgrades a cluster of the newest cluster version, takes it back, and upgrades it again."""
 
-    def block_files(self, node_id):
-        return list(self.cluster[node_id].data.glob("ledger/*.blocks"))
-
-    def restart(self, node_id, kind=None):
-        migrates = (self.cluster.kinds[node_id], kind) == ("old", "new")
-        if migrates:
-            self.await_puts()
-            wait_until(f"node {node_id} has a block file", lambda: self.block_files(node_id))
-        super().restart(node_id, kind)
-        log = self.cluster[node_id].log()
-        assert ("migrating the block files" in log) == migrates, log
-        if self.cluster.kinds[node_id] == "new":
-            assert not self.block_files(node_id), self.block_files(node_id)
+    # All values are read back ten times, so a lighter load shortens the run on a slow machine.
+    loads = ((20, 0.02), (5_000, 0.1), (70_000, 0.3))
+    with_statements = ("old", "new")
 
     def prune_all(self):
         base = self.cluster.ok("prune", "--yes", "--json", "--timeout", "60").json["base"]
@@ -439,7 +437,7 @@ class Migration(Story):
         cluster = self.cluster.form()
         receipts = [self.make_receipt("old")]
         cluster_key = cluster.ok("key").text.strip()
-        self.begin_load("migration")
+        self.begin_load("round-trip")
         self.prune_all()
         self.replace(1, 4, "old")
         self.change_all_to("new")
@@ -449,7 +447,7 @@ class Migration(Story):
         self.change_all_to("old")
         self.read_at_each_node()
 
-        # Nodes 3 and 4 are migrated a second time. Both releases write a checkpoint with the same
+        # Nodes 3 and 4 are upgraded a second time. Both releases write a checkpoint with the same
         # digest, and a new node joins while old ones run.
         self.restart(3, "new")
         self.prune_all()
@@ -458,6 +456,28 @@ class Migration(Story):
         self.read_at_each_node()
         self.read_back()
         self.verify(receipts, cluster_key, readers=("new", "old"))
+
+
+class Migration(RoundTrip):
+    """The old release has block files, and a state without large values. Each start of the new
+    release on one of its directories migrates both."""
+
+    loads = LOADS
+    with_statements = ("new",)
+
+    def block_files(self, node_id):
+        return list(self.cluster[node_id].data.glob("ledger/*.blocks"))
+
+    def restart(self, node_id, kind=None):
+        migrates = (self.cluster.kinds[node_id], kind) == ("old", "new")
+        if migrates:
+            self.await_puts()
+            wait_until(f"node {node_id} has a block file", lambda: self.block_files(node_id))
+        super().restart(node_id, kind)
+        log = self.cluster[node_id].log()
+        assert ("migrating the block files" in log) == migrates, log
+        if self.cluster.kinds[node_id] == "new":
+            assert not self.block_files(node_id), self.block_files(node_id)
 
 
 def files_of(directory):
@@ -496,7 +516,20 @@ def migration_with_keys(cluster):
     Migration(cluster).play()
 
 
+def round_trip_with_keys(cluster):
+    cluster.ok("keys", "init")
+    RoundTrip(cluster).play()
+
+
+def its_client_with_new_nodes(cluster):
+    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
+    steady_leader(cluster.form())
+    ClientOfRelease04(cluster, version=NEWEST).try_all()
+    print("the old client is served", flush=True)
+
+
 PARTS = {
+    "62662c85": (its_client_with_new_nodes, round_trip_with_keys),
     "bab981bf": (migration_with_keys,),
     "3b89c5c": (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys),
 }
@@ -550,6 +583,8 @@ def executable(path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
     parser.add_argument("--only", choices=PARTS, help="test only the upgrade from this release")
+    parser.add_argument("--release-0.4", dest="release_04", type=executable, metavar="PROGRAM",
+                        help="a binary of 62662c85 (else it is built)")
     parser.add_argument("--previous", type=executable, metavar="PROGRAM",
                         help="a binary of bab981bf (else it is built)")
     parser.add_argument("--old", type=executable, metavar="PROGRAM",
@@ -559,7 +594,7 @@ def main():
     parser.add_argument("--oldest", type=executable, metavar="PROGRAM",
                         help="a program of 605a1b4, whose client is tried before 3b89c5c")
     options = parser.parse_args()
-    given = {"bab981bf": options.previous, "3b89c5c": options.old}
+    given = {"62662c85": options.release_04, "bab981bf": options.previous, "3b89c5c": options.old}
     for release in [options.only] if options.only else PARTS:
         print(f"From {release}", flush=True)
         programs = {"old": given[release] or str(program_of(release)), "new": options.new}

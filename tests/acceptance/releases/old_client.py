@@ -1,4 +1,4 @@
-"""What a client of 3b89c5c does with a cluster, whichever program its nodes run."""
+"""What a client of 3b89c5c or 62662c85 does with a cluster, whichever program its nodes run."""
 
 import itertools
 import json
@@ -138,6 +138,50 @@ class OldClient:
             assert refused.code == 3 and "pruned" in refused.err, refused
         else:
             self.old("verify", "--cluster")
+
+
+class ClientOfRelease04(OldClient):
+    """The client of 62662c85 also supports values above 1 MiB, statements, backups and members."""
+
+    def try_all(self):
+        super().try_all()
+        self.backups()
+        members = self.old("member", "list", "--json", kind="old").json["members"]
+        assert {each["id"]: each["role"] for each in members} == self.cluster.members(), members
+
+    def large_values(self):
+        key = f"{self.name}.large"
+        for writer, reader, byte in ((self.old, self.new, b"x"), (self.new, self.old, b"y")):
+            value = byte * (3 * MIB // 2)
+            writer("put", key, "-", stdin=value)
+            assert reader("get", key, "--raw").out == value
+        assert len(self.old("history", key, "--json").lines) == 2
+
+    def receipts(self):
+        """Each release verifies the receipts, proofs of entries and heads of both releases."""
+        key = self.old("key").text.strip()
+        files = [self.cluster.directory / f"{self.name}.{number}" for number in range(3)]
+        for run in (self.old, self.new):
+            run("receipt", "--of", self.name, "-o", files[0])
+            run("get", self.name, "--proof", files[1])
+            run("head", "-o", files[2])
+            for kind in self.cluster.programs:
+                receipt, value, _ = self.cluster.ok("prove", "verify", *files, "--json",
+                                                    "--cluster-key", key, kind=kind).lines
+                assert receipt["outcome"]["changes"][0]["key"] == self.name, receipt
+                assert value["entries"]["items"][0]["key"] == self.name, value
+
+    def backups(self):
+        """Both releases verify a series that the old client begins and the new client ends."""
+        key = self.old("key").text.strip()
+        series = []
+        for number, run in enumerate((self.old, self.old, self.new)):
+            after = ("--after", series[-1]) if series else ()
+            series.append(self.cluster.directory / f"{self.name}.{number}.cairn")
+            run("put", self.name, str(number))
+            run("backup", series[-1], *after)
+        for kind in self.cluster.programs:
+            self.cluster.ok("backup", "verify", *series, "--cluster-key", key, kind=kind)
 
 
 def _interrupt(process):
