@@ -6,6 +6,20 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+# Estimates the duration of a full build by timing a small compilation on several cores at once, which
+# reflects the machine's speed and load. The build takes as long as `probes` such compilations, and
+# its largest units keep it from using more than six cores well.
+estimate_minutes() {
+  local probes=250 cores i start=${EPOCHREALTIME/[.,]/}
+  cores=$(($(nproc) < 6 ? $(nproc) : 6))
+  for ((i = 0; i < cores; i++)); do
+    CCACHE_DISABLE=1 "${CXX:-c++}" -std=c++20 -O2 -include regex -x c++ -S -o - - \
+      <<<'std::regex probe("a");' &>/dev/null &
+  done
+  wait
+  echo $(((${EPOCHREALTIME/[.,]/} - start) * probes / cores / 60000000 + 1))
+}
+
 if (($# > 0)); then
   echo "usage: scripts/build.sh (no arguments); leaves the program at build/cairn" >&2
   exit 2
@@ -15,7 +29,7 @@ ensure_packages "${build_packages[@]}"
 cd "$cairn_root"
 configure release build
 if [[ ! -x build/cairn ]]; then
-  echo "Compiling cairn. The first build usually takes about 4 minutes on two cores, and 2 on four or more."
+  echo "Compiling cairn. With an empty compiler cache, this machine needs about $(estimate_minutes) min."
 fi
 cmake --build --preset release --target cairn cairn_library --parallel "$(nproc)" ||
   fail "cairn does not compile; the compiler's words are above."
