@@ -13,5 +13,7 @@ cd "$cairn_root"
 ensure_packages "${build_packages[@]}" "${test_packages[@]}"
 scripts/build.sh >/dev/null
 build_quietly process_test_tools cairn-lag
-LD_PRELOAD=$cairn_root/build/libcairn-lag.so exec ctest --test-dir build --output-on-failure \
+# LD_PRELOAD is split at spaces, so it gets no path.
+export LD_LIBRARY_PATH=$cairn_root/build${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+LD_PRELOAD=libcairn-lag.so exec ctest --test-dir build --output-on-failure \
   --parallel 4 --no-tests=error --repeat "until-fail:$1" --tests-regex "^process\.(${2:-.})"

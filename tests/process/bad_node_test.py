@@ -8,10 +8,11 @@ import unittest
 
 from case import ProcessTest
 from cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
+from preload import preloading
 from refusals import LIBRARY
 
 # Resolves the names in the domain .test (tests/refusals/names.cc).
-MOCK_NAMES = ("env", f"LD_PRELOAD={LIBRARY}")
+MOCK_NAMES = preloading(LIBRARY)
 
 
 def file_with_hosts(cluster, *hosts):

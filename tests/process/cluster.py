@@ -20,6 +20,7 @@ import tempfile
 import time
 
 from ports import Ports
+from preload import preloading
 from stalls import repeat_after_stalls
 from threads import all_threads_sleep
 
@@ -132,9 +133,7 @@ def run_cairn(*words, stdin=b"", patience=PATIENCE, program=PROGRAM, environment
 def slow_clock(_node):
     """For Cluster.wrap_of: makes the node's timeouts ten times longer. A stall of the machine then
     causes no election unless it lasts for seconds, so a test can rely on one leader."""
-    library = pathlib.Path(PROGRAM).parent / "libcairn-slow-clock.so"
-    assert library.exists(), f"{library} is not built"
-    return ["env", f"LD_PRELOAD={library} {os.environ.get('LD_PRELOAD', '')}"]
+    return preloading(pathlib.Path(PROGRAM).parent / "libcairn-slow-clock.so")
 
 
 def hand_over(command):

@@ -14,6 +14,7 @@ import shutil
 import struct
 
 from cluster import PROGRAM
+from preload import preloading
 
 LIBRARY = pathlib.Path(PROGRAM).parent / "libcairn-power-loss.so"
 _SIZES = struct.Struct("<QQ")
@@ -34,7 +35,7 @@ def wrap(node):
 
 def preload(notes):
     notes.mkdir(exist_ok=True)
-    return ["env", f"LD_PRELOAD={LIBRARY}", f"POWER_LOSS_NOTES={notes}"]
+    return [*preloading(LIBRARY), f"POWER_LOSS_NOTES={notes}"]
 
 
 def _note_of(path, notes):

@@ -4,6 +4,7 @@
 import pathlib
 
 from cluster import PROGRAM
+from preload import preloading
 
 LIBRARY = pathlib.Path(PROGRAM).parent / "libcairn-refuse.so"
 
@@ -11,8 +12,7 @@ LIBRARY = pathlib.Path(PROGRAM).parent / "libcairn-refuse.so"
 def wrap(below, error, calls="all", first=1):
     """The command that runs a node of which the calls fail; for Node.start."""
     return [
-        "env",
-        f"LD_PRELOAD={LIBRARY}",
+        *preloading(LIBRARY),
         f"REFUSE_BELOW={below}",
         f"REFUSE_ERROR={error}",
         f"REFUSE_CALLS={calls}",
