@@ -8,6 +8,6 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 cd "$cairn_root"
 scripts/build.sh
 build_quietly cairn-slow-clock
-ensure_packages python3-pytest
+ensure_packages python3-pytest etcd-client
 cd tests/process
 exec python3 -B -m unittest -v first_screen_test readme_test manual_test upkeep_pages_test

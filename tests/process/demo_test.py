@@ -59,7 +59,7 @@ class Demo(_CloneTest):
         self.assertRegex(
             output,
             rf"fault failProcess (\d)\n(?s:.*) {folder}/node\1,.*\n"
-            r" +node \1 info \d+ blocks verified, \d+ replayed .*\n"
+            r" +node \1 info \d+ blocks verified, [1-9]\d* replayed .*\n"
             r" +node \1 info (was|has caught up:) \d+ blocks (?s:.*)all 42 acknowledged keys")
         self.assertEqual(len(list((self.clone / folder).glob("node?/ledger"))), 5)
 

@@ -19,6 +19,7 @@ VARIES = (
     (r"has caught up: (\d+ blocks?)( from .*) in .*;", r"was \1 behind and has fetched them\2;"),
     (r"from nodes [\d, and]+", "from node 1"),
     (r"\b[0-9a-f]{64}\b|\b[0-9a-f]{8}…", "HASH"),
+    (r"\b0 replayed", "nothing replayed"),
     (r"\d+", "N"),
     (r"N block\b", "N blocks"),
 )

@@ -117,7 +117,7 @@ class Http(ProcessTest):
             self.cluster[2].signal(signal.SIGHUP)
             self.assertEqual(wait_until("it answers", answer.read_text), expected)
 
-    def test_strangers_cost_the_loop_nothing(self):
+    def test_slow_connections_block_no_request_and_the_loop_reads_none_of_them(self):
         node, calls = self.cluster[1], self.cluster.directory / "strace"
         node.stop()
         node.start(wrap=["strace", "-D", "-f", "--seccomp-bpf", "-o", calls,
