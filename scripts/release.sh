@@ -74,7 +74,7 @@ run_part() {
   printf '\n==== %s: %s\n' "$1" "${command_of[$1]}"
   rm -f "$records/$1.passed"
   set +e
-  (set -e; eval "${command_of[$1]}") 9>&- 2>&1 | tee "$records/$1.log" 9>&-
+  (set -e; eval "${command_of[$1]}") 9>&- 2>&1 | tee -i "$records/$1.log" 9>&-
   code=$?
   set -e
   if ((code != 0)); then
@@ -101,6 +101,7 @@ fi
 selected=()
 (($# > 0)) || selected=("${parts[@]}")
 for word in "$@"; do
+  [[ $word != -* ]] || fail "usage: scripts/release.sh [--status | --help | PART...]"
   count=${#selected[@]}
   for name in "${parts[@]}"; do
     if [[ $name == "$word" || $name == "$word"-* ]]; then selected+=("$name"); fi
@@ -111,10 +112,15 @@ done
 mkdir -p "$records"
 exec 9>"$records/lock"
 flock -n 9 || fail "another run is under way in this clone. To see its progress: scripts/release.sh --status"
-trap 'printf "\nInterrupted. Run this command again to continue with the open parts.\n" >&2; exit 130' INT TERM
+interrupted=
+trap interrupted=yes INT TERM
 failed=()
 for name in "${selected[@]}"; do
   if [[ $(state_of "$name") != passed* ]]; then run_part "$name"; fi
+  if [[ -n $interrupted ]]; then
+    printf '\nInterrupted. Run this command again to continue with the open parts.\n' >&2
+    exit 130
+  fi
 done
 echo
 print_status || true

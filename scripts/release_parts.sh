@@ -42,19 +42,21 @@ sources=("${product[@]}" ':!*.md')
 simulator=("${sources[@]}" tests/sim ':!tests/sim/mutants' ':!storage'
   ':!src/'{cli,door,offline,render,server,start,terminal,verifiers})
 unit_tests=("${sources[@]}" tests ':!tests/'{acceptance,bench,process,schedule.txt})
-process_tests=("${sources[@]}" tests/{crash,example,process,proofs,refusals,sim,upgrade} 'tests/schedule.*')
+process_tests=("${sources[@]}" tests/{crash,example,process,proofs,refusals,sim,upgrade})
+fuzzers=("${sources[@]}" tests/fuzz 'tests/*.h' scripts/fuzz.sh)
 
-part heavy "run_tests heavy" "${process_tests[@]}"
-part asan "run_tests asan" "${unit_tests[@]}"
-part tsan "run_tests tsan" "${unit_tests[@]}"
+# The short parts come first, and then the seeds, which most often force a change.
+part heavy "run_tests heavy" "${process_tests[@]}" 'tests/schedule.*' scripts/test_lib.sh
+part asan "run_tests asan" "${unit_tests[@]}" scripts/test_lib.sh
+part tsan "run_tests tsan" "${unit_tests[@]}" scripts/test_lib.sh
 part drills "scripts/drill.sh all" "${process_tests[@]}" scripts/drill.sh
 for i in {1..10}; do
   part "seeds-$i" "run_seeds $i 20000" "${simulator[@]}"
 done
 part crash-loop "scripts/crash_loop.sh 200" "${process_tests[@]}" scripts/crash_loop.sh
-part soak "scripts/soak.sh 10" "${process_tests[@]}" scripts/soak.sh
+part soak "scripts/soak.sh 10" "${process_tests[@]}" tests/schedule.cmake scripts/soak.sh
 for i in {1..4}; do
-  part "fuzz-$i" "scripts/fuzz.sh --list | run_shard $i 4 scripts/fuzz.sh 10" "${unit_tests[@]}" scripts/fuzz.sh
+  part "fuzz-$i" "scripts/fuzz.sh --list | run_shard $i 4 scripts/fuzz.sh 10" "${fuzzers[@]}"
 done
 for i in {1..4}; do
   part "mutants-$i" "basename -s .patch tests/sim/mutants/*.patch | run_shard $i 4 scripts/mutants.sh" \
@@ -66,7 +68,7 @@ for file in tests/acceptance/*.py; do
   command="scripts/acceptance.sh $name"
   case $name in
     container | manual) files+=(docs/use .dockerignore) ;;
-    debian) files+=(docs/use tests .ci) command="require_committed; $command" ;;
+    debian) files=(.) command="require_committed; $command" ;;
   esac
   part "acceptance-$name" "$command" "${files[@]}"
 done

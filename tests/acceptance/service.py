@@ -1,7 +1,7 @@
 """Nodes as services of a real systemd, which runs in namespaces of its own. data/systemd/cairn@.service
 starts a node without keys, and starts it again however it ends. It also runs a cluster with keys and
-certificates through reloads, a long start and a restore, and the backup timer. Needs root,
-and an installed systemd: on this machine, or in the system that --root names.
+certificates through reloads, a long start and a restore, and the backup timer. Needs root.
+On a machine without systemd, it runs as the step `package` of debian.py.
 
 packages: curl
 """
@@ -310,8 +310,8 @@ if __name__ == "__main__":
                         help="boot the system in DIR, which has the packages cairn, systemd and curl")
     options, rest = parser.parse_known_args()
     if not options.root and not pathlib.Path("/lib/systemd/systemd").exists():
-        sys.exit("This test boots the machine's systemd, which is not installed. Install "
-                 "systemd, or run `scripts/acceptance.sh debian`, which runs this test in a Debian "
-                 "system of its own.")
+        print("systemd is not installed, so this test runs in a new Debian root.", flush=True)
+        script = pathlib.Path(__file__).resolve().parents[2] / "scripts/acceptance.sh"
+        sys.exit(subprocess.call([script, "debian", "--system", "bookworm", "--steps", "package"]))
     Service.root = options.root
     unittest.main(argv=[sys.argv[0], *rest])

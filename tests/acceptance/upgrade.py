@@ -583,7 +583,7 @@ def executable(path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
     parser.add_argument("--only", choices=PARTS, help="test only the upgrade from this release")
-    parser.add_argument("--release-0.4", dest="release_04", type=executable, metavar="PROGRAM",
+    parser.add_argument("--release-0.4", dest="release_04", type=executable, metavar="BINARY",
                         help="a binary of 62662c85 (else it is built)")
     parser.add_argument("--previous", type=executable, metavar="PROGRAM",
                         help="a binary of bab981bf (else it is built)")

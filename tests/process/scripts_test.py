@@ -27,8 +27,8 @@ class _InAFolder(unittest.TestCase):
         (self.folder / name).parent.mkdir(exist_ok=True)
         (self.folder / name).write_text(text)
 
-    def execute(self, *words, code=0):
-        done = subprocess.run(words, cwd=self.folder, text=True, timeout=PATIENCE, check=False,
+    def execute(self, *args, code=0):
+        done = subprocess.run(args, cwd=self.folder, text=True, timeout=PATIENCE, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
@@ -49,9 +49,9 @@ class ReleaseScript(_InAFolder):
         self.execute("git", "-c", "user.name=test", "-c", "user.email=test@example.invalid",
                      "commit", "--no-gpg-sign", "--no-verify", "-m", "test")
 
-    def parts_run_by(self, *words, code=0):
+    def parts_run_by(self, *args, code=0):
         self.write("ran", "")
-        self.output = self.execute("scripts/release.sh", *words, code=code)
+        self.output = self.execute("scripts/release.sh", *args, code=code)
         return (self.folder / "ran").read_text().split()
 
     def test_a_part_runs_again_only_after_a_change_of_its_inputs(self):
