@@ -8,13 +8,13 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 build_targets() {
   (($# > 2)) || return 0
   printf '\n== Building the tests in %s\n' "$2"
-  configure "$1" "$2"
-  ninja -C "$2" -j "$(nproc)" -k 0 "${@:3}" || fail "the tests do not compile; see the errors above."
+  (configure "$1" "$2") && ninja -C "$2" -j "$(nproc)" -k 0 "${@:3}"
 }
 
-# prepare_tests LABEL...: installs and builds what the jobs with these labels need.
+# prepare_tests LABEL...: installs and builds what the jobs with these labels need. Exits if cairn
+# itself does not compile, and returns 1 if a test does not.
 prepare_tests() {
-  local label packages=() release=() asan=() tsan=()
+  local label code=0 packages=() release=() asan=() tsan=()
   for label in "$@"; do
     case $label in
       quick) packages+=(strace etcd-client) release+=(quick_tests) ;;
@@ -30,16 +30,17 @@ prepare_tests() {
   mapfile -t packages < <(printf '%s\n' "${build_packages[@]}" "${packages[@]}" | sort -u)
   ensure_packages "${packages[@]}"
   scripts/build.sh || exit
-  build_targets release build "${release[@]}"
-  build_targets asan build/asan "${asan[@]}"
-  build_targets tsan build/tsan "${tsan[@]}"
+  build_targets release build "${release[@]}" || code=1
+  build_targets asan build/asan "${asan[@]}" || code=1
+  build_targets tsan build/tsan "${tsan[@]}" || code=1
+  return "$code"
 }
 
 # run_tests LABEL...: runs all jobs with one of these labels, also after a failure, and prints the
 # counts. Requires: the current directory is $cairn_root.
 run_tests() {
-  local labels="$*" results=$cairn_root/build/results-$1.xml code=0
-  prepare_tests "$@"
+  local labels="$*" results=$cairn_root/build/results-$1.xml code=0 compiled=yes
+  prepare_tests "$@" || compiled=no
   printf '\n== Running the tests, longest first\n'
   rm -f "$results"
   # Process tests often wait, so one more job runs than there are processors. The report reads the
@@ -48,5 +49,9 @@ run_tests() {
     --no-tests=error --no-label-summary --output-on-failure --output-junit "$results" \
     --test-output-size-passed 300000 --test-output-truncation head || code=1
   [[ -f $results ]] && scripts/test_report.py "$results" || code=1
+  if [[ $compiled == no ]]; then
+    echo "FAILED: some tests did not compile; see the errors above. Their results are missing or outdated."
+    code=1
+  fi
   return "$code"
 }

@@ -22,7 +22,7 @@ function(schedule name labels)
   cmake_parse_arguments(PARSE_ARGV 2 job "" "" "COMMAND;PROPERTIES")
   string(REGEX REPLACE "/.*" "" row ${name})
   set_property(DIRECTORY APPEND PROPERTY scheduled ${row})
-  if(label_${row})
+  if(label_${row} AND labels STREQUAL "full")
     set(labels ${label_${row}})
   endif()
   set(cost 5)
@@ -116,6 +116,8 @@ schedule(check.lint lint COMMAND scripts/lint.py)
 schedule(check.lint-self-test lint COMMAND scripts/lint.py --self-test)
 schedule(check.clang-tidy clang-tidy COMMAND scripts/clang_tidy.py ${PROJECT_BINARY_DIR} ${cores}
          PROPERTIES PROCESSORS ${cores} TIMEOUT 1800)
+# ctest first starts the jobs on which others depend. Later, clang-tidy would never find its processors free.
+set_property(TEST check.situations APPEND PROPERTY DEPENDS check.clang-tidy)
 
 # The sanitizers have their own build trees (CMakePresets.json).
 set(asan ${PROJECT_SOURCE_DIR}/build/asan)
@@ -133,5 +135,6 @@ schedule_unit_tests(tsan tsan ${PROJECT_SOURCE_DIR}/build/tsan cairn_threads_sui
 get_directory_property(scheduled scheduled)
 list(REMOVE_ITEM listed ${scheduled})
 if(listed)
-  message(FATAL_ERROR "tests/schedule.txt lists tests that do not exist. Rename or delete: ${listed}")
+  schedule(check.schedule lint COMMAND echo "tests/schedule.txt lists jobs that do not exist:" ${listed}
+           PROPERTIES WILL_FAIL ON)
 endif()
