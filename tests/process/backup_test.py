@@ -152,7 +152,7 @@ class Backup(SharedClusterTest):
         self.assertEqual(sorted(os.listdir(self.folder)), ["full", "later"])
 
 
-class BackupAlone(ProcessTest):
+class BackupWithOneLeader(ProcessTest):
     def test_a_follower_serves_it(self):
         cluster = self.make_steady_cluster(3).form()
         cluster.settle()

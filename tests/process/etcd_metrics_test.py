@@ -39,7 +39,7 @@ class _EtcdMetricsCase(ProcessTest):
         return {int(member["name"].removeprefix("node")): f"{member['ID']:x}" for member in members}
 
 
-class EtcdMetricsAlone(_EtcdMetricsCase):
+class EtcdMetricsWithOneLeader(_EtcdMetricsCase):
     def test_the_series_follow_a_write_and_a_failed_call(self):
         cluster = self.cluster = self.make_steady_cluster(3, etcd=True).form()
         leader = steady_leader(cluster)

@@ -227,7 +227,7 @@ class MemberRefusals(ProcessTest):
         self.assertEqual(cluster.members(), {1: "voter"})
 
 
-class MemberRefusalsAlone(ProcessTest):
+class MemberRefusalsWithOneLeader(ProcessTest):
     def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self):
         cluster = self.make_steady_cluster(2).form()
         cluster.lead(1)

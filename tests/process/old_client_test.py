@@ -59,7 +59,7 @@ class OldClient(ProcessTest):
             self.assertEqual((refusal[0], dict(refusal[2])[1]), (3, USAGE))
 
 
-class OldClientAlone(ProcessTest):
+class OldClientWithOneLeader(ProcessTest):
     def test_a_get_names_the_leader(self):
         cluster = self.make_steady_cluster(3).form()
         cluster.put("k", "v")

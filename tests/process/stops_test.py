@@ -100,7 +100,7 @@ class Stops(_StopsCase, SharedClusterTest):
         self.assertLessEqual({"ledger-1", "guard-1", "state-1"}, kept)
 
 
-class StopsAlone(_StopsCase):
+class StopsWithOneLeader(_StopsCase):
     def setUp(self):
         self.cluster = self.make_steady_cluster(3).form()
 

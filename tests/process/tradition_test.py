@@ -112,7 +112,7 @@ class Tradition(_TraditionCase):
         self.assertEqual(self.cluster.get("a"), b"kept")
 
 
-class TraditionAlone(_TraditionCase):
+class TraditionWithOneLeader(_TraditionCase):
     def setUp(self):
         self.cluster = self.make_steady_cluster(SIZE)
         self.watch = Watch(self.cluster)
