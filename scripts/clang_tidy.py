@@ -8,7 +8,7 @@ names are no exception.
     scripts/clang_tidy.py BUILD_DIRECTORY [JOBS]
 
 The directory holds compile_commands.json, where a source is a batch of files of one folder. A source
-that passed is remembered there, in clang-tidy-passed/, by the hash of all that the verdict rests on:
+that passed is remembered for all clones in ~/.cache/cairn/clang-tidy-passed, by the hash of
 the source, the headers of the project that it includes, the compile flags, .clang-tidy and the version
 of clang-tidy. Only the other sources are joined and checked.
 """
@@ -48,10 +48,10 @@ def closure_of(source, folders):
 
 
 def key_of(entry, folders, common):
-    digest = hashlib.sha256(common)
-    digest.update(entry["command"].encode())
+    digest = hashlib.sha256(common.replace(bytes(ROOT), b""))
+    digest.update(entry["command"].replace(str(ROOT), "").encode())
     for path, content in sorted(closure_of(pathlib.Path(entry["file"]), folders).items()):
-        digest.update(f"{path} {len(content)}\n".encode())
+        digest.update(f"{os.path.relpath(path, ROOT)} {len(content)}\n".encode())
         digest.update(content)
     return digest.hexdigest()
 
@@ -111,8 +111,9 @@ def main(arguments):
     flags = dict.fromkeys(word for entry in sources for word in FLAG.findall(entry["command"]))
     common = version + (ROOT / ".clang-tidy").read_bytes() + " ".join(flags).encode()
     folders = [ROOT / "src", ROOT, build / "proto", build]
-    passed = build / "clang-tidy-passed"
-    passed.mkdir(exist_ok=True)
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+    passed = cache / "cairn" / "clang-tidy-passed"
+    passed.mkdir(parents=True, exist_ok=True)
 
     entries = {key_of(entry, folders, common): entry for entry in sources}
     waiting = {key: entry for key, entry in entries.items() if not (passed / key).exists()}
@@ -131,7 +132,7 @@ def main(arguments):
                 print(output.rstrip(), flush=True)
     for old in passed.iterdir():
         if old.name not in entries:
-            old.unlink()
+            old.unlink(missing_ok=True)
     print(f"clang-tidy: {bad} of {len(joined)} joined files with something to mend")
     return 1 if bad or not entries else 0
 

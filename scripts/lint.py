@@ -15,6 +15,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections import defaultdict
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -83,25 +84,34 @@ def language_of(path: Path) -> str | None:
     return None
 
 
+def run_tool(root: Path, command: tuple[str, ...],
+             names: list[str]) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*command, *(f"./{name}" for name in names)], cwd=root,
+                          capture_output=True, text=True, env=ENVIRONMENT, check=False)
+
+
 def check(root: Path, base: str) -> dict[tuple[str, str], str]:
     """The complaints, by tool and file."""
     if not (root / ".git").exists():
         print("lint: NOTHING CHECKED: without git's history, new files can't be told from old ones")
         return {}
     complaints = {}
+    files: defaultdict[tuple[str, ...], list[str]] = defaultdict(list)
     count = 0
     with tempfile.TemporaryDirectory() as cache:
         for name in new_files(root, oldest_known(root, base)):
             if not (language := language_of(root / name)):
                 continue
             count += 1
-            commands = [LINTERS[language]]
+            files[tuple(LINTERS[language])].append(name)
             if language == "python" and not name.startswith("tests/"):
-                commands.append([*MYPY, f"--cache-dir={cache}"])
-            for command in commands:
-                run = subprocess.run([*command, f"./{name}"], cwd=root, capture_output=True,
-                                     text=True, env=ENVIRONMENT, check=False)
-                if run.returncode != 0:
+                files[(*MYPY, f"--cache-dir={cache}")].append(name)
+        for command, names in files.items():
+            # The tools start slowly, so single files are checked only to attribute a complaint.
+            if run_tool(root, command, names).returncode == 0:
+                continue
+            for name in names:
+                if (run := run_tool(root, command, [name])).returncode != 0:
                     complaints[command[0], name] = run.stdout + run.stderr
     print(f"lint: {count} new files, {len(complaints)} complaints")
     return complaints
