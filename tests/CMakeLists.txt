@@ -183,7 +183,7 @@ add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse ca
 
 # What the tests with the label `quick` need besides cairn, and what all tests need.
 add_custom_target(quick_tests)
-add_dependencies(quick_tests cairn-sim cairn_core_suite cairn_storage_suite cairn-power-loss)
+add_dependencies(quick_tests cairn-sim cairn_core_suite cairn_storage_suite cairn-power-loss cairn-slow-clock)
 add_custom_target(all_tests ALL)
 add_dependencies(all_tests quick_tests unit_tests cairn_sim_test process_test_tools)
 

@@ -27,10 +27,12 @@ def load(system, run, throughput, **changes):
     return {**record, "throughput": throughput, "p99_us": 1000, "written_per_op_node": 1, **changes}
 
 
-class BenchReport(unittest.TestCase):
+class _BenchCase(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+
+class BenchReport(_BenchCase):
     def results(self, *records):
         path = self.directory / "results.jsonl"
         path.write_text("".join(json.dumps(record) + "\n" for record in records), encoding="utf-8")
@@ -140,6 +142,8 @@ class BenchReport(unittest.TestCase):
         with self.assertRaisesRegex(BenchError, "can't read the cluster file"):
             running.figures()
 
+
+class BenchRun(_BenchCase):
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
         words = ["--only", "put,get,recovery,flat,bulk,disk,wiped,members", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]

@@ -14,22 +14,7 @@ PIPES = 8
 CONNECTIONS = 1000
 
 
-class Crowd(SharedClusterTest):
-    def serves(self):
-        """Every node takes a write and all nodes are the processes that were started."""
-        for node_id, node in self.cluster.nodes.items():
-            self.cluster.put("serves", str(node_id), "--node", str(node_id))
-            self.assertTrue(node.running)
-
-    def connect(self, port, count):
-        """Raw connections that say nothing."""
-        sockets = []
-        for _ in range(count):
-            connection = socket.create_connection(("127.0.0.1", port), timeout=30)
-            self.addCleanup(connection.close)
-            sockets.append(connection)
-        return sockets
-
+class ManyKeys(SharedClusterTest):
     def test_many_keys_through_pipes_are_all_there(self):
         cluster = self.cluster
         writers = [
@@ -49,6 +34,23 @@ class Crowd(SharedClusterTest):
         self.assertEqual(text.count('"crowd-key-'), KEYS)
         for key in random.sample(range(KEYS // PIPES), 20):
             self.assertEqual(cluster.get(f"crowd-key-3-{key}"), str(key).encode())
+
+
+class Crowd(SharedClusterTest):
+    def serves(self):
+        """Every node takes a write and all nodes are the processes that were started."""
+        for node_id, node in self.cluster.nodes.items():
+            self.cluster.put("serves", str(node_id), "--node", str(node_id))
+            self.assertTrue(node.running)
+
+    def connect(self, port, count):
+        """Raw connections that say nothing."""
+        sockets = []
+        for _ in range(count):
+            connection = socket.create_connection(("127.0.0.1", port), timeout=30)
+            self.addCleanup(connection.close)
+            sockets.append(connection)
+        return sockets
 
     def test_large_values_do_not_hold_up_small_ones(self):
         cluster = self.cluster
