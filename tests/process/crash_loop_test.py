@@ -13,6 +13,7 @@ import unittest
 
 from cluster import PROGRAM, wait_until
 from crash_load import CRASH_PROGRAM, judge
+from power_loss import LIBRARY
 
 DRIVER = [sys.executable, "-B", "crash_loop.py"]
 
@@ -124,6 +125,7 @@ class CrashLoop(_CrashLoopCase):
 
     def make_program_whose_second_node_starts_only_once(self, programs):
         (programs / "cairn-crash").symlink_to(CRASH_PROGRAM)
+        (programs / LIBRARY.name).symlink_to(LIBRARY)
         program = programs / "cairn"
         program.write_text(
             f"""#!/bin/sh
