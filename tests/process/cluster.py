@@ -53,7 +53,7 @@ class NotServed(AssertionError):
 def wait_until(what, condition, patience=PATIENCE):
     """Returns the first true value of `condition`, or fails with `what` as its message. A condition
     that raises NotServed is polled again."""
-    start = time.monotonic()
+    deadline = time.monotonic() + patience
     while True:
         reason = ""
         try:
@@ -61,9 +61,9 @@ def wait_until(what, condition, patience=PATIENCE):
                 return value
         except NotServed as error:
             reason = f"\n{error}"
-        if (waited := time.monotonic() - start) > patience:
+        if time.monotonic() > deadline:
             raise AssertionError(f"waited {patience} s in vain: {what}{reason}")
-        time.sleep(min(0.01 + waited / 8, 0.15))  # Many conditions start a process for each poll.
+        time.sleep(0.01)
 
 
 class Done:
