@@ -19,12 +19,16 @@ SLOW_CONNECTIONS = 600
 class Http(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3, http=True)
-        self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        self.addCleanup(self.manager.close)
-        self.manager.bind(str(self.cluster.directory / "notify"))
-        self.manager.settimeout(60)
+        self.open_manager("notify")
         variables = [f"NOTIFY_SOCKET={self.cluster.directory}/notify", "WATCHDOG_USEC=300000"]
         self.cluster.form(lambda n: ["env", "CAIRN_LOG=json", *(variables if n.id == 1 else [])])
+
+    def open_manager(self, name):
+        """Opens a new socket. A queue holds few datagrams, so two nodes must not share one."""
+        self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.addCleanup(self.manager.close)
+        self.manager.bind(str(self.cluster.directory / name))
+        self.manager.settimeout(60)
 
     def ask(self, path, node=1, data=None):
         """Status and text."""
@@ -94,14 +98,19 @@ class Http(ProcessTest):
         self.told("STATUS=not ready: no majority")
 
     def test_the_service_manager_learns_why_a_new_node_waits(self):
+        self.open_manager("notify4")
         self.cluster.enlist(4).start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}"])
         self.told("STATUS=not ready: waiting to join")
 
     def test_the_watchdog_is_fed_while_a_start_says_nothing(self):
         self.cluster.enlist(4)
         self.cluster.kill()
+        self.open_manager("notify4")
         self.cluster[4].start(["env", f"NOTIFY_SOCKET={self.manager.getsockname()}", "WATCHDOG_USEC=30000"])
-        self.told("STATUS=not ready: waiting to join")
+        self.cluster[4].says("waiting to join")
+        # Skip all that the queue can hold from before that line.
+        for _ in range(int(pathlib.Path("/proc/sys/net/unix/max_dgram_qlen").read_text()) + 1):
+            self.manager.recv(4096)
         wait_until("signs of life follow each other",
                    lambda: {self.manager.recv(4096) for _ in range(5)} == {b"WATCHDOG=1"})
 
