@@ -10,7 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # reflects the machine's speed and load. The build takes as long as `probes` such compilations, and
 # its largest units keep it from using more than six cores well.
 estimate_minutes() {
-  local probes=250 cores i start=${EPOCHREALTIME/[.,]/}
+  local probes=115 cores i start=${EPOCHREALTIME/[.,]/}
   cores=$(($(nproc) < 6 ? $(nproc) : 6))
   for ((i = 0; i < cores; i++)); do
     CCACHE_DISABLE=1 "${CXX:-c++}" -std=c++20 -O2 -include regex -x c++ -S -o - - \
