@@ -146,7 +146,7 @@ class BenchReport(_BenchCase):
 class BenchRun(_BenchCase):
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
-        words = ["--only", "put,get,recovery,flat,bulk,disk,wiped,members", "--nodes", "3", "--clients", "2", "--seconds", "0.1"]
+        words = ["--only", "put,get,recovery,flat,bulk,disk,wiped,members", "--nodes", "3", "--clients", "2", "--seconds", "1"]
         words += ["--runs", "1", "--trials", "1", "--keys", "500", "--duration", "1", "--results", path]
         scratch = self.directory / "scratch"
         scratch.mkdir()
