@@ -66,6 +66,8 @@ struct LedgerWrite {
   std::optional<NewBase> base = {};
   /// It adds blocks on top of the ledger or raises head.decided, and changes nothing else.
   bool only_appends = false;
+  /// It only stores what an idle node knows as decided. No vote and no reply depends on it.
+  bool is_idle = false;
 };
 
 /// Whether the write counts as a commit in a node's stamps. R7: peers recognize an old copy by that count,

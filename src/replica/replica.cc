@@ -15,6 +15,9 @@ namespace {
 constexpr unsigned kMostDoublings = 3;
 /// With more messages waiting for the next write, the replica takes no further event.
 constexpr std::size_t kMostHeldMessages = 64;
+/// A busy node stores its decided slot with the next block. After this time without a commit, the slot
+/// gets a commit of its own, so that a restart without a majority still replays the last writes.
+constexpr Micros kStoreDecidedAfter = kSecond;
 
 template <typename T>
 void MoveInto(std::vector<T>& from, std::vector<T>& to) {
@@ -36,6 +39,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                  return core_.leader && IsSatisfied() ? std::optional(leads_since_) : std::nullopt;
                }),
       durable_(recovered.head),
+      durable_at_(now),
       greatest_round_(core_.acceptor.promised().round) {}
 
 // --- the turn
@@ -136,8 +140,9 @@ Effects Replica::TakeEffects() {
   }
   const bool must_write = transfer_.PrepareWrite();
   paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
-  if (changes.any || must_write) {
+  if (changes.any || must_write || ShouldStoreDecided()) {
     core_.effects.write.needed = true;
+    core_.effects.write.is_idle = !changes.any && !must_write;
     core_.effects.write.promise = changes.promise;
     core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
                                 core_.log().tip(), core_.log().decided()};
@@ -148,6 +153,12 @@ Effects Replica::TakeEffects() {
     writing_since_ = core_.now;
   }
   return std::exchange(core_.effects, {});
+}
+
+bool Replica::ShouldStoreDecided() const {
+  // R7: a suspected old copy must not raise the number of commits by which its peers recognize it.
+  return core_.log().decided() > durable_.decided &&
+         core_.now - durable_at_ >= kStoreDecidedAfter && disks_.HasRoom() && !Doubted();
 }
 
 bool Replica::AwaitsCommit() const {
@@ -170,6 +181,7 @@ void Replica::OnDurable(Effects* effects) {
               "a turn ends before the next one thinks, unless its write only appends");
   if (effects->write.needed) {
     durable_ = effects->write.head;
+    durable_at_ = core_.now;
     transfer_.OnDurable(durable_.decided);
   }
   if (!core_.acceptor.only_appended()) {

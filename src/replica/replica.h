@@ -215,6 +215,7 @@ class Replica {
   void HandOver(Effects* effects);
   /// Sends Accepted for the durable blocks, if the leader waits for it.
   void Acknowledge();
+  [[nodiscard]] bool ShouldStoreDecided() const;
   void HandOnRequests();
   void FollowMembers();
   /// Whether this life is over: the replica sends and does nothing.
@@ -315,6 +316,7 @@ class Replica {
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
   LedgerHead durable_;                   // of the last write that is durable
+  Micros durable_at_;                    // The time of that write, or of the start.
   std::optional<Micros> writing_since_;  // set from TakeEffects with a write until its OnDurable
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;

@@ -254,6 +254,12 @@ Page Console::EntriesPage() {
   } else if (!page.more) {
     page.text += fmt::format("{} {} at slot {}\n", entries_, entries_ == 1 ? "key" : "keys",
                              node_->machine().applied());
+    if (const api::ReplicaStatus status = node_->Report().replica; status.tip > status.decided) {
+      const Slot open = status.tip - status.decided;
+      page.text += fmt::format(
+          "not listed: {0} stored {1} confirmation by a majority; see printBlockchain {0}\n", open,
+          open == 1 ? "block that awaits" : "blocks that await");
+    }
   }
   return page;
 }
