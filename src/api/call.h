@@ -41,6 +41,7 @@ struct StatusCall {};
 struct ChainCall {
   Slot first = 0;
   Slot last = 0;
+  bool with_unchanged = false;  ///< Asks for ChainPart::unchanged. Only the HTTP port sets it.
 };
 struct FaultCall {
   enum class Kind : std::uint8_t {
@@ -67,6 +68,8 @@ struct FaultCall {
   NodeId a = 0;          ///< Links only: one end, the node that is called.
   NodeId b = 0;          ///< Links: the other end. kDelay: towards this node; 0: towards all.
   std::uint32_t ms = 0;  ///< kDelay and kSlowDisk; 0 ends them.
+  /// A crash waits for the commit that holds this write of a client, counted from 1. 0: the next commit.
+  std::uint32_t write = 0;
 };
 
 /// The cluster file has changed: the node reads its keys and clients again. The reply is FaultDone.
@@ -158,6 +161,7 @@ struct ChainPart {
   Slot tip = 0;  ///< The node's newest slot.
   Slot decided = 0;
   Slot base = 0;  ///< The blocks below it are pruned, except those that its checkpoint keeps.
+  std::vector<Slot> unchanged = {};  ///< The applied blocks whose writes changed no key.
 };
 struct FaultDone {
   std::string words;
@@ -184,6 +188,10 @@ struct TracePart {
   Micros time = 0;         ///< Time of day, by the node's clock.
   bool gap = false;        ///< Events are missing before the first one.
   std::vector<TraceEvent> events = {};
+  /// If an injected crash follows the last event: "before sync", "after sync" or "failProcess", and its time
+  /// of day. Only the node's own HTTP port gets these fields.
+  std::string crash = {};
+  Micros crash_time = 0;
 };
 /// Events in one part. If a part has this many, there may be more.
 inline constexpr std::size_t kMostTraceEvents = 50;

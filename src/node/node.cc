@@ -2,18 +2,15 @@
 
 #include <fmt/core.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <csignal>
 #include <string_view>
 #include <utility>
 
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
-#include "config/members_file.h"
 #include "node/http.h"
 #include "node/joined_key.h"
 #include "node/observe/traffic_metrics.h"
@@ -41,22 +38,6 @@ constexpr Micros kLongTurn = 20'000;
 constexpr Slot kShortWork = 10'000;
 /// Prometheus asks every few seconds at most.
 constexpr Micros kMeasureEvery = kSecond;
-
-replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
-                                const Surroundings& surroundings) {
-  const storage::Identity& identity = memory.directory.identity();
-  replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
-                                                     memory.genesis.nodes, system::RandomBits());
-  options.listed = config::TableEntriesOf(cluster);
-  options.forms = surroundings.forms;
-  if (surroundings.checkpoint_bytes != 0) {
-    options.checkpoint_bytes = surroundings.checkpoint_bytes;
-  }
-  options.was_member = identity.formed.has_value();
-  options.joins = memory.joins;
-  options.key = chain::PublicHalf(memory.seed);
-  return options;
-}
 
 }  // namespace
 
@@ -145,6 +126,12 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
            .on_apply = [this] { CheckClusterKey(); },
            .on_applied = [this](Micros took) { of_etcd_->Applied(took); }}) {
+  driver_.stops().OnCrash([this](const char* when) {
+    if (trace_.IsPolled()) {
+      trace_.NoteCrash(when);
+      service_.DeliverLastTrace();
+    }
+  });
   settings_.FollowMembers();
   key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
   memory->recovered.blocks.clear();
@@ -260,6 +247,7 @@ void Node::TakeMessages(Micros began) {
     bytes += replica::SizeOf(message->message);
     replica_.Step(*message);
     trace_.Took(*message);
+    recovery_.NoteMessage(*message);
     if (const auto* const beat = std::get_if<paxos::Heartbeat>(&message->message)) {
       of_etcd_->Heard(message->from, *beat, began_, replica_now_);
     }
@@ -356,7 +344,7 @@ Status Node::FailProcess() {
   if (Status allowed = FaultsAllowed(); !allowed.ok()) {
     return allowed;
   }
-  ::kill(::getpid(), SIGKILL);
+  driver_.stops().Kill("failProcess");
   return Status::Ok();
 }
 
@@ -443,6 +431,7 @@ void Node::SayWhatChanged() {
   member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();
   changed_(status);
+  recovery_.Poll(status, replica_now_);
   if (situation_news_.Look(status, replica_now_)) {
     spdlog::info(status.words);
   }

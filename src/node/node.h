@@ -25,6 +25,7 @@
 #include "node/observe/member_news.h"
 #include "node/observe/metrics.h"
 #include "node/observe/news.h"
+#include "node/observe/recovery_report.h"
 #include "node/observe/situation_news.h"
 #include "node/observe/trace.h"
 #include "node/service/service.h"
@@ -150,6 +151,7 @@ class Node {
   NodeId ticked_leader_ = 0;  // the leader at the last tick
   Micros longest_turn_ = 0;   // in processor time
   SituationNews situation_news_;
+  RecoveryReport recovery_{&replica_, memory_, began_};
 };
 
 }  // namespace cairn::node

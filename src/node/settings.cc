@@ -12,6 +12,7 @@
 #include "net/wire/tcp.h"
 #include "node/connections.h"
 #include "node/peer_plan.h"
+#include "system/clock.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -54,6 +55,22 @@ door::Callers CallersOf(const config::Cluster& cluster, const Members& members) 
                  "node" + std::to_string(node), api::Role::kAdmin, {}, keys::AuthorOf(key)}));
   }
   return callers;
+}
+
+replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
+                                const Surroundings& surroundings) {
+  const storage::Identity& identity = memory.directory.identity();
+  replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
+                                                     memory.genesis.nodes, system::RandomBits());
+  options.listed = config::TableEntriesOf(cluster);
+  options.forms = surroundings.forms;
+  if (surroundings.checkpoint_bytes != 0) {
+    options.checkpoint_bytes = surroundings.checkpoint_bytes;
+  }
+  options.was_member = identity.formed.has_value();
+  options.joins = memory.joins;
+  options.key = chain::PublicHalf(memory.seed);
+  return options;
 }
 
 net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,

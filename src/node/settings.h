@@ -12,10 +12,14 @@
 #include "net/peers/peer_network.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_watch.h"
+#include "node/http.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
 
+[[nodiscard]] replica::Options ReplicaOptions(const config::Cluster& cluster,
+                                              const DurableState& memory,
+                                              const Surroundings& surroundings);
 /// Addresses and identity of a node, for its ports, by the file alone.
 [[nodiscard]] net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);

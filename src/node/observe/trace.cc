@@ -248,6 +248,7 @@ std::vector<TraceEvent> Trace::TakeForConsole() {
 
 api::TracePart Trace::Tell(const api::TraceCall& call) {
   Watch(call.kinds | (now_ < clients_until_ ? client_kinds_ : 0), console_kinds_);
+  polled_until_ = now_ + kSecond;
   api::TracePart part;
   part.life = life_;
   part.time = system::WallNow();
@@ -265,7 +266,16 @@ api::TracePart Trace::Tell(const api::TraceCall& call) {
       part.events.push_back(event);
     }
   }
+  if (part.last == last_) {
+    part.crash = crash_;
+    part.crash_time = crash_time_;
+  }
   return part;
+}
+
+void Trace::NoteCrash(std::string when) {
+  crash_ = std::move(when);
+  crash_time_ = system::WallNow();
 }
 
 }  // namespace cairn::node

@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "api/call.h"
@@ -56,6 +57,10 @@ class Trace {
   [[nodiscard]] std::vector<api::TraceEvent> TakeForConsole();
   /// Returns the events that a client has not had yet, and notes that the client watches.
   [[nodiscard]] api::TracePart Tell(const api::TraceCall& call);
+  /// Returns whether a client or the page has asked for events within the last second.
+  [[nodiscard]] bool IsPolled() const { return now_ < polled_until_; }
+  /// Records an injected crash. From now on, the part with the last events reports it.
+  void NoteCrash(std::string when);
 
  private:
   void Watch(std::uint32_t kinds, std::uint32_t console_kinds);
@@ -87,6 +92,9 @@ class Trace {
   std::uint32_t console_kinds_ = 0;
   std::uint32_t client_kinds_ = 0;
   Micros clients_until_ = 0;
+  Micros polled_until_ = 0;
+  std::string crash_;
+  Micros crash_time_ = 0;
   std::deque<api::TraceEvent> events_;
   std::uint64_t last_ = 0;          // number of the newest event
   std::uint64_t console_last_ = 0;  // number of the newest event that the console has had

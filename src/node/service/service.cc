@@ -3,8 +3,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
+#include "api/operation.h"
 #include "chain/block_format.h"
 #include "common/check.h"
 #include "common/limits.h"
@@ -63,6 +65,27 @@ bool LeadsToRecentReads(const door::InboundCall& call) {
   return call.is_etcd && write != nullptr && write->request.op == Op::kTxn;
 }
 
+/// Returns true if the block is applied, has only puts, deletes and transactions, and changed no key.
+bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
+  const auto writes_keys = [](const Request& request) {
+    const api::OperationRow* const row = api::FindOperation(request.op);
+    return row != nullptr && (row->has_key || api::IsTransaction(request.op));
+  };
+  if (machine.paused() || block.slot() > machine.applied() || block.requests.empty() ||
+      !std::ranges::all_of(block.requests, writes_keys)) {
+    return false;
+  }
+  // A block's effects begin with the revision before the block. Pruning deletes them.
+  const auto revision_before = [&machine](Slot slot) -> std::optional<Revision> {
+    const auto effects = machine.store().table().Get(kv::Effects::RowKey(slot));
+    return effects ? std::optional(Reader(*effects).Varint()) : std::nullopt;
+  };
+  const std::optional<Revision> before = revision_before(block.slot());
+  return before &&
+         before == (block.slot() == machine.applied() ? machine.revision()
+                                                      : revision_before(block.slot() + 1));
+}
+
 /// Hides what the caller may not see of blocks.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -112,6 +135,32 @@ void Service::TakeCallsWhilePaused(int most) {
     } else {
       kept_.push_back(*std::move(call));
     }
+  }
+}
+
+void Service::DeliverLastTrace() {
+  constexpr Micros kOnePoll = 150'000;  // The page and `cairn trace` poll more often.
+  constexpr Micros kTimeToSend = 50'000;
+  const Micros began = system::MonotonicNow();
+  Micros until = began + kSecond;
+  const auto is_over = [&] { return system::MonotonicNow() >= until; };
+  const auto serve = [&](door::InboundCall& call) {
+    const auto* const trace = std::get_if<api::TraceCall>(&call.body);
+    if (trace != nullptr && access_.Admit(&call).ok()) {
+      const api::TracePart part = hooks_.trace(*trace);
+      door_->Reply(call.address, part);
+      if (!part.crash.empty()) {
+        until = std::min(until, std::max(began + kOnePoll, system::MonotonicNow()) + kTimeToSend);
+      }
+    }
+    return kAnswerBytes;
+  };
+  while (!is_over()) {
+    for (auto call = door_->Next(); call && !is_over(); call = door_->Next()) {
+      door_->Owe(*std::move(call));
+    }
+    door_->Pay(serve, is_over);
+    net::WaitFor(std::array<net::Port*, 1>{door_}, /*timeout_ms=*/10, {});
   }
 }
 
@@ -418,6 +467,11 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
       return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)
     }
     part.blocks = std::move(blocks).value();
+  }
+  for (const BlockPtr& block : part.blocks) {
+    if (call.with_unchanged && ChangedNoKey(*block, machine())) {
+      part.unchanged.push_back(block->slot());
+    }
   }
   return part;
 }

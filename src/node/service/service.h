@@ -47,6 +47,9 @@ class Service {
   /// Handles only calls about the node itself: Hello, status and faults. Keeps all others until the
   /// next TakeCalls.
   void TakeCallsWhilePaused(int most);
+  /// Answers calls for the trace and drops all others, until the watchers have had time to fetch the last
+  /// events. It takes at most a second. Requires: the process is killed next.
+  void DeliverLastTrace();
   /// At the end of a turn: answers calls from durable data, as far as time and room for replies
   /// allow, and sends all replies.
   void AnswerQuestions();
