@@ -30,6 +30,7 @@ struct FileArgument {
 constexpr FileArgument kFileArguments[] = {
     {"", "--config", {FileKind::kClusterFile}},
     {"verify", "PATH", {FileKind::kDataDirectory, FileKind::kBackup, FileKind::kProof}},
+    {"inspect", "DIR", {FileKind::kDataDirectory}},
     {"recover", "DIR", {FileKind::kDataDirectory}},
     {"backup", "--after", {FileKind::kBackup}},
     {"backup verify", "FILE", {FileKind::kBackup}},

@@ -26,6 +26,7 @@
 #include "cli/file_kind.h"
 #include "cli/help/help.h"
 #include "cli/invocation.h"
+#include "cli/inspect_command.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
@@ -220,6 +221,7 @@ int main(int argc, char** argv) {
   cairn::cli::AddKeys(&app, &global, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddVerify(&app, &global, &exit_code, cairn::cli::RealStreams());
+  cairn::cli::AddInspect(&app, &exit_code, cairn::cli::RealStreams());
   AddRecover(&app, &recover, &exit_code);
   cairn::cli::AddHelp(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());

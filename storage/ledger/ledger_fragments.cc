@@ -194,9 +194,9 @@ void LedgerFragments::AddHead(std::string_view bytes) {
 Status LedgerFragments::CheckKnown() const {
   return foreign_version_.ok()
              ? Status::Ok()
-             : Status::Usage(
-                   "the ledger " + path_ + " is not usable: " + foreign_version_.message() +
-                   ". Start the program that wrote it, or name another directory with --data.");
+             : Status::Usage("the ledger " + path_ +
+                             " is not usable: " + foreign_version_.message() +
+                             ". Start the program that wrote it, or name another directory.");
 }
 
 void LedgerFragments::AddTable(const std::string& path) {

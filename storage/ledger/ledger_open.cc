@@ -140,7 +140,7 @@ Status Ledger::Impl::LoadHead(bool* found) {
     return {decoded.status().code(),
             "the ledger " + path + " is not usable: " + decoded.status().message() +
                 (decoded.status().code() == Code::kUsage
-                     ? ". Start the program that wrote it, or name another directory with --data."
+                     ? ". Start the program that wrote it, or name another directory."
                      : ".")};
   }
   record = decoded.value();
@@ -337,14 +337,16 @@ Status Ledger::Impl::JudgeWithoutTornTails(const BlockPtr& genesis, const Option
     return found.ok() ? status : found.status();
   }
   tails = std::move(found).value();
-  for (const TornTail& tail : tails) {
-    torn.push_back("the last " + std::to_string(tail.end.size()) + " bytes of " + path + "/" +
-                   tail.name +
-                   " are the remains of an unacknowledged write that a power loss interrupted; "
-                   "they are ignored, and the next start moves them away");
-  }
   db.reset();
-  return Judge(genesis, options);
+  status = Judge(genesis, options);
+  if (guarded && IsBehind({record.commits, record.head}, *guarded)) {
+    return status;  // The write was synced, so it has rotted and is not torn.
+  }
+  for (const TornTail& tail : tails) {
+    torn.push_back(DescribeTornTail(path + "/" + tail.name, tail) +
+                   "; they are ignored, and the next start moves them away");
+  }
+  return status;
 }
 
 Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const BlockPtr& genesis,

@@ -298,6 +298,14 @@ Status State::Flush() {
   return status.ok() ? Status::Ok() : StateFailure("write", impl_->path, status, *impl_->refusals);
 }
 
+Status State::VerifyRow(std::string_view key) const {
+  std::string value;
+  const rocksdb::Status status = impl_->db->Get({}, ToSlice(key), &value);
+  return status.ok() || status.IsNotFound()
+             ? Status::Ok()
+             : StateFailure("read", impl_->path, status, *impl_->refusals);
+}
+
 Status State::VerifyFiles(const std::function<bool(std::size_t bytes)>& goes_on) const {
   if (const std::optional<TableFailure> failure = CheckLiveTables(
           impl_->db.get(), impl_->options.env, TableCheck::kAllBlocks, [] { return true; })) {

@@ -114,6 +114,8 @@ class State final : public kv::Table {
   /// half applied, the active overlay is left out, and the next start replays its blocks.
   Status Flush();
 
+  /// Returns the error with which a Get of this key would end the process, if any.
+  [[nodiscard]] Status VerifyRow(std::string_view key) const;
   /// Reads every file and compares all checksums. May be called on any thread, concurrently with
   /// all other calls, as long as the state exists. Integrity if anything is damaged.
   /// `goes_on` is called now and then with the bytes that were read since the last call, and may wait;

@@ -1,0 +1,13 @@
+#pragma once
+// `cairn inspect DIR` prints the ballots and the newest blocks on a stopped node's disk.
+
+#include <CLI/CLI.hpp>
+
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+/// `exit_code` must stay valid until the parsing ends.
+void AddInspect(CLI::App* app, int* exit_code, const Streams& streams);
+
+}  // namespace cairn::cli
