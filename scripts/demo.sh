@@ -91,14 +91,14 @@ show_command() {
 }
 
 # show_log NODE PATTERN: waits for a matching line that the node has logged after byte $log_offset,
-# and prints it without its time and hash.
+# and prints it from the match on.
 show_log() {
   local line deadline=$((SECONDS + 60))
-  until line=$(tail -c "+$((log_offset + 1))" "$folder/dev.log" | grep -oE "node $1 info .*($2).*"); do
+  until line=$(tail -c "+$((log_offset + 1))" "$folder/dev.log" | grep -oP "node $1 info \K$2.*"); do
     ((SECONDS < deadline)) || broken "node $1 has logged no line that matches \"$2\"."
     sleep 0.1
   done
-  sed -E 's/ \([0-9a-f]+\)//; s/^/    /' <<<"$line"
+  detail "$line"
 }
 
 # ports taken: reads a cluster file from standard input, and prints its first port that is in use.
@@ -173,15 +173,19 @@ show_command fault failProcess "$dead"
 leader=$(await --new-leader "$dead" --down "$dead")
 detail "the others elected node $leader"
 
+say "The dead node's directory still has its promise and its blocks. Each block names the hash of the block before."
+show_command inspect "$folder/node$dead"
+
 say "Four of five nodes go on: twenty more writes, which node $dead misses."
 write 21 40 "$leader"
 
-say "Node $dead restarts. It replays the chain in $folder/node$dead, and catches up from its peers. Its log shows both:"
+say "Node $dead restarts. It replays the chain in $folder/node$dead, and catches up from its peers. Its log shows each step:"
 log_offset=$(wc -c <"$folder/dev.log")
 show dev start "$dead"
 await --same-tip
-show_log "$dead" "replayed in"
-show_log "$dead" "has fetched them|has caught up"
+for part in 1 2 3 4; do
+  show_log "$dead" "recovery $part/4"
+done
 value=$("$cairn" get demo/40 --stale --node "$dead") || broken "node $dead does not have demo/40."
 detail "read from node $dead alone: demo/40 = $value"
 
@@ -215,6 +219,7 @@ if [[ -n $stay ]]; then
   detail "build/cairn chain --from 1 --to 3"
   detail "build/cairn client 1       # a console: help lists its commands"
   detail "build/cairn fault failProcess $leader"
+  detail "build/cairn inspect $folder/node$leader"
   detail "build/cairn dev start $leader"
   detail "build/cairn dev logs $leader"
   detail "build/cairn dev status     # the addresses of the page and of etcd's API"

@@ -58,9 +58,12 @@ class Demo(_CloneTest):
     def check_recovery(self, output, folder):
         self.assertRegex(
             output,
-            rf"fault failProcess (\d)\n(?s:.*) {folder}/node\1,.*\n"
-            r" +node \1 info \d+ blocks verified, [1-9]\d* replayed .*\n"
-            r" +node \1 info (was|has caught up:) \d+ blocks (?s:.*)all 42 acknowledged keys")
+            rf"fault failProcess (\d)\n(?s:.*) inspect {folder}/node\1\n.*\n"
+            r' +promised ballot (\S+) (?s:.*)put "demo/20"(?s:.*) replays ([1-9]\d*) blocks(?s:.*)'
+            r" +recovery 1/4: RocksDB held promised ballot \2,.*\n"
+            r" +recovery 2/4: replayed \3 blocks.*\n"
+            r" +recovery 3/4: missed \d+ decisions .* sent by node.*\n"
+            r" +recovery 4/4: is voting again(?s:.*)all 42 acknowledged keys")
         self.assertEqual(len(list((self.clone / folder).glob("node?/ledger"))), 5)
 
     def test_the_demo_shows_replay_and_catch_up(self):

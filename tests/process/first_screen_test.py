@@ -15,13 +15,13 @@ SCREEN = (ROOT / "README.md").read_text("utf-8").split("\n![")[0]
 LOG_LINE = re.compile(r"(?m)^\S+ node \d (info|warning) .*\n")
 # Each pair is text that differs between runs, and its replacement.
 VARIES = (
-    # A node that needs more than one step to catch up logs this form.
-    (r"has caught up: (\d+ blocks?)( from .*) in .*;", r"was \1 behind and has fetched them\2;"),
-    (r"from nodes [\d, and]+", "from node 1"),
+    # A test types so fast that the node may crash before it has stored the last decision.
+    (r"; what it had accepted in .* is decided", ""),
+    (r"\(slot \d+\)", "(slots 1 to 1)"),
+    (r"by nodes [\d, and]+", "by node 1"),
     (r"\b[0-9a-f]{64}\b|\b[0-9a-f]{8}…", "HASH"),
-    (r"\b0 replayed", "nothing replayed"),
     (r"\d+", "N"),
-    (r"N block\b", "N blocks"),
+    (r"N (block|key)\b", r"N \1s"),
 )
 
 
