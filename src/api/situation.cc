@@ -16,6 +16,13 @@ std::string AndFull(const Situation& situation) {
 }
 
 std::string DescribeForming(const Situation& situation) {
+  // A member whose directory was deleted can't tell its start from a first one.
+  if (situation.connected < QuorumOf(situation.nodes)) {
+    return "node " + std::to_string(situation.node) +
+           " has no blocks, and hears too few nodes to know whether the cluster exists; forming a "
+           "new one needs all nodes; it waits for " +
+           Names(situation.missing) + AndFull(situation);
+  }
   return "the cluster is forming: at the first start all nodes must be up once; " +
          (situation.missing.empty() ? std::string("all are up")
                                     : "it waits for " + Names(situation.missing)) +
@@ -36,6 +43,21 @@ std::string DescribeNotHeeded(const std::string& node) {
          "over as soon as the directory that replaced it is silent. Otherwise stop it, move its "
          "data directory away, and start it with the one that the chain knows, or with an empty "
          "one";
+}
+
+std::string DescribeReplaced(const Situation& situation) {
+  const std::string replaced =
+      "node " + std::to_string(situation.node) +
+      " is not the one that the chain knows (its data directory was replaced)";
+  const std::size_t voters = situation.connected - situation.forgetful.size() - 1;
+  if (situation.other != 0 || voters >= QuorumOf(situation.nodes)) {
+    return replaced + ": it learns, without a vote, until a leader readmits it" +
+           AndFull(situation);
+  }
+  return "no majority: " + replaced + ", and stays without a vote unless it hears " +
+         std::to_string(QuorumOf(situation.nodes)) + " nodes that have kept their data; it hears " +
+         std::to_string(voters) +
+         ". Start any node that is down. If too few have kept their data, see `cairn help recover`";
 }
 
 std::string DescribeMajorityForgot(const Situation& situation) {
@@ -105,9 +127,9 @@ std::string Describe(const Situation& situation) {
              " than there is in its data directory: it asks again, and does not vote until that is "
              "settled";
     case Kind::kReplaced:
-      return node +
-             " is not the one that the chain knows (its data directory was replaced): it learns, "
-             "without a vote, until a leader readmits it" +
+      return DescribeReplaced(situation);
+    case Kind::kEmpty:
+      return node + " has no blocks, but the cluster exists: it learns the chain from its peers" +
              AndFull(situation);
     case Kind::kBlockOneOpen:
       return node +

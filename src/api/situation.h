@@ -35,8 +35,9 @@ struct Situation {
     kNotHeeded,         ///< A peer says that the chain has replaced it for good.
     kDoubted,           ///< `other` remembers more of it than it does itself (R7).
     kReplaced,          ///< The chain names another incarnation of it.
+    kEmpty,             ///< It has no blocks, and a peer has decided ones.
     kBlockOneOpen,      ///< It has block 1 and does not know whether it is decided.
-    kForming,           ///< There is no block 1 yet.
+    kForming,           ///< Neither it nor a peer that it hears has a decided block.
     kNoMajority,        ///< Too few nodes are connected.
     kMajorityForgot,    ///< Too few of the connected nodes still know the chain.
     kNoBallotLeft,      ///< It promised the last ballot that there can be.

@@ -40,6 +40,7 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
   } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
     report->reason = answer->message;
     report->refused = IsLasting(RefusalOf(*answer)) ? answer->code : Code::kOk;
+    report->is_starting = answer->code == Code::kUnavailable;
   }
 }
 

@@ -27,6 +27,8 @@ struct NodeReport {
   std::string reason;  ///< Why there is no report.
   /// Not kOk: another node than the intended one answers there, or the node refuses this client.
   Code refused = Code::kOk;
+  /// The node answers, but has no status yet: it repairs its disk, or waits to join.
+  bool is_starting = false;
 };
 
 /// What a range was, beside its entries.

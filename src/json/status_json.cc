@@ -8,10 +8,6 @@
 namespace cairn::json {
 namespace {
 
-text::Json BallotJson(const Ballot& ballot) {
-  return ballot.IsNone() ? text::Json(nullptr) : text::Json(ballot.ToString());
-}
-
 text::Json LiveTableJson(const api::MembersStatus& status) {
   const Members& table = status.table;
   const FormerMember* const leaving = table.Leaving();
@@ -66,6 +62,10 @@ void AddMembership(const api::StatusReport& report, text::Json* node) {
 }
 
 }  // namespace
+
+text::Json BallotJson(const Ballot& ballot) {
+  return ballot.IsNone() ? text::Json(nullptr) : text::Json(ballot.ToString());
+}
 
 text::Json PolicyJson(const RetentionPolicy* policy) {
   text::Json json = {{"retain", nullptr}, {"retain_seconds", nullptr}, {"drop_hashes", nullptr}};

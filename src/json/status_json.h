@@ -6,6 +6,9 @@
 
 namespace cairn::json {
 
+/// Returns "round.node", or null for no ballot.
+[[nodiscard]] text::Json BallotJson(const Ballot& ballot);
+
 /// Fields: retain retain_seconds drop_hashes. Without a policy they are null.
 [[nodiscard]] text::Json PolicyJson(const RetentionPolicy* policy);
 

@@ -19,6 +19,17 @@
 
 namespace cairn::node {
 
+/// What a start found and did, for reports.
+struct StartRecord {
+  replica::LedgerHead head = {};  ///< Before any transfer, like `base`.
+  Slot base = 0;
+  std::set<NodeId> repaired_by = {};  ///< The peers that sent data which the replay needed.
+  Slot saved_state = 0;               ///< The slot of the state before the replay.
+  bool loaded_checkpoint = false;     ///< That state came from the checkpoint of the base.
+  std::uint64_t keys = 0;  ///< After the replay; a lower bound unless `counted_all_keys`.
+  bool counted_all_keys = false;
+};
+
 /// What a node has on its disk, open.
 struct DurableState {
   storage::DataDirectory directory;
@@ -42,6 +53,7 @@ struct DurableState {
   bool joins = false;  ///< This start has found the cluster by its key (start/join.h).
   /// What this start has found damaged or missing (door::StartFacts::repaired).
   std::set<std::string> repaired = {};
+  StartRecord start = {};
 };
 
 /// If this node was a member of a formed cluster and no longer has a chain: a sentence that says

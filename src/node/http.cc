@@ -73,7 +73,13 @@ door::StartFacts StartFactsOf(const DurableState& memory) {
           .incarnation = memory.directory.identity().incarnation,
           .tip = memory.ledger->head().tip,
           .lost_chain = !WordsOfALostMember(memory).empty(),
-          .repaired = memory.repaired};
+          .repaired = memory.repaired,
+          .promised = memory.recovered.head.promised,
+          .accepted = memory.recovered.head.accepted,
+          .decided = memory.recovered.head.decided,
+          .saved_state = memory.start.saved_state,
+          .replayed = memory.recovered.head.decided - memory.start.saved_state,
+          .keys = memory.start.counted_all_keys ? std::optional(memory.start.keys) : std::nullopt};
 }
 
 }  // namespace

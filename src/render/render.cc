@@ -214,10 +214,11 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
                     text::CountText(status.goal) + " blocks");
   }
   if (status.lost > 0) {
-    notes.push_back(status.lost == 1
-                        ? "1 decided block is lost on its disk and being fetched again"
-                        : text::CountText(status.lost) +
-                              " decided blocks are lost on its disk and being fetched again");
+    notes.push_back(
+        status.lost == 1
+            ? "1 decided block is lost on its disk and being fetched again"
+            : text::CountText(status.lost) +
+                  " decided blocks are lost on its disk or unverified, and being repaired");
   }
   if (status.lost_parts > 0) {
     notes.push_back(

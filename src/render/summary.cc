@@ -18,6 +18,11 @@ const ReplicaStatus* Find(const std::vector<client::NodeReport>& reports, NodeId
   return report == nullptr ? nullptr : &report->replica;
 }
 
+bool IsStarting(const std::vector<client::NodeReport>& reports, NodeId node) {
+  const auto found = std::ranges::find(reports, node, &client::NodeReport::node);
+  return found != reports.end() && found->is_starting;
+}
+
 /// The leader's own report counts more than what a follower still believes.
 NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   const ReplicaStatus* best = nullptr;
@@ -50,7 +55,7 @@ struct Attendance {
       }
       const ReplicaStatus* const found = Find(reports, member.id);
       if (found == nullptr) {
-        silent.push_back(member.id);
+        (IsStarting(reports, member.id) ? starting : silent).push_back(member.id);
         continue;
       }
       const ReplicaStatus& status = *found;
@@ -59,6 +64,7 @@ struct Attendance {
         without_vote.push_back(member.id);
       }
       forming = forming || status.role == "forming";
+      has_chain = has_chain || status.decided > 0;
       // A learner can't say why there is no leader.
       if (newest == nullptr || Rank(*newest) < Rank(status)) {
         newest = &status;
@@ -77,11 +83,13 @@ struct Attendance {
   std::size_t total;
   bool all_vote;
   std::vector<NodeId> silent;
+  std::vector<NodeId> starting;  // those that answer without a status
   std::vector<NodeId> learners;  // those that have lost their vote
   std::vector<NodeId> voters;
   std::vector<NodeId> without_vote;  // the learners, and those that have no block yet
   const ReplicaStatus* newest = nullptr;
   bool forming = false;
+  bool has_chain = false;  // some node has a decided block
 };
 
 /// For the case that so many nodes have forgotten the chain that the others are no majority (R7).
@@ -94,7 +102,7 @@ std::string TooManyForgot(const Attendance& there) {
   words += "; " + std::to_string(there.voters.size()) +
            (there.voters.size() == 1 ? " other answers, " : " others answer, ") +
            std::to_string(quorum) + (quorum == 1 ? " is needed" : " are needed");
-  if (there.voters.size() + there.silent.size() < quorum) {
+  if (there.voters.size() + there.silent.size() + there.starting.size() < quorum) {
     words +=
         ". If none of their older directories can be found, an operator must step in: "
         "stop all nodes and run `cairn recover` on the directories of " +
@@ -127,7 +135,9 @@ std::string WithoutVoteText(const std::vector<client::NodeReport>& reports, cons
     if (!member.votes()) {
       words += "; node " + std::to_string(member.id) +
                (member.role == MemberRole::kJoining ? " is joining" : " is a learner") +
-               (Find(reports, member.id) == nullptr ? " and does not answer" : "");
+               (Find(reports, member.id) == nullptr && !IsStarting(reports, member.id)
+                    ? " and does not answer"
+                    : "");
     }
   }
   return words;
@@ -140,11 +150,15 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   std::string words;
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
-  } else if (there.forming && there.newest->tip == 0) {
-    words = "the cluster is forming, which needs all of its nodes to be up: " + there.Count();
-  } else if (there.answering() < quorum) {
-    words = "no majority: " + there.Count() + "; " + std::to_string(quorum) +
-            (quorum == 1 ? " is needed" : " are needed");
+  } else if (there.forming && there.newest->tip == 0 && !there.has_chain) {
+    words = (there.voters.size() < quorum ? "no blocks found; if the cluster is forming, it"
+                                          : "the cluster is forming, which") +
+            (" needs all of its nodes to be up: " + there.Count());
+  } else if (const std::size_t started = there.answering() - there.starting.size();
+             started < quorum) {
+    words = "no majority: " + there.Count() +
+            (there.starting.empty() ? "" : ", of which " + std::to_string(started) + " can serve") +
+            "; " + std::to_string(quorum) + (quorum == 1 ? " is needed" : " are needed");
   } else if (there.voters.size() < quorum) {
     words = TooManyForgot(there);
   } else {
@@ -155,6 +169,9 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   }
   if (!there.silent.empty() && there.answering() > 0) {
     words += "; no answer from " + text::NodesText(there.silent);
+  }
+  if (!there.starting.empty()) {
+    words += "; still starting: " + text::NodesText(there.starting);
   }
   if (const std::vector<NodeId> old = NotHeeded(reports); !old.empty()) {
     words += "; from an old cluster or disk, and ignored by the others: " + text::NodesText(old);

@@ -61,6 +61,7 @@ api::Situation Replica::Assess() const {
                : doubter != 0                                      ? Kind::kDoubted
                : own->votes() && !IsVoter()                        ? Kind::kReplaced
                : !core_.Formed() && core_.log().tip() > 0          ? Kind::kBlockOneOpen
+               : core_.BesideACluster()                            ? Kind::kEmpty
                : !core_.Formed()                                   ? Kind::kForming
                : there.connected < quorum                          ? Kind::kNoMajority
                : there.connected - there.forgetful.size() < quorum ? Kind::kMajorityForgot

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "render/colours.h"
+#include "server/emphasis.h"
 #include "server/json_log.h"
 #include "server/patient_writer.h"
 
@@ -57,7 +58,8 @@ using StandardError = spdlog::sinks::ansicolor_stderr_sink<spdlog::details::cons
 
 class Sink : public StandardError {
  public:
-  explicit Sink(NodeId id) : StandardError(spdlog::color_mode::automatic) {
+  Sink(NodeId id, bool is_json)
+      : StandardError(spdlog::color_mode::automatic), emphasizes_(!is_json && should_color()) {
     set_color(spdlog::level::trace, ColourOf(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
@@ -86,7 +88,13 @@ class Sink : public StandardError {
 
  private:
   void Write(const spdlog::details::log_msg& message) {
-    const auto write = [&] { StandardError::log(message); };
+    spdlog::details::log_msg shown = message;
+    const std::string_view text(message.payload.data(), message.payload.size());
+    std::string styled(emphasizes_ && message.level == spdlog::level::info ? EmphasisOf(text) : "");
+    if (!styled.empty()) {
+      shown.payload = styled.append(text).append(kNoColour);
+    }
+    const auto write = [&] { StandardError::log(shown); };
     if (terminal::LineEditor* editor = beside.load()) {
       editor->Beside(write);
       if (message.level != spdlog::level::trace) {
@@ -98,6 +106,7 @@ class Sink : public StandardError {
     }
   }
 
+  const bool emphasizes_;
   PatientWriter* patient_ = nullptr;  // null: the log is a file, which never blocks
 };
 
@@ -131,8 +140,8 @@ bool OpenAgain(int fd, const std::string& path) {
 }  // namespace
 
 void BeginLog(NodeId id, const LogStyle& style) {
-  auto logger =
-      std::make_shared<spdlog::logger>("node " + std::to_string(id), std::make_shared<Sink>(id));
+  auto logger = std::make_shared<spdlog::logger>("node " + std::to_string(id),
+                                                 std::make_shared<Sink>(id, style.json));
   if (style.json) {
     logger->set_formatter(std::make_unique<JsonFormatter>(id, &state));
   } else {

@@ -8,6 +8,7 @@
 
 #include "chain/block_format.h"
 #include "common/return_if_error.h"
+#include "kv/range.h"
 #include "replica/transfer/startup_transfer.h"
 #include "start/migration.h"
 #include "start/needs.h"
@@ -27,6 +28,8 @@ namespace {
 using storage::DamagedPart;
 
 constexpr Micros kLoadProgressEvery = 2 * kSecond;
+/// The store has no running total of its keys, and a report must not delay the start.
+constexpr Micros kKeyCountTime = 10'000;
 /// The older release needs only the present values, so going back to it is safer than the usual advice for
 /// data that no node has.
 constexpr char kMigrationAdvice[] =
@@ -88,6 +91,7 @@ class Start {
       durable_.repaired.insert("ledger");
     }
     durable_.ledger = std::move(opened).value().ledger;
+    durable_.start = {.head = ledger().head(), .base = ledger().base()};
     if (!ledger().holes().empty()) {
       durable_.repaired.insert("blocks");
     }
@@ -159,6 +163,7 @@ class Start {
             return Status::Ok();
           }
           is_loaded = true;
+          durable_.start.loaded_checkpoint = true;
           continue;
         }
         // The replica also needs the last decided block in memory.
@@ -272,8 +277,8 @@ class Start {
     const bool has_members = durable_.state && kv::CheckFormat(*durable_.state).ok();
     const Members members =
         has_members ? kv::MembersIn(*durable_.state).value_or(Members{}) : Members{};
-    Status status =
-        RunTransfer(missing, cluster_, members, durable_.directory, &ledger(), talk_.say);
+    Status status = RunTransfer(missing, cluster_, members, durable_.directory, &ledger(),
+                                talk_.say, &durable_.start.repaired_by);
     if (status.code() == Code::kNotFound) {
       durable_.ledger.reset();
       CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
@@ -304,6 +309,8 @@ class Start {
     const ReplayOf of{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
                       durable_.machine.get()};
     CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(Replay(of, &durable_.recovered, talk_.progress)));
+    durable_.start.saved_state = applied;
+    CountKeys();
     RestoreEra();
     CAIRN_RETURN_IF_ERROR(OpenHistory());
     const replica::LedgerHead& head = durable_.recovered.head;
@@ -313,6 +320,17 @@ class Start {
                     static_cast<double>(system::MonotonicNow() - began) / kSecond, head.tip,
                     durable_.recovered.blocks.back()->hash.Hex(), head.decided));
     return Status::Ok();
+  }
+
+  void CountKeys() {
+    api::RangeCall range{.from = {}, .count_only = true, .counts_rest = true};
+    const Micros until = system::MonotonicNow() + kKeyCountTime;
+    do {
+      api::RangePart part = kv::ReadRange(*durable_.machine, range);
+      durable_.start.keys += part.count;
+      range.from = std::move(part.next);
+    } while (!range.from.empty() && system::MonotonicNow() < until);
+    durable_.start.counted_all_keys = range.from.empty();
   }
 
   /// Tells the replica of the ledger's holes, and of all checkpoint files.

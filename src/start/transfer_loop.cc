@@ -47,8 +47,9 @@ replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members&
 class TransferLoop {
  public:
   TransferLoop(const Missing& missing, const storage::DataDirectory& directory,
-               storage::Ledger* ledger, const std::function<void(const std::string&)>& warn)
-      : missing_(missing), directory_(directory), ledger_(ledger), warn_(warn) {}
+               storage::Ledger* ledger, const std::function<void(const std::string&)>& warn,
+               std::set<NodeId>* senders)
+      : missing_(missing), directory_(directory), ledger_(ledger), warn_(warn), senders_(senders) {}
 
   Status Run(const config::Cluster& cluster, const Members& members) {
     Status opened = OpenBaseFile();
@@ -141,7 +142,12 @@ class TransferLoop {
         break;
       }
       transfer_->Step(*message, system::MonotonicNow());
-      CAIRN_RETURN_IF_ERROR(CarryOut(transfer_->TakeEffects()));
+      replica::Effects effects = transfer_->TakeEffects();
+      if (!effects.write.repaired.empty() ||
+          (!effects.file.empty() && std::holds_alternative<replica::Part>(message->message))) {
+        senders_->insert(message->from);
+      }
+      CAIRN_RETURN_IF_ERROR(CarryOut(std::move(effects)));
     }
     while (const auto call = door_->Next()) {
       door_->Reply(
@@ -249,7 +255,8 @@ class TransferLoop {
              "restore a backup";
     }
     return fmt::format(
-        "slots {} to {} of {} are lost, and there is no other node that could have them: "
+        "slots {} to {} of {} are lost or can't be verified, and there is no other node that "
+        "could have them: "
         "restore a copy of {} if there is one, or try `cairn recover` on this one",
         ledger_->holes().front().first, ledger_->holes().back().last, directory_.Sub("ledger"),
         directory_.path());
@@ -271,17 +278,18 @@ class TransferLoop {
              missing_.advice;
     }
     return fmt::format(
-        "{} blocks of {} are lost and needed for the state: they are fetched from the other nodes; "
+        "the blocks of {} that are lost and needed for the state are fetched from the other nodes; "
         "until then this node neither votes nor serves. If that takes long, check that they are "
         "running, and what their logs say about this node. If no node has them, stop all nodes and "
         "run `cairn recover`{}",
-        transfer_->repair().missing(), directory_.Sub("ledger"), missing_.advice);
+        directory_.Sub("ledger"), missing_.advice);
   }
 
   const Missing& missing_;
   const storage::DataDirectory& directory_;
   storage::Ledger* ledger_;
   const std::function<void(const std::string&)>& warn_;
+  std::set<NodeId>* senders_;
   std::shared_ptr<storage::CheckpointFile> file_;  // of the base; null if it can't be opened
   std::string base_problem_;
   storage::CheckpointStore store_{directory_.path()};
@@ -294,12 +302,12 @@ class TransferLoop {
 
 Status RunTransfer(const Missing& missing, const config::Cluster& cluster, const Members& members,
                    const storage::DataDirectory& directory, storage::Ledger* ledger,
-                   const std::function<void(const std::string&)>& warn) {
+                   const std::function<void(const std::string&)>& warn, std::set<NodeId>* senders) {
   CAIRN_CHECK(missing.blocks_from
                   ? replica::StartupTransfer::LacksBlocks(ledger->holes(), missing.blocks_from)
                   : ledger->base() != 0,
               "the ledger has lost these blocks, or has a base");
-  return TransferLoop(missing, directory, ledger, warn).Run(cluster, members);
+  return TransferLoop(missing, directory, ledger, warn, senders).Run(cluster, members);
 }
 
 }  // namespace cairn::start

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "config/cluster.h"
@@ -22,10 +23,12 @@ struct Missing {
 
 /// Returns when the ledger has what was missing, or a later base. The peers are the nodes of the cluster file
 /// and of `members`, which may be old or empty. Returns kNotFound if the node must give up its incarnation,
-/// and kIntegrity if no node can help. Other errors come from the sockets or the disk.
+/// and kIntegrity if no node can help. Other errors come from the sockets or the disk. Adds the peers whose
+/// data were stored to `senders`.
 [[nodiscard]] Status RunTransfer(const Missing& missing, const config::Cluster& cluster,
                                  const Members& members, const storage::DataDirectory& directory,
                                  storage::Ledger* ledger,
-                                 const std::function<void(const std::string&)>& warn);
+                                 const std::function<void(const std::string&)>& warn,
+                                 std::set<NodeId>* senders);
 
 }  // namespace cairn::start

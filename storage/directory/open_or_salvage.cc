@@ -38,10 +38,7 @@ Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
     if (Status cut = CutFile(path, tail.sound); !cut.ok()) {
       return cut;
     }
-    say("the last " + std::to_string(tail.end.size()) + " bytes of " + path +
-        " are the remains of an unacknowledged write that a power loss interrupted; they were "
-        "moved to " +
-        kept.value() + ".");
+    say(DescribeTornTail(path, tail) + "; they were moved to " + kept.value() + ".");
   }
   return !tails->empty();
 }
@@ -219,7 +216,7 @@ Status BeginAnew(DataDirectory* directory, Ledger* ledger, const std::string& re
 }
 
 Status Forget(DataDirectory* directory, const std::string& reason, const Say& say,
-              const AtStep& at_step) {
+              const AtStep& at_step, bool makes_ledger) {
   const AtStep step = OrNothing(at_step);
   const Result<std::string> kept =
       KeepInQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
@@ -257,8 +254,10 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
   }
   say(Sentence(reason) +
       " So this node's promises and accepted blocks are unknown, and it does not vote under its "
-      "old identity. It has the new incarnation " +
-      FormatIncarnation(directory->identity().incarnation) +
+      "old identity. It " +
+      (makes_ledger
+           ? "has the new incarnation " + FormatIncarnation(directory->identity().incarnation)
+           : "takes a new incarnation") +
       ", learns the chain from the other nodes, and votes again once a block readmits it" +
       (moved.empty()
            ? "."

@@ -46,8 +46,11 @@ Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& gen
 /// The identity gets its new incarnation first; then ledger, guard and mark are moved away. So a
 /// crash in between leaves a ledger of another incarnation or a guard without a ledger, and both
 /// are judged as forgotten again. Checkpoint files go with the ledger, whose pruned blocks they replace.
+///
+/// A start that finds no ledger takes yet another incarnation, so the message names the new one only if
+/// the caller `makes_ledger` itself.
 Status Forget(DataDirectory* directory, const std::string& reason, const Say& say,
-              const AtStep& at_step = {});
+              const AtStep& at_step = {}, bool makes_ledger = true);
 
 /// For a sound ledger that holds less than the other nodes remember of this node: an old copy was
 /// put in its place. Gives the node a new incarnation (R7), durably. The blocks stay readable where

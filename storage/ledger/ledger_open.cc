@@ -7,6 +7,7 @@
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/ledger/ledger_impl.h"
+#include "storage/ledger/mixed_files.h"
 #include "storage/ledger/preallocated_log.h"
 
 namespace cairn::storage {
@@ -114,12 +115,18 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   if (!options.read_only) {
     refusals->StopAtWrites("could not open " + path + ": ");
   }
+  // Every existing ledger is first opened read-only.
+  LogOrderCheck order(directory, guarded);
+  chosen.wal_filter = options.read_only ? &order : nullptr;
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status status = options.read_only
                                      ? rocksdb::DB::OpenForReadOnly(chosen, path, &opened)
                                      : rocksdb::DB::Open(chosen, path, &opened);
   db.reset(opened);
   refusals->StopAtWrites({});
+  if (!order.status().ok()) {
+    return order.status();
+  }
   return status.ok() && !refusals->first() ? Status::Ok()
                                            : OpenFailure(path, status, *refusals, {});
 }
@@ -359,7 +366,8 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   impl->on_reclaim_failure = options.on_reclaim_failure;
   impl->path = impl->directory + "/ledger";
   impl->guard_path = impl->directory + "/guard";
-  Status status = impl->OpenGuard(options.read_only);
+  Status status = CheckNotMixed(impl->directory);
+  status = status.ok() ? impl->OpenGuard(options.read_only) : status;
   if (!status.ok()) {
     return status;
   }

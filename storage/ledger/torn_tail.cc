@@ -70,6 +70,12 @@ class Beginning final : public rocksdb::FSSequentialFileOwnerWrapper {
 
 }  // namespace
 
+std::string DescribeTornTail(const std::string& path, const TornTail& tail) {
+  return "the last " + std::to_string(tail.end.size()) + " bytes of " + path +
+         " are the remains of an unacknowledged write that a crash or a power loss interrupted, or "
+         "are damaged; nothing shows that they were synced";
+}
+
 Result<std::vector<TornTail>> FindTornTails(const std::string& ledger) {
   const Result<std::vector<std::string>> files = WrittenLast(ledger);
   if (!files.ok()) {

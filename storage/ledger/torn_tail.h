@@ -20,6 +20,9 @@ struct TornTail {
   std::string end;        ///< The remaining bytes.
 };
 
+/// Describes the torn end of the file at `path`. Its bytes can't show whether a crash or rot has torn it.
+std::string DescribeTornTail(const std::string& path, const TornTail& tail);
+
 /// The torn ends in the ledger (the database's directory). A file whose synced data was lost is
 /// not among them. Other if a file can't be read.
 Result<std::vector<TornTail>> FindTornTails(const std::string& ledger);

@@ -185,6 +185,15 @@ TEST_F(ClientTest, SaysUnknownOutcomeWhenATransmissionIsUnanswered) {
   EXPECT_NE(result.message.find("it may still be applied"), std::string::npos);
 }
 
+TEST_F(ClientTest, TellsNodesThatAwaitVotesFromDeadOnes) {
+  fake_.SetAnswers([](const api::CallBody&) { return std::nullopt; });
+  fake_.nodes[2].up = false;
+  const std::string message = client_.Put("k", "v").message;
+  EXPECT_NE(message.find("are connected but did not complete the request; node 2 did not answer"),
+            std::string::npos)
+      << message;
+}
+
 TEST_F(ClientTest, SaysUnknownOutcomeWhenANodeLostTrackOnce) {
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
   int calls = 0;

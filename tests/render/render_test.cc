@@ -185,14 +185,15 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
   const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), busy,
                                                    Silent(3)};
   const std::string text = StatusText(reports, Summarize(reports));
-  EXPECT_NE(text.find("answer from node 3\n"
-                      "cluster version 1\n"
-                      "node 2: catching up: 1,200 of 52,000 blocks\n"
-                      "node 2: 3 decided blocks are lost on its disk and being fetched again\n"
-                      "node 2: its disk is full: it takes no new blocks until there is room again\n"
-                      "node 2: the disk is slow\n"
-                      "node 2: it rains\n"),
-            std::string::npos)
+  EXPECT_NE(
+      text.find("answer from node 3\n"
+                "cluster version 1\n"
+                "node 2: catching up: 1,200 of 52,000 blocks\n"
+                "node 2: 3 decided blocks are lost on its disk or unverified, and being repaired\n"
+                "node 2: its disk is full: it takes no new blocks until there is room again\n"
+                "node 2: the disk is slow\n"
+                "node 2: it rains\n"),
+      std::string::npos)
       << text;
   const text::Json json = StatusJson(reports, Summarize(reports))["nodes"][1];
   EXPECT_EQ(json["goal"], 52'000);

@@ -76,8 +76,8 @@ TEST(SummaryTest, SaysThatTheClusterIsForming) {
   client::NodeReport one = Report(1, "forming", 0, 0, false);
   one.report->replica.ballot = {};
   EXPECT_EQ(Summarize({one, Silent(2)}).words,
-            "the cluster is forming, which needs all of its nodes to be up: 1 of 2 nodes "
-            "answer; no answer from node 2");
+            "no blocks found; if the cluster is forming, it needs all of its nodes to be up: "
+            "1 of 2 nodes answer; no answer from node 2");
 }
 
 TEST(SummaryTest, NamesTheWayOutWhenAMajorityHasForgotten) {
@@ -137,6 +137,12 @@ TEST(SummaryTest, TheClusterIsKnownByItsBlockOneUnlessTwoNodesDisagree) {
   ASSERT_EQ(two.warnings.size(), 1U);
   EXPECT_TRUE(Contains(two.warnings[0], "TWO CLUSTERS: what answers as node 1 "))
       << two.warnings[0];
+}
+
+TEST(SummaryTest, AnEmptyNodeBesideAChainIsNoNewCluster) {
+  const std::string words =
+      Summarize({Report(1, "forming", 0, 0, false), Report(2, "follower", 7, 0, false)}).words;
+  EXPECT_EQ(words.find("forming"), std::string::npos) << words;
 }
 
 }  // namespace

@@ -98,7 +98,8 @@ struct Torn {
       }
     });
     const auto say = [this](const std::string& line) { said += line + "\n"; };
-    Status status = RunTransfer({needed}, cluster, {}, *directory, ledger.get(), say);
+    std::set<NodeId> senders;
+    Status status = RunTransfer({needed}, cluster, {}, *directory, ledger.get(), say, &senders);
     over = true;
     others.join();
     return status;
@@ -121,7 +122,7 @@ TEST(TransferLoopTest, WhatTheReplayNeedsIsFetchedAndOthersAreServedMeanwhile) {
   EXPECT_TRUE(torn.ledger->holes().empty());
   EXPECT_EQ(torn.ledger->Check(0, kNewest, torn.ledger->tip_hash()).blocks, kNewest + 1);
   EXPECT_EQ(peer.served, 2U);
-  EXPECT_TRUE(Contains(torn.said, "3 blocks of ")) << torn.said;
+  EXPECT_TRUE(Contains(torn.said, "are lost and needed for the state")) << torn.said;
   EXPECT_TRUE(Contains(torn.said, "the blocks that were lost are back")) << torn.said;
 }
 

@@ -29,6 +29,7 @@ class Comparison {
       node.node = report.node;
       node.votes = member != nullptr && member->votes();
       node.reachable = report.report.has_value();
+      node.is_starting = report.is_starting;
       node.decided = node.reachable ? report.report->replica.decided : 0;
       node.base = node.reachable ? report.report->replica.base : 0;
       node.problem = node.reachable
@@ -239,10 +240,12 @@ class Comparison {
       }
     }
     if (Answering() < QuorumOf(voters_)) {
-      return Status::Unavailable("no majority to compare: " + std::to_string(Answering()) + " of " +
-                                 std::to_string(voters_) +
-                                 (voters_ == verdict_.nodes.size() ? " nodes" : " voters") +
-                                 " answer, " + std::to_string(QuorumOf(voters_)) + " are needed");
+      return Status::Unavailable(
+          "no majority to compare: " + std::to_string(Answering()) + " of " +
+          std::to_string(voters_) + (voters_ == verdict_.nodes.size() ? " nodes" : " voters") +
+          (std::ranges::any_of(verdict_.nodes, &NodeVerdict::is_starting) ? " can serve, "
+                                                                          : " answer, ") +
+          std::to_string(QuorumOf(voters_)) + " are needed");
     }
     return reference_ != nullptr && reference_->reachable
                ? proofs_
@@ -263,7 +266,7 @@ class Comparison {
 std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
   if (!node.reachable) {
     return node.problem.code() != Code::kUnavailable ? "NOT COMPARED"
-           : node.below_a_base                       ? "not compared: " + node.problem.message()
+           : node.below_a_base || node.is_starting   ? "not compared: " + node.problem.message()
                                                      : "no answer";
   }
   std::string line = "decided up to slot " + text::CountText(node.decided);

@@ -31,6 +31,7 @@ struct NodeVerdict {
   std::optional<Slot> first_difference;  ///< The first slot that differs from the reference.
   std::uint64_t blocks = 0;              ///< Fetched from this node and verified.
   Status problem;                        ///< Why it does not verify, or not answer.
+  bool is_starting = false;              ///< See NodeReport::is_starting.
 };
 
 struct ClusterVerdict {

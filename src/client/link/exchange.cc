@@ -38,9 +38,25 @@ OperationResult Exchange::RunCall(const std::string& name, const api::CallBody& 
     return std::move(item.result);
   }
   const Micros began = deadline_ - options_.timeout;
-  const std::string nodes = silent_.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
-                                            : text::NodesText(silent_) + " did not answer within ";
-  return GiveUp(item, name, nodes + text::SecondsText(Now() - began));
+  return GiveUp(item, name, TimeoutText(Now() - began));
+}
+
+/// Tells dead nodes from running ones that have no result, for example because votes are missing.
+std::string Exchange::TimeoutText(Micros took) const {
+  std::vector<NodeId> running;
+  std::vector<NodeId> dead;
+  for (const NodeId node : silent_) {
+    (reached_.contains(node) && links_->at(node).Connected() ? running : dead).push_back(node);
+  }
+  std::string nodes;
+  if (!running.empty()) {
+    nodes = text::NodesText(running) + (running.size() == 1 ? " is" : " are") +
+            " connected but did not complete the request" + (dead.empty() ? "" : "; ");
+  }
+  nodes += dead.empty() ? "" : text::NodesText(dead) + " did not answer";
+  return (nodes.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
+                        : nodes + " within ") +
+         text::SecondsText(took);
 }
 
 std::vector<OperationResult> Exchange::RunBatch(const std::vector<Operation>& operations,
@@ -130,6 +146,9 @@ void Exchange::Ask(Link& link) {
   }
   if (Over()) {
     return;
+  }
+  if (link.greeted() || !link.refusal().ok()) {
+    reached_.insert(link.node());
   }
   if (link.greeted() && too_old_.contains(link.node())) {
     return PassOldNode(link.node());

@@ -74,6 +74,7 @@ class Exchange {
   void Settle(NodeId node, std::size_t index, OperationResult result);
   [[nodiscard]] OperationResult GiveUp(const Item& item, const std::string& name,
                                        const std::string& why) const;
+  [[nodiscard]] std::string TimeoutText(Micros took) const;
   [[nodiscard]] bool TooLateToSend(const Item& item) const;
   [[nodiscard]] bool WorthAsking() const;
   [[nodiscard]] Link::Take Receiver(Link& link) {
@@ -101,11 +102,12 @@ class Exchange {
   std::size_t unsettled_ = 0;
   std::map<Transmission, std::size_t> transmissions_;  // to items; those without an answer
   Micros deadline_ = 0;
-  Micros pause_ = 0;         // the last pause since a request was settled
-  bool refused_ = false;     // a refusal follows the last settled request
-  bool refuses_ = false;     // the current node has refused a request
-  NodeId hint_ = 0;          // the leader that the current node named
-  std::set<NodeId> silent_;  // nodes that did not answer when last asked
+  Micros pause_ = 0;          // the last pause since a request was settled
+  bool refused_ = false;      // a refusal follows the last settled request
+  bool refuses_ = false;      // the current node has refused a request
+  NodeId hint_ = 0;           // the leader that the current node named
+  std::set<NodeId> silent_;   // nodes that did not answer when last asked
+  std::set<NodeId> reached_;  // nodes that have answered a Hello
 
   // Only for a single call.
   const api::CallBody* call_ = nullptr;

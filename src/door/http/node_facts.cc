@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/roster.h"
+#include "json/status_json.h"
 
 namespace cairn::door {
 namespace {
@@ -45,7 +46,13 @@ text::Json StartJson(const StartFacts& start) {
           {"incarnation", FormatIncarnation(start.incarnation)},
           {"tip", start.tip},
           {"lost_chain", start.lost_chain},
-          {"repaired", start.repaired}};
+          {"repaired", start.repaired},
+          {"promised", json::BallotJson(start.promised)},
+          {"accepted", json::BallotJson(start.accepted)},
+          {"decided", start.decided},
+          {"saved_state", start.saved_state},
+          {"replayed", start.replayed},
+          {"keys", start.keys ? text::Json(*start.keys) : text::Json(nullptr)}};
 }
 
 text::Json LogJson(const LogLine& line) {

@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "common/ballot.h"
 #include "common/members.h"
 #include "common/types.h"
 #include "door/http/guard.h"
@@ -33,6 +35,12 @@ struct StartFacts {
   /// What was damaged or missing: "ledger" (built anew from what could be read), "blocks" (fetched from
   /// other nodes), "checkpoint" (likewise), "state" (rebuilt from the chain).
   std::set<std::string> repaired = {};
+  Ballot promised = {};
+  Ballot accepted = {};
+  Slot decided = 0;
+  Slot saved_state = 0;  ///< The slot of the state onto which blocks were replayed.
+  Slot replayed = 0;     ///< The number of those blocks.
+  std::optional<std::uint64_t> keys = {};  ///< After the replay; empty if counting took too long.
 };
 
 struct HttpFacts {
@@ -63,7 +71,7 @@ struct HttpFacts {
 /// Those of the file, and then those that only the table has.
 [[nodiscard]] std::vector<HttpAddress> AllSites(const HttpFacts& facts);
 
-/// Fields: time incarnation tip lost_chain repaired.
+/// Fields: time incarnation tip lost_chain repaired promised accepted decided saved_state replayed keys.
 [[nodiscard]] text::Json StartJson(const StartFacts& start);
 /// Fields: number time level text.
 [[nodiscard]] text::Json LogJson(const LogLine& line);

@@ -100,8 +100,9 @@ void MemoryWatch::OnWrongState(Slot slot) {
 void MemoryWatch::Wipe() {
   const std::string why = "this node was told to wipe its disk";
   memory_->ledger->FinishCommit();
-  Status wiped = storage::Forget(&memory_->directory, why,
-                                 [](const std::string& line) { spdlog::warn(line); });
+  Status wiped = storage::Forget(
+      &memory_->directory, why, [](const std::string& line) { spdlog::warn(line); }, {},
+      /*makes_ledger=*/false);
   if (wiped.ok()) {
     // If the process dies before this, the next start finds a state that belongs to no chain, and
     // moves it away as well.

@@ -188,7 +188,7 @@ void News::LookAtHoles(const Facts& facts) {
     Tell(
         fmt::format("the {} that its disk had lost {} back, verified by the hashes of the blocks "
                     "above: its ledger is complete again",
-                    Blocks(lost_), lost_ == 1 ? "is" : "are"));
+                    lost_ == 1 ? "block" : "blocks", lost_ == 1 ? "is" : "are"));
   }
   lost_ = lost == 0 ? 0 : std::max(lost, lost_);
 }

@@ -182,7 +182,7 @@ TEST_F(NewsTest, LostBlocksThatAreBackAreALine) {
   EXPECT_EQ(At(2 * kSecond), "");
   status_.lost = 0;
   EXPECT_EQ(At(3 * kSecond),
-            "the 12 blocks that its disk had lost are back, verified by the hashes of the blocks "
+            "the blocks that its disk had lost are back, verified by the hashes of the blocks "
             "above: its ledger is complete again|");
 }
 

@@ -1,0 +1,206 @@
+#include "node/observe/recovery_report.h"
+
+#include <fmt/core.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "text/text.h"
+
+namespace cairn::node {
+namespace {
+
+/// How long the report waits for a leader before it says so, and for the leader's undecided blocks.
+constexpr Micros kRecoveryWait = 2 * kSecond;
+
+/// Names the slots above `after`, up to `last`.
+std::string SlotsAfter(Slot after, Slot last) {
+  return after + 1 == last ? fmt::format("slot {}", last)
+                           : fmt::format("slots {} to {}", after + 1, last);
+}
+
+/// Returns, for example, "no blocks" or "2 blocks (slots 4 to 5)".
+std::string CountedSlots(const char* noun, Slot after, Slot last) {
+  return last <= after ? fmt::format("no {}s", noun)
+                       : fmt::format("{} {}{} ({})", text::CountText(last - after), noun,
+                                     last - after == 1 ? "" : "s", SlotsAfter(after, last));
+}
+
+std::string HeldText(const DurableState& durable) {
+  const StartRecord& start = durable.start;
+  const auto ballot = [](const char* kind, const Ballot& held) {
+    return held.IsNone() ? fmt::format("no {} ballot", kind)
+                         : fmt::format("{} ballot {}", kind, held.ToString());
+  };
+  const Slot decided = std::min(start.head.tip, durable.recovered.head.decided);
+  return fmt::format(
+      "RocksDB held {}, {} and {}{}{}{}", ballot("promised", start.head.promised),
+      ballot("accepted", start.head.accepted), CountedSlots("block", start.base, start.head.tip),
+      start.base == 0 ? "" : fmt::format(" after the checkpoint of slot {}", start.base),
+      decided == 0 ? "" : fmt::format(", decided up to slot {}", decided),
+      durable.repaired.contains("blocks") ? "; not all blocks were readable" : "");
+}
+
+std::string ReplayedText(const DurableState& durable) {
+  const StartRecord& start = durable.start;
+  return fmt::format(
+      "{}replayed {} onto {}, which gives {}{} key{}",
+      start.repaired_by.empty()
+          ? ""
+          : "repaired its disk with data from " + text::NodesText(start.repaired_by) + ", then ",
+      CountedSlots("block", start.saved_state, durable.recovered.head.decided),
+      start.saved_state == 0    ? "an empty state"
+      : start.loaded_checkpoint ? fmt::format("the checkpoint of slot {}", start.saved_state)
+                                : fmt::format("the state saved at slot {}", start.saved_state),
+      start.counted_all_keys ? "" : "at least ", text::CountText(start.keys),
+      start.keys == 1 ? "" : "s");
+}
+
+/// Returns the blocks that the message offers for the end of the receiver's log.
+std::span<const BlockPtr> OfferedBlocks(const replica::Message& message) {
+  if (const auto* const accept = std::get_if<paxos::Accept>(&message)) {
+    return {&accept->block, 1};
+  }
+  if (const auto* const sync = std::get_if<paxos::AcceptSync>(&message)) {
+    return sync->blocks;
+  }
+  if (const auto* const promise = std::get_if<paxos::Promise>(&message)) {
+    return promise->blocks;
+  }
+  const auto* const fetched = std::get_if<paxos::Blocks>(&message);
+  return fetched != nullptr && !fetched->by_hash ? fetched->blocks : std::span<const BlockPtr>();
+}
+
+}  // namespace
+
+RecoveryReport::RecoveryReport(const replica::Replica* replica, const DurableState* durable,
+                               Micros now)
+    : replica_(*replica),
+      durable_(*durable),
+      began_(now),
+      is_restart_(durable->recovered.head.tip > 0 || !durable->recovered.head.promised.IsNone() ||
+                  !WordsOfALostMember(*durable).empty()),
+      kept_(durable->recovered.head.decided) {
+  for (const BlockPtr& block : durable->recovered.blocks) {
+    if (block->slot() > kept_) {
+      undecided_.push_back(block->hash);
+    }
+  }
+}
+
+void RecoveryReport::NoteMessage(const replica::Inbound& inbound) {
+  if (step_ > Step::kMissed) {
+    return;
+  }
+  FollowLog();
+  const std::span<const BlockPtr> blocks = OfferedBlocks(inbound.message);
+  if (blocks.empty() || replica_.refusal() != api::Refusal::kNone) {
+    return;
+  }
+  auto& [first, last] = sent_.try_emplace(inbound.from, blocks.front()->slot(), 0).first->second;
+  first = std::min(first, blocks.front()->slot());
+  last = std::max(last, blocks.back()->slot());
+}
+
+void RecoveryReport::FollowLog() {
+  const paxos::Log& log = replica_.acceptor().log();
+  for (; !undecided_.empty() && kept_ < log.decided(); ++kept_) {
+    // Only a message replaces a block, and the new block is still in memory right after that message.
+    if (kept_ + 1 >= log.first() && !log.Has(kept_ + 1, undecided_.front())) {
+      undecided_.clear();
+      break;
+    }
+    undecided_.pop_front();
+  }
+  const storage::Identity& self = durable_.directory.identity();
+  const Member* const own = log.members().Find(self.node);
+  const bool is_voter = own != nullptr && own->votes();
+  was_learner_ = was_learner_ || !is_voter;
+  is_restart_ = is_restart_ || (is_voter && log.decided() > 0 && !own->VotesAs(self.incarnation));
+}
+
+std::optional<RecoveryReport::Goal> RecoveryReport::FindGoal(const api::ReplicaStatus& status,
+                                                             Micros now) const {
+  if (status.leader == status.node) {
+    return Goal{replica_.leadership().decided, replica_.leadership().tip, now};
+  }
+  const paxos::Heartbeat* const last =
+      status.leader == 0 ? nullptr : replica_.LastOf(status.leader);
+  // A heartbeat that does not echo this process may have been queued since the crash.
+  if (last == nullptr || (last->sent != 0 && (last->echo < began_ || last->echo > now))) {
+    return std::nullopt;
+  }
+  return Goal{last->decided, last->tip, now};
+}
+
+std::string RecoveryReport::MissedText(Slot last) const {
+  std::set<NodeId> senders;
+  for (const auto& [peer, slots] : sent_) {
+    if (slots.first <= last && slots.second > kept_) {
+      senders.insert(peer);
+    }
+  }
+  std::string line = last <= kept_
+                         ? fmt::format("missed no decision after slot {}", kept_)
+                         : "missed " + CountedSlots("decision", kept_, last) +
+                               (senders.empty() ? "" : ", sent by " + text::NodesText(senders));
+  const replica::LedgerHead& held = durable_.recovered.head;
+  if (kept_ > held.decided) {
+    line += "; what it had accepted in " + SlotsAfter(held.decided, kept_) + " is decided";
+  }
+  if (kept_ < held.tip) {
+    line += "; what it had accepted in " + SlotsAfter(kept_, held.tip) +
+            (undecided_.empty() ? " was replaced" : " is not known as decided");
+  }
+  return line;
+}
+
+void RecoveryReport::Poll(const api::ReplicaStatus& status, Micros now) {
+  if (step_ == Step::kDone) {
+    return;
+  }
+  FollowLog();
+  goal_ = goal_ ? goal_ : FindGoal(status, now);
+  const bool has_caught_up =
+      goal_ &&
+      status.decided >= (now - goal_->heard_at < kRecoveryWait ? goal_->tip : goal_->decided);
+  if (!is_restart_) {
+    step_ = has_caught_up ? Step::kDone : step_;
+    return;
+  }
+  if (step_ == Step::kDisk) {
+    spdlog::info("recovery 1/4: {}", HeldText(durable_));
+    spdlog::info("recovery 2/4: {}", ReplayedText(durable_));
+    step_ = Step::kMissed;
+  }
+  if (status.removed != 0) {
+    return;
+  }
+  if (status.installs > status.tip && !std::exchange(logged_install_, true)) {
+    spdlog::info("recovery waits: its peers have pruned what it missed, and send their checkpoint");
+  } else if (!goal_ && status.leader == 0 && now - began_ >= kRecoveryWait &&
+             !std::exchange(logged_wait_, true)) {
+    spdlog::info(
+        "recovery waits: this node hears no leader, so it can't know yet what it has missed");
+  }
+  if (step_ == Step::kMissed && has_caught_up) {
+    spdlog::info("recovery 3/4: {}", MissedText(std::min(status.decided, goal_->tip)));
+    step_ = Step::kVote;
+  }
+  const Member* const own = replica_.members().Find(status.node);
+  const bool is_learner = own != nullptr && own->role == MemberRole::kLearner;
+  if (step_ == Step::kVote && status.leader != 0 && (is_learner || replica_.IsVoter())) {
+    spdlog::info("recovery 4/4: is {}, and {} in ballot {}",
+                 is_learner     ? "a learner without a vote"
+                 : was_learner_ ? "voting"
+                                : "voting again",
+                 status.leader == status.node ? "is the leader"
+                                              : fmt::format("follows node {}", status.leader),
+                 status.ballot.ToString());
+    step_ = Step::kDone;
+  }
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,53 @@
+#pragma once
+// Explains a restart in four log lines: what the disk held, what was replayed, which decisions were missed,
+// and that the node votes again. A node with a new directory logs them only if the chain shows that it had
+// another one before. The report only observes the replica.
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "node/durable_state.h"
+#include "replica/replica.h"
+
+namespace cairn::node {
+
+class RecoveryReport {
+ public:
+  /// The pointers are not owned. `durable` must still have its recovered blocks. All times are the replica's.
+  RecoveryReport(const replica::Replica* replica, const DurableState* durable, Micros now);
+
+  /// Call it after the replica has handled the message.
+  void NoteMessage(const replica::Inbound& inbound);
+  /// Logs the lines that have become true.
+  void Poll(const api::ReplicaStatus& status, Micros now);
+
+ private:
+  enum class Step : std::uint8_t { kDisk, kMissed, kVote, kDone };
+  /// The leader's log when this node first heard from it.
+  struct Goal {
+    Slot decided = 0;
+    Slot tip = 0;
+    Micros heard_at = 0;
+  };
+  void FollowLog();
+  [[nodiscard]] std::optional<Goal> FindGoal(const api::ReplicaStatus& status, Micros now) const;
+  [[nodiscard]] std::string MissedText(Slot last) const;
+
+  const replica::Replica& replica_;
+  const DurableState& durable_;
+  const Micros began_;
+  Step step_ = Step::kDisk;
+  bool is_restart_;
+  bool was_learner_ = false;
+  bool logged_wait_ = false;
+  bool logged_install_ = false;
+  Slot kept_;                   // the blocks on the disk up to this slot are decided
+  std::deque<Hash> undecided_;  // the blocks on the disk after kept_
+  std::optional<Goal> goal_;
+  std::map<NodeId, std::pair<Slot, Slot>> sent_;  // the lowest and highest slot from each peer
+};
+
+}  // namespace cairn::node
