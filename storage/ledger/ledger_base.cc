@@ -24,7 +24,7 @@ Result<BlockPtr> Ledger::Impl::ReadKept(Slot slot) const {
   return block.status().code() == Code::kNotFound ? Compacted(slot) : std::move(block);
 }
 
-void Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& block) const {
+bool Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& block) const {
   const Slot slot = block.slot();
   CAIRN_CHECK(slot > record.lifecycle.base, "a base only rises");
   CAIRN_CHECK(slot <= write.head.decided && write.head.decided <= write.head.tip,
@@ -37,8 +37,9 @@ void Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& 
     const Result<BlockPtr> read = ReadBlock(at);
     return read.ok() ? read.value() : nullptr;
   };
+  BlockPtr own;
   if (slot <= record.head.decided) {
-    const BlockPtr own = stored(slot);
+    own = stored(slot);
     const replica::Hole* hole = HoleAt(holes, slot);
     CAIRN_CHECK((own == nullptr || own->hash == block.hash) &&
                     (hole == nullptr || hole->last != slot || hole->hash == block.hash),
@@ -50,6 +51,7 @@ void Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& 
     CAIRN_CHECK(above == nullptr || above->header.parent == block.hash,
                 "the blocks above a base stand on it");
   }
+  return own != nullptr;
 }
 
 void Ledger::Impl::Reclaim() {

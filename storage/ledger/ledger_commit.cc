@@ -222,10 +222,12 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   batch.Clear();
   std::vector<replica::Hole> left = holes;
   if (write.base) {
-    CheckNewBase(write, *write.base->block);
+    // A second copy would make the next table span all kept blocks, so a compaction would rewrite them.
+    if (const bool is_stored = CheckNewBase(write, *write.base->block); !is_stored) {
+      PutBlock(&batch, *write.base->block);
+    }
     next.lifecycle.base = write.base->block->slot();
     next.lifecycle.digest = write.base->digest;
-    PutBlock(&batch, *write.base->block);
     StrikeOut(&left, next.lifecycle.base, write.head.tip);
   }
   next.head = write.head;

@@ -99,7 +99,8 @@ struct Ledger::Impl {
   [[nodiscard]] bool Pruned(Slot slot) const { return IsPruned(slot, *base); }
   [[nodiscard]] Status Compacted(Slot slot) const;
   [[nodiscard]] Result<BlockPtr> ReadKept(Slot slot) const;
-  void CheckNewBase(const replica::LedgerWrite& write, const Block& block) const;
+  /// Returns true if the ledger already stores the block as decided.
+  [[nodiscard]] bool CheckNewBase(const replica::LedgerWrite& write, const Block& block) const;
   /// Begins to give back the space below the base.
   void Reclaim();
   Status Reclaimed(const rocksdb::Status& status);

@@ -381,8 +381,19 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfTheFlushOfAPruneStartsAnAutomaticComp
   Prune(99);
   ExpectWhole(99, 100);
   ledger_.reset();
-  // Block 100 and two copies of block 99 may stay, because a prune writes the base's block again.
-  EXPECT_LT(BytesOf(".sst"), 4 * 100'000U);
+  EXPECT_LT(BytesOf(".sst"), 3 * 100'000U);
+}
+
+TEST_F(LedgerBaseTest, NoTableSpansTheKeptBlocksAfterAPrune) {
+  Fill(21, 20, 20, 2000);
+  Reopen();
+  Prune(5);
+  Append(21, 21);
+  Reopen();  // Writes the commits since the prune to a table.
+  Reclaimed();
+  const auto newest = ReadTableFacts(dir_.Sub("ledger/" + Files(".sst").back()), nullptr);
+  EXPECT_EQ(newest.value()->first, 21U);
+  ExpectWhole(5, 21);
 }
 
 TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfAReadKeptTheTablesDuringTheCompaction) {
