@@ -7,7 +7,7 @@
 namespace cairn::node {
 namespace {
 
-// Descriptors that no client may take: 128 for an idle node of nine, 256 tables of each of the two
+// Descriptors that no client may take: 128 for an idle node of nine, 512 files of the three
 // databases (storage/files/rocks.cc), 128 strangers at the peer port (net/peers/visitors.h), and 32
 // for connections that are being refused.
 constexpr std::size_t kKeptDescriptors = 800;

@@ -28,18 +28,18 @@ rocksdb::CompressionType Lz4OrNone() {
              : rocksdb::kNoCompression;
 }
 
-/// The number of tables that one database keeps open: a third of the process's limit for each of
-/// the two databases, and the last third for connections. The code that opens the sockets raises
-/// the soft limit to the hard one.
+/// Returns one share of open tables and blob files. The ledger and the version index each take one
+/// share, the state takes two, and two are left for connections. The code that opens the sockets
+/// raises the soft limit to the hard one.
 int OpenFilesOfOne() {
-  constexpr std::uint64_t kMost = 256;
+  constexpr std::uint64_t kMost = 128;
   constexpr std::uint64_t kForTheRest = 64;
   struct rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max == RLIM_INFINITY) {
     return static_cast<int>(kMost);
   }
   const std::uint64_t left = limit.rlim_max > kForTheRest ? limit.rlim_max - kForTheRest : 0;
-  return static_cast<int>(std::clamp<std::uint64_t>(left / 3, 1, kMost));
+  return static_cast<int>(std::clamp<std::uint64_t>(left / 6, 1, kMost));
 }
 
 std::set<std::string> PathsOfLiveTables(rocksdb::DB* db) {
@@ -74,6 +74,8 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   options.write_buffer_size = sizes.write_buffer_bytes;
   options.max_write_buffer_number = 2;
   options.max_open_files = OpenFilesOfOne();
+  // RocksDB rounds that limit up for each shard of its cache, and has 64 shards by default.
+  options.table_cache_numshardbits = 0;
   // Only a few KiB are written to the manifest in a day. The default reserves 4 MiB.
   options.manifest_preallocation_size = std::size_t{64} << 10;
   // Otherwise the manifest grows until the next start, or up to 1 GiB.

@@ -51,6 +51,7 @@ rocksdb::Status State::Impl::OpenDatabase() {
   chosen.create_if_missing = !options.read_only;
   if (options.writes_tallies) {
     chosen.table_properties_collector_factories.push_back(TallyCollectors());
+    chosen.max_open_files *= 2;  // A count uses the tallies only if all tables can stay open.
   }
   rocksdb::DB* opened = nullptr;
   if (options.read_only) {

@@ -2,7 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 #include "rocksdb/table.h"
+#include "tests/storage/await_rocksdb.h"
+#include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
 namespace {
@@ -38,6 +42,30 @@ TEST(RocksTest, FilesHaveTheFormThatVersion7Reads) {
   EXPECT_EQ(table->format_version, 5U);
   EXPECT_EQ(table->checksum, rocksdb::kXXH3);
   EXPECT_FALSE(options.level_compaction_dynamic_level_bytes);
+}
+
+TEST(RocksTest, TablesAndBlobFilesStayWithinTheLimitOfOpenFiles) {
+  const auto open_files = [] {
+    return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
+  };
+  const TempDirectory dir(MemoryDirectory());
+  rocksdb::Options options = BaseOptions({.write_buffer_bytes = 1 << 20});
+  EXPECT_LE(4 * options.max_open_files,
+            512);  // What node/connections.cc keeps for the four shares.
+  options.max_open_files = 21;
+  options.create_if_missing = options.enable_blob_files = true;
+  const auto before = open_files();
+  rocksdb::DB* opened = nullptr;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  for (int key = 0; key < 40; ++key) {
+    std::string value;
+    ASSERT_TRUE(db->Put({}, std::to_string(key), "value").ok());
+    ASSERT_TRUE(db->Flush({}).ok());
+    ASSERT_TRUE(db->Get({}, std::to_string(key), &value).ok());
+  }
+  AwaitRocksDb();
+  EXPECT_LE(open_files() - before, options.max_open_files);
 }
 
 }  // namespace
