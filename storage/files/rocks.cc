@@ -82,6 +82,8 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   options.max_manifest_file_size = std::size_t{8} << 20;
   // The default starts 16 threads at every start, however few files there are.
   options.max_file_opening_threads = 2;
+  // Otherwise the last reader of a replaced file deletes it, and that may be the node's loop.
+  options.avoid_unnecessary_blocking_io = true;
   options.compression = Lz4OrNone();
   options.info_log_level = rocksdb::WARN_LEVEL;
   options.max_log_file_size = std::size_t{1} << 20;

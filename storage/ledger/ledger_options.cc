@@ -20,6 +20,9 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
   // once more when four tables are merged into level 1. Then it stays there.
   options.target_file_size_base = std::size_t{64} << 20;
   options.max_bytes_for_level_base = std::uint64_t{1} << 40;
+  // With a compaction filter, the defaults rewrite all blocks every 30 days.
+  options.periodic_compaction_seconds = 0;
+  options.ttl = 0;
   return options;
 }
 
