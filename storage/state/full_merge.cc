@@ -8,13 +8,21 @@
 
 namespace cairn::storage {
 
+std::uint64_t LargestMergeBytes(const rocksdb::ColumnFamilyMetaData& files,
+                                std::size_t base_level) {
+  // RocksDB compacts level 0 at once, and the other levels in chunks.
+  constexpr std::uint64_t kChunkBytes = std::uint64_t{512} << 20;
+  const std::uint64_t first = files.levels.at(0).size + files.levels.at(base_level).size;
+  return std::min(files.size, std::max(first, kChunkBytes));
+}
+
 bool HasRoomToMerge(rocksdb::DB* db, bool moves_large_values) {
-  // RocksDB compacts the levels in chunks, and deletes the inputs of each before it begins the next.
-  constexpr std::uint64_t kLargestMergeBytes = std::uint64_t{512} << 20;
-  std::uint64_t tables = 0;
-  db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
+  rocksdb::ColumnFamilyMetaData files;
+  db->GetColumnFamilyMetaData(&files);
+  std::uint64_t base_level = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &base_level);
   const LargeValueBytes large = LargeValuesIn(db);
-  return large.free >= kDiskFloorBytes + std::min(tables, kLargestMergeBytes) +
+  return large.free >= kDiskFloorBytes + LargestMergeBytes(files, base_level) +
                            (moves_large_values ? large.all - large.garbage : 0);
 }
 

@@ -2,10 +2,16 @@
 // A compaction of all files of a state, which drops the values that were deleted or replaced.
 
 #include <atomic>
+#include <cstdint>
 
 #include "rocksdb/db.h"
 
 namespace cairn::storage {
+
+/// Returns the most bytes of tables that MergeAll writes before it deletes any. `base_level` is the level
+/// into which RocksDB compacts level 0.
+[[nodiscard]] std::uint64_t LargestMergeBytes(const rocksdb::ColumnFamilyMetaData& files,
+                                              std::size_t base_level);
 
 /// Whether the disk has enough free space for MergeAll.
 [[nodiscard]] bool HasRoomToMerge(rocksdb::DB* db, bool moves_large_values);

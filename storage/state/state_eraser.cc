@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/limits.h"
 #include "storage/files/files.h"
 #include "storage/state/full_merge.h"
 #include "storage/state/state_impl.h"
@@ -88,15 +89,18 @@ bool StateEraser::RunStep() {
 }
 
 bool StateEraser::Compact(bool moves_large_values) {
+  rocksdb::DB* const db = state_->impl_->db.get();
   if (compaction_.valid()) {
     if (compaction_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+      stop_ = stop_ || FreeSpaceAt(db) < kDiskFloorBytes;
       return false;
     }
     obstacle_ = compaction_.get();
-    step_ = obstacle_.empty() ? step_ : Step::kFailed;
-    return obstacle_.empty();
+    if (!stop_.exchange(false)) {  // A cancelled compaction starts again below.
+      step_ = obstacle_.empty() ? step_ : Step::kFailed;
+      return obstacle_.empty();
+    }
   }
-  rocksdb::DB* const db = state_->impl_->db.get();
   if (!HasRoomToMerge(db, moves_large_values)) {
     obstacle_ = "it needs more free space to rewrite them";
     return false;

@@ -122,13 +122,16 @@ double PartToCollect(const LargeValueBytes& bytes) {
   return static_cast<double>(steps) / kSteps;
 }
 
+std::uint64_t FreeSpaceAt(rocksdb::DB* db) {
+  std::uint64_t bytes = 0;
+  return db->GetEnv()->GetFreeSpace(db->GetName(), &bytes).ok() ? bytes : 0;
+}
+
 LargeValueBytes LargeValuesIn(rocksdb::DB* db) {
   LargeValueBytes bytes;
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &bytes.all);
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileGarbageSize, &bytes.garbage);
-  if (!db->GetEnv()->GetFreeSpace(db->GetName(), &bytes.free).ok()) {
-    bytes.free = 0;
-  }
+  bytes.free = FreeSpaceAt(db);
   return bytes;
 }
 

@@ -44,6 +44,9 @@ inline constexpr std::size_t kLargeValue = 4096;
 /// follow when it serves again.
 [[nodiscard]] rocksdb::Status SetMerging(rocksdb::DB* db, bool rebuilding);
 
+/// Returns the free bytes on the disk of the database, or 0 after an error.
+[[nodiscard]] std::uint64_t FreeSpaceAt(rocksdb::DB* db);
+
 /// Bytes of the files of large values, of what nobody needs any more in them, and of the free space
 /// on their disk.
 struct LargeValueBytes {

@@ -1,5 +1,6 @@
 #include "storage/state/state_shrinker.h"
 
+#include "common/limits.h"
 #include "storage/files/unused_files.h"
 #include "storage/state/full_merge.h"
 #include "storage/state/state_impl.h"
@@ -28,6 +29,8 @@ bool StateShrinker::Poll() {
   if (!is_done_ && !worker_.started() && state_->WriteUpTo(generation_)) {
     worker_.Post([this] { Run(); });
   }
+  // Writes, or the merge of another database, may take the space that was free at the start.
+  stop_ = stop_ || (worker_.started() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes);
   return is_done_;
 }
 

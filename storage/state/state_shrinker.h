@@ -6,7 +6,7 @@
 //   2 on a thread: merge all tables
 //   3 move the large values out of their files, if a quarter of these is garbage
 //
-// The loop makes this object and polls it. A step that the disk has no room for is left out.
+// The loop makes this object and polls it. A step that the disk has no room for is left out or cancelled.
 
 #include <atomic>
 #include <cstdint>
