@@ -13,6 +13,7 @@
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
 #include "storage/state/state_impl.h"
+#include "system/clock.h"
 
 namespace cairn::storage {
 namespace {
@@ -267,6 +268,7 @@ void State::EndBlock() {
     impl_->Fail("write", status);
   }
   if (full) {
+    impl_->filled_at = impl_->rebuilding ? 0 : system::MonotonicNow();
     impl_->Freeze();
   }
 }

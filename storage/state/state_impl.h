@@ -31,6 +31,7 @@ struct State::Impl {
   Tallies tallies;
   std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
   std::uint64_t generation = 0;
+  Micros filled_at = 0;  // When an overlay was last full, outside a rebuild; monotonic, or 0.
   bool rebuilding = false;
   bool* left_open = nullptr;  // If set, the destructor reports there that the database stays open.
   bool in_block = false;      // Between BeginBlock and EndBlock.

@@ -10,6 +10,7 @@ namespace {
 
 /// So much garbage is not worth a merge.
 constexpr std::uint64_t kHarmlessBytes = std::uint64_t{64} << 10;
+constexpr Micros kIdleAfter = 5 * kSecond;
 
 std::uint64_t BytesOfTables(rocksdb::DB* db) {
   std::uint64_t bytes = 0;
@@ -20,14 +21,22 @@ std::uint64_t BytesOfTables(rocksdb::DB* db) {
 }  // namespace
 
 StateShrinker::StateShrinker(State* state, std::uint64_t live_bytes)
-    : state_(state), generation_(state->GenerationOfPresent()) {
+    : state_(state), generation_(state->GenerationOfPresent()), live_bytes_(live_bytes) {
   rocksdb::DB* const db = state->impl_->db.get();
   is_done_ = BytesOfTables(db) + LargeValuesIn(db).all <= live_bytes / 4 * 5 + kHarmlessBytes;
 }
 
-bool StateShrinker::Poll() {
-  if (!is_done_ && !worker_.started() && state_->WriteUpTo(generation_)) {
-    worker_.Post([this] { Run(); });
+bool StateShrinker::Poll(Micros now) {
+  if (!is_done_ && !worker_.started() && now >= next_check_) {
+    const Micros filled_at = state_->impl_->filled_at;
+    // A checkpoint, the merge and further garbage may each need the size of the live data.
+    is_deferred_ = filled_at != 0 && now < filled_at + kIdleAfter &&
+                   FreeSpaceAt(state_->impl_->db.get()) > kDiskRoomBytes + 3 * live_bytes_;
+    if (is_deferred_) {
+      next_check_ = now + kSecond;
+    } else if (state_->WriteUpTo(generation_)) {
+      worker_.Post([this] { Run(); });
+    }
   }
   // Writes, or the merge of another database, may take the space that was free at the start.
   stop_ = stop_ || (worker_.started() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes);

@@ -161,10 +161,14 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
   }
   erasure_.Poll(now, !sweeps() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
   // An erasure leaves nothing to shrink.
-  if (erasure_.busy() || (shrinker_ != nullptr && !shrinker_->Poll())) {
+  if (erasure_.busy()) {
     return;
   }
-  shrinker_.reset();
+  if (shrinker_ == nullptr || shrinker_->Poll()) {
+    shrinker_.reset();
+  } else if (!shrinker_->is_deferred()) {
+    return;
+  }
   const Slot base = durable_->base->slot();
   if ((shrunk_ == base && freed_ == base) || sweeps() || durable_->ledger->IsReclaiming()) {
     return;

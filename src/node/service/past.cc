@@ -159,7 +159,8 @@ bool Past::sweeps() const {
 bool Past::seeds() const { return sweeps() && index_->slot() < history_->base().slot; }
 
 bool Past::shrinks() const {
-  return shrunk_ != durable_->base->slot() || shrinker_ != nullptr || deleter_.IsBusy();
+  return shrunk_ != durable_->base->slot() || (shrinker_ != nullptr && !shrinker_->is_deferred()) ||
+         deleter_.IsBusy();
 }
 
 Slot Past::HighestBase() const {
@@ -170,7 +171,8 @@ Slot Past::HighestBase() const {
 bool Past::DelaysBase() const { return HighestBase() < durable_->machine->retention().agreed.slot; }
 
 bool Past::ShrinkerIsDue() const {
-  return shrinker_ == nullptr && index_->floor() > shrunk_ && index_->IsSwept(index_->floor());
+  return (shrinker_ == nullptr || shrinker_->is_deferred()) && index_->floor() > shrunk_ &&
+         index_->IsSwept(index_->floor());
 }
 
 bool Past::SweepIndex() {

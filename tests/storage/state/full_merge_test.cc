@@ -110,5 +110,25 @@ TEST_F(FullMergeTest, AnErasureIsCancelledWhenTheDiskFillsAndEndsWhenSpaceIsFree
   EXPECT_EQ(Tables(), 1U);
 }
 
+TEST_F(FullMergeTest, AShrinkWaitsUntilTheStateIsIdle) {
+  const Micros under_load = system::MonotonicNow();
+  WriteTables(true);
+  StateShrinker shrinker(state_.get(), 0);
+  EXPECT_FALSE(shrinker.Poll(under_load));
+  EXPECT_TRUE(shrinker.is_deferred());
+  EXPECT_EQ(Tables(), 2U);
+  Await([&] { return shrinker.Poll(system::MonotonicNow() + 5 * kSecond); });
+  EXPECT_EQ(Tables(), 1U);
+}
+
+TEST_F(FullMergeTest, ABusyStateShrinksIfSpaceIsShort) {
+  const Micros under_load = system::MonotonicNow();
+  WriteTables(true);
+  disk_->free_bytes = kDiskRoomBytes;
+  StateShrinker shrinker(state_.get(), 0);
+  Await([&] { return shrinker.Poll(under_load) || shrinker.is_deferred(); });
+  EXPECT_EQ(Tables(), 1U);
+}
+
 }  // namespace
 }  // namespace cairn::storage
