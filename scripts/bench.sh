@@ -28,11 +28,11 @@ build_generators() {
   mkdir -p "$out"
   echo "Building the load generators" >&2
   (cd "$generators/etcd_load" &&
-    GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$cairn_root/$out/gocache \
-      go build -o "$cairn_root/$out/etcd-load" .) >"$log" 2>&1 ||
+    export GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS='' GOCACHE=$cairn_root/$out/gocache &&
+    go test values.go values_test.go && go build -o "$cairn_root/$out/etcd-load" .) >"$log" 2>&1 ||
     { cat "$log" >&2; fail "etcd-load can't be built; the compiler's words are above"; }
   if [[ -n $peers && -n $(find "$generators/zookeeper_load" -newer "$out/zookeeper-load" 2>&1) ]]; then
-    g++ -std=c++20 -O2 -Wall -Wextra -Werror -DTHREADED "$generators"/zookeeper_load/*.cc \
+    g++ -std=c++20 -O2 -Wall -Wextra -Werror -DTHREADED -Isrc "$generators"/zookeeper_load/*.cc \
       -o "$out/zookeeper-load" -lzookeeper_mt -lpthread >"$log" 2>&1 ||
       { cat "$log" >&2; fail "zookeeper-load can't be built; the compiler's words are above"; }
   fi

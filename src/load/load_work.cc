@@ -5,19 +5,13 @@
 #include <cstdio>
 
 #include "common/check.h"
+#include "load/random_bytes.h"
 
 namespace cairn::load {
-namespace {
-
-constexpr std::size_t kNoiseBytes = 4096;
-
-}  // namespace
 
 LoadWork::LoadWork(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed)
     : op_(op), keys_(keys), value_size_(value_size), random_(seed) {
   CAIRN_CHECK(keys_ > 0, "a key space has keys");
-  noise_.resize(value_size_ + kNoiseBytes);
-  std::ranges::generate(noise_, [this] { return static_cast<char>(random_()); });
 }
 
 std::optional<LoadOperation> LoadWork::Next() {
@@ -37,7 +31,7 @@ void LoadWork::SetKey(std::uint64_t number, std::string* key) {
 }
 
 void LoadWork::SetValue(std::string_view key, std::string* value) {
-  value->assign(noise_, random_() % kNoiseBytes, value_size_);
+  SetRandomBytes(random_(), value_size_, value);
   std::copy_n(key.begin(), std::min(key.size(), value->size()), value->begin());
 }
 

@@ -44,7 +44,6 @@ class LoadWork {
   std::size_t value_size_;
   std::uint64_t filled_ = 0;
   std::mt19937_64 random_;
-  std::string noise_;
 };
 
 }  // namespace cairn::load

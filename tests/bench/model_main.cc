@@ -20,6 +20,7 @@
 #include "client/client.h"
 #include "load/histogram.h"
 #include "load/load_work.h"
+#include "load/random_bytes.h"
 #include "system/clock.h"
 #include "tests/bench/wire.h"
 #include "text/json.h"
@@ -68,10 +69,11 @@ text::Json Cas(const config::Cluster& cluster, const Options& options) {
   client::Client ordinary(cluster, {}, client::RealEnvironment(cluster));
   const Slot base = ordinary.ReadRevision("").slot;
   std::vector<Changer> changers(options.clients);
-  const std::string value(100, 'v');
+  std::string value;
   const auto send = [&](std::size_t i) {
     Changer& one = changers[i];
     one.request.first_open = ++one.request.sequence;
+    load::SetRandomBytes(one.request.client + one.request.sequence, 100, &value);
     one.request.value =
         api::EncodeTransaction({.compares = {api::RevisionIs(one.key, one.known)},
                                 .then = {api::TxnPut{.key = one.key, .value = value}},
@@ -176,7 +178,6 @@ class Writers {
       requests_[i].client = system::RandomBits() | 1;
       requests_[i].session_base = base;
       requests_[i].op = Op::kPut;
-      requests_[i].value = std::string(100, 'v');
       idle_.push_back(i);
     }
     began_ = system::MonotonicNow();
@@ -189,6 +190,7 @@ class Writers {
       idle_.pop_back();
       requests_[i].first_open = ++requests_[i].sequence;
       requests_[i].key = KeyOf(sent_++ * kStride % keys_);
+      load::SetRandomBytes(requests_[i].client + sent_, 100, &requests_[i].value);
       wire->SendToLeader(first_number_ + i, api::Write{requests_[i]});
     }
   }

@@ -74,5 +74,20 @@ TEST(LoadWorkTest, AValueShorterThanItsKeyIsTheBeginningOfIt) {
   EXPECT_FALSE(LoadWork::Belongs(KeyOf(1), "other"));
 }
 
+// LZ4 shrinks a block of values only if a sequence of bytes occurs twice in it.
+TEST(LoadWorkTest, NoSequenceOfEightBytesOccursTwiceInTheValues) {
+  for (const std::size_t size : {100U, 10'001U}) {
+    LoadWork work(LoadOp::kPut, 10, size, 1);
+    std::set<std::string> seen;
+    for (std::string value; seen.size() < 30'000;) {
+      work.SetValue("", &value);
+      ASSERT_EQ(value.size(), size);
+      for (std::size_t offset = 0; offset + 8 <= size; ++offset) {
+        ASSERT_TRUE(seen.insert(value.substr(offset, 8)).second);
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace cairn::load

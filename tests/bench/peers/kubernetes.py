@@ -21,8 +21,6 @@ COMPACT_EVERY_SECONDS = 60
 LEAST_COMPACTIONS = 4
 SAMPLE_SECONDS = 1
 LARGE_VALUE_BYTES = 16_000
-# Values are cut from so much noise, so that no store can compress them.
-NOISE_BYTES = 64 << 20
 # The chain and the state each hold all values, and merges need room.
 DISK_A_BYTE = 3
 
@@ -55,8 +53,6 @@ def fill(system, keys, value_bytes):
             keys,
             "--value-size",
             value_bytes,
-            "--noise",
-            NOISE_BYTES,
         ]
     )
 

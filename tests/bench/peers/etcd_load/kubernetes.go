@@ -75,8 +75,7 @@ func (t *traffic) update(c *client, r *recorder) {
 		if known[key] == 0 {
 			known[key] = t.revision[key]
 		}
-		value := make([]byte, t.o.valueSize)
-		c.random.Read(value)
+		value := randomValue(c.random, t.o.valueSize)
 		c.known = known[key]
 		began := time.Now()
 		if t.o.rate > 0 {
@@ -84,7 +83,7 @@ func (t *traffic) update(c *client, r *recorder) {
 			time.Sleep(time.Until(began))
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), t.o.tryTimeout)
-		err := c.change(ctx, key, string(value))
+		err := c.change(ctx, key, value)
 		cancel()
 		if err != nil {
 			r.failed(err)

@@ -50,7 +50,6 @@ type client struct {
 	number     int
 	connection *clientv3.Client
 	random     *rand.Rand
-	noise      []byte
 	times      []time.Duration // of the operations that succeeded
 	known      int64           // cas: the last revision that it saw of its key
 }
@@ -66,11 +65,11 @@ func (c *client) operate(o *options) error {
 		_, err := c.connection.Get(ctx, key)
 		return err
 	}
-	from := c.random.Intn(len(c.noise) - o.valueSize)
+	value := randomValue(c.random, o.valueSize)
 	if o.op == "cas" {
-		return c.change(ctx, keyOf(c.number%o.keys), string(c.noise[from:from+o.valueSize]))
+		return c.change(ctx, keyOf(c.number%o.keys), value)
 	}
-	_, err := c.connection.Put(ctx, key, string(c.noise[from:from+o.valueSize]))
+	_, err := c.connection.Put(ctx, key, value)
 	return err
 }
 
@@ -135,9 +134,7 @@ func newClients(o *options) []*client {
 	clients := make([]*client, o.clients)
 	for i := range clients {
 		random := rand.New(rand.NewSource(time.Now().UnixNano() + int64(i)))
-		noise := make([]byte, o.valueSize+4096)
-		random.Read(noise)
-		clients[i] = &client{number: i, connection: connections[i%count], random: random, noise: noise}
+		clients[i] = &client{number: i, connection: connections[i%count], random: random}
 	}
 	return clients
 }

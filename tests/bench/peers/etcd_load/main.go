@@ -41,7 +41,6 @@ type options struct {
 	key, value   string
 	local        bool
 	patience     time.Duration
-	noise        int
 	compactEvery time.Duration
 	beside       string
 }
@@ -67,7 +66,6 @@ func parse(words []string) options {
 	flags.StringVar(&o.value, "value", "", "put, await: the value")
 	flags.BoolVar(&o.local, "local", false, "await: what the endpoint has, possibly old")
 	flags.Float64Var(&patience, "patience", 300, "put, await, idle, a watch that catches up: seconds until it gives up")
-	flags.IntVar(&o.noise, "noise", 4096, "fill: values are cut from so many random bytes")
 	flags.Float64Var(&compactEvery, "compact-every", 60, "kubernetes: seconds between compactions")
 	flags.StringVar(&o.beside, "beside", "nothing", "updates: nothing, watch or list")
 	flags.Parse(words)

@@ -23,8 +23,6 @@ const (
 // fill puts all keys, many in a transaction: how fast that is says nothing about puts.
 func fill(o options) {
 	began := time.Now()
-	noise := make([]byte, o.valueSize+o.noise)
-	rand.New(rand.NewSource(began.UnixNano())).Read(noise)
 	batch := fillPerBatch
 	if batch*o.valueSize > fillBytes {
 		batch = 1 + fillBytes/(o.valueSize+1)
@@ -33,6 +31,7 @@ func fill(o options) {
 	var all sync.WaitGroup
 	for w := 0; w < fillWriters; w++ {
 		all.Add(1)
+		random := rand.New(rand.NewSource(began.UnixNano() + int64(w)))
 		go func(connection *clientv3.Client) {
 			defer all.Done()
 			for {
@@ -40,7 +39,7 @@ func fill(o options) {
 				if first >= o.keys {
 					return
 				}
-				fillBatch(connection, &o, first, batch, noise)
+				fillBatch(connection, &o, first, batch, random)
 			}
 		}(mustConnect(o.endpoints[w%len(o.endpoints)]))
 	}
@@ -48,11 +47,10 @@ func fill(o options) {
 	report(map[string]interface{}{"op": "fill", "keys": o.keys, "seconds": time.Since(began).Seconds()})
 }
 
-func fillBatch(connection *clientv3.Client, o *options, first, batch int, noise []byte) {
+func fillBatch(connection *clientv3.Client, o *options, first, batch int, random *rand.Rand) {
 	var puts []clientv3.Op
 	for i := first; i < first+batch && i < o.keys; i++ {
-		from := i * 1_000_003 % o.noise
-		puts = append(puts, clientv3.OpPut(keyOf(i), string(noise[from:from+o.valueSize])))
+		puts = append(puts, clientv3.OpPut(keyOf(i), randomValue(random, o.valueSize)))
 	}
 	for deadline := time.Now().Add(o.patience); ; time.Sleep(pauseAfterError) {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)

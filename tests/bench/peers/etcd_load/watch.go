@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"math/rand"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,10 +45,10 @@ func watch(o options) {
 	}
 	ready.Wait()
 	writer := mustConnect(o.endpoints[0])
-	value := string(make([]byte, o.valueSize))
+	random := rand.New(rand.NewSource(time.Now().UnixNano()))
 	began := time.Now()
 	for time.Since(began) < seconds(o.seconds) {
-		if _, err := writer.Put(ctx, keyOf(0), value); err != nil {
+		if _, err := writer.Put(ctx, keyOf(0), randomValue(random, o.valueSize)); err != nil {
 			fail("a put failed: %v", err)
 		}
 	}
@@ -57,7 +58,7 @@ func watch(o options) {
 		fail("a get failed: %v", err)
 	}
 	atomic.StoreInt64(&last, answer.Header.Revision+1)
-	if _, err = writer.Put(ctx, keyOf(0), value); err != nil {
+	if _, err = writer.Put(ctx, keyOf(0), randomValue(random, o.valueSize)); err != nil {
 		fail("a put failed: %v", err)
 	}
 	all.Wait()

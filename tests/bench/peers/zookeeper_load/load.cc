@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "load/random_bytes.h"
+
 namespace zookeeper_load {
 namespace {
 
@@ -14,7 +16,6 @@ using std::chrono::duration;
 using std::chrono::duration_cast;
 using std::chrono::microseconds;
 
-constexpr std::size_t kNoiseBytes = 4096;
 constexpr std::chrono::milliseconds kPauseAfterError{5};
 constexpr std::chrono::seconds kToConnect{30};
 
@@ -48,8 +49,6 @@ std::int64_t Percentile(const std::vector<std::int64_t>& sorted, double percent)
 
 Load::Load(const Options& options) : options_(options) {
   std::mt19937_64 random(std::random_device{}());
-  noise_.resize(static_cast<std::size_t>(options.value_size) + kNoiseBytes);
-  std::generate(noise_.begin(), noise_.end(), [&] { return static_cast<char>(random()); });
   const auto count = static_cast<std::size_t>(std::min(options.clients, options.connections));
   findings_.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -138,8 +137,10 @@ int Load::Issue(Client* client) {
   const std::string path =
       PathOf(static_cast<int>(client->random() % static_cast<std::uint64_t>(options_.keys)));
   if (options_.op == "put") {
-    const char* value = noise_.data() + client->random() % kNoiseBytes;
-    return zoo_aset(handle, path.c_str(), value, options_.value_size, -1, OnSet, client);
+    std::string value;
+    cairn::load::SetRandomBytes(client->random(), static_cast<std::size_t>(options_.value_size),
+                                &value);
+    return zoo_aset(handle, path.c_str(), value.data(), options_.value_size, -1, OnSet, client);
   }
   const int code = zoo_async(handle, path.c_str(), OnSynced, client);
   return code != ZOK ? code : zoo_aget(handle, path.c_str(), 0, OnRead, client);

@@ -52,7 +52,6 @@ class Load {
   std::string Report(Clock::duration took, double cpu);
 
   Options options_;
-  std::string noise_;
   std::vector<Findings> findings_;  // a session each
   std::vector<std::unique_ptr<Session>> sessions_;
   std::vector<std::unique_ptr<Client>> clients_;

@@ -22,6 +22,7 @@
 #include <thread>
 
 #include "load.h"
+#include "load/random_bytes.h"
 #include "options.h"
 #include "session.h"
 
@@ -53,16 +54,19 @@ Clock::time_point DeadlineOf(const Options& options) {
 
 void Print(const nlohmann::ordered_json& json) { std::printf("%s\n", json.dump().c_str()); }
 
-void FillBatch(const Session& session, int first, int last, const std::string& value,
+void FillBatch(const Session& session, int first, int last, int value_size,
                Clock::time_point deadline) {
   const auto count = static_cast<std::size_t>(last - first);
+  const auto size = static_cast<std::size_t>(value_size);
+  std::string values;
+  cairn::load::SetRandomBytes(std::random_device{}(), count * size, &values);
   std::vector<std::string> paths(count);
   std::vector<zoo_op_t> operations(count);
   std::vector<zoo_op_result_t> results(count);
   for (std::size_t i = 0; i < count; ++i) {
     paths[i] = PathOf(first + static_cast<int>(i));
-    zoo_create_op_init(&operations[i], paths[i].c_str(), value.data(),
-                       static_cast<int>(value.size()), &ZOO_OPEN_ACL_UNSAFE, 0, nullptr, 0);
+    zoo_create_op_init(&operations[i], paths[i].c_str(), values.data() + i * size, value_size,
+                       &ZOO_OPEN_ACL_UNSAFE, 0, nullptr, 0);
   }
   int code = ZOK;
   do {
@@ -88,7 +92,6 @@ void Fill(const Options& options) {
   if (const int code = first.Put(kParent, ""); code != ZOK) {
     Fail(std::string(kParent) + " can't be created: " + zerror(code));
   }
-  const std::string value(static_cast<std::size_t>(options.value_size), 'v');
   std::atomic<int> next{0};
   std::vector<std::thread> writers;
   for (std::size_t w = 0; w < kFillWriters; ++w) {
@@ -99,7 +102,8 @@ void Fill(const Options& options) {
       }
       for (int from = next.fetch_add(kFillPerBatch); from < options.keys;
            from = next.fetch_add(kFillPerBatch)) {
-        FillBatch(session, from, std::min(from + kFillPerBatch, options.keys), value, deadline);
+        FillBatch(session, from, std::min(from + kFillPerBatch, options.keys), options.value_size,
+                  deadline);
       }
     });
   }
