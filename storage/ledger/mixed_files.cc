@@ -1,0 +1,97 @@
+#include "storage/ledger/mixed_files.h"
+
+#include <charconv>
+#include <utility>
+
+#include "common/coding.h"
+#include "rocksdb/write_batch.h"
+#include "storage/files/files.h"
+
+namespace cairn::storage {
+namespace {
+
+/// A running database replaces only a manifest that is larger than this (BaseOptions).
+constexpr std::uint64_t kSmallManifestBytes = std::uint64_t{4} << 20;
+constexpr std::size_t kMaxCurrentBytes = 64;
+
+Status MixedFiles(const std::string& directory, const std::string& one, const std::string& other) {
+  return Status::Usage(directory + " mixes the files of two data directories: " + one + " and " +
+                       other +
+                       " do not belong together. No data was changed. If you copied a directory "
+                       "into this one, move this one away, and copy it again.");
+}
+
+/// Returns 0 unless the name consists of the prefix and a number.
+std::uint64_t NumberAfter(std::string_view prefix, const std::string& name) {
+  std::uint64_t number = 0;
+  const char* const end = name.data() + name.size();
+  const bool fits = name.starts_with(prefix) &&
+                    std::from_chars(name.data() + prefix.size(), end, number).ptr == end;
+  return fits ? number : 0;
+}
+
+struct IncarnationReader final : rocksdb::WriteBatch::Handler {
+  void Put(const rocksdb::Slice& key, const rocksdb::Slice& value) override {
+    if (key.ToStringView() == HeadKey()) {
+      const Result<HeadRecord> head = DecodeHead(value.ToStringView());
+      incarnation = head.ok() ? std::optional(head->incarnation) : std::nullopt;
+    }
+  }
+  std::optional<Incarnation> incarnation;
+};
+
+}  // namespace
+
+// An open writes a manifest, names it in CURRENT, and then writes an options file, with rising numbers. So a
+// crash can leave a manifest that is newer than the current one, but no options file after that manifest.
+Status CheckNotMixed(const std::string& directory) {
+  for (const char* const database : {"/ledger/", "/state/", "/versions/"}) {
+    const std::string path = directory + database;
+    const auto names = ListNames(path);
+    const auto text = ReadSmallFile(path + "CURRENT", kMaxCurrentBytes);
+    const std::string current = text.ok() ? text->substr(0, text->find('\n')) : "";
+    const std::uint64_t number = NumberAfter("MANIFEST-", current);
+    // RocksDB begins again at manifest 1, beside the old files, if CURRENT was lost.
+    if (!names.ok() || number <= 1) {
+      continue;
+    }
+    std::string newer;
+    for (const std::string& name : names.value()) {  // Manifests sort before options files.
+      if (newer.empty()) {
+        newer = NumberAfter("MANIFEST-", name) > number ? name : "";
+      } else if (NumberAfter("OPTIONS-", name) > NumberAfter("MANIFEST-", newer)) {
+        const Result<std::uint64_t> bytes = FileBytes(path + current);
+        if (bytes.ok() && bytes.value() < kSmallManifestBytes) {
+          return MixedFiles(directory, path + current, path + newer);
+        }
+      }
+    }
+  }
+  return Status::Ok();
+}
+
+LogOrderCheck::LogOrderCheck(std::string directory, const std::optional<GuardRecord>& guard)
+    : directory_(std::move(directory)),
+      guarded_(guard && guard->copy ? guard->copy->incarnation : 0) {}
+
+rocksdb::WalFilter::WalProcessingOption LogOrderCheck::LogRecordFound(
+    unsigned long long /*number*/, const std::string& log, const rocksdb::WriteBatch& batch,
+    rocksdb::WriteBatch* /*replacement*/, bool* /*replaces*/) {
+  const std::uint64_t sequence = Reader(batch.Data()).U64();
+  const bool repeats = sequence < next_sequence_;
+  if (log != log_) {
+    IncarnationReader head;
+    batch.Iterate(&head).PermitUncheckedError();
+    // A gap alone may be rot, and a new incarnation alone may be a node that rejoins.
+    const bool is_foreign = sequence > next_sequence_ && has_seen_guarded_ &&
+                            head.incarnation.value_or(guarded_) != guarded_;
+    status_ = repeats || is_foreign ? MixedFiles(directory_, log_, log) : status_;
+    has_seen_guarded_ = head.incarnation == guarded_;
+    log_ = log;
+  }
+  next_sequence_ = sequence + batch.Count();
+  return repeats || !status_.ok() ? WalProcessingOption::kCorruptedRecord
+                                  : WalProcessingOption::kContinueProcessing;
+}
+
+}  // namespace cairn::storage

@@ -1,0 +1,42 @@
+#pragma once
+// Detects a data directory into which another one was copied. The copy replaces the files that both have,
+// such as CURRENT, and leaves the others, which RocksDB would then replay or delete. Only evidence that no
+// crash, power loss or rot can produce counts. Errors are kUsage, so that no salvage changes the directory.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "common/status.h"
+#include "rocksdb/wal_filter.h"
+#include "storage/ledger/guard.h"
+
+namespace cairn::storage {
+
+/// Checks the file names in ledger/, state/ and versions/. Skips a folder that it can't read.
+Status CheckNotMixed(const std::string& directory);
+
+/// Checks the ledger's logs while RocksDB opens it, and fails the open before a sequence number repeats,
+/// which would abort the process. RocksDB does not use the filter after the open.
+class LogOrderCheck final : public rocksdb::WalFilter {
+ public:
+  LogOrderCheck(std::string directory, const std::optional<GuardRecord>& guard);
+  const char* Name() const override { return "LogOrderCheck"; }
+
+  WalProcessingOption LogRecordFound(unsigned long long number, const std::string& log,
+                                     const rocksdb::WriteBatch& batch,
+                                     rocksdb::WriteBatch* replacement, bool* replaces) override;
+
+  /// Returns an error if two logs come from different ledgers. Disorder within one log is damage instead.
+  [[nodiscard]] const Status& status() const { return status_; }
+
+ private:
+  std::string directory_;
+  Incarnation guarded_;  // The incarnation in the guard, or 0 if the guard names none.
+  std::string log_;
+  bool has_seen_guarded_ = false;
+  std::uint64_t next_sequence_ = 0;
+  Status status_;
+};
+
+}  // namespace cairn::storage
