@@ -83,6 +83,7 @@ void Put(const api::FaultCall& from, wire::Call& call) {
   to->set_a(from.a);
   to->set_b(from.b);
   to->set_ms(from.ms);
+  to->set_write(from.write);
 }
 
 void Put(const api::TraceCall& from, wire::Call& call) {

@@ -111,13 +111,19 @@ void Driver::Commit(const replica::LedgerWrite& write) {
   if (!write.needed) {
     return;
   }
+  // An injected crash waits for a vote or a block, however long the user takes to cause one.
+  if (!write.is_idle) {
+    stops_.BeforeCommit(write.blocks);
+  }
   const Micros began = system::MonotonicNow();
   WhileBeating([this, &write] {
-    stops_.BeforeCommit();
     ledger_->Commit(write);
-    stops_.AfterCommit();
+    stops_.DiskDelay()();
   });
   NoteCommit(write, system::MonotonicNow() - began);
+  if (!write.is_idle) {
+    stops_.AfterCommit();
+  }
 }
 
 void Driver::FinishCommit(const replica::LedgerWrite& write) {

@@ -185,7 +185,7 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kFailLink, Node(), Node(), 0},
             api::FaultCall{api::FaultCall::Kind::kFixLink, Node(), Node(), 0},
             api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0},
-            api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
+            api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000, 7},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
             api::BackupCall{api::BackupCall::Step::kParts, AnySlot(), AnySlot(), AnySlot(), Wide()},
@@ -450,7 +450,7 @@ inline auto Fields(const api::RangePart& m) {
   return std::tie(m.entries, m.count, m.next, m.slot, m.revision, m.place, m.compacted);
 }
 inline auto Fields(const api::ChainCall& m) { return std::tie(m.first, m.last); }
-inline auto Fields(const api::FaultCall& m) { return std::tie(m.kind, m.a, m.b, m.ms); }
+inline auto Fields(const api::FaultCall& m) { return std::tie(m.kind, m.a, m.b, m.ms, m.write); }
 inline auto Fields(const api::TraceCall& m) { return std::tie(m.kinds, m.life, m.after, m.within); }
 inline auto Fields(const api::Welcome& m) {
   return std::tie(m.node, m.cluster_name, m.cluster, m.decided, m.leader);

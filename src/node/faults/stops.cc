@@ -51,11 +51,11 @@ Result<std::string> Stops::Do(const api::FaultCall& call) {
     case Kind::kResume:
       return std::string(std::exchange(paused_, false) ? "it goes on" : "it was not paused");
     case Kind::kCrashBeforeCommit:
-      return CrashAt(Crash::kBeforeCommit);
+      return CrashAt(Crash::kBeforeCommit, call.write);
     case Kind::kCrashAfterCommit:
-      return CrashAt(Crash::kAfterCommit);
+      return CrashAt(Crash::kAfterCommit, call.write);
     case Kind::kCrashNever:
-      return CrashAt(Crash::kNever);
+      return CrashAt(Crash::kNever, 0);
     case Kind::kSlowDisk:
       return SlowDisk(call.ms);
     case Kind::kFullDisk:
@@ -111,11 +111,20 @@ std::string Stops::Release() {
                      held == 1 ? "message leaves now" : "messages leave now");
 }
 
-std::string Stops::CrashAt(Crash when) {
+Result<std::string> Stops::CrashAt(Crash when, std::uint32_t write) {
+  if (write > WriteCountdown::kMaxWrites) {
+    return Status::Usage(
+        fmt::format("a crash waits for {} writes at most", WriteCountdown::kMaxWrites));
+  }
   crash_ = when;
-  return when == Crash::kNever ? "it will not crash at a commit"
-                               : fmt::format("it dies right {} its next commit",
-                                             when == Crash::kBeforeCommit ? "before" : "after");
+  countdown_ = WriteCountdown(write);
+  return when == Crash::kNever ? "it will not crash at a commit" : "it dies right " + CrashMoment();
+}
+
+std::string Stops::CrashMoment() const {
+  return (crash_ == Crash::kBeforeCommit ? "before " : "after ") +
+         (countdown_.expired() ? "its next commit"
+                               : fmt::format("it commits write {}", countdown_.writes()));
 }
 
 Result<std::string> Stops::SlowDisk(std::uint32_t ms) {
@@ -152,8 +161,7 @@ std::vector<std::string> Stops::Notes() const {
     notes.emplace_back("is paused (resume ends it)");
   }
   if (crash_ != Crash::kNever) {
-    notes.push_back(fmt::format("dies {} its next commit (crash off ends it)",
-                                crash_ == Crash::kBeforeCommit ? "before" : "after"));
+    notes.push_back("dies " + CrashMoment() + " (crash off ends it)");
   }
   if (slow_disk()) {
     notes.push_back(
@@ -189,24 +197,29 @@ void Stops::SendWhatIsDue() {
   }
 }
 
-void Stops::BeforeCommit() const { DieAt(Crash::kBeforeCommit); }
-
-void Stops::AfterCommit() const {
-  DieAt(Crash::kAfterCommit);
-  DiskDelay()();
+void Stops::BeforeCommit(std::span<const BlockPtr> blocks) {
+  countdown_.Count(blocks);
+  DieAt(Crash::kBeforeCommit);
 }
+
+void Stops::AfterCommit() const { DieAt(Crash::kAfterCommit); }
 
 std::function<void()> Stops::DiskDelay() const {
   return [ms = slow_disk_ms_] { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); };
 }
 
 void Stops::DieAt(Crash when) const {
-  if (crash_ == when) {
+  if (crash_ == when && countdown_.expired()) {
     spdlog::warn("dies now, right {} a commit, as requested",
                  when == Crash::kBeforeCommit ? "before" : "after");
     std::this_thread::sleep_for(kTimeToLeave);
-    ::kill(::getpid(), SIGKILL);
+    Kill(when == Crash::kBeforeCommit ? "before sync" : "after sync");
   }
+}
+
+void Stops::Kill(const char* when) const {
+  on_crash_(when);
+  ::kill(::getpid(), SIGKILL);
 }
 
 }  // namespace cairn::node

@@ -7,11 +7,13 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/call.h"
 #include "net/peers/peer_network.h"
 #include "node/faults/late_messages.h"
+#include "node/faults/write_countdown.h"
 
 namespace cairn::node {
 
@@ -28,7 +30,7 @@ class Stops {
   /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
   /// valid stop.
   Result<std::string> Do(const api::FaultCall& call);
-  /// The stops that are in force, one sentence each.
+  /// The stops that are in force, one sentence each. client::Heal and the page match their endings.
   [[nodiscard]] std::vector<std::string> Notes() const;
 
   /// As PeerNetwork::Send, but late where a stop says so.
@@ -37,14 +39,18 @@ class Stops {
   /// Sends the messages that have waited long enough.
   void SendWhatIsDue();
 
-  /// Must be called right before and right after each commit of the ledger. They may block, and may
-  /// not return.
-  void BeforeCommit() const;
+  /// Must be called right before and right after each commit of the ledger. They may not return.
+  void BeforeCommit(std::span<const BlockPtr> blocks);
   void AfterCommit() const;
 
-  /// True if the node dies at its next commit.
+  /// Sets the function that runs before an injected crash. It must send nothing but the trace.
+  void OnCrash(std::function<void(const char* when)> hook) { on_crash_ = std::move(hook); }
+  /// Kills this process. `when` is as in api::TracePart::crash.
+  void Kill(const char* when) const;
+
+  /// True if the node may die at its next commit.
   [[nodiscard]] bool crashes() const { return crash_ != Crash::kNever; }
-  /// Returns what AfterCommit does for a slow disk, as a function that any thread may run.
+  /// Returns the wait that a slow disk adds to a commit, as a function that any thread may run.
   [[nodiscard]] std::function<void()> DiskDelay() const;
 
   /// True if messages wait here, or would.
@@ -63,15 +69,18 @@ class Stops {
   Result<std::string> Delay(NodeId peer, std::uint32_t ms);
   std::string Hold(HeldKind kind);
   std::string Release();
-  std::string CrashAt(Crash when);
+  Result<std::string> CrashAt(Crash when, std::uint32_t write);
+  [[nodiscard]] std::string CrashMoment() const;
   Result<std::string> SlowDisk(std::uint32_t ms);
   std::string FullDisk(bool full);
   void DieAt(Crash when) const;
 
   net::PeerNetwork* peers_;
   std::function<void(std::span<const replica::Outbound>)> on_send_;
+  std::function<void(const char* when)> on_crash_ = [](const char*) {};
   LateMessages late_;
   Crash crash_ = Crash::kNever;
+  WriteCountdown countdown_;
   std::uint32_t slow_disk_ms_ = 0;
   bool paused_ = false;
   bool full_disk_ = false;
