@@ -10,6 +10,7 @@
 #include "cli/admin/member_orders.h"
 #include "cli/admin/retention_orders.h"
 #include "client/admin.h"
+#include "client/cluster_faults.h"
 #include "json/entry_json.h"
 #include "render/entry_text.h"
 #include "render/transaction_text.h"
@@ -98,7 +99,9 @@ const std::vector<Shell::Command>& Shell::Commands() {
        "shows or sets which blocks the cluster keeps", &Shell::RunRetain},
       {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay",
        &Shell::RunPrune},
-      {"fault", "fault failLink A B, fault fixLink A B, fault failProcess N or fault STOP N",
+      {"fault",
+       "fault failLink A B, fault fixLink A B, fault failProcess N, fault partition N..., fault "
+       "heal or fault STOP N",
        "injects a fault, if the cluster file allows it; `cairn help fault` lists the faults",
        &Shell::RunFault},
       {"failLink", "failLink(A, B)", "cuts the link between two nodes", &Shell::RunFailLink},
@@ -409,6 +412,14 @@ Shell::Reply Shell::RunFault(const Arguments& arguments) {
     }
     if (terminal::SameWord(arguments[0], "failProcess")) {
       return RunFailProcess(rest);
+    }
+    if (terminal::SameWord(arguments[0], "partition")) {
+      const Result<std::vector<NodeId>> side = terminal::ParseNodeIds(rest);
+      return FaultReply("partition",
+                        side.ok() ? client::Partition(*client_, side.value()) : side.status());
+    }
+    if (terminal::SameWord(arguments[0], "heal") && rest.empty()) {
+      return FaultReply("heal", client::Heal(*client_));
     }
     if (const StopVerb* verb = FindStop(arguments[0])) {
       return RunStop(*verb, rest);

@@ -1,0 +1,139 @@
+#include "client/cluster_faults.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "client/admin.h"
+#include "client/roll.h"
+#include "text/text.h"
+
+namespace cairn::client {
+namespace {
+
+using FaultKind = api::FaultCall::Kind;
+
+/// How the note of each fault ends in a status report (node/faults/stops.cc), and the call that ends the fault.
+/// Crashes come first, because the other calls may cause a commit.
+constexpr std::pair<const char*, FaultKind> kFaultEndings[] = {
+    {"(crash off ends it)", FaultKind::kCrashNever},
+    {"(slowDisk 0 ends it)", FaultKind::kSlowDisk},
+    {"(fullDisk off ends it)", FaultKind::kFreeDisk},
+    {"(delay 0 ends it)", FaultKind::kDelay},
+    {"(release ends it)", FaultKind::kRelease},
+    {"(resume ends it)", FaultKind::kResume}};
+
+/// Sends faults to the members that run. A failure at one node does not keep the others from their calls.
+struct FaultSender {
+  Client* client;
+  std::map<NodeId, api::StatusReport> running = {};
+  std::set<NodeId> down = {};
+  Status failure = {};
+
+  Status FindRunning() {
+    const auto reports = AwaitReports(*client, [](const api::StatusReport&) { return true; });
+    if (!reports.ok()) {
+      return reports.status();
+    }
+    for (const config::NodeAddress& node : client->nodes()) {
+      if (const api::StatusReport* report = ReportOf(reports.value(), node.id)) {
+        running[node.id] = *report;
+      } else if (Link& link = client->link(node.id); !link.Connected() && !link.IsListening()) {
+        down.insert(node.id);
+      } else if (const auto late =
+                     Expect<api::StatusReport>(client->Ask(node.id, api::StatusCall{}, true));
+                 late.ok()) {
+        running[node.id] = late.value();  // A node with a slow disk can miss the first round.
+      } else {
+        failure = late.status();
+      }
+    }
+    return Status::Ok();
+  }
+
+  std::string Send(NodeId node, const api::FaultCall& call) {
+    if (!running.contains(node)) {
+      return "";
+    }
+    const Result<std::string> done = Command(*client, node, call);
+    if (!done.ok()) {
+      failure = done.status();
+      running.erase(node);
+    }
+    return done.ok() ? done.value() : "";
+  }
+
+  /// Calls both ends, so that the change is in force when the command returns.
+  void SetLink(FaultKind kind, NodeId a, NodeId b) {
+    Send(a, {kind, a, b});
+    Send(b, {kind, b, a});
+  }
+};
+
+}  // namespace
+
+Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes) {
+  FaultSender sender{&client};
+  if (Status found = sender.FindRunning(); !found.ok()) {
+    return found;
+  }
+  std::set<NodeId> members;
+  for (const config::NodeAddress& node : client.nodes()) {
+    members.insert(node.id);
+  }
+  const std::set<NodeId> side(nodes.begin(), nodes.end());
+  if (side.empty() || side == members || !std::ranges::includes(members, side)) {
+    return Status::Usage(
+        "the cluster has " + text::NodesText(members) +
+        "; name the members on one side of the partition, and leave at least one for the other");
+  }
+  std::set<NodeId> others = members;
+  std::erase_if(others, [&side](NodeId node) { return side.contains(node); });
+  std::string report = text::NodesText(side) + (side.size() == 1 ? " is" : " are") +
+                       " cut off from " + text::NodesText(others);
+  for (const NodeId a : side) {
+    for (const NodeId b : others) {
+      sender.SetLink(FaultKind::kFailLink, a, b);
+      if (sender.down.contains(a) && sender.down.contains(b)) {
+        report += "\n" + text::NodesText(std::set{a, b}) +
+                  " are both down, so their link is not cut; repeat the command when one runs";
+      }
+    }
+  }
+  return sender.failure.ok() ? Result<std::string>(report) : sender.failure;
+}
+
+Result<std::string> Heal(Client& client) {
+  FaultSender sender{&client};
+  if (Status found = sender.FindRunning(); !found.ok()) {
+    return found;
+  }
+  const std::map<NodeId, api::StatusReport> before = sender.running;
+  std::string report;
+  for (const auto& ending : kFaultEndings) {
+    for (const auto& [node, status] : before) {
+      if (std::ranges::any_of(status.notes, [&](const std::string& note) {
+            return note.ends_with(ending.first);
+          })) {
+        report += sender.Send(node, {ending.second}) + "\n";
+      }
+    }
+  }
+  std::set<std::pair<NodeId, NodeId>> cut;
+  for (const auto& [node, status] : before) {
+    for (const api::LinkStatus& link : status.links) {
+      if (link.state == "cut" && cut.emplace(std::minmax(node, link.peer)).second) {
+        sender.SetLink(FaultKind::kFixLink, node, link.peer);
+      }
+    }
+  }
+  if (!cut.empty()) {
+    report += "restored " + std::to_string(cut.size()) + (cut.size() == 1 ? " link; " : " links; ");
+  }
+  report += "no injected fault is active";
+  report += sender.down.empty() ? "" : "; still down: " + text::NodesText(sender.down);
+  return sender.failure.ok() ? Result<std::string>(report) : sender.failure;
+}
+
+}  // namespace cairn::client
