@@ -13,12 +13,14 @@
 #include "cli/admin/verify_cluster.h"
 #include "cli/admin/wait.h"
 #include "cli/backup/backup_commands.h"
+#include "cli/crashtest/crashtest.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/proofs/proof_commands.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
 #include "client/admin.h"
+#include "client/cluster_faults.h"
 #include "render/stop_words.h"
 #include "terminal/line_editor.h"
 
@@ -110,15 +112,24 @@ void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
 void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, const std::string& name,
                   api::FaultCall::Kind kind, const char* what) {
   // The ends of the link are not the preferred node, so words->node stays 0.
-  auto ends = std::make_shared<std::pair<NodeId, NodeId>>();
-  CLI::App* command =
-      AddVerb(fault, context, name, what, std::make_shared<Words>(),
-              [name, kind, ends](const Invocation& verb, const Words&) {
-                return FinishFault(
-                    verb, name, client::FaultLink(*verb.client, kind, ends->first, ends->second));
-              });
-  AddNode(command, "A", &ends->first, "one end of the link")->required();
-  AddNode(command, "B", &ends->second, "the other end")->required();
+  auto ends = std::make_shared<std::vector<NodeId>>();
+  CLI::App* command = AddVerb(
+      fault, context, name, what, std::make_shared<Words>(),
+      [name, kind, ends](const Invocation& verb, const Words&) {
+        return FinishFault(verb, name,
+                           ends->size() == 2
+                               ? client::FaultLink(*verb.client, kind, ends->front(), ends->back())
+                               : Status::Usage("a link has two ends; name two nodes, as in 1,3"));
+      });
+  AddNodes(command, "A", ends.get(), "one end of the link, or both as in 1,3")
+      ->expected(1)
+      ->allow_extra_args(false)
+      ->required();
+  command
+      ->add_option_function<NodeId>(
+          "B", [ends](const NodeId& end) { ends->push_back(end); }, "the other end")
+      ->check(CLI::Range(1U, kMaxNodes))
+      ->type_name("N");
 }
 
 void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const StopVerb& stop) {
@@ -150,6 +161,17 @@ void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context) {
                "Cut the link between two nodes, in both directions");
   AddLinkFault(fault, context, "fixLink", api::FaultCall::Kind::kFixLink,
                "Restore the link between two nodes");
+  auto side = std::make_shared<std::vector<NodeId>>();
+  CLI::App* partition =
+      AddVerb(fault, context, "partition", "Cut these nodes off from all others",
+              std::make_shared<Words>(), [side](const Invocation& verb, const Words&) {
+                return FinishFault(verb, "partition", client::Partition(*verb.client, *side));
+              });
+  AddNodes(partition, "N", side.get(), "the nodes on one side")->required();
+  AddVerb(fault, context, "heal", "End all injected faults; dead nodes stay down",
+          std::make_shared<Words>(), [](const Invocation& verb, const Words&) {
+            return FinishFault(verb, "heal", client::Heal(*verb.client));
+          });
   auto words = std::make_shared<Words>();
   CLI::App* process = AddVerb(fault, context, "failProcess", "Kill the process of a node", words,
                               [](const Invocation& verb, const Words& given) {
@@ -225,6 +247,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddUpgrade(app, context);
   AddRetentionCommands(app, context);
   AddFaults(app, context);
+  AddCrashtest(app, context);
   AddShell(app, context);
   AddBench(app, global, exit_code, context->streams);
   AddTrace(app, global, exit_code, context->streams);

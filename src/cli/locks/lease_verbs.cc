@@ -124,17 +124,7 @@ void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
                          return RunLock(*words, &client, c.streams, c.global->json);
                        });
   AddBytes(lock, "NAME", &words->name, "the lock; waiting clients get it in turn");
-  const auto take = [words](const CLI::results_t& typed) {
-    words->command = typed;
-    return true;
-  };
-  // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
-  lock->add_option("COMMAND", take, "the command and its arguments, after --")
-      ->expected(CLI::detail::expected_max_vector_size, -1)
-      ->allow_extra_args(false)
-      ->take_all()
-      ->required()
-      ->type_name("");
+  AddCommandArgument(lock, &words->command);
   AddTtl(lock, &words->seconds);
   lock->footer(
       "COMMAND finds the fencing token in $CAIRN_LOCK_REVISION: each holder has a greater one "
@@ -163,6 +153,20 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
 }
 
 }  // namespace
+
+void AddCommandArgument(CLI::App* verb, std::vector<std::string>* command) {
+  const auto take = [command](const CLI::results_t& typed) {
+    *command = typed;
+    return true;
+  };
+  // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
+  verb->add_option("COMMAND", take, "the command and its arguments, after --")
+      ->expected(CLI::detail::expected_max_vector_size, -1)
+      ->allow_extra_args(false)
+      ->take_all()
+      ->required()
+      ->type_name("");
+}
 
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   CLI::App* lease =

@@ -11,4 +11,7 @@ namespace cairn::cli {
 /// `context` outlives the parsing.
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
+/// Adds the argument COMMAND, whose words are taken exactly as typed.
+void AddCommandArgument(CLI::App* verb, std::vector<std::string>* command);
+
 }  // namespace cairn::cli

@@ -123,12 +123,12 @@ pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
 struct SupervisedCommand::Shared {
   std::atomic<Micros> deadline;
   std::atomic<bool> overdue;
-  std::atomic<bool> interrupted;
+  std::atomic<int> interruption;
   std::atomic<bool> typed;  // a Ctrl-C that the supervisor has not yet seen
 };
 
 Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
-                                                   Micros deadline, Micros grace) {
+                                                   Micros deadline, Micros grace, int output) {
   if (::access("/proc/self/stat", R_OK) != 0) {
     return Status::Other("can't find the processes of a command without /proc: mount it");
   }
@@ -139,17 +139,23 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   }
   SupervisedCommand started;
   started.grace_ = grace;
-  started.shared_.reset(new (memory) Shared{deadline, false, false, false},
+  started.is_unattended_ = output >= 0;
+  started.shared_.reset(new (memory) Shared{deadline, false, 0, false},
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the supervisor is killed
   std::signal(SIGCHLD, SIG_DFL);       // If it is ignored, exit codes are lost.
   const pid_t parent = ::getpid();
   // Only the group of this process may read its terminal, as ssh and sudo do whatever their input is.
-  const pid_t group = HasATerminal() ? ::getpgrp() : 0;
+  const pid_t group = !started.is_unattended_ && HasATerminal() ? ::getpgrp() : 0;
   started.supervisor_ = ::fork();
   if (started.supervisor_ == 0) {  // Other threads are gone; the allocator is made for that.
     ::setpgid(0, 0);               // What stops or kills the group of the parent does not reach it.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    if (started.is_unattended_) {
+      ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+      ::dup2(output, STDOUT_FILENO);
+      ::dup2(output, STDERR_FILENO);
+    }
     const pid_t child = Spawn(command, group);
     ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child));
   }
@@ -165,13 +171,13 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
     shared_->overdue = now >= deadline || ::getppid() != parent;
     if (overdue() || ended == std::abs(command)) {
       // A command that ends by itself may leave a daemon on purpose.
-      if (overdue() || shared_->interrupted || WIFSIGNALED(status)) {
+      if (is_unattended_ || overdue() || interruption() != 0 || WIFSIGNALED(status)) {
         EndDescendants(std::min(now, deadline) + grace_);
       }
       return ExitCodeOf(status);
     }
     if (const int signal = TakeEnd(); signal != 0) {
-      shared_->interrupted = true;
+      shared_->interruption = signal;
       ::kill(command, signal);
     }
     // Within that group the command got the Ctrl-C itself, and many skip their clean-up at a second one.
@@ -188,11 +194,13 @@ void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline =
 
 bool SupervisedCommand::overdue() const { return shared_->overdue; }
 
+int SupervisedCommand::interruption() const { return shared_->interruption; }
+
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
   const bool ended = ::waitpid(supervisor_, &status, WNOHANG) > 0;
   if (const int signal = TakeEnd(); signal != 0) {
-    shared_->interrupted = true;
+    shared_->interruption = signal;
     if (EndWasTyped()) {
       shared_->typed = true;
     } else if (!ended) {
@@ -204,7 +212,7 @@ std::optional<int> SupervisedCommand::TakeExitCode() const {
   }
   if (WIFSIGNALED(status)) {
     EndDescendants(0);
-  } else if (shared_->interrupted) {  // The command may have ended before the supervisor knew that.
+  } else if (interruption() != 0) {  // The command may have ended before the supervisor knew that.
     EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_);
   }
   return ExitCodeOf(status);

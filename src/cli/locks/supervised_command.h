@@ -22,14 +22,18 @@ class SupervisedCommand {
 
   /// At `deadline` (system/clock.h), or when this process dies, the command and its descendants get
   /// SIGTERM, and `grace` later SIGKILL. Other if no process can be started, or /proc is missing.
+  /// With an `output` descriptor the command runs unattended: it writes there, reads /dev/null, has a process
+  /// group of its own, and leaves no daemon behind.
   /// Requires: CatchEnd.
   static Result<SupervisedCommand> Start(const std::vector<std::string>& command, Micros deadline,
-                                         Micros grace);
+                                         Micros grace, int output = -1);
 
   /// No effect once the command is overdue.
   void SetDeadline(Micros deadline) const;
   /// Whether the deadline has come before the end of the command.
   [[nodiscard]] bool overdue() const;
+  /// The last signal of CatchEnd that was passed on to the command; 0: none.
+  [[nodiscard]] int interruption() const;
   /// The exit code, once: when the command has ended and, if it is overdue or got a signal, all its
   /// descendants, too. The code of an overdue command means nothing. Call it often: it also passes the
   /// signals of CatchEnd on to the command.
@@ -42,6 +46,7 @@ class SupervisedCommand {
   std::shared_ptr<Shared> shared_;  // with the supervisor
   pid_t supervisor_ = 0;
   Micros grace_ = 0;
+  bool is_unattended_ = false;
 };
 
 }  // namespace cairn::cli
