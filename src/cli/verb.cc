@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/find_cluster_file.h"
+#include "terminal/command_line.h"
 
 namespace cairn::cli {
 namespace {
@@ -70,6 +71,22 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
 
 CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char* what) {
   return verb->add_option(name, *node, what)->check(CLI::Range(1U, kMaxNodes))->type_name("N");
+}
+
+CLI::Option* AddNodes(CLI::App* verb, const char* name, std::vector<NodeId>* nodes,
+                      const char* what) {
+  // CLI11's own delimiter would read a lone comma as an empty list, which often means all nodes.
+  const auto check = [](const std::string& word) -> std::string {
+    const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds({word});
+    return ids.ok() && ids->empty() ? "the list is empty; name nodes, as in 1,2"
+                                    : ids.status().message();
+  };
+  const auto take = [nodes](const std::vector<std::string>& words) {
+    *nodes = terminal::ParseNodeIds(words).value();
+  };
+  return verb->add_option_function<std::vector<std::string>>(name, take, what)
+      ->check(CLI::Validator(check, ""))
+      ->type_name("N");
 }
 
 CLI::Validator NotNegative() {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/data/transaction_verbs.h"
 #include "cli/proofs/proof_file.h"
@@ -72,6 +73,9 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
                   const std::string& what, const std::shared_ptr<Words>& words,
                   const std::function<int(const Invocation&, const Words&)>& run);
 CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char* what);
+/// Adds an option or a positional argument that takes one or more nodes, as `1,2` or as `1 2`.
+CLI::Option* AddNodes(CLI::App* verb, const char* name, std::vector<NodeId>* nodes,
+                      const char* what);
 /// CLI11 reads -1 as the greatest number.
 [[nodiscard]] CLI::Validator NotNegative();
 /// Adds an option that sets `words->at`.

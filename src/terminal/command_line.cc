@@ -270,7 +270,8 @@ Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& argumen
   for (const std::string& argument : arguments) {
     Scanner scanner(argument);
     do {
-      std::string_view text = Trim(scanner.TakeUntil([](char c) { return c == ','; }));
+      scanner.SkipSpaces();
+      std::string_view text = scanner.TakeUntil([](char c) { return IsComma(c) || IsSpace(c); });
       if (text.empty()) {
         continue;  // "1, 3" typed with a space arrives as "1," and "3".
       }
@@ -281,7 +282,7 @@ Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& argumen
                              std::to_string(kMaxNodes));
       }
       ids.push_back(static_cast<NodeId>(*id));
-    } while (scanner.Take(','));
+    } while (scanner.Take(',') || !scanner.AtEnd());
   }
   return ids;
 }

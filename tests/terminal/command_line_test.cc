@@ -134,6 +134,7 @@ TEST(CommandLineTest, ReadsNodeIdsWithAndWithoutCommas) {
   EXPECT_EQ(ParseNodeIds({"1,3"}).value(), (Ids{1, 3}));
   EXPECT_EQ(ParseNodeIds({"1,", "3"}).value(), (Ids{1, 3}));
   EXPECT_EQ(ParseNodeIds({"P1", "p3"}).value(), (Ids{1, 3}));
+  EXPECT_EQ(ParseNodeIds({" 1 3 , 4 "}).value(), (Ids{1, 3, 4}));
   EXPECT_EQ(ParseNodeIds({}).value(), Ids{});
   for (const char* wrong : {"0", "10", "x", "1x", "P", "P0", "PP1", "-1", "99999999999999999999"}) {
     EXPECT_EQ(ParseNodeIds({wrong}).status().code(), Code::kUsage) << wrong;

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "cli/verb.h"
 #include "client/roll.h"
 #include "client/trace_feed.h"
 #include "render/colours.h"
@@ -223,10 +224,7 @@ void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
   verb->add_option("KINDS", command->kinds,
                    "any of peers, blocks, disk and heartbeats (default: the first three)")
       ->type_name("");
-  verb->add_option("--nodes", command->nodes, "only these nodes")
-      ->delimiter(',')
-      ->check(CLI::Range(1U, kMaxNodes))
-      ->type_name("N[,N...]");
+  AddNodes(verb, "--nodes", &command->nodes, "only these nodes")->type_name("N[,N...]");
   verb->callback([=] { *exit_code = RunTrace(*command, *global, streams); });
 }
 

@@ -67,12 +67,8 @@ void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
       "Raise the cluster version once all nodes run the new program; this can't be undone",
       std::make_shared<Words>(),
       [without](const Invocation& verb, const Words&) { return RunUpgrade(verb, *without); });
-  command
-      ->add_option("--without", *without,
-                   "upgrade although this node is down; it can rejoin only with the new program")
-      ->delimiter(',')
-      ->check(CLI::Range(NodeId{1}, static_cast<NodeId>(kMaxNodes)).description(""))
-      ->type_name("N");
+  AddNodes(command, "--without", without.get(),
+           "upgrade although this node is down; it can rejoin only with the new program");
 }
 
 }  // namespace cairn::cli

@@ -74,18 +74,13 @@ void AddWait(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddNode(verb, "--new-leader", &wanted->old_leader,
           "a majority follows a leader other than this node; prints its id");
   verb->add_flag("--no-leader", wanted->no_leader, "no node leads");
-  const auto add_nodes = [verb](const char* name, std::vector<NodeId>* nodes, const char* what) {
-    verb->add_option(name, *nodes, what)
-        ->delimiter(',')
-        ->check(CLI::Range(1U, kMaxNodes))
-        ->type_name("N");
-  };
-  add_nodes("--up", &wanted->up, "these nodes answer");
-  add_nodes("--down", &wanted->down, "these nodes do not answer, and the others have noticed it");
-  add_nodes("--caught-up", &wanted->caught_up,
-            "these nodes have applied all that was written before the wait");
-  add_nodes("--readmitted", &wanted->readmitted,
-            "these nodes have caught up and vote again, as after the loss of their disks");
+  AddNodes(verb, "--up", &wanted->up, "these nodes answer");
+  AddNodes(verb, "--down", &wanted->down,
+           "these nodes do not answer, and the others have noticed it");
+  AddNodes(verb, "--caught-up", &wanted->caught_up,
+           "these nodes have applied all that was written before the wait");
+  AddNodes(verb, "--readmitted", &wanted->readmitted,
+           "these nodes have caught up and vote again, as after the loss of their disks");
   verb->add_flag("--same-tip", wanted->same_tip,
                  "all members, except those of --down, have applied the same newest block");
   verb->footer(

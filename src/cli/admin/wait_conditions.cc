@@ -72,8 +72,7 @@ class WaitRound {
     std::vector<std::string> lacks;
     lacks.reserve(wanted.up.size());
     for (const NodeId node : wanted.up) {
-      lacks.push_back(client::ReportOf(all_, node) != nullptr ? ""
-                                                              : NodeWords(node, "does not answer"));
+      lacks.push_back(client::ReportOf(all_, node) != nullptr ? "" : LackOfReport(node));
     }
     for (const NodeId node : wanted.down) {
       lacks.push_back(LackOfDown(node));
@@ -140,11 +139,17 @@ class WaitRound {
     return "";
   }
 
+  [[nodiscard]] std::string LackOfReport(NodeId id) const {
+    const auto node = std::ranges::find(all_, id, &client::NodeReport::node);
+    return NodeWords(
+        id, node != all_.end() && node->is_starting ? "is still starting" : "does not answer");
+  }
+
   /// Requires: a leader, like the next two.
   [[nodiscard]] std::string LackOfBlocks(NodeId id, Slot goal) const {
     const api::StatusReport* const node = client::ReportOf(all_, id);
     if (node == nullptr) {
-      return NodeWords(id, "does not answer");
+      return LackOfReport(id);
     }
     const api::ReplicaStatus& status = node->replica;
     if (status.applied < goal) {

@@ -13,6 +13,7 @@
 
 #include "cli/dev/dev.h"
 #include "cli/dev/dev_orders.h"
+#include "cli/verb.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
 #include "render/render.h"
@@ -76,7 +77,7 @@ NodeId NodeOfLogLine(std::string_view line) {
 Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
   if (!directory.empty() || config::IsClusterFileNamed(words.config) ||
-      !config::RunningDevs(".").empty()) {
+      (folder.status().code() != Code::kUnavailable && !config::RunningDevs(".").empty())) {
     return folder.ok() ? Result<std::string>(folder.value() + kDevLog) : folder.status();
   }
   std::error_code error;
@@ -112,26 +113,15 @@ int PrintDevLog(const DevOrderWords& words, const std::string& directory, const 
   return Written(streams, Code::kOk);
 }
 
-/// Gives the order for each node in turn, up to the first failure. Returns the answers as lines.
 Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& words,
                                   const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
   if (!folder.ok()) {
     return folder.status();
   }
-  std::vector<std::string> orders(std::max<std::size_t>(words.nodes.size(), 1), verb);
-  for (std::size_t i = 0; i < words.nodes.size(); ++i) {
-    orders[i] += " " + std::to_string(words.nodes[i]);
-  }
-  std::string lines;
-  for (const std::string& order : orders) {
-    const Result<std::string> done = SendDevOrder(folder.value(), order);
-    if (!done.ok()) {
-      return done.status();
-    }
-    lines += done->empty() ? "" : done.value() + "\n";
-  }
-  return lines;
+  return OrderEachNode(verb, words.nodes, [&folder](const std::string& order) {
+    return SendDevOrder(folder.value(), order);
+  });
 }
 
 int FinishDevOrder(const std::string& name, bool json, const Result<std::string>& done,
@@ -140,13 +130,13 @@ int FinishDevOrder(const std::string& name, bool json, const Result<std::string>
     return Refuse(streams, json, name, done.status());
   }
   if (name == std::string("dev ") + kDevStatus) {
-    *streams.out << (json ? done.value() : DevStatusText(text::Json::parse(done.value())));
+    *streams.out << (json ? done.value() + "\n" : DevStatusText(text::Json::parse(done.value())));
   } else if (json) {
     text::Json answer = OperationJson({name, {}, {}}, {}, false);
-    answer["message"] = done->substr(0, done->find_last_not_of('\n') + 1);
+    answer["message"] = done.value();
     *streams.out << text::Dump(answer) << "\n";
   } else {
-    *streams.err << done.value();
+    *streams.err << done.value() << (done->empty() ? "" : "\n");
   }
   return Written(streams, Code::kOk);
 }
@@ -157,10 +147,7 @@ void AddDevOrders(CLI::App* dev, const std::shared_ptr<DevCommand>& command, int
   for (const DevOrderVerb& order : kDevOrderVerbs) {
     CLI::App* verb = dev->add_subcommand(order.name, order.what);
     if (order.nodes != nullptr) {
-      verb->add_option("N", words->nodes, order.nodes)
-          ->check(CLI::Range(1U, kMaxNodes))
-          ->type_name("N")
-          ->required(order.needs_nodes);
+      AddNodes(verb, "N", &words->nodes, order.nodes)->required(order.needs_nodes);
     }
     verb->add_option(
             "--config", words->config,
@@ -194,8 +181,9 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
                   "where the page, HTTP and etcd's API listen; 0.0.0.0 is for a container, and "
                   "exposes them even without keys (default: 127.0.0.1)")
       ->check(CLI::IsMember({"127.0.0.1", "0.0.0.0"}));
-  dev->add_flag("--free-ports", command->free_ports,
-                "give a new cluster and the page free ports, so that several can run side by side");
+  dev->add_flag(
+      "--free-ports", command->free_ports,
+      "give a new cluster and the page free ports, even if the default ones are not in use");
   CLI::Option* background =
       dev->add_flag("--background", command->background,
                     "return once the cluster serves, and leave it running; implies --free-ports");

@@ -119,4 +119,25 @@ Result<std::string> SendDevOrder(const std::string& folder, const std::string& o
                            : Status(code, answer->substr(1));
 }
 
+Result<std::string> OrderEachNode(
+    const std::string& command, const std::vector<NodeId>& nodes,
+    const std::function<Result<std::string>(const std::string& order)>& run) {
+  const bool continues = command == "kill" || command == "stop" || command == "start";
+  std::string lines;
+  Status errors;
+  for (const NodeId node : nodes.empty() ? std::vector<NodeId>{0} : nodes) {
+    const Result<std::string> done = run(command + (node == 0 ? "" : " " + std::to_string(node)));
+    if (done.ok()) {
+      lines += (lines.empty() || done->empty() ? "" : "\n") + done.value();
+      continue;
+    }
+    errors = Status(done.status().code(),
+                    errors.message() + (errors.ok() ? "" : "; ") + done.status().message());
+    if (!continues || errors.code() != Code::kUsage) {
+      break;
+    }
+  }
+  return errors.ok() ? Result<std::string>(lines) : errors;
+}
+
 }  // namespace cairn::cli

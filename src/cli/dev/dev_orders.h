@@ -4,8 +4,10 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "common/status.h"
+#include "common/types.h"
 
 namespace cairn::cli {
 
@@ -23,5 +25,12 @@ void EndDevOrders(const std::string& folder);
 
 /// Returns the answer. Unavailable if no `cairn dev` runs in the folder.
 Result<std::string> SendDevOrder(const std::string& folder, const std::string& order);
+
+/// Calls `run` with "COMMAND N" for each node, or with the command alone if there are no nodes. Returns the
+/// answers, joined by newlines, or all errors. `kill`, `stop` and `start` continue after a node that is already in that
+/// state or does not exist. Any other error ends the series.
+Result<std::string> OrderEachNode(
+    const std::string& command, const std::vector<NodeId>& nodes,
+    const std::function<Result<std::string>(const std::string& order)>& run);
 
 }  // namespace cairn::cli
