@@ -93,6 +93,12 @@ class Dev(ProcessTest):
         self.await_words(f"The cluster is ready. Open the page at {self.url}/")
         self.assertIn("the cluster key is", cluster.cairn("dev", "logs").text)
 
+    def test_the_prompt_takes_lists_of_nodes(self):
+        self.begin(MARK)
+        self.answers("kill 1 x", '"x" is no node')
+        self.answers("kill 2,1", "was ended by SIGKILL")
+        self.answers("start 2 1 1  # a comment", "node 1 is already running")
+
     def test_a_file_that_a_person_has_written_stays_as_it_is(self):
         cluster = self.begin("# My cluster.\n")
         before = cluster.config.read_bytes()
@@ -208,6 +214,35 @@ class DevByCommand(ProcessTest):
         wait_until("it ends", lambda: has_ended(pid))
         self.begin("--nodes", "1")
         self.cairn("get", "color", code=3)
+
+    def test_a_list_has_both_forms_and_continues_after_a_node_that_is_in_that_state(self):
+        def running():
+            nodes = self.cairn("dev", "status", "--json").json["nodes"]
+            return [node["id"] for node in nodes if node["pid"]]
+
+        self.begin("--nodes", "3")
+        for wrong in (",", "", "1,x", "1,10"):
+            self.cairn("dev", "stop", wrong, code=2)
+        self.cairn("dev", "kill", "1,2")
+        self.assertRegex(self.cairn("dev", "kill", "1", "2", "3", code=2).err,
+                         "node 1 is not running.*node 2 is not running")
+        self.assertEqual(running(), [])
+        self.cairn("dev", "start", "1")
+        self.assertIn("node 1 is already running",
+                      self.cairn("dev", "start", "1,2", "3", code=2).err)
+        self.assertEqual(running(), [1, 2, 3])
+        for nodes in (["1,2"], ["1", "2"], ["1 2"]):
+            self.cairn("wait", "--up", *nodes)
+            self.assertNotIn("node 3 info", self.cairn("dev", "logs", *nodes).text)
+
+    def test_a_new_cluster_in_the_same_folder_can_change_its_members_as_the_old_one_did(self):
+        for _ in range(2):
+            self.begin("--nodes", "1")
+            self.cairn("dev", "add")
+            self.cairn("get", "color", code=3)
+            self.cairn("put", "color", "green")
+            self.cairn("dev", "stop")
+            shutil.rmtree(self.folder / "cairn-dev")
 
     def test_a_node_that_does_not_start_fails_the_start_with_its_reason(self):
         cluster = self.make_cluster(2)

@@ -82,13 +82,20 @@ void Acquaintance::Keep(const Hash& formed) const {
   if (whole) {
     // If two clients write at the same time, the first file stays.
     fs::create_hard_link(draft, path_, ignored);
+    if (ignored && !fs::exists(path_, ignored)) {
+      fs::rename(draft, path_, ignored);  // The file system has no hard links.
+    }
   }
   fs::remove(draft, ignored);
 }
 
 void Acquaintance::Forget() const {
   std::error_code ignored;
-  fs::remove(path_, ignored);
+  if (fs::is_directory(directory_, ignored)) {
+    for (const BlockPtr& genesis : config::PossibleGenesisBlocks(cluster_)) {
+      fs::remove(PathOf(genesis->hash), ignored);
+    }
+  }
 }
 
 Environment RememberingEnvironment(const config::Cluster& cluster) {

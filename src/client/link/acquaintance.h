@@ -36,7 +36,7 @@ class Acquaintance {
   [[nodiscard]] std::optional<EarlierCluster> RecallEarlier() const;
   /// Keeps the hash. Has no effect if one is kept already.
   void Keep(const Hash& formed) const;
-  /// Removes the hash, because the file is about to form a new cluster.
+  /// Removes the hashes of all lists of nodes, because the file is about to form a new cluster.
   void Forget() const;
   /// The file that holds the hash, which a person may remove; empty if it is kept nowhere.
   [[nodiscard]] const std::string& path() const { return path_; }
