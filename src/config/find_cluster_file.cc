@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/cluster.h"
+#include "config/host.h"
 #include "config/running_dev.h"
 #include "system/home.h"
 #include "system/ownership.h"
@@ -39,15 +40,6 @@ std::string ProgramDirectory() {
 std::string ConfigVariable() {
   const char* variable = std::getenv("CAIRN_CONFIG");
   return variable == nullptr ? "" : variable;
-}
-
-bool IsWrittenByInit(const std::string& path) {
-  std::error_code error;
-  std::string begin(kInitMark.size(), '\0');
-  if (fs::is_regular_file(path, error)) {
-    std::ifstream(path).read(begin.data(), static_cast<std::streamsize>(begin.size()));
-  }
-  return begin == kInitMark;
 }
 
 bool IsDevOf(const RunningDev& dev, const fs::path& directory) {
@@ -83,12 +75,78 @@ bool ShareAKey(const Cluster& one, const Cluster& other) {
 
 /// Earlier releases reached a `cairn dev` through such a file.
 bool IsDefaultOfAClone(const Cluster& file) {
-  return fs::path(file.path).parent_path().filename() == "data" && !IsWrittenByInit(file.path) &&
-         std::ranges::none_of(file.nodes,
-                              [](const NodeAddress& node) { return node.key.has_value(); });
+  return fs::path(file.path).parent_path().filename() == "data" && !HasMark(file.path, kInitMark) &&
+         !file.has_keys();
+}
+
+/// Like OnlyDevFile for the `cairn dev` of other directories. They never replace a stopped one of this directory.
+Result<std::string> DevFileElsewhere(const std::vector<std::string>& files,
+                                     const fs::path& working) {
+  for (const fs::path& folder : {working / kDevFolder, working}) {
+    if (!system::IsOfAStranger(folder) && HasMark(folder / "cluster.toml", kDevMark)) {
+      return Status::Unavailable("no `cairn dev` is running in " + folder.string() +
+                                 "; start it again, or choose " + text::JoinWords(files, "or") +
+                                 " with --config FILE or CAIRN_CONFIG");
+    }
+  }
+  return OnlyDevFile(files);
+}
+
+/// Applies the rules of FindClusterFileToAsk to the file that the search has found.
+Result<std::string> FileOrDevToAsk(const Cluster& file, const std::string& working) {
+  const NodeAddress& first = file.nodes.front();
+  const bool has_default_ports =
+      IsLoopback(first.host) && first.client_port == kBaseClientPort + first.id;
+  const bool is_clone = IsDefaultOfAClone(file);
+  const bool is_taken = (is_clone || HasMark(file.path, kInitMark)) && !file.has_keys() &&
+                        IsLoopback(first.host) &&
+                        IsPortOfAnotherUser(first.client_port, fs::path(file.path).parent_path());
+  std::error_code error;
+  const bool may_run = !is_taken && fs::exists(DefaultDataDirectory(file, first.id), error);
+  Status conflict =
+      is_taken ? Status::Usage("another user's `cairn dev` uses the ports of " + file.path +
+                               "; start your own with `cairn dev`, or name a file with --config "
+                               "FILE or CAIRN_CONFIG")
+               : Status::Ok();
+  std::vector<std::string> here;
+  std::vector<std::string> elsewhere;
+  for (const RunningDev& dev : RunningDevs(working)) {
+    const bool is_same = fs::equivalent(dev.file(), file.path, error);
+    if (is_same && (!is_clone || IsDevOf(dev, working))) {
+      return file.path;
+    }
+    const Result<Cluster> running = LoadCluster(dev.file());
+    if (is_same || !running.ok() || ShareAKey(file, running.value())) {
+      continue;
+    }
+    const bool overlaps = ShareAnAddress(file, running.value());
+    const bool has_moved = has_default_ports && !dev.is_local && HasMark(dev.file(), kDevMark);
+    if (IsDevOf(dev, working) && (overlaps || has_moved)) {
+      here.push_back(dev.file());
+    } else if (is_clone && !dev.is_local && (overlaps || (has_moved && !may_run))) {
+      elsewhere.push_back(dev.file());
+    } else if (overlaps) {
+      conflict =
+          Status::Usage("the `cairn dev` in " + dev.folder + " uses the ports of " + file.path +
+                        "; stop it, or choose its cluster with --config " + dev.file());
+    }
+  }
+  if (!here.empty() || !elsewhere.empty()) {
+    return here.empty() ? DevFileElsewhere(elsewhere, working) : OnlyDevFile(here);
+  }
+  return conflict.ok() ? Result<std::string>(file.path) : conflict;
 }
 
 }  // namespace
+
+bool HasMark(const std::string& path, std::string_view mark) {
+  std::error_code error;
+  std::string begin(mark.size(), '\0');
+  if (fs::is_regular_file(path, error)) {
+    std::ifstream(path).read(begin.data(), static_cast<std::streamsize>(begin.size()));
+  }
+  return begin == mark;
+}
 
 Result<std::string> SearchClusterFile(const SearchPlaces& places) {
   std::vector<std::string> local_here;
@@ -105,7 +163,7 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
   }
   const std::string beside = Normal(places.working + "/cluster.toml");
   const bool is_foreign = system::IsOfAStranger(beside);
-  if (!is_foreign && IsWrittenByInit(beside)) {
+  if (!is_foreign && HasMark(beside, kInitMark)) {
     return beside;
   }
   std::vector<std::string> files = {Normal(places.working + "/data/cluster.toml")};
@@ -127,7 +185,8 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
                          "trust it, name it with --config FILE or CAIRN_CONFIG");
   }
   if (!shared_here.empty() || !shared_elsewhere.empty()) {
-    return OnlyDevFile(shared_here.empty() ? shared_elsewhere : shared_here);
+    return shared_here.empty() ? DevFileElsewhere(shared_elsewhere, places.working)
+                               : OnlyDevFile(shared_here);
   }
   // If its folder is closed to this user, the error of reading the file says so.
   if (fs::exists(places.system_file, error) || error == std::errc::permission_denied) {
@@ -156,30 +215,8 @@ Result<std::string> FindClusterFileToAsk(const std::string& flag) {
   if (!found.ok() || IsClusterFileNamed(flag)) {
     return found;
   }
-  const std::string& file = found.value();
-  const std::string working = Normal(".");
-  const std::vector<RunningDev> devs = RunningDevs(working);
-  const auto runs_it = [&file](const RunningDev& dev) {
-    std::error_code error;
-    return fs::equivalent(dev.file(), file, error);
-  };
-  if (devs.empty() || std::ranges::any_of(devs, runs_it)) {
-    return found;
-  }
-  const Result<Cluster> meant = LoadCluster(file);
-  for (const RunningDev& dev : devs) {
-    const Result<Cluster> running = LoadCluster(dev.file());
-    if (!meant.ok() || !running.ok() || !ShareAnAddress(meant.value(), running.value()) ||
-        ShareAKey(meant.value(), running.value())) {
-      continue;
-    }
-    if (IsDevOf(dev, working) || (!dev.is_local && IsDefaultOfAClone(meant.value()))) {
-      return dev.file();
-    }
-    return Status::Usage("the `cairn dev` in " + dev.folder + " uses the ports of " + file +
-                         "; stop it, or choose its cluster with --config " + dev.file());
-  }
-  return found;
+  const Result<Cluster> file = LoadCluster(found.value());
+  return file.ok() ? FileOrDevToAsk(file.value(), Normal(".")) : found;
 }
 
 std::string DefaultDataDirectory(const Cluster& cluster, NodeId id) {

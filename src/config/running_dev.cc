@@ -1,7 +1,9 @@
 #include "config/running_dev.h"
 
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -88,7 +90,26 @@ std::string LinkToDev(const std::string& folder) {
   return error ? "" : link;
 }
 
+/// Binds or connects a new socket to the claim of a port. Each claim has a second name that includes the
+/// user. Returns an invalid descriptor, with errno, if that fails.
+system::FileDescriptor AttachToClaim(int (*attach)(int, const sockaddr*, socklen_t),
+                                     std::uint16_t port, bool with_user) {
+  const std::string name =
+      "cairn-dev/" + std::to_string(port) + (with_user ? "/" + std::to_string(::geteuid()) : "");
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  name.copy(address.sun_path + 1, sizeof address.sun_path - 1);
+  system::FileDescriptor claim(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const bool works =
+      attach(claim.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  return works ? std::move(claim) : system::FileDescriptor();
+}
+
 }  // namespace
+
+bool IsPortOfAnotherUser(std::uint16_t port, const std::string& folder) {
+  return AttachToClaim(::connect, port, false).valid() &&
+         !AttachToClaim(::connect, port, true).valid() && !DevRunningIn(folder);
+}
 
 std::vector<RunningDev> RunningDevs(const std::string& directory) {
   std::vector<std::string> folders;
@@ -147,7 +168,23 @@ DevPresence::~DevPresence() {
   ::close(lock_);
 }
 
-void DevPresence::Withdraw() const {
+bool DevPresence::ClaimPorts(const std::vector<std::uint16_t>& ports) {
+  const std::size_t before = claims_.size();
+  for (const std::uint16_t port : ports) {
+    system::FileDescriptor claim = AttachToClaim(::bind, port, false);
+    if (!claim.valid() && errno == EADDRINUSE) {
+      claims_.resize(before);
+      return false;
+    }
+    claims_.push_back(AttachToClaim(::bind, port, true));
+    claims_.push_back(std::move(claim));
+  }
+  return true;
+}
+
+void DevPresence::Withdraw() {
+  const std::lock_guard once(withdrawing_);
+  ReleasePorts();
   if (!link_.empty()) {
     ::unlink(link_.c_str());
   }

@@ -1,12 +1,17 @@
 #pragma once
 // How other commands find a running `cairn dev`. It holds a lock on the file dev.lock in its folder, so one
 // that was killed is never found. A symbolic link in $XDG_STATE_HOME/cairn/dev leads to that folder.
+// It also binds abstract Unix sockets that are named after its ports. All users of the machine see these
+// claims, even while the nodes are down, and the kernel drops them when the process ends.
 
+#include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
 #include "common/status.h"
+#include "system/file.h"
 
 namespace cairn::config {
 
@@ -24,6 +29,9 @@ struct RunningDev {
 /// Those of this user, and the one in kDevFolder below `directory`.
 [[nodiscard]] std::vector<RunningDev> RunningDevs(const std::string& directory);
 
+/// Whether a `cairn dev` of another user has claimed the port for a folder other than `folder`.
+[[nodiscard]] bool IsPortOfAnotherUser(std::uint16_t port, const std::string& folder);
+
 /// Makes this process one of RunningDevs.
 class DevPresence {
  public:
@@ -33,8 +41,11 @@ class DevPresence {
   DevPresence(const DevPresence&) = delete;
   DevPresence& operator=(const DevPresence&) = delete;
 
-  /// From now on nobody finds this process, and another one may claim the folder.
-  void Withdraw() const;
+  /// Returns false, and claims none of the ports, if another `cairn dev` has one of them.
+  bool ClaimPorts(const std::vector<std::uint16_t>& ports);
+  void ReleasePorts() { claims_.clear(); }
+  /// From now on nobody finds this process, and another one may claim the folder and the ports.
+  void Withdraw();
   /// Whether somebody has deleted the folder.
   [[nodiscard]] bool IsDeleted() const;
 
@@ -43,6 +54,8 @@ class DevPresence {
 
   const int lock_;
   std::string link_;  // empty: there is none
+  std::mutex withdrawing_;
+  std::vector<system::FileDescriptor> claims_;
 };
 
 }  // namespace cairn::config

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <utility>
 
+#include "config/find_cluster_file.h"
 #include "config/members_file.h"
 #include "storage/files/draft_file.h"
 #include "text/text.h"
@@ -16,25 +16,21 @@
 namespace cairn::cli {
 namespace {
 
-constexpr NodeId kBaseClientPort = 5000;
 constexpr NodeId kBasePeerPort = 5100;
 constexpr NodeId kBaseHttpPort = 8000;
 constexpr NodeId kFirstEtcdPort = 2379;
 constexpr NodeId kEtcdPortStep = 100;
 constexpr char kDevHost[] = "127.0.0.1";
-constexpr char kDevMark[] = "# Written by `cairn dev`.";
 
-Result<config::NodeAddress> NodeAtFreePorts(NodeId node, HeldPorts* ports) {
-  config::NodeAddress address{.id = node, .host = kDevHost};
-  for (std::uint16_t* const port :
-       {&address.client_port, &address.peer_port, &address.http_port, &address.etcd_port}) {
-    const Result<std::uint16_t> chosen = ports->Choose();
-    if (!chosen.ok()) {
-      return chosen.status();
+std::vector<std::uint16_t> LoopbackPortsOf(const config::Cluster& file) {
+  std::vector<std::uint16_t> ports;
+  for (const config::NodeAddress& node : file.nodes) {
+    if (node.host == kDevHost) {
+      ports.insert(ports.end(), {node.client_port, node.peer_port, node.http_port, node.etcd_port});
     }
-    *port = chosen.value();
   }
-  return address;
+  std::erase(ports, 0);
+  return ports;
 }
 
 /// Usage if no majority of the nodes could start.
@@ -57,7 +53,7 @@ Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
   return Status::Usage((taken.size() == 1 ? "port " : "ports ") + text::JoinWords(taken) + " of " +
                        file.path + (taken.size() == 1 ? " is" : " are") +
                        " in use; stop the cluster that runs there, or start a new one with `cairn "
-                       "dev NEW_FOLDER --free-ports`");
+                       "dev NEW_FOLDER`");
 }
 
 }  // namespace
@@ -66,41 +62,67 @@ config::NodeAddress PlannedNode(NodeId node) {
   const auto port = [](NodeId number) { return static_cast<std::uint16_t>(number); };
   return {.id = node,
           .host = kDevHost,
-          .client_port = port(kBaseClientPort + node),
+          .client_port = port(config::kBaseClientPort + node),
           .peer_port = port(kBasePeerPort + node),
           .http_port = port(kBaseHttpPort + node),
           .etcd_port = port(kFirstEtcdPort + kEtcdPortStep * (node - 1))};
 }
 
-Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes, bool free_ports,
-                                          HeldPorts* ports) {
-  std::error_code error;
-  if (std::filesystem::exists(path, error)) {
-    Result<config::Cluster> found = config::LoadCluster(path);
-    const Status held = found.ok() ? HoldPortsOf(found.value(), ports) : Status::Ok();
-    return held.ok() ? std::move(found) : held;
-  }
-  config::Cluster file;
-  file.path = path;
-  file.name = "cairn";
-  file.allow_faults = true;
-  for (NodeId node = 1; node <= nodes; ++node) {
-    const Result<config::NodeAddress> address =
-        free_ports ? NodeAtFreePorts(node, ports) : PlannedNode(node);
-    if (!address.ok()) {
-      return address.status();
+Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports) {
+  for (std::uint16_t* const port :
+       {&node->client_port, &node->peer_port, &node->http_port, &node->etcd_port}) {
+    const Result<std::uint16_t> chosen = *port == 0 ? *port : ports->Choose();
+    if (!chosen.ok()) {
+      return chosen.status();
     }
-    file.nodes.push_back(address.value());
+    *port = chosen.value();
   }
-  Status status = free_ports ? Status::Ok() : HoldPortsOf(file, ports);
+  return Status::Ok();
+}
+
+Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes, bool free_ports,
+                                          HeldPorts* ports, config::DevPresence* presence) {
+  config::Cluster file;
+  if (std::error_code error; std::filesystem::exists(path, error)) {
+    Result<config::Cluster> found = config::LoadCluster(path);
+    if (!found.ok()) {
+      return found;
+    }
+    file = found.value();
+    // A file with the cluster key belongs to a chain that may have recorded its ports.
+    if (presence->ClaimPorts(LoopbackPortsOf(file)) || !CheckIsDevFile(file).ok() ||
+        !file.cluster_key.empty()) {
+      const Status held = HoldPortsOf(file, ports);
+      return held.ok() ? std::move(found) : held;
+    }
+    free_ports = true;
+  } else {
+    file.path = path;
+    file.name = "cairn";
+    file.allow_faults = true;
+    for (NodeId node = 1; node <= nodes; ++node) {
+      file.nodes.push_back(PlannedNode(node));
+    }
+    const std::vector<std::uint16_t> planned = LoopbackPortsOf(file);
+    free_ports =
+        free_ports || !presence->ClaimPorts(planned) ||
+        !std::ranges::all_of(planned, [ports](std::uint16_t port) { return ports->Hold(port); });
+  }
+  Status status;
+  if (free_ports) {
+    *ports = HeldPorts();
+    presence->ReleasePorts();
+    for (config::NodeAddress& node : file.nodes) {
+      status = status.ok() ? ChooseFreePorts(&node, ports) : status;
+    }
+    presence->ClaimPorts(LoopbackPortsOf(file));
+  }
   status = status.ok() ? RewriteDevFile(file, "") : status;
   return status.ok() ? config::LoadCluster(path) : status;
 }
 
 Status CheckIsDevFile(const config::Cluster& file) {
-  std::string first;
-  std::getline(std::ifstream(file.path), first);
-  return first.starts_with(kDevMark)
+  return config::HasMark(file.path, config::kDevMark)
              ? Status::Ok()
              : Status::Usage(
                    "`cairn dev` has not written " + file.path +
@@ -118,8 +140,8 @@ Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_ke
   if (!draft.ok()) {
     return draft.status();
   }
-  Status status = draft.value()->Append(std::string(kDevMark) +
-                                        " It writes it again when a node comes or goes.\n" +
+  Status status = draft.value()->Append(std::string(config::kDevMark) +
+                                        " It writes it again when nodes or ports change.\n" +
                                         config::FormatCluster(file, listed, cluster_key));
   status = status.ok() ? draft.value()->Publish() : status;
   if (status.ok()) {
@@ -145,12 +167,10 @@ Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId nod
                                          HeldPorts* ports) {
   const config::Cluster planned = WithPlannedNodes(file);
   const config::NodeAddress* const place = planned.Find(node);
-  if (place == nullptr) {
-    return NodeAtFreePorts(node, ports);
-  }
-  config::NodeAddress address = *place;
+  config::NodeAddress address = place == nullptr ? PlannedNode(node) : *place;
   address.key.reset();
-  return address;
+  const Status chosen = place == nullptr ? ChooseFreePorts(&address, ports) : Status::Ok();
+  return chosen.ok() ? Result<config::NodeAddress>(address) : chosen;
 }
 
 }  // namespace cairn::cli

@@ -62,17 +62,23 @@ Status PrepareDevSite(const DevCommand& command, DevSite* site) {
   }
   site->presence = std::move(presence).value();
   Result<config::Cluster> cluster =
-      FindOrMakeDevFile(dev.file(), command.nodes, free_ports, &site->ports);
+      FindOrMakeDevFile(dev.file(), command.nodes, free_ports, &site->ports, site->presence.get());
   if (!cluster.ok()) {
     return cluster.status();
   }
   site->cluster = std::move(cluster).value();
+  const bool is_fixed =
+      command.port ||
+      (!free_ports && site->presence->ClaimPorts({kDevPagePort}) && site->ports.Hold(kDevPagePort));
   const Result<std::uint16_t> port =
-      free_ports && !command.port ? site->ports.Choose() : command.port.value_or(kDevPagePort);
+      is_fixed ? command.port.value_or(kDevPagePort) : site->ports.Choose();
   if (!port.ok()) {
     return port.status();
   }
   site->port = port.value();
+  if (!is_fixed) {
+    site->presence->ClaimPorts({site->port});
+  }
   site->is_new =
       site->cluster.cluster_key.empty() &&
       std::ranges::none_of(site->cluster.nodes, [&](const config::NodeAddress& node) {
