@@ -11,7 +11,6 @@ from ports import Ports
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
 EXERCISES = SESSION.parent / "classroom.md"
-SERVER = re.compile(r"cairn server (\d)$")
 ENDED = "-- the command has ended with"
 # What differs between two runs of the same session, and what stands for it.
 VARIES = (
@@ -19,6 +18,14 @@ VARIES = (
     (re.compile(r"\(by \S+…"), "(by AUTHOR"),
     (re.compile(r"\b[0-9a-f]{12,}\b|\b[0-9a-f]{4,}…|\b[0-9a-f]{64}\b"), "HASH"),
     (re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} UTC"), "TIME"),
+    (re.compile(r"nodes? [\d, and]+ (is|are) connected but did not complete the request; (?=node)"),
+     ""),
+    (re.compile(r"(is|are) connected but did not complete the request"), "did not answer"),
+    (re.compile(r"\b[0-9a-f]{6} <- [0-9a-f]{6}\b"), "HASHES"),
+    (re.compile(r"(?<=/4: replayed ).* onto (an empty state|the state saved at slot \d+)"),
+     "BLOCKS"),
+    (re.compile(r"missed \d+ decisions? \(.*\), sent by nodes? [\d, and]+"), "missed DECISIONS"),
+    (re.compile(r"(?<=what it had accepted in slot )\d+ (is decided|was replaced)"), "FATE"),
     (re.compile(r"(nodes? [\d, and]+ did not answer within|tried nodes? [\d, and]+ for) [\d.]+ s"),
      "tried NODES"),
     (re.compile(r"; [\d.]+ \w+ on disk, .*"), "; SIZES"),
@@ -32,7 +39,7 @@ VARIES = (
 
 
 def steps_of(text, heading="## A session"):
-    """The session as (command, expected output) pairs; a server's expected output is None."""
+    """The session as (command, expected output) pairs."""
     session = text.split(heading + "\n")[1].split("\n## ")[0]
     steps = []
     for line in session.splitlines():
@@ -41,8 +48,6 @@ def steps_of(text, heading="## A session"):
         line = line.removeprefix("    ")
         if line.startswith("$ "):
             steps.append((line.removeprefix("$ "), []))
-        elif SERVER.match(line):
-            steps.append((line, None))
         else:
             steps[-1][1].append(line)
     return steps
@@ -138,16 +143,19 @@ class RecoveryPage(ProcessTest):
 
 
 class ExercisesAlone(ProcessTest):
-    """Of a class. Node 5 leads in the text; here, whoever does stands for it."""
+    """Of a class. Node 5 leads in the text; here, whoever does stands for it. The test runs
+    the nodes in place of `cairn dev`, so that it can slow their clocks."""
 
     maxDiff = None
 
     def type(self, command):
         environment = clean_environment(CAIRN_CONFIG=self.cluster.config,
-                                        CAIRN_TIMEOUT=COMMAND_TIMEOUT)
+                                        CAIRN_TIMEOUT=COMMAND_TIMEOUT,
+                                        XDG_STATE_HOME=self.cluster.directory / "state")
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         return subprocess.run(
             ["bash", "-c", command],
+            cwd=self.cluster.directory,
             env=environment,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -165,16 +173,20 @@ class ExercisesAlone(ProcessTest):
         for command, expected in steps_of(exercise, "### begin"):
             # Ids of nodes are digits that stand alone, but for these.
             meant = re.sub(
-                r"(?<!timeout )(?<!from )(?<!-n )(?<!&)\b[1-5]\b(?! s|>)",
+                r"(?<!timeout )(?<!from )(?<!-n )(?<!&)\b[1-5]\b(?! s|>|-)|(?<=/node)\d",
                 lambda digit: names.get(digit[0], digit[0]),
-                command,
+                command.replace("cairn-dev/", "./"),
             )
-            server = SERVER.match(meant)
-            if server:
-                self.cluster.start(int(server[1]))
+            if meant.startswith("cairn dev start"):
+                self.cluster.start(*map(int, meant.split()[-1].split(",")))
                 self.cluster.settle()
                 continue
-            if re.search("cairn (chain|verify|fault failLink)", command):
+            if meant.startswith("cairn dev logs"):
+                self.cluster[leader].says("recovery 4/4")
+                (self.cluster.directory / "dev.log").write_text(self.cluster[leader].log(), "utf-8")
+            if "cairn inspect" in command:
+                self.cluster[leader].wait_exit()
+            if re.search("cairn (chain|verify|fault partition|fault failProcess 1)", command):
                 self.cluster.settle()  # Followers hear of a decision a moment later.
             yield command, expected, self.type(meant)
             killed = re.match(r"cairn fault failProcess (\d)", meant)
@@ -192,25 +204,25 @@ class ExercisesAlone(ProcessTest):
 
         if len(self.cluster.running()) < 3:
             wait_until("no node leads", lambda: not leaders())
-        elif "failLink" in command and len(self.cluster.status()["nodes"]) == 4:
+        elif "partition" in command and len(self.cluster.status()["nodes"]) == 4:
             wait_until("neither half has a leader", lambda: not leaders())
-        elif "failLink" in command:
+        elif "partition" in command:
             majority = [{names.get(node, node)} for node in "123"]
             wait_until("only the larger side has a leader", lambda: leaders() in majority)
-        elif "fixLink" in command:
+        elif command == "cairn fault heal":
             steady_leader(self.cluster)
-        elif re.search("failProcess|pause|delay|release", command):
+        elif re.search("failProcess|pause|delay|heal", command):
             self.cluster.leader()
 
     def test_each_exercise_ends_as_its_text_says(self):
-        text = EXERCISES.read_text("utf-8").split("## Nine exercises\n")[1].split("\n## ")[0]
-        exercises = re.split(r"(?m)^\*\*\d\. ", text)[1:]
-        self.assertEqual(len(exercises), 9)
+        text = EXERCISES.read_text("utf-8").split("## Exercises\n")[1].split("\n## ")[0]
+        exercises = re.split(r"(?m)^\*\*\d+\. ", text)[1:]
+        self.assertEqual(len(exercises), 10)
         self.cluster = self.make_cluster(5).form()
         real_clock = self.cluster.wrap_of
         for exercise in exercises:
             # An extra election would change the output only where the leader is killed.
-            clock = slow_clock if "failProcess 5" in exercise else real_clock
+            clock = slow_clock if re.search("(failProcess|crash) 5", exercise) else real_clock
             if clock is not self.cluster.wrap_of:
                 self.cluster.kill()
                 self.cluster.wrap_of = clock
@@ -218,10 +230,26 @@ class ExercisesAlone(ProcessTest):
                 # Whichever node has heard of the last decision first is compared with the others.
                 same = self.assertCountEqual if "verify" in command else self.assertEqual
                 same(words_alone(said), words_alone("\n".join(expected)), command)
+                if "grep promised" in command:
+                    old, new = (tuple(map(int, ballot))
+                                for ballot in re.findall(r"promised ballot (\d+)\.(\d)", said))
+                    self.assertLess(old, new)
+
+    def test_clients_accept_a_new_cluster_only_after_the_reset_for_the_next_class(self):
+        text = EXERCISES.read_text("utf-8").split("## The next class\n")[1].split("\n## ")[0]
+        self.cluster = cluster = self.make_cluster(5, name="cairn").form()
+        with_free_ports = cluster.config.read_bytes()
+        self.assertIn("decided", self.type("cairn put color green"))
+        reset = " && ".join(re.findall("(?m)^    (.*)", text))
+        for commands, code in (("rm -r node?", 6), (reset, 3)):
+            cluster.kill()
+            self.assertIn("exit 0", self.type(f'{commands}; echo "exit $?"'))
+            cluster.config.write_bytes(with_free_ports)
+            cluster.form()
+            self.assertIn(f"exit {code}", self.type('cairn get color; echo "exit $?"'))
 
 
 def words_alone(text):
     """Without hashes, numbers, and whom a client asked in vain, which differ from run to run."""
     text = re.sub(r"no answer from nodes? [^;\n]*(; )?", "", text)
-    text = text.replace("1 message leaves now", "2 messages leave now")
     return [re.sub(r"\d+(\.\d+)?", "N", line) for line in what_matters(text)]
