@@ -11,12 +11,18 @@ FROM ${BASE}
 COPY --from=build /src/build/cairn_*.deb /tmp/
 # A new volume takes the owner of its mount point. compose.yaml mounts the nodes' volumes below /setup.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends /tmp/cairn_*.deb \
+ && apt-get install -y --no-install-recommends /tmp/cairn_*.deb python3 tmux \
  && rm -rf /tmp/cairn_*.deb /var/lib/apt/lists/* /var/cache/apt/* \
  && useradd --uid 10001 --home-dir /data --no-create-home cairn \
  && install -d -o cairn -g cairn /data /setup/node1 /setup/node2 /setup/node3
+# The guided tour, and the modules that it imports.
+COPY tests/process/tour.py tests/process/tour_guide.py tests/process/cluster.py \
+     tests/process/interrupts.py tests/process/ports.py tests/process/preload.py \
+     tests/process/stalls.py tests/process/threads.py /opt/tour/
+RUN printf '#!/bin/sh\nCAIRN_PROGRAM=/usr/bin/cairn exec python3 -B /opt/tour/tour.py\n' >/usr/local/bin/cairn-tour \
+ && chmod -R a+rx /opt/tour /usr/local/bin/cairn-tour
 USER 10001:10001
-ENV HOME=/data
+ENV HOME=/data LANG=C.UTF-8
 WORKDIR /data
 ENTRYPOINT ["cairn"]
 CMD ["help"]

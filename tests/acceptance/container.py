@@ -1,13 +1,14 @@
 """The image of scripts/container runs the commands of docs/use/container.md.
 
-    tests/acceptance/container.py               part of scripts/acceptance.sh
-    tests/acceptance/container.py --keep-image  tests the image of the last run, and builds none
+    tests/acceptance/container.py                part of scripts/acceptance.sh
+    tests/acceptance/container.py --keep-image   tests the image of the last run, and builds none
+    tests/acceptance/container.py --package DEB  installs this package instead of compiling cairn
 
 Builds the Dockerfile with buildah, on a base from debootstrap. No container engine runs: each
 container is the image's root in its own namespaces, on a private bridge, and socat publishes its
 ports. It needs root, and a network for the build, which takes ten minutes on two cores.
 
-packages: buildah debootstrap docker-compose etcd-client iproute2 python3-yaml socat
+packages: buildah debootstrap docker-compose etcd-client iproute2 python3-yaml socat tmux
 """
 
 import json
@@ -29,6 +30,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests" / "process")
 
 from cluster import PATIENCE, wait_until  # noqa: E402
+from readme_test import EXERCISES, steps_of, words_alone  # noqa: E402
+from tour_test import Terminal  # noqa: E402
 
 WORK = ROOT / "build" / "container"
 FILES = ROOT / "scripts" / "container"
@@ -72,7 +75,7 @@ def documented(start):
     return [shlex.split(line) for line in re.findall(f"(?m)^    ({start} .*)", page)]
 
 
-def build_image():
+def build_image(package):
     base = WORK / "base"
     if not (base / "etc/debian_version").exists() or (base / "debootstrap").exists():
         print("debootstrap ...", flush=True)
@@ -84,6 +87,15 @@ def build_image():
     scratch = run(*BUILDAH, "from", "scratch")
     run(*BUILDAH, "add", scratch, base, "/")
     run(*BUILDAH, "commit", *POLICY, "--quiet", "--rm", scratch, "debian-base")
+    words = documented("docker build")[0][2:]
+    if package:
+        scratch = run(*BUILDAH, "from", "scratch")
+        run(*BUILDAH, "copy", scratch, package, "/src/build/cairn_ready.deb")
+        run(*BUILDAH, "commit", *POLICY, "--quiet", "--rm", scratch, "package")
+        head, _, final_stage = (FILES / "Dockerfile").read_text().split("\nFROM ")
+        parts = (head, "localhost/package AS build", final_stage)
+        (WORK / "Dockerfile").write_text("\nFROM ".join(parts))
+        words[words.index("-f") + 1] = WORK / "Dockerfile"
     subprocess.run(
         [
             *BUILDAH,
@@ -94,7 +106,7 @@ def build_image():
             "--pull-never",
             "--build-arg",
             "BASE=localhost/debian-base",
-            *documented("docker build")[0][2:],
+            *words,
         ],
         cwd=ROOT,
         check=True,
@@ -154,7 +166,7 @@ class Container:
             str(self.case.hosts),
             config["User"],
             config["WorkingDir"],
-            *(f"{folder}/{each}" for each in self.volumes),
+            *(str(folder / each) for each in self.volumes),
             "--",
             *config["Env"],
             *(entrypoint or config["Entrypoint"]),
@@ -245,7 +257,7 @@ class Image(unittest.TestCase):
             ) as reply:
                 return reply.read()
 
-        for words in documented("docker exec"):
+        for words in documented("docker exec cairn"):
             cairn(*words[4:])
         self.assertIn(b"<html", get("http://127.0.0.1:8000/"))
         nodes = json.loads(get("http://127.0.0.1:8000/cluster"))["nodes"]
@@ -264,6 +276,43 @@ class Image(unittest.TestCase):
         self.assertEqual(container.signal(signal.SIGINT), 0)
         self.assertEqual(container.log.read_text().count("ended with exit code 0"), 5)
         self.assertNotEqual((self.folder / "data/cairn-dev/node1").stat().st_uid, 0)
+
+    def test_the_shell_has_what_the_exercises_need(self):
+        container = self.start_dev(["dev"])
+        shell = container.words([], documented("docker exec -it")[0][4:])
+
+        def typed(command):
+            return run(*shell, input=command, stderr=subprocess.STDOUT)
+
+        steps = steps_of(EXERCISES.read_text("utf-8"), "## Exercises")
+        for command, expected in steps[:2]:
+            self.assertEqual(words_alone(typed(command)), words_alone("\n".join(expected)))
+            typed("cairn wait --same-tip")
+        # readme_test.py plays all exercises. Only their tools and paths depend on the image.
+        for tool in {tool for command, _ in steps for tool in re.findall(r" \| (\w+)", command)}:
+            typed(f"command -v {tool}")
+        typed("cairn dev kill 5")
+        inspect = next(command for command, _ in steps if command.startswith("cairn inspect"))
+        self.assertIn("promised ballot", typed(inspect.split(" | ")[0]))
+
+    def test_the_tour_plays_to_its_end(self):
+        container = Container(self, "tour", [])
+
+        def command(directory):
+            os.chmod(directory, 0o777)
+            container.volumes = [f"{directory}:/tmp"]  # The test needs the socket of tmux.
+            return container.words(documented("docker exec -it")[1][4:], ["env", "TERM=xterm"])
+
+        terminal = Terminal(100, 30, command)
+        self.addCleanup(terminal.directory.cleanup)
+        self.addCleanup(os.close, terminal.fd)
+        for chapter in range(1, 8):
+            terminal.shows(0, "Press a key to go on")
+            terminal.press()
+            terminal.shows(0, f"{chapter} of 7")
+        terminal.shows(0, "The end.")
+        terminal.press()
+        self.assertEqual(terminal.ended(), 0)
 
     def test_no_port_is_open_beyond_loopback_without_listen(self):
         container = self.start_dev(["dev", "--nodes", "1"])
@@ -321,10 +370,15 @@ class Image(unittest.TestCase):
 if __name__ == "__main__":
     if sys.argv[1:] == ["--inside"]:
         unittest.main(argv=sys.argv[:1], verbosity=2)
-    if sys.argv[1:] not in ([], ["--keep-image"]):
-        sys.exit(__doc__)
-    if not sys.argv[1:]:
-        build_image()
+    match sys.argv[1:]:
+        case []:
+            build_image(None)
+        case ["--package", package]:
+            build_image(package)
+        case ["--keep-image"]:
+            pass
+        case _:
+            sys.exit(__doc__)
     os.execvp(
         "unshare", ["unshare", "--net", "--mount", sys.executable, "-B", __file__, "--inside"]
     )

@@ -1,5 +1,5 @@
 """The stage of the guided tour: one terminal, cut into panes by tmux. People start it as
-scripts/tour.sh; what is played there is in tour_guide.py.
+scripts/tour.sh, or as cairn-tour in the container; what is played there is in tour_guide.py.
 
 Nothing outlives the terminal: the nodes die with the tmux server, that one ends with its session,
 and the session with its last terminal, however that ends.
@@ -71,12 +71,12 @@ def gone(directory):
 
 def main():
     if not sys.stdin.isatty() or not sys.stdout.isatty():
-        print("tour.sh: it wants a terminal for itself", file=sys.stderr)
+        print("tour: it needs a terminal; with Docker, pass -it", file=sys.stderr)
         return 2
     size = shutil.get_terminal_size()
     if size.columns < SMALLEST[0] or size.lines < SMALLEST[1]:
         print(
-            f"tour.sh: this terminal has {size.columns} x {size.lines} characters; make it"
+            f"tour: this terminal has {size.columns} x {size.lines} characters; make it"
             f" {SMALLEST[0]} x {SMALLEST[1]} or larger",
             file=sys.stderr,
         )

@@ -21,9 +21,9 @@ TOUR = pathlib.Path(__file__).with_name("tour.py")
 
 
 class Terminal:
-    """A terminal of that size with the tour in it."""
+    """A terminal of that size with the tour in it. `command` starts the tour, and gets TMPDIR."""
 
-    def __init__(self, columns, lines):
+    def __init__(self, columns, lines, command=lambda _: [sys.executable, "-B", str(TOUR)]):
         self.directory = tempfile.TemporaryDirectory(prefix="cairn-tour-test-")
         pid, self.fd = pty.fork()
         if pid == 0:
@@ -32,7 +32,8 @@ class Terminal:
             environment = clean_environment(
                 TMPDIR=self.directory.name, TERM="xterm-256color", CAIRN_PROGRAM=PROGRAM
             )
-            os.execve(sys.executable, [sys.executable, "-B", str(TOUR)], environment)
+            words = command(self.directory.name)
+            os.execvpe(words[0], words, environment)
         self.pid = pid
         self._reader = threading.Thread(target=self._drain, daemon=True)
         self._reader.start()
