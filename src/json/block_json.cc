@@ -1,5 +1,6 @@
 #include "json/block_json.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -134,6 +135,13 @@ text::Json BlockJson(const Block& block, const std::function<std::string(const A
     json["requests"].push_back(RequestJson(request, name_of(request.author)));
   }
   return json;
+}
+
+text::Json MarkUnchanged(text::Json block, const std::vector<Slot>& unchanged) {
+  if (std::ranges::count(unchanged, block["slot"].get<Slot>()) != 0) {
+    block["unchanged"] = true;
+  }
+  return block;
 }
 
 }  // namespace cairn::json

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "common/block.h"
 #include "text/json.h"
@@ -23,5 +24,8 @@ namespace cairn::json {
 /// nonce time count bytes requests: op and key of the first ones; a long key is cut. A
 /// small transaction that is one put under a condition also has may_put, the key of that put.
 [[nodiscard]] text::Json BlockSummary(const Block& block);
+
+/// Adds `"unchanged": true` to the JSON of a block whose slot is in the list.
+[[nodiscard]] text::Json MarkUnchanged(text::Json block, const std::vector<Slot>& unchanged);
 
 }  // namespace cairn::json

@@ -15,21 +15,19 @@
 #include <utility>
 #include <vector>
 
-#include "chain/sha256.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/dev/background.h"
 #include "cli/dev/dev_file.h"
 #include "cli/dev/dev_members.h"
 #include "cli/dev/dev_nodes.h"
 #include "cli/dev/dev_orders.h"
+#include "cli/dev/dev_page.h"
 #include "cli/dev/dev_site.h"
 #include "cli/shell/shell.h"
 #include "cli/verb.h"
-#include "door/http/guard.h"
-#include "door/http/page.h"
-#include "net/http/server.h"
-#include "node/http.h"
 #include "render/colours.h"
+#include "server/emphasis.h"
+#include "terminal/command_line.h"
 #include "terminal/line_editor.h"
 #include "text/text.h"
 
@@ -55,8 +53,8 @@ class Screen {
     if (const std::string copy = words + "\n"; log_.valid()) {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
-    Print(coloured_ ? std::string(ColourOf(node)) + words + std::string(kNoColour) + "\n"
-                    : words + "\n");
+    const std::string style = std::string(ColourOf(node)).append(EmphasisOfLine(line));
+    Print(coloured_ ? style + words + std::string(kNoColour) + "\n" : words + "\n");
   }
   terminal::LineEditor& editor() { return editor_; }
 
@@ -127,10 +125,8 @@ struct DevCluster {
   DevMembers* members = nullptr;
 };
 
-using DevOrder = std::function<Result<std::string>()>;
-
 /// The work for a line such as "start 3", which returns a sentence or nothing. Null: it is another command.
-DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
+DevOrder DevOrderForOneNode(const std::string& line, DevCluster cluster) {
   const auto silent = [](const Status& done) { return done.ok() ? Result<std::string>("") : done; };
   if (const auto node = NodeAfter("start ", line)) {
     return [=] { return silent(cluster.nodes->Start(*node)); };
@@ -156,6 +152,24 @@ DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
   return nullptr;
 }
 
+/// Like DevOrderForOneNode, but also takes a list of nodes, as in "kill 1,2" or "kill 1 2".
+DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
+  const std::string command = line.substr(0, line.find(' '));
+  const std::string rest = line.substr(command.size());
+  const std::string list(text::Trim(rest.substr(0, rest.find('#'))));
+  const Result<std::vector<NodeId>> nodes = terminal::ParseNodeIds({list});
+  if (list.find_first_of(", ") == std::string::npos || (nodes.ok() && nodes->empty()) ||
+      !DevOrderForOneNode(command + " 1", cluster)) {
+    return DevOrderForOneNode(line, cluster);
+  }
+  return [=] {
+    const auto run = [cluster](const std::string& one) {
+      return DevOrderForOneNode(one, cluster)();
+    };
+    return nodes.ok() ? OrderEachNode(command, nodes.value(), run) : nodes.status();
+  };
+}
+
 /// What the prompt understands beside the commands of the client's console. False: nothing of it.
 bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
   std::string words;
@@ -172,7 +186,7 @@ bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
 }
 
 constexpr char kHelp[] =
-    "kill N\n    kills node N, as kill -9 does\n"
+    "kill N\n    kills node N, as kill -9 does; N may be a list, as in kill 1,2 or start 1 2\n"
     "stop N\n    stops node N cleanly\n"
     "start N\n    starts node N again\n"
     "restart [N]\n    stops node N, or all nodes, cleanly and starts them again\n"
@@ -181,57 +195,6 @@ constexpr char kHelp[] =
     "remove N\n    takes node N out of the cluster, and stops it\n"
     "N COMMAND\n    types a command at the console of node N, such as 3 printQueue; 3 help lists "
     "them\n";
-
-/// An order takes its time, so it runs beside the loop.
-void ServeDevOrder(net::http::ExchangePtr exchange, DevCluster cluster, net::http::Loop* loop) {
-  const net::http::Request& request = exchange->request();
-  const std::optional<std::string> node = request.Parameter("node");
-  const std::string words = request.path.substr(1) + (node ? " " + *node : "");
-  std::thread([order = DevOrderIn(words, cluster), words, loop,
-               exchange = std::move(exchange)]() mutable {
-    const Result<std::string> done =
-        order ? order() : Status::NotFound("there is no command " + words);
-    net::http::Reply reply =
-        done.ok() ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
-                  : door::JsonError(400, CodeName(done.status().code()), done.status().message());
-    loop->Post([asked = std::move(exchange), reply = std::move(reply)] {
-      if (asked->open()) {
-        asked->Send(door::WithCors(asked->request(), reply));
-      }
-    });
-  }).detach();
-}
-
-net::http::Reply ServePage(const net::http::Request& request, const config::Cluster& cluster,
-                           std::uint16_t port) {
-  if (request.path == "/cluster") {
-    return {.body = text::Dump(door::ClusterJson(node::FactsOf(cluster, 0, port)))};
-  }
-  const door::PageFile* file = door::FindPageFile(request.path);
-  if (file == nullptr) {
-    return door::JsonError(404, "not_found", "nothing is served here");
-  }
-  // A page that may ask the nodes to come need not be loaded again for them.
-  return door::PageReply(*file,
-                         door::OriginsOf(node::FactsOf(WithPlannedNodes(cluster), 0, port).sites));
-}
-
-/// If the cluster has keys, only an admin may give orders.
-door::TokenRule AskAdmins(const config::Cluster& cluster) {
-  if (!cluster.has_keys()) {
-    return {};
-  }
-  return {.who_has = [&cluster](const std::string& token) -> std::shared_ptr<const api::Caller> {
-            for (const config::Client& client : cluster.clients) {
-              if (client.caller.role == api::Role::kAdmin &&
-                  client.caller.token == chain::Sha256(token)) {
-                return std::make_shared<const api::Caller>(client.caller);
-              }
-            }
-            return nullptr;
-          },
-          .is_open = [](const net::http::Request& request) { return request.method != "POST"; }};
-}
 
 /// The signals that end this process. Blocks them in this thread, and in those that it starts.
 sigset_t TakeEndSignals() {
@@ -271,22 +234,6 @@ Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, D
   }
   const DevOrder order = DevOrderIn(line, cluster);
   return order ? order() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
-}
-
-void ServeDevRequest(const net::http::ExchangePtr& exchange, const DevSite& site,
-                     const door::TokenRule& tokens, DevCluster cluster, net::http::Loop* loop) {
-  const net::http::Request& request = exchange->request();
-  std::shared_ptr<const api::Caller> admin;
-  const Result<config::Cluster> read = config::LoadCluster(site.cluster.path);
-  const config::Cluster& file = read.ok() ? read.value() : site.cluster;
-  const door::HttpRealm realm{node::FactsOf(file, 0, site.port).sites, site.port};
-  if (auto reply = door::Intercept(request, realm, tokens, &admin)) {
-    exchange->Send(*std::move(reply));
-  } else if (request.method == "POST") {
-    ServeDevOrder(exchange, cluster, loop);
-  } else {
-    exchange->Send(door::WithCors(request, ServePage(request, file, site.port)));
-  }
 }
 
 [[noreturn]] void RunDevPrompt(Screen* screen, DevConsole* console, DevCluster cluster) {
@@ -368,16 +315,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
     terminal::RestoreTerminal();
   };
   EndAtSignal(signals, site, stop);
-  net::http::Loop loop;
-  const auto serve = [&,
-                      tokens = AskAdmins(site->cluster)](const net::http::ExchangePtr& exchange) {
-    ServeDevRequest(exchange, *site, tokens, cluster, &loop);
-  };
-  const net::http::Server server(&loop, {.host = site->listen.empty() ? "127.0.0.1" : site->listen,
-                                         .port = site->port,
-                                         .serve = serve,
-                                         .refusal = door::UsageError,
-                                         .warn = say});
+  DevPage page(site, [cluster](const std::string& line) { return DevOrderIn(line, cluster); }, say);
   screen.Print(DevSiteText(*site) + (obeys.ok() ? "" : obeys.message() + "\n"));
   for (const config::NodeAddress& node : site->cluster.nodes) {
     (void)nodes.Start(node.id);

@@ -20,25 +20,16 @@ constexpr Micros kPatience = 2 * kSecond;
 // Blocks in one event. A page shows no more in a row.
 constexpr Slot kMostBlocks = 8;
 
-Json EventJson(const api::TraceEvent& event) {
-  Json json{{"verb", std::string(api::RowOf(event.verb).name)}, {"time", event.time}};
-  if (event.to != 0) {
-    json["to"] = event.to;
-  }
-  if (event.slot != 0) {
-    json["slot"] = event.slot;
-  }
-  if (event.cut) {
-    json["cut"] = true;
-  }
-  json["text"] = api::Describe(event);
-  return json;
-}
-
 }  // namespace
 
 Feed::Feed(const HttpFacts* facts, Runner* runner)
-    : facts_(facts), loop_(&runner->bridge().loop()), task_(runner, ThisProgram()) {}
+    : facts_(facts),
+      loop_(&runner->bridge().loop()),
+      event_{{"node", json::LiveNodeJson(facts->self, nullptr)},
+             {"blocks", Json::array()},
+             {"undecided", Json::array()}},
+      trace_(runner, [this] { Send(); }),
+      task_(runner, ThisProgram()) {}
 
 bool Feed::Add(const ExchangePtr& viewer) {
   std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
@@ -52,7 +43,9 @@ bool Feed::Add(const ExchangePtr& viewer) {
                                                          {"X-Accel-Buffering", "no"}}}));
   viewers_.push_back(viewer);
   last_event_.clear();  // a new viewer knows nothing yet
+  has_new_viewer_ = true;
   if (!std::exchange(runs_, true)) {
+    trace_.Follow(true);
     Ask(api::StatusCall{}, &Feed::TakeStatus);
   }
   return true;
@@ -71,59 +64,71 @@ void Feed::Ask(api::CallBody call, void (Feed::*take)()) {
 
 void Feed::TakeStatus() {
   const auto* report = std::get_if<api::StatusReport>(&call_->reply());
-  event_ = {{"node", json::LiveNodeJson(facts_->self, report)},
-            {"blocks", Json::array()},
-            {"trace", Json::array()},
-            {"log", Json::array()}};
+  event_["node"] = json::LiveNodeJson(facts_->self, report);
   event_["node"]["start"] = StartJson(facts_->start);
   // A node that is paused answers only questions about itself.
-  if (report == nullptr || report->replica.role == "paused") {
+  const bool is_paused = report != nullptr && report->replica.role == "paused";
+  trace_.Follow(!is_paused);
+  if (report == nullptr || is_paused) {
     return Tell();
   }
-  const Slot decided = report->replica.decided;
+  const Slot tip = report->replica.tip;
+  undecided_ = {std::max(report->replica.decided, tip - std::min(tip, kMostBlocks)) + 1, tip};
+  // Whether a block has changed anything is known only once it is applied.
+  const Slot decided = std::min(report->replica.decided, report->replica.applied);
   if (decided == told_decided_) {
-    return AskTrace();
+    return AskUndecided();
   }
   const Slot first = std::max({told_decided_ < decided ? told_decided_ + 1 : 0,
                                decided - std::min(decided, kMostBlocks - 1), report->replica.base});
-  Ask(api::ChainCall{first, decided}, &Feed::TakeBlocks);
+  Ask(api::ChainCall{.first = first, .last = decided, .with_unchanged = true}, &Feed::TakeBlocks);
 }
 
 void Feed::TakeBlocks() {
   if (const auto* part = std::get_if<api::ChainPart>(&call_->reply())) {
     for (const BlockPtr& block : part->blocks) {
-      event_["blocks"].push_back(json::BlockSummary(*block));
+      event_["blocks"].push_back(json::MarkUnchanged(json::BlockSummary(*block), part->unchanged));
       told_decided_ = block->slot();
     }
   }
-  AskTrace();
+  AskUndecided();
 }
 
-void Feed::AskTrace() {
-  Ask(api::TraceCall{.kinds = api::kTraceAll, .life = trace_life_, .after = trace_last_},
-      &Feed::TakeTrace);
+void Feed::AskUndecided() {
+  const Json& known = event_["undecided"];
+  if (!known.empty() && known.front()["slot"] == undecided_.first &&
+      known.back()["hash"] == event_["node"]["tip_hash"]) {
+    return Tell();
+  }
+  event_["undecided"] = Json::array();
+  if (undecided_.first > undecided_.last) {
+    return Tell();
+  }
+  Ask(undecided_, &Feed::TakeUndecided);
 }
 
-void Feed::TakeTrace() {
-  if (const auto* part = std::get_if<api::TracePart>(&call_->reply())) {
-    trace_life_ = part->life;
-    trace_last_ = part->last;
-    for (const api::TraceEvent& event : part->events) {
-      // What came from another node is told by that node.
-      if (event.from == 0 || event.verb == api::TraceVerb::kDecided) {
-        event_["trace"].push_back(EventJson(event));
-      }
+void Feed::TakeUndecided() {
+  if (const auto* part = std::get_if<api::ChainPart>(&call_->reply())) {
+    for (const BlockPtr& block : part->blocks) {
+      event_["undecided"].push_back(json::BlockSummary(*block));
     }
   }
   Tell();
 }
 
-void Feed::Tell() {
+void Feed::Send() {
+  if (std::exchange(has_new_viewer_, false)) {
+    event_["earlier"] = trace_.Earlier();
+  }
+  event_["trace"] = trace_.TakeNew();
+  event_["log"] = Json::array();
   for (const LogLine& line : facts_->log(log_last_)) {
     event_["log"].push_back(LogJson(line));
     log_last_ = line.number;
   }
   std::string event = "data: " + text::Dump(event_) + "\n\n";
+  event_["blocks"] = Json::array();
+  event_.erase("earlier");
   const Micros now = net::http::Loop::now();
   if (event != last_event_ || now - last_time_ >= kAtLeastEvery) {
     for (const ExchangePtr& viewer : viewers_) {
@@ -136,10 +141,16 @@ void Feed::Tell() {
     last_event_ = std::move(event);
     last_time_ = now;
   }
+}
+
+void Feed::Tell() {
+  Send();
   std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
   runs_ = !viewers_.empty();
   if (runs_) {
     timer_ = loop_->After(kEvery, [this] { Ask(api::StatusCall{}, &Feed::TakeStatus); });
+  } else {
+    trace_.Follow(false);
   }
 }
 

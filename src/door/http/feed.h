@@ -2,8 +2,7 @@
 // What the viewers of the page are told: one event every quarter of a second, the same for all of
 // them, so that a thousand cost the node's loop what one costs. Without viewers nothing is asked.
 //
-// An event is one line of JSON with the fields node (json/status_json.h), blocks (json/block_json.h, those decided since the last event, the newest at most), trace
-// (messages that this node has sent, and what happened to it) and log.
+// An event is one line of JSON; docs/reference/http.md lists its fields.
 //
 // Events are server-sent events, as the HTML standard has them. The feed waits for no viewer: one that does
 // not read in time loses its stream, and its browser connects again.
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "door/http/node_facts.h"
+#include "door/http/trace_tail.h"
 #include "door/task.h"
 #include "net/http/exchange.h"
 #include "ops/call.h"
@@ -40,23 +40,26 @@ class Feed {
   void Ask(api::CallBody call, void (Feed::*take)());
   void TakeStatus();
   void TakeBlocks();
-  void AskTrace();
-  void TakeTrace();
+  void AskUndecided();
+  void TakeUndecided();
   void Tell();
+  /// Sends the event as far as it is made.
+  void Send();
 
   const HttpFacts* facts_;
   net::http::Loop* loop_;
   std::vector<net::http::ExchangePtr> viewers_;
   // What the viewers have been told.
   Slot told_decided_ = 0;
-  std::uint64_t trace_life_ = 0;
-  std::uint64_t trace_last_ = 0;
+  bool has_new_viewer_ = false;
   std::uint64_t log_last_ = 0;
   std::string last_event_;
   Micros last_time_ = 0;
 
   bool runs_ = false;
   text::Json event_;
+  api::ChainCall undecided_;
+  TraceTail trace_;
   std::optional<ops::Call> call_;
   Task task_;
   net::http::Loop::Timer timer_;

@@ -113,11 +113,16 @@ void AskFor(Errand& errand, api::CallBody body, Then then, Errand::Size size = E
 }
 
 using Kind = api::FaultCall::Kind;
-constexpr std::array<std::pair<std::string_view, Kind>, 10> kFaults = {
+constexpr std::array<std::pair<std::string_view, Kind>, 15> kFaults = {
     {{"failLink", Kind::kFailLink},
      {"fixLink", Kind::kFixLink},
      {"failProcess", Kind::kFailProcess},
      {"delay", Kind::kDelay},
+     {"crashBefore", Kind::kCrashBeforeCommit},
+     {"crashAfter", Kind::kCrashAfterCommit},
+     {"crashOff", Kind::kCrashNever},
+     {"holdAccepted", Kind::kHoldAccepted},
+     {"release", Kind::kRelease},
      {"pause", Kind::kPause},
      {"resume", Kind::kResume},
      {"slowDisk", Kind::kSlowDisk},
@@ -206,13 +211,16 @@ void SendBlocks(Errand& errand, const api::ChainPart& part) {
     about["base"] = part.base;
   }
   errand.SendList(about, "blocks", part.blocks.size(), [&errand, &part, summary](std::size_t i) {
-    return summary ? json::BlockSummary(*part.blocks[i])
-                   : json::BlockJson(*part.blocks[i], errand.facts().name_of);
+    return json::MarkUnchanged(summary ? json::BlockSummary(*part.blocks[i])
+                                       : json::BlockJson(*part.blocks[i], errand.facts().name_of),
+                               part.unchanged);
   });
 }
 
 /// A request that names no first slot gets the blocks from the node's base on.
 void AskForBlocks(Errand& errand, api::ChainCall range) {
+  // A client with prefixes must not learn the outcomes of other clients' writes.
+  range.with_unchanged = MaySeeAll(errand.caller()).ok();
   errand.Run(std::make_unique<ops::Call>(range), Errand::kLarge, [&errand, range](ops::Call& call) {
     const auto* const refusal = std::get_if<api::Answer>(&call.reply());
     if (const auto* const part = std::get_if<api::ChainPart>(&call.reply())) {

@@ -1,0 +1,178 @@
+#include "cli/dev/dev_page.h"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "chain/sha256.h"
+#include "cli/dev/dev_file.h"
+#include "door/http/page.h"
+#include "door/http/parameters.h"
+#include "node/http.h"
+#include "system/file.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr unsigned kDevInspectSeconds = 30;
+constexpr std::size_t kDevInspectBytes = std::size_t{256} << 20;
+
+/// An order takes its time, so it runs beside the loop.
+void ServeDevOrder(net::http::ExchangePtr exchange, const DevPage::FindOrder& find,
+                   net::http::Loop* loop) {
+  const net::http::Request& request = exchange->request();
+  const std::optional<std::string> node = request.Parameter("node");
+  const std::string words = request.path.substr(1) + (node ? " " + *node : "");
+  std::thread([order = find(words), words, loop, exchange = std::move(exchange)]() mutable {
+    const Result<std::string> done =
+        order ? order() : Status::NotFound("there is no command " + words);
+    net::http::Reply reply =
+        done.ok() ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
+                  : door::JsonError(400, CodeName(done.status().code()), done.status().message());
+    loop->Post([asked = std::move(exchange), reply = std::move(reply)] {
+      if (asked->open()) {
+        asked->Send(door::WithCors(asked->request(), reply));
+      }
+    });
+  }).detach();
+}
+
+net::http::Reply ServePage(const net::http::Request& request, const config::Cluster& cluster,
+                           std::uint16_t port) {
+  if (request.path == "/cluster") {
+    return {.body = text::Dump(door::ClusterJson(node::FactsOf(cluster, 0, port)))};
+  }
+  const door::PageFile* file = door::FindPageFile(request.path);
+  if (file == nullptr) {
+    return door::JsonError(404, "not_found", "nothing is served here");
+  }
+  // A page that may ask the nodes to come need not be loaded again for them.
+  return door::PageReply(*file,
+                         door::OriginsOf(node::FactsOf(WithPlannedNodes(cluster), 0, port).sites));
+}
+
+/// If the cluster has keys, only an admin may give orders and read disks.
+door::TokenRule AskAdmins(const config::Cluster& cluster) {
+  if (!cluster.has_keys()) {
+    return {};
+  }
+  return {.who_has = [&cluster](const std::string& token) -> std::shared_ptr<const api::Caller> {
+            for (const config::Client& client : cluster.clients) {
+              if (client.caller.role == api::Role::kAdmin &&
+                  client.caller.token == chain::Sha256(token)) {
+                return std::make_shared<const api::Caller>(client.caller);
+              }
+            }
+            return nullptr;
+          },
+          .is_open =
+              [](const net::http::Request& request) {
+                return request.method != "POST" && request.path != "/disk";
+              }};
+}
+
+/// Runs `cairn inspect` as a child, because RocksDB can abort on files that change under it.
+Result<std::string> InspectInChild(const std::string& directory) {
+  std::array<int, 2> output{};
+  if (::pipe2(output.data(), O_CLOEXEC) != 0) {
+    return Status::Other("too many files are open");
+  }
+  const int pid = ::fork();
+  if (pid == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::alarm(kDevInspectSeconds);
+    ::dup2(output[1], STDOUT_FILENO);
+    ::dup2(::open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+    ::execl("/proc/self/exe", "cairn", "inspect", directory.c_str(), "--json", nullptr);
+    ::_exit(127);
+  }
+  ::close(output[1]);
+  Result<std::string> printed = system::ReadAll(output[0], kDevInspectBytes);
+  ::close(output[0]);
+  if (pid > 0) {
+    ::waitpid(pid, nullptr, 0);
+  }
+  return printed;
+}
+
+net::http::Reply DevDiskReply(const std::string& directory) {
+  const Result<std::string> printed = InspectInChild(directory);
+  text::Json disk = text::Json::parse(printed.ok() ? printed.value() : "", nullptr, false);
+  if (!disk.is_object()) {
+    return door::JsonError(500, "other", "can't read " + directory + "; try `cairn verify`");
+  }
+  if (!disk.contains("blocks")) {
+    return {.status = 400, .body = text::Dump(disk)};
+  }
+  for (text::Json& block : disk["blocks"]) {
+    block.erase("requests");
+  }
+  return {.body = text::Dump(disk)};
+}
+
+}  // namespace
+
+DevPage::DevPage(const DevSite* site, FindOrder find,
+                 const std::function<void(const std::string&)>& warn)
+    : site_(site),
+      find_(std::move(find)),
+      tokens_(AskAdmins(site->cluster)),
+      server_(&loop_, {.host = site->listen.empty() ? "127.0.0.1" : site->listen,
+                       .port = site->port,
+                       .serve = [this](const net::http::ExchangePtr& exchange) { Serve(exchange); },
+                       .refusal = door::UsageError,
+                       .warn = warn}) {}
+
+void DevPage::Serve(const net::http::ExchangePtr& exchange) {
+  const net::http::Request& request = exchange->request();
+  std::shared_ptr<const api::Caller> admin;
+  const Result<config::Cluster> read = config::LoadCluster(site_->cluster.path);
+  const config::Cluster& file = read.ok() ? read.value() : site_->cluster;
+  const door::HttpRealm realm{node::FactsOf(file, 0, site_->port).sites, site_->port};
+  if (auto reply = door::Intercept(request, realm, tokens_, &admin)) {
+    exchange->Send(*std::move(reply));
+  } else if (request.method == "POST") {
+    ServeDevOrder(exchange, find_, &loop_);
+  } else if (request.path == "/disk") {
+    ServeDisk(exchange, file);
+  } else {
+    exchange->Send(door::WithCors(request, ServePage(request, file, site_->port)));
+  }
+}
+
+void DevPage::ServeDisk(const net::http::ExchangePtr& exchange, const config::Cluster& file) {
+  const Result<std::uint64_t> number = door::NumberIn(exchange->request(), "node", 0);
+  const auto node =
+      static_cast<NodeId>(number.ok() && number.value() <= kMaxNodes ? number.value() : 0);
+  if (file.Find(node) == nullptr) {
+    return exchange->Send(door::WithCors(
+        exchange->request(),
+        door::JsonError(400, "usage", "write node=N, with a node of the cluster file")));
+  }
+  const bool is_being_read = readers_.contains(node);
+  std::erase_if(readers_[node], [](const net::http::ExchangePtr& one) { return !one->open(); });
+  readers_[node].push_back(exchange);
+  if (is_being_read) {
+    return;
+  }
+  std::thread([this, node, directory = config::DefaultDataDirectory(file, node)] {
+    loop_.Post([this, node, reply = DevDiskReply(directory)] {
+      const auto waiting = readers_.extract(node);
+      for (const net::http::ExchangePtr& reader : waiting.mapped()) {
+        if (reader->open()) {
+          reader->Send(door::WithCors(reader->request(), reply));
+        }
+      }
+    });
+  }).detach();
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,38 @@
+#pragma once
+// The HTTP port of `cairn dev`: the page, the commands of its buttons, and the disks of stopped nodes.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cli/dev/dev_site.h"
+#include "door/http/guard.h"
+#include "net/http/server.h"
+
+namespace cairn::cli {
+
+using DevOrder = std::function<Result<std::string>()>;
+
+/// It must live until the process ends, because its threads are detached.
+class DevPage {
+ public:
+  /// Returns the work for a line such as "start 3", or null for an unknown command.
+  using FindOrder = std::function<DevOrder(const std::string& line)>;
+
+  DevPage(const DevSite* site, FindOrder find, const std::function<void(const std::string&)>& warn);
+
+ private:
+  void Serve(const net::http::ExchangePtr& exchange);
+  void ServeDisk(const net::http::ExchangePtr& exchange, const config::Cluster& file);
+
+  const DevSite* const site_;
+  const FindOrder find_;
+  const door::TokenRule tokens_;
+  // The requests that wait for a node's directory. They share one read.
+  std::map<NodeId, std::vector<net::http::ExchangePtr>> readers_;
+  net::http::Loop loop_;
+  net::http::Server server_;
+};
+
+}  // namespace cairn::cli
