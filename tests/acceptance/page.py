@@ -119,7 +119,31 @@ class AtThePage(unittest.TestCase):
             self.select(node)
         selector = f"#faults [data-does='{label}']"
         self.browser.wait(f"there is a button: {label}", "return !!document.querySelector(arguments[0])", selector)
+        if self.browser.run("return !!document.querySelector(arguments[0]).closest('details:not([open])')", selector):
+            self.browser.click("#more summary")
         self.browser.click(selector)
+
+    def cell(self, node, slot, state):
+        """Waits for a cell of the grid of disks, and returns its text."""
+        return self.browser.wait(f"slot {slot} of node {node} is {state}", "return document.querySelector(arguments[0])?.innerText",
+                                 f"#grid [data-node='{node}'] .{state}[data-slot='{slot}']")
+
+    def jump(self, landmark, sentence):
+        """The nodes report one after the other, so the last landmark can still change."""
+        def arrives():
+            self.browser.click(button)
+            return re.search(sentence, self.browser.text("#sentence"))
+
+        button = f"#landmarks [data-does='{landmark}']:not([hidden])"
+        self.reads(button, landmark)
+        wait_until(f"{landmark} says /{sentence}/", arrives)
+
+    def crash_in_a_write(self, leader, when):
+        self.press(f"Crash {when} sync", leader)
+        self.reads("#common", "Cancel the crash")
+        self.write("pay", "100", through=leader)
+        self.reads("#written .bad", "outcome is unknown")
+        self.reads("#caption", f"Node {leader}'s directory")
 
     def select(self, node):
         self.browser.click(f"#stage .node[aria-label^='Node {node}:'] .body")
@@ -158,8 +182,7 @@ class Links(AtThePage):
         self.links("failLink", [a], [leader])
         self.says("busy", f"node {a} does not hear the leader", "can learn blocks through other nodes, but not write")
         slot = self.cairn("put", "color", "green", "--json").json["slot"]
-        self.browser.wait("it has learned the block", "return document.querySelector(arguments[0]).textContent === arguments[1]",
-                          f"#stage .node[aria-label^='Node {a}:'] .slot", f"block {slot}")
+        self.cell(a, slot, "decided")
         self.write("far", "x", through=a)
         self.reads("#written .bad", "does not hear the leader")
 
@@ -227,6 +250,76 @@ class Processes(AtThePage):
         self.says("busy", "leads, but writes wait", "hold back their votes")
 
 
+class Recovery(AtThePage):
+    size = 3
+
+    def test_the_three_questions_of_a_teacher(self):
+        leader, (a, b) = self.is_well()
+        slot = self.cairn("put", "color", "green", "--json").json["slot"] + 1
+        ballot = self.cairn("status", "--json").json["nodes"][leader - 1]["promised"]
+        self.crash_in_a_write(leader, "after")
+        self.reads("#caption", f"promised ballot {ballot} and accepted slot {slot},")
+        self.assertEqual(self.cell(leader, slot, "accepted"), self.cell(a, slot, "decided"))
+        self.jump("Crash", f"Node {leader} crashes just after the sync")
+        self.jump("Surviving write", f'Slot {slot} .put "pay". survived.*nodes {a} and {b} had synced')
+        self.picture("survived")
+
+        self.jump("Election", "to promise ballot")
+        sentences = []
+        while "to reject ballots below" not in self.browser.text("#sentence"):
+            sentences.append(self.browser.text("#sentence"))
+            self.assertLess(len(sentences), 50, sentences)
+            self.browser.click("#next")
+        promise = self.browser.text("#sentence")
+        self.assertIn(f"{promise[:6]} syncs its disk, so the promise", " ".join(sentences))
+        self.browser.click("#back")
+        self.assertEqual(self.browser.text("#sentence"), sentences[-1])
+        self.browser.type("#lanes", "\ue014")  # The right arrow key.
+        self.assertEqual(self.browser.text("#sentence"), promise)
+        position = self.browser.text("#position")
+        missed = self.cairn("put", "missed", "1", "--json").json["slot"]
+        self.cell(a, missed, "decided")
+        self.press("Start it", leader)
+        self.cell(leader, missed, "decided")
+        self.assertEqual(self.browser.text("#position"), position, "a paused timeline stands still")
+        self.jump("Restart", f"Node {leader} starts.* promise for ballot {ballot} .* no decision for slot {slot}")
+        self.jump("Catch-up", f"Node [{a}{b}] .*node {leader} .*slots {slot} to {missed}")
+        self.picture("caught-up")
+        self.browser.click("#pause")
+        self.reads("#position", "live")
+
+        leader, _ = self.is_well()
+        self.cairn("fault", "crash", str(leader), "before")
+        self.cairn("put", "retried", "1")
+        self.jump("Crash", f"Node {leader} crashes just before a sync")
+        self.reads("#caption", f"directory .* up to slot {missed}")
+        self.write("retried", "2")  # Its condition fails, because the key exists.
+        self.reads("#blocks li:last-child", 'put "retried"\\schanged nothing')
+
+    def test_held_votes_and_two_blocks_in_one_slot(self):
+        leader, others = self.is_well()
+        slot = self.cairn("put", "color", "green", "--json").json["slot"] + 1
+        for node in others:
+            self.press("Hold its votes", node)
+            self.reads("#common", "Release its votes")
+        self.write("held", "1")
+        self.assertEqual(len({self.cell(node, slot, "accepted") for node in (1, 2, 3)}), 1)
+        self.picture("held")
+        for node in others:
+            self.press("Release its votes", node)
+        self.cell(leader, slot, "decided")
+
+        # A delayed Accept dies with its sender.
+        slot = self.cairn("put", "color", "red", "--json").json["slot"] + 1
+        self.cairn("fault", "delay", str(leader), "100")
+        self.crash_in_a_write(leader, "after")
+        self.cairn("put", "winner", "1")
+        self.assertIn("≠", self.cell(leader, slot, "rival"))
+        self.picture("rivals")
+        self.press("Start it", leader)
+        self.assertEqual(self.cell(leader, slot, "decided"), self.cell(others[0], slot, "decided"))
+
+
 class Disks(AtThePage):
     size = 3
 
@@ -249,7 +342,7 @@ class Disks(AtThePage):
         self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i, b"v" * 3000) for i in range(40)))
         self.cairn("put", "color", "green", "--node", str(a))
         self.press("Damage a file", a)
-        self.reads("#faults [role=status]", "bit")
+        self.reads("#done", "bit")
         # The bit may be one without which the node can't tell what it has promised.
         self.happened(f"Node {a} (is back, and found damage on its disk.\\sIt rebuilt its ledger|has lost its disk)")
         self.picture("repaired")
@@ -258,6 +351,7 @@ class Disks(AtThePage):
         self.press("Wipe its disk", a)
         self.happened(f"Node {a} is readmitted[^]*Node {a} has lost its disk, and starts empty")
         self.assertNotIn(f"Node {a} is back", self.browser.text("#events"))
+        self.browser.click("#node summary")
         self.reads("#node .line", "readmitted")
         self.picture("wiped")
 
@@ -288,17 +382,13 @@ class Keys(AtThePage):
         self.assertRegex(self.browser.run(texts, "#plots figure:last-child text"), r"iB 0( [\d.,]+){2,4} now −1 min")
 
     def watches_a_write(self, follower):
-        self.browser.run("""window.marks = new Set();
-            new MutationObserver(() => document.querySelectorAll('#stage .dot').forEach((dot) => marks.add(dot.classList[1])))
-              .observe(document.querySelector('#stage'), { childList: true, subtree: true })""")
         self.write("fruit", "fig", through=follower)
         self.reads("#written .good", f"Node {follower} answered: decided in block")
-        self.browser.wait("it has travelled", "return ['request', 'block', 'vote'].every((mark) => marks.has(mark))")
         self.reads("#blocks", 'put "fruit"\\sconditional')
         self.write("fruit", "plum")
         self.reads("#written .good", "decided in block")
         self.assertEqual(self.cairn("get", "fruit").text, "plum\n")
-        outside = """return [...document.querySelectorAll('#situation, #stage, #controls :is(button, input, select), #events')]
+        outside = """return [...document.querySelectorAll('#situation, #stage, #grid, #write, #common, #events')]
             .filter((each) => { const box = each.getBoundingClientRect();
               return box.top < 0 || box.bottom > innerHeight || box.right > innerWidth; }).map((each) => each.outerHTML)"""
         self.browser.look(1280, 660)  # what a browser's own bars leave of 1280 × 800
@@ -381,6 +471,7 @@ class Viewer(AtThePage):
 
     def test_the_hint_for_a_new_node_works(self):
         self.is_well()
+        self.browser.click("#more summary")
         self.cairn(*self.browser.text("#members code").split()[1:])
         self.sees("all 4 nodes are up")
 
@@ -405,6 +496,7 @@ class Viewer(AtThePage):
 class Upkeep(AtThePage):
     def test_a_prune_is_told_and_the_base_verifies(self):
         self.sees("all 5 nodes are up")
+        self.browser.click("#node summary")
         facts = "return new RegExp(arguments[0]).test(document.querySelector('#node dl').innerText)"
         self.browser.wait("the policy is there", facts, r"keeps\s+all blocks[^]*on disk[^]*live data")
         self.cairn("batch", stdin=b"".join(b"put k%d %s\n" % (i % 9, b"v" * 9000) for i in range(200)))
@@ -426,7 +518,7 @@ class Upkeep(AtThePage):
 
     def test_a_node_comes_and_two_go(self):
         self.sees("all 5 nodes are up")
-        self.browser.click("#members [data-does='Add a node']")
+        self.press("Add a node")
         # The node has a port that the page could not know, so the page is loaded again.
         wait_until("the page shows six nodes", lambda: self.shows("all 6 nodes are up"))
         self.happened("Node 6 votes[^]*4 of 6 voters[^]*You have opened this page")
@@ -461,29 +553,13 @@ class Readme(AtThePage):
     def show(self):
         self.is_well()
         self.browser.open(self.url, *SIZES["wide"])
-        leader, (_, b, c, _) = self.is_well()
-        for key in ("greeting", "web/host", "web/port"):
-            self.cairn("put", key, "a value")
-        self.press("Kill it", leader)
+        leader, (other, *_) = self.is_well()
+        self.cell(other, self.cairn("put", "color", "green", "--json").json["slot"], "decided")
+        self.crash_in_a_write(leader, "after")
         self.happened("leads now")
-        for key in ("db/host", "db/port"):
-            self.cairn("put", key, "a value")
-        self.press("Start it", leader)
-        self.happened(f"Node {leader} is back")
-        self.says("good", "all 5 nodes are up")
+        self.cell(other, self.cairn("put", "color", "gold", "--json").json["slot"], "decided")
         self.select(self.leader())
-        self.write("color", "green", through=b if self.leader() == c else c)
-        self.reads("#written .good", "decided")
-        self.browser.wait("the block is on its way", """
-            const dots = [...document.querySelectorAll('#stage .dot.block')].flatMap((dot) => dot.getAnimations());
-            if (dots.length < 3) return false;
-            const { delay, duration } = dots[0].effect.getTiming();
-            document.querySelector('#stage').getAnimations({ subtree: true })
-              .forEach((each) => { each.pause(); each.currentTime = delay + duration / 2; });
-            return true""")
-        self.reads("#blocks li:last-child", "color")
-        self.browser.run("""document.querySelector('#blocks').getAnimations({ subtree: true })
-            .forEach((each) => each.finish())""")
+        self.jump("Surviving write", "survived")
         self.browser.picture(self.file)
 
 

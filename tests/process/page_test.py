@@ -1,6 +1,7 @@
 """What the page says follows from the state, and the nodes tell it what it needs.
 tests/acceptance/page.py checks the same in a browser."""
 
+import http.client
 import json
 import pathlib
 import shutil
@@ -9,7 +10,7 @@ import tempfile
 import unittest
 
 from case import ProcessTest
-from cluster import wait_until
+from cluster import PATIENCE, run_cairn, wait_until
 from health_test import ask
 from http_input_test import PAGE
 from rot import flip, table_of
@@ -18,11 +19,17 @@ from rot import flip, table_of
 @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
 class PageSentences(unittest.TestCase):
     def test_they_are_true_in_all_small_clusters(self):
+        self.run_script("page_sentences.mjs")
+
+    def test_the_grid_and_the_timeline(self):
+        self.run_script("page_recovery.mjs")
+
+    def run_script(self, script):
         with tempfile.TemporaryDirectory() as folder:
             shutil.copytree(PAGE, folder, dirs_exist_ok=True)
-            shutil.copy(pathlib.Path(__file__).with_name("page_sentences.mjs"), folder)
+            shutil.copy(pathlib.Path(__file__).with_name(script), folder)
             pathlib.Path(folder, "package.json").write_text('{"type": "module"}')
-            done = subprocess.run(["node", "page_sentences.mjs"], cwd=folder, capture_output=True,
+            done = subprocess.run(["node", script], cwd=folder, capture_output=True,
                                   text=True, check=False, timeout=300)
         self.assertEqual(done.returncode, 0, done.stderr)
 
@@ -87,3 +94,63 @@ class ConditionalPutInSummary(ProcessTest):
         requests = [request for block in blocks for request in block["requests"]]
         self.assertEqual([each for each in requests if "may_put" in each],
                          [{"op": "txn", "key": '""', "may_put": '"a"'}])
+
+
+class RecoveryOverHttp(ProcessTest):
+    def events(self, port):
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/events")
+        return (json.loads(line[6:]) for line in connection.getresponse() if line.strip())
+
+    def start_dev(self, cluster):
+        """Returns the port of the page."""
+        done = run_cairn("dev", str(cluster.directory), "--background", "--json")
+        self.addCleanup(cluster.cairn, "dev", "stop")
+        self.assertEqual(done.code, 0, done)
+        return int(done.json["page"].rstrip("/").rsplit(":", 1)[1])
+
+    def test_a_crash_is_streamed_and_dev_reads_the_disk(self):
+        cluster = self.make_cluster(1, http=True)
+        page, port = self.start_dev(cluster), cluster.http_port(1)
+        for query in ("", "node=x", "node=2", "node=4294967297", "node=1"):
+            self.assertEqual(ask(page, f"/disk?{query}")[0], 400, query)
+        slot = json.loads(ask(port, "/put?key=a", "POST", b"1")[1])["slot"]
+        trace = (each for event in self.events(port) for each in event["trace"])
+        first = next(trace)
+        self.assertIn(first, next(self.events(port))["earlier"])
+        self.assertEqual(ask(port, "/fault?do=crashAfter", "POST", b"")[0], 200)
+        with self.assertRaises(OSError):
+            ask(port, "/put?key=pay", "POST", b"100")
+        synced = next(each for each in trace if each.get("slot") == slot + 1)
+        self.assertEqual((synced["verb"], next(trace)["when"]), ("synced", "after sync"))
+        wait_until("the node has ended", lambda: ask(page, "/disk?node=1")[0] == 200)
+        disk = json.loads(ask(page, "/disk?node=1")[1])
+        self.assertEqual((disk["promised"], disk["tip"], disk["blocks"][-1]["decided"]),
+                         (synced["ballot"], slot + 1, False))
+
+    def test_with_keys_a_disk_needs_a_token(self):
+        cluster = self.make_cluster(1, http=True)
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        self.assertEqual(ask(self.start_dev(cluster), "/disk?node=1")[0], 401)
+
+    def test_undecided_blocks_and_blocks_that_changed_nothing(self):
+        cluster = self.make_cluster(2, http=True).form()
+        ports = [cluster.http_port(node) for node in (1, 2)]
+        for path in ("/put?key=a", "/put?key=a&revision=0", "/del?key=a", "/del?key=a"):
+            ask(ports[0], path, "POST", b"")
+        cluster.settle()
+        blocks = json.loads(ask(ports[0], "/chain")[1])["blocks"]
+        self.assertEqual([each["requests"][0]["op"] for each in blocks if "unchanged" in each],
+                         ["txn", "del"])
+        events = self.events(ports[0])
+        for port in ports:
+            self.assertEqual(ask(port, "/fault?do=holdAccepted", "POST", b"")[0], 200)
+        writer = http.client.HTTPConnection("127.0.0.1", ports[0])
+        self.addCleanup(writer.close)
+        writer.request("POST", "/del?key=held")
+        held = next(block for event in events for block in event["undecided"])
+        for port in ports:
+            self.assertEqual(ask(port, "/fault?do=release", "POST", b"")[0], 200)
+        decided = (block for event in events for block in event["blocks"])
+        self.assertEqual(next(decided), {**held, "unchanged": True})

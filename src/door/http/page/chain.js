@@ -1,6 +1,6 @@
 // The newest blocks as a row that grows, and one block in full.
 
-import { $, bytes, clock, count, h, plural, put, short, shown, toBytes } from './dom.js';
+import { $, bytes, clock, count, h, nameOf, plural, put, short, shown, toBytes } from './dom.js';
 import { request } from './request.js';
 import { verify } from './verify.js';
 
@@ -9,6 +9,8 @@ const SHOWN_REQUESTS = 100;
 const SHOWN_TEXT = 400;
 const SEARCHED = 1000;
 const PRUNED = 410;  // the status of HTTP
+
+const keyOf = (block) => `${block.hash} ${block.unchanged}`;
 
 export class Chain {
   newest = -1;
@@ -36,7 +38,7 @@ export class Chain {
     const { base } = this.cluster;
     const slots = [...this.cluster.blocks.keys()].filter((slot) => slot >= base).sort((a, b) => a - b).slice(-SHOWN);
     const tip = this.cluster.blocks.get(slots.at(-1));
-    if (!tip || (tip.slot === this.newest && tip.hash === this.hash && base === this.base)) {
+    if (!tip || (tip.slot === this.newest && keyOf(tip) === this.key && base === this.base)) {
       return;
     }
     // A busy chain grows by many blocks at once, and people want to read.
@@ -47,16 +49,16 @@ export class Chain {
     this.drawn = Date.now();
     const row = $('blocks');
     const atEnd = row.scrollLeft + row.clientWidth > row.scrollWidth - 40;
-    const old = new Map([...row.children].map((item) => [item.dataset.hash, item]));
+    const old = new Map([...row.children].map((item) => [item.dataset.key, item]));
     const items = slots.flatMap((slot, i) => {
       const gap = i > 0 && slots[i - 1] !== slot - 1;
       return [...(gap ? [h('li', { class: 'gap' }, `${count(slot - slots[i - 1] - 1)} more`)] : []),
-        old.get(this.cluster.blocks.get(slot).hash) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
+        old.get(keyOf(this.cluster.blocks.get(slot))) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
     });
     row.replaceChildren(...(slots[0] === base && base > 0 ? [h('li', { class: 'gap' }, `${count(base)} pruned`)] : []), ...items);
     this.base = base;
     this.newest = tip.slot;
-    this.hash = tip.hash;
+    this.key = keyOf(tip);
     if (atEnd || old.size === 0) {
       row.scrollLeft = row.scrollWidth;
     }
@@ -64,9 +66,9 @@ export class Chain {
 
   card(block, isNew) {
     const first = block.requests[0];
-    const what = first && (first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
-    const notes = [first?.may_put && 'conditional', block.count > 1 && `and ${count(block.count - 1)} more`].filter(Boolean);
-    return h('li', { 'data-slot': block.slot, 'data-hash': block.hash, class: isNew ? 'new' : null },
+    const what = nameOf(block);
+    const notes = [block.unchanged ? 'changed nothing' : first?.may_put && 'conditional', block.count > 1 && `and ${count(block.count - 1)} more`].filter(Boolean);
+    return h('li', { 'data-slot': block.slot, 'data-key': keyOf(block), class: isNew ? 'new' : null },
       h('button', { onclick: () => this.open(block.slot), 'aria-label': `Block ${block.slot}: ${what}` },
         h('b', {}, count(block.slot)),
         h('time', {}, block.time ? clock(block.time / 1000) : 'the beginning'),
@@ -146,6 +148,8 @@ export class Chain {
         row('time', block.time ? new Date(block.time / 1000).toISOString().replace('T', ' ').replace('Z', ' UTC') : 'none')),
       h('button', { onclick: () => this.check(block, checks) }, 'Verify it in this browser'), checks,
       h('h3', {}, plural(block.requests.length, 'request')),
+      block.unchanged && h('p', { class: 'quiet' },
+        'This block changed nothing. That happens to the retry of an applied request, to a failed condition, and to the delete of a missing key.'),
       h('ol', { class: 'requests' }, block.requests.slice(0, SHOWN_REQUESTS).map((request) => this.request(request)),
         block.requests.length > SHOWN_REQUESTS && h('li', { class: 'quiet' }, `and ${count(block.requests.length - SHOWN_REQUESTS)} more`)));
     if (!$('block').open) {

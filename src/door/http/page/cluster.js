@@ -1,10 +1,15 @@
 // What this page knows of the cluster. Each node tells about itself, over a stream of its own: when
 // one dies, the others go on telling.
 
-import { eventsOf, request, waitsForToken } from './request.js';
+import { Recording } from './recording.js';
+import { eventsOf, request } from './request.js';
 import { assess, badgeOf, linkName } from './state.js';
+import { isShown } from './steps.js';
 
 const SILENT_MS = 1600;
+const STATUS_MS = 2000;
+const SLOW_STATUS_MS = 10_000;
+const DIRECTORY_MS = 3000;
 const AGAIN_MS = 700;
 const HIDDEN_MS = 3000;
 const KEPT_BLOCKS = 60;
@@ -13,18 +18,18 @@ const KEPT_LINES = 100;
 export class Cluster extends EventTarget {
   nodes = new Map();
   blocks = new Map();
+  recording = new Recording(isShown);
   name = '';
   dev = null;
   allowFaults = false;
   changed = false;
   table = null;  // the report with the newest table of members
-  known = false;  // every node has answered, or had the time to
+  known = false;  // each node has answered, or a request to it has failed
   state = assess([]);  // as of the last 'change'
 
   async begin() {
     await this.learn();
     setInterval(() => this.look(), 200);
-    setTimeout(() => this.settle(), SILENT_MS);
     this.search();
   }
 
@@ -78,100 +83,136 @@ export class Cluster extends EventTarget {
     }
   }
 
-  /** Who has not answered by now is down. */
-  settle() {
-    if (waitsForToken()) {
-      setTimeout(() => this.settle(), SILENT_MS);
+  /** A timeout may be due to a busy browser or machine, so it counts at once only if a peer misses the node too. */
+  async statusOf(node) {
+    const ask = async (timeout) => (await request(`${node.url}/status`, { timeout })).json();
+    try {
+      return await ask(STATUS_MS);
+    } catch (error) {
+      if (!isTimeout(error) || this.up.some(({ now }) => now.links[node.id] === 'silent' && now.role !== 'paused')) {
+        throw error;
+      }
+      return ask(SLOW_STATUS_MS);
+    }
+  }
+
+  /** Asks `cairn dev` what the directory of a stopped node holds. */
+  async readDirectory(node) {
+    if (!this.dev || !node.role || Date.now() < node.nextRead) {
       return;
     }
-    this.known = true;
+    const { heard } = node;
+    node.nextRead = Infinity;
+    const directory = await request(`${this.dev}/disk?node=${node.id}`, { timeout: SLOW_STATUS_MS, optional: true }).then(answer)
+      .catch(({ error, message }) => (error === 'usage' ? { problems: [message] } : null));
+    node.directory = heard === node.heard ? directory : null;
+    node.nextRead = node.directory ? Date.now() + DIRECTORY_MS : 0;
     this.change();
   }
 
-  /** Without a stream, because there are too many viewers, the node has just begun, or the client may
-   * not see all keys, the state is asked for again and again. */
+  /** Polls the node whenever its stream is late, has ended or is refused. A proxy or a busy browser can delay a
+   * stream, so only a failed request marks the node as down. */
   async watch(node) {
-    const stream = new AbortController();
-    const { signal } = stream;
+    let delay = AGAIN_MS;
     try {
-      const reply = await request(`${node.url}/status`, { signal: AbortSignal.timeout(2000) });
-      const now = await reply.json();
+      const now = await this.statusOf(node);
       if (now.id !== node.id) {
         throw new Error('Another node has this address now.');
       }
       if (!now.reachable) {
         throw new Error('The node does not report its status.');
       }
-      node.stream = stream;
+      if (now.start?.time !== node.now?.start?.time || Date.now() - node.streamed > SLOW_STATUS_MS) {
+        node.stream?.abort();
+      }
+      node.log = now.start?.time === node.now?.start?.time ? node.log : [];
       this.hear(node, { node: now, blocks: [], trace: [], log: [] });
-      const { blocks } = await (await request(`${node.url}/chain?summary`, { signal })).json();
-      blocks?.forEach((block) => this.add(block));
-      const log = await request(`${node.url}/log`, { signal });
-      node.log = log.ok ? (await log.json()).lines : [];
-      node.dropped = 0;
-      this.change();
-      const events = await request(`${node.url}/events`, { signal });
-      if (events.ok) {
-        for await (const event of eventsOf(events)) {
-          this.hear(node, event);
-        }
-        this.watch(node);  // it has ended, or sends its viewers away: which of them shows at once
-        return;
+      if (!isOpen(node.stream)) {
+        this.listen(node);
       }
-    } catch {
-      if (signal.aborted) {
-        this.watch(node);
-        return;
+      await this.loadRecent(node).catch(() => {});
+      while (isOpen(node.stream) && Date.now() - node.heard < SILENT_MS) {
+        await new Promise((resolve) => { setTimeout(resolve, 100); });
+        delay = node.refuses ? AGAIN_MS : 0;
       }
-      node.up = false;
+    } catch (error) {
+      node.stream?.abort();
+      Object.assign(node, { up: false, failed: true, slow: isTimeout(error) });
+      this.recording.lose(node.id);
+      this.readDirectory(node);
       node.url = node.urls[(node.urls.indexOf(node.url) + 1) % node.urls.length] ?? node.url;
       this.change();
     }
-    setTimeout(() => this.watch(node), AGAIN_MS);
+    setTimeout(() => this.watch(node), delay);
+  }
+
+  /** A node refuses its stream if it has too many viewers, or if the client may not see all keys. */
+  async listen(node) {
+    const stream = new AbortController();
+    Object.assign(node, { stream, streamed: Date.now() });
+    try {
+      const reply = await request(`${node.url}/events`, { signal: stream.signal });
+      node.refuses = !reply.ok;
+      for await (const event of eventsOf(reply)) {
+        node.streamed = Date.now();
+        this.hear(node, event);
+      }
+    } catch {
+      // The next poll shows whether the node is down.
+    }
+    if (node.refuses && node.up) {
+      this.recording.add(node.id, { verb: 'gap', time: this.recording.latest });
+    }
+    stream.abort();
+  }
+
+  async loadRecent(node) {
+    const [{ blocks = [] }, { lines = [] }] = await Promise.all(['chain?summary', 'log'].map(async (path) =>
+      (await request(`${node.url}/${path}`, { timeout: SLOW_STATUS_MS })).json()));
+    blocks.forEach((block) => this.add(block));
+    node.log = [...lines, ...node.log.filter(({ time }) => time > lines.at(-1)?.time)];
+    node.dropped = 0;
+    this.change();
   }
 
   hear(node, event) {
+    this.recording.take(node.id, event.node.start, [...event.earlier ?? [], ...event.trace]);
     if (!event.node.reachable) {
       return;
     }
-    node.now = event.node;
+    node.undecided = event.undecided ?? (node.now?.tip_hash === event.node.tip_hash ? node.undecided : []);
+    Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
     node.heard = Date.now();
     node.up = true;
     this.seat(node.now);
-    this.known ||= this.up.length === this.all.length;
     const last = node.log.at(-1)?.number ?? 0;
     node.log.push(...event.log.filter((line) => line.number > last));
     // The first line stays, because times are shown relative to it.
     node.dropped += node.log.splice(1, Math.max(node.log.length - KEPT_LINES, 0)).length;
     event.blocks.forEach((block) => this.add(block));
-    if (event.trace.length) {
-      this.dispatchEvent(new CustomEvent('trace', { detail: { node, events: event.trace } }));
-    }
     this.change();
   }
 
   add(block) {
+    const old = this.blocks.get(block.slot);
     // A restore has replaced the chain from this slot on.
-    if (this.blocks.has(block.slot) && this.blocks.get(block.slot).hash !== block.hash) {
+    if (old && old.hash !== block.hash) {
       [...this.blocks.keys()].filter((slot) => slot > block.slot).forEach((slot) => this.blocks.delete(slot));
     }
-    this.blocks.set(block.slot, block);
+    // Only a node that has applied the block reports `unchanged`.
+    this.blocks.set(block.slot, old?.hash === block.hash ? { ...old, ...block } : block);
     if (this.blocks.size > 2 * KEPT_BLOCKS) {
-      const old = [...this.blocks.keys()].sort((a, b) => a - b).slice(0, KEPT_BLOCKS);
-      old.forEach((slot) => this.blocks.delete(slot));
+      const oldest = [...this.blocks.keys()].sort((a, b) => a - b).slice(0, KEPT_BLOCKS);
+      oldest.forEach((slot) => this.blocks.delete(slot));
     }
   }
 
   look() {
     for (const node of this.nodes.values()) {
-      // A proxy or a busy browser can delay a stream, so only a failed request marks the node as down.
-      if (node.up && Date.now() - node.heard > SILENT_MS) {
-        node.stream.abort();
-      }
       // The others hear a node a little longer, and sooner, than this page does.
       const isHeard = !node.up && this.up.some(({ now }) => now.role !== 'paused' && now.links[node.id] === 'up');
-      node.unseenSince = isHeard ? node.unseenSince ?? Date.now() : null;
-      const hidden = isHeard && (!node.url || Date.now() - node.unseenSince > HIDDEN_MS);
+      node.unseenSince = isHeard ? node.unseenSince ?? (this.known ? Date.now() : 0) : null;
+      const hidden = isHeard && (!node.url || node.slow || Date.now() - node.unseenSince > HIDDEN_MS);
       if (hidden !== Boolean(node.hidden)) {
         node.hidden = hidden;
         this.change();
@@ -184,6 +225,8 @@ export class Cluster extends EventTarget {
     if (!this.changed) {
       this.changed = true;
       setTimeout(() => {
+        this.look();
+        this.known ||= !this.all.some(isAwaited);
         this.changed = false;
         this.state = assess(this.all, this.state);
         this.dispatchEvent(new Event('change'));
@@ -206,7 +249,9 @@ export class Cluster extends EventTarget {
 
   /** 'up', 'cut' or 'silent'. */
   link(a, b) { return this.state.links.get(linkName(a.id, b.id)) ?? 'silent'; }
-  badge(id) { return badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state); }
+  badge(id) {
+    return this.known ? badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state) : { word: 'connecting', kind: 'away' };
+  }
 
   /** Asks a node, and returns its JSON. The error of a refusal is the node's sentence. */
   async ask(path, options = {}, node = this.voice) { return answer(await send(node, path, options)); }
@@ -219,6 +264,10 @@ export class Cluster extends EventTarget {
 
   async askDev(path) { return answer(await request(`${this.dev}${path}`, { method: 'POST' })); }
 }
+
+const isAwaited = (node) => node.url && !node.up && !node.failed;
+const isOpen = (stream) => stream && !stream.signal.aborted;
+const isTimeout = (error) => error.name === 'TimeoutError' || error.name === 'AbortError';
 
 /** Where to ask each node. A page that has come through a proxy asks through proxies, its own first. */
 export function urlsOf(nodes, origin) {

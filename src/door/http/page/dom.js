@@ -59,6 +59,11 @@ export function duration(seconds) {
 export const listed = (words) => (words.length > 1 ? `${words.slice(0, -1).join(', ')} and ${words.at(-1)}` : words.join(''));
 /** "nodes 1, 2 and 3" */
 export const nodes = (ids) => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
+/** "slot 4", "slots 4 to 6" */
+export const slots = (first, last) => (first === last ? `slot ${count(last)}` : `slots ${count(first)} to ${count(last)}`);
+/** Names the summary of a block by its first request: 'put "color"'. */
+export const nameOf = ({ requests: [first] }) =>
+  (!first ? 'no request' : first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
 
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

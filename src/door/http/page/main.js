@@ -4,6 +4,8 @@ import { $ } from './dom.js';
 import { Cluster } from './cluster.js';
 import { Story } from './story.js';
 import { Ring } from './ring.js';
+import { Disks } from './disks.js';
+import { Timeline } from './timeline.js';
 import { Members } from './members.js';
 import { NodePanel } from './node.js';
 import { Chain } from './chain.js';
@@ -16,6 +18,7 @@ const story = new Story(cluster);
 const members = new Members(cluster);
 const panel = new NodePanel(cluster, members);
 const form = new WriteForm(cluster);
+const disks = new Disks(cluster);
 let selected = 0;
 
 const ring = new Ring(cluster, {
@@ -43,6 +46,7 @@ function update() {
   const shown = selected || cluster.all[0]?.id;
   ring.build();
   ring.update(shown);
+  disks.update(shown);
   story.update();
   members.update();
   form.update();
@@ -69,6 +73,7 @@ document.addEventListener('securitypolicyviolation', async ({ blockedURI }) => {
 await cluster.begin();
 $('name').textContent = cluster.name;
 ring.hint();
+new Timeline(cluster);
 new Charts(cluster);
 for (let known = false; !known;) {
   try {

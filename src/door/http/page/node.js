@@ -4,13 +4,16 @@ import { $, bytes, capital, clock, count, h, plural, put } from './dom.js';
 
 const LINES = 14;
 
+const showNewestLine = () => $('past').querySelector('.line')?.scrollTo(0, 1e6);
+
 export class NodePanel {
   drawn = {};
 
   constructor(cluster, members) {
     this.cluster = cluster;
     this.members = members;
-    this.said = h('p', { class: 'quiet', role: 'status' });
+    this.said = $('done');
+    $('node').addEventListener('toggle', showNewestLine, true);
   }
 
   update(id) {
@@ -20,23 +23,24 @@ export class NodePanel {
       return;
     }
     const state = this.cluster.badge(id);
-    if (!this.parts) {
-      this.parts = Object.fromEntries(['head', 'facts', 'faults', 'past'].map((name) => [name, h('div', { class: name })]));
-      const { head, facts, faults, past } = this.parts;
-      put($('node'), head, h('div', { class: 'columns' }, facts, past));
-      put($('faults'), faults);
-    }
-    if (id !== this.shown) {
+    // The confirmation of a planned crash is outdated once the node is down.
+    if (id !== this.shown || (!node.up && this.said.textContent.includes('it dies'))) {
       this.shown = id;
       this.said.textContent = '';
     }
     const { up, now, heard, log } = node;
-    this.draw('head', [id, state], () => [h('h2', { id: 'node-title' }, `Node ${id}`), h('span', { class: `state ${state.kind}` }, state.word)]);
+    $('node-title').textContent = `Node ${id}`;
     this.draw('facts', [id, up, now, up || heard, this.standing(node)], () => this.facts(node));
-    this.draw('faults', [id, up, node.role, state.word === 'paused', this.isFull(now)], () => this.faults(node, state));
+    const faults = this.cluster.allowFaults && this.cluster.known ? this.faults(node, state) : { common: [], rare: [] };
+    $('faults-title').textContent = this.cluster.allowFaults ? `Try it on node ${id}` : 'Faults';
+    $('forbidden').hidden = this.cluster.allowFaults;
+    $('more').hidden = !this.cluster.allowFaults && !this.cluster.dev;
+    for (const [name, rows] of Object.entries(faults)) {
+      this.draw(name, rows, () => rows.filter(Boolean).map(([label, command, run]) => h('li', {},
+        run && h('button', { onclick: run, 'data-does': label, class: 'quiet' }, label), h('code', {}, command))));
+    }
     if (this.draw('past', [id, log.at(-1)?.number, log[0]?.time], () => this.past(node))) {
-      const life = this.parts.past.querySelector('.line');
-      life?.scrollTo(0, life.scrollHeight);
+      showNewestLine();
     }
   }
 
@@ -47,7 +51,7 @@ export class NodePanel {
       return false;
     }
     this.drawn[name] = key;
-    put(this.parts[name], make());
+    put($(name), make());
     return true;
   }
 
@@ -90,32 +94,35 @@ export class NodePanel {
       [...now.notes, ...now.differences ?? []].map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
 
+  /** Returns two lists of buttons, each as its label, its command and its action. */
   faults(node, state) {
-    if (!this.cluster.allowFaults) {
-      return h('div', {}, h('h2', {}, 'Faults'), h('p', { class: 'quiet' },
-        'The cluster file does not allow faults (allow_faults).'));
-    }
     const { id, up, now } = node;
     const fault = (name, more = '') => () => this.do(node, () =>
       this.cluster.ask(`/fault?do=${name}${more}`, { method: 'POST' }, node));
     const dev = (name) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${id}`));
     const paused = state.word === 'paused';
     const full = this.isFull(now);
-    const rows = [
+    const has = (start) => now.notes.some((note) => note.startsWith(start));
+    const crash = (when) => up && (has(`dies ${when}`) ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
+      : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`)]);
+    const common = [
+      !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
+      crash('before'),
+      crash('after'),
+      up && (has('holds back') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
+        : ['Hold its votes', `cairn fault hold ${id} accepted`, fault('holdAccepted')]),
+    ];
+    const rare = [
       up && (paused ? ['Resume it', `cairn fault resume ${id}`, fault('resume')]
         : ['Pause it', `cairn fault pause ${id}`, fault('pause')]),
       up && !paused && (full ? ['Free its disk', `cairn fault fullDisk ${id} off`, fault('freeDisk')]
         : ['Fill its disk', `cairn fault fullDisk ${id} on`, fault('fullDisk')]),
       up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
-      !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       this.cluster.dev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
       node.role && ['Remove it', `cairn ${this.cluster.dev ? 'dev' : 'member'} remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
-    ].filter(Boolean);
-    return h('div', {}, h('h2', {}, `Try it on node ${id}`),
-      h('ul', { class: 'faults' }, rows.map(([label, command, run]) => h('li', {},
-        run && h('button', { onclick: run, 'data-does': label, class: 'quiet' }, label), h('code', {}, command)))),
-      this.said);
+    ];
+    return { common, rare };
   }
 
   async do(node, run) {

@@ -26,14 +26,13 @@ function askForToken(why) {
   });
 }
 
-/** The person has not said the token yet: no node tells anything. */
-export const waitsForToken = () => asking !== null;
-
-/** As fetch, with the token. */
+/** As fetch, with the token. `options.timeout` is in milliseconds, and excludes the wait for the token. An
+ * `optional` request never asks for another token. */
 export async function request(url, options = {}) {
   const sent = token;
-  const reply = await fetch(url, sent ? { ...options, headers: { Authorization: `Bearer ${sent}` } } : options);
-  if (reply.status !== 401) {
+  const signal = options.timeout ? AbortSignal.timeout(options.timeout) : options.signal;
+  const reply = await fetch(url, { ...options, signal, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
+  if (reply.status !== 401 || options.optional) {
     return reply;
   }
   if (sent === token) {

@@ -86,7 +86,7 @@ export class WriteForm {
       }
     } catch (error) {
       say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answered: ${error.message}`
-        : `The outcome is unknown. ${node.up ? `Node ${node.id} reported: ${node.now.words}` : `Node ${node.id} did not answer`}.`, 'bad');
+        : `The outcome is unknown. ${error.status && node.up ? `Node ${node.id} saw no decision in time, and reports: ${node.now.words}` : `Node ${node.id} did not answer`}.`, 'bad');
     }
   }
 }

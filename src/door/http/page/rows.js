@@ -1,0 +1,58 @@
+// The rows of the grid of disks: which block each node holds in each recent slot. Pure.
+
+import { count, listed, nodes, slots } from './dom.js';
+
+/**
+ * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to decided blocks.
+ * A cell's state is 'empty', 'accepted', 'decided', 'pruned', or 'unknown' if the node has not confirmed that
+ * the block is on its disk. Its `variant` is above 0 if the slot has another block with a better claim.
+ */
+export function gridOf(all, chain, width) {
+  const rows = all.map(({ id, up, now, undecided = [], directory }) => {
+    const stored = !up && Number.isInteger(directory?.tip) ? directory : null;
+    return { id, source: up ? 'node' : stored ? 'directory' : 'last report', facts: stored ?? now, blocks: stored?.blocks ?? undecided,
+      problem: up ? null : directory?.problems[0], cells: [] };
+  });
+  const first = Math.max(1, ...rows.map(({ facts }) => (facts?.tip ?? 0) - width + 1));
+  const shown = Array.from({ length: width }, (_, i) => first + i);
+  for (const slot of shown) {
+    const cells = rows.map((row) => cellOf(row, slot, chain));
+    const held = cells.filter(({ block }) => block).sort((a, b) => b.round - a.round).map(({ block }) => block);
+    const hashes = [...new Set([chain.get(slot), ...held].filter(Boolean).map(({ hash }) => hash))];
+    cells.forEach((cell, i) => rows[i].cells.push({ ...cell, slot, variant: Math.max(hashes.indexOf(cell.block?.hash), 0) }));
+  }
+  return { shown, rows };
+}
+
+function cellOf({ source, facts, blocks }, slot, chain) {
+  if (!facts || slot > facts.tip || slot < facts.base) {
+    return { state: !facts ? 'unknown' : slot > facts.tip ? 'empty' : 'pruned' };
+  }
+  const round = parseInt(facts.accepted, 10) || 0;
+  // A node applies a block only when its own disk has it.
+  if (source !== 'directory' && slot <= facts.applied) {
+    return { state: 'decided', block: chain.get(slot), round };
+  }
+  const block = blocks.find((each) => each.slot === slot && each.hash);
+  return { state: !block ? 'unknown' : slot <= facts.decided ? 'decided' : 'accepted', block, round };
+}
+
+/** Explains the most notable thing in the grid. Of the nodes that are down, the selected node comes first. */
+export function captionOf({ rows }, selected) {
+  const silent = rows.filter(({ source, facts, problem }) => source !== 'node' && (facts || problem));
+  const row = silent.find(({ id }) => id === selected) ?? silent[0];
+  if (row?.problem) {
+    return `Node ${row.id}'s directory: ${row.problem}`;
+  }
+  if (row) {
+    const { promised, decided, tip } = row.facts;
+    return `Node ${row.id}'s ${row.source} shows that it had ${listed([promised ? `promised ballot ${promised}` : 'promised nothing',
+      tip > decided ? `accepted ${slots(decided + 1, tip)}, with no decision stored` : `stored the decided blocks up to slot ${count(tip)}`])}.${
+      row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}`;
+  }
+  const having = (test) => rows.filter(({ cells }) => cells.some(test)).map(({ id }) => id);
+  const rivals = having(({ variant }) => variant > 0);
+  const ballot = rows.find(({ facts }) => facts?.promised)?.facts.promised;
+  return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${nodes(rivals)}.`
+    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block, shown by its hash, is decided once a majority has synced it and told the leader.`;
+}

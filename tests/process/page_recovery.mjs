@@ -1,0 +1,118 @@
+// The logic of the grid of disks and of the timeline. page_test.py runs this beside a copy of the page.
+
+import assert from 'assert';
+import { Recording } from './recording.js';
+import { captionOf, gridOf } from './rows.js';
+import { isShown, LANDMARKS, stepsOf } from './steps.js';
+
+const sync = (node, ballot, accepted, slot) => [[node, { verb: 'synced', ballot, accepted, slot }]];
+const send = (from, receivers, verb, fields, deaf = 0) => [
+  ...receivers.map((to) => [from, { verb, to, ...fields }]),
+  ...receivers.filter((to) => to !== deaf).map((to) => [to, { verb: 'received', message: verb, from, ...fields }])];
+
+// Leader 3 crashes after its sync of slot 4, which only node 1 has received. Node 2 wins the election.
+const LESSON = [
+  send(3, [1, 2], 'Accept', { ballot: '9.3', slot: 4 }, 2), sync(3, '9.3', '9.3', 4), [[3, { verb: 'crash', when: 'after sync' }]],
+  sync(1, '9.3', '9.3', 4), send(1, [3], 'Accepted', { ballot: '9.3', slot: 4 }, 3),
+  sync(2, '10.2', '9.3', 3), send(2, [1, 3], 'Prepare', { ballot: '10.2' }, 3),
+  sync(1, '10.2', '9.3', 4), send(1, [2], 'Promise', { ballot: '10.2', accepted: '9.3', slot: 4 }),
+  send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4),
+  sync(1, '10.2', '10.2', 4), send(1, [2], 'Accepted', { ballot: '10.2', slot: 4 }),
+  [4, 5].map((slot) => [2, { verb: 'decided', ballot: '10.2', first: slot, slot, by: [1, 2] }]),
+  send(3, [1], 'Fetch', { first: 4, slot: 5 }), send(1, [3], 'Blocks', { first: 4, slot: 5, count: 2 }),
+].flat();
+
+function play(script, skew = () => 0) {
+  const recording = new Recording(isShown);
+  for (const id of [1, 2, 3]) {
+    recording.take(id, null, script.flatMap(([node, event], i) => (node === id ? [{ ...event, time: 1e9 + 100 * i + skew(id) }] : []))
+      .map((event, i) => ({ ...event, number: i + 1 })));
+  }
+  return stepsOf(recording.ordered(), () => 'put "pay"').steps;
+}
+const sentences = (steps, landmark) => steps.filter(LANDMARKS[landmark]).map(({ sentence }) => sentence).join('\n');
+
+const TESTS = {
+  theLessonWithAnyClocks() {
+    for (const skew of [() => 0, (id) => id * 5e6, (id) => -id * 5e6]) {
+      const steps = play(LESSON, skew);
+      assert.deepStrictEqual(steps.filter(({ node }) => node === 1).map(({ label }) => label),
+        ['sync', 'Accepted', 'sync', 'Promise', 'sync', 'Accepted', 'Blocks']);
+      assert.ok(steps.flatMap(({ messages }) => messages).every(({ end, arrival }) => !arrival || arrival.x > end));
+      assert.match(sentences(steps, 'Election'), /^Node 2 .* nodes 1 and 3 to promise ballot 10.2; no arrival at node 3 is recorded.$/);
+      assert.match(sentences(steps, 'Surviving write'), /^Slot 4 \(put "pay"\) survived.* and node 1 had synced.*$/);
+      assert.match(sentences(steps, 'Catch-up'), /^Node 1 sends node 3 the decisions that it missed: slots 4 to 5/);
+    }
+  },
+
+  anyEventMayBeMissing() {
+    LESSON.forEach(([node, lost], i) => {
+      const steps = play(Object.assign([...LESSON], { [i]: [node, { verb: 'gap' }] }));
+      steps.forEach(({ label, sentence, x }) => assert.doesNotMatch(`${x} ${label} ${sentence}`, /undefined|null|false|NaN| {2}|\. /));
+      assert.strictEqual(steps.filter(({ label }) => label === 'gap').length, 1);
+      if (lost.message === 'Promise') {
+        assert.strictEqual(sentences(steps, 'Surviving write'), '', 'nothing is guessed');
+      }
+    });
+  },
+
+  repeatsGapsRestartsAndTheBound() {
+    const recording = new Recording(isShown);
+    const syncs = (...numbers) => numbers.map((number) => ({ verb: 'synced', number, time: 10 + number }));
+    recording.take(1, { time: 1, tip: 0 }, syncs(1, 2));
+    recording.take(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
+    recording.take(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
+    recording.lose(1);
+    recording.take(2, undefined, [{ verb: 'Accept', to: 1, time: 22 }]);  // An older release sends no more than this.
+    assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash gap');
+    recording.take(3, null, syncs(...Array(5000).keys()));
+    assert.strictEqual(recording.ordered().length, 900);
+  },
+
+  theGrid() {
+    const now = { promised: '2.2', accepted: '2.2', applied: 1, decided: 1, tip: 2 };
+    const directory = { ...now, promised: '1.3', accepted: '1.3', problems: [], blocks: [{ slot: 1, hash: 'a' }, { slot: 2, hash: 'c' }] };
+    const grid = gridOf([
+      { id: 1, up: false, now: { ...now, tip: 1 }, directory },
+      { id: 2, up: true, now, undecided: [{ slot: 2, hash: 'b' }] },
+      { id: 3, up: true, now: { ...now, decided: 2, base: 2 } },
+      { id: 4, up: false, now: null, directory: { tip: null, blocks: [], problems: ['the ledger is missing.'] } },
+    ], new Map([[1, { hash: 'a' }]]), 3);
+    assert.deepStrictEqual(grid.rows.map(({ cells }) => cells.map(({ state, variant }) => state + (variant || '')).join(' ')),
+      ['decided accepted1 empty', 'decided accepted empty', 'pruned unknown empty', 'unknown unknown unknown']);
+    assert.match(captionOf(grid, 2), /^Node 1's directory .* promised ballot 1.3 and accepted slot 2,/);
+    assert.match(captionOf(grid, 4), /the ledger is missing/);
+  },
+
+  /** The first request to each node times out, and node 2 answers only after node 1 is shown. */
+  async aSlowLoadCallsNoNodeDown() {
+    Object.defineProperty(globalThis, 'sessionStorage', { value: { getItem: () => null } });
+    const { Cluster } = await import('./cluster.js');
+    const cluster = new Cluster();
+    const until = (test) => new Promise((resolve) => { cluster.addEventListener('change', () => test() && resolve()); });
+    const firstIsUp = until(() => cluster.up.length > 0);
+    const asked = new Set();
+    globalThis.location = {};
+    globalThis.fetch = async (url) => {
+      const id = parseInt(url, 10);
+      if (url === 'cluster') {
+        return Response.json({ nodes: [{ id: 1, url: '1' }, { id: 2, url: '2' }] });
+      }
+      if (url.endsWith('/status') && !asked.has(url)) {
+        asked.add(url);
+        throw new DOMException('', 'TimeoutError');
+      }
+      asked.add(url);
+      await (url.endsWith('/status') ? id === 2 && firstIsUp : new Promise(() => {}));
+      return Response.json({ id, reachable: true, role: 'follower', notes: [], links: { [3 - id]: 'up' } });
+    };
+    cluster.addEventListener('change', () => [1, 2].forEach((id) => assert.notStrictEqual(cluster.badge(id).word, 'down')));
+    await Promise.all([until(() => cluster.known), cluster.learn()]);
+    assert.strictEqual(cluster.up.length, 2);
+    assert.ok(asked.has('1/events'), 'the stream does not wait for the chain and the log');
+  },
+};
+
+for (const test of Object.values(TESTS)) {
+  await test();
+}
