@@ -80,7 +80,8 @@ class Http2(WithTokens, ProcessTest):
             self.addCleanup(viewer.kill)
             self.assertEqual(viewer.stdout.readline().split(), ["HTTP/2", "200"])
             event = next(line for line in viewer.stdout if line.startswith("data: "))
-            self.assertEqual(list(json.loads(event[6:])), ["node", "blocks", "trace", "log"])
+            self.assertEqual(list(json.loads(event[6:])),
+                             ["node", "blocks", "trace", "log", "undecided", "earlier"])
             self.assertEqual(self.cluster.cairn("keys", "reload").code, 0)
             viewer.stdout.read()
         self.assertEqual(viewer.returncode, 0)

@@ -86,14 +86,14 @@ const TESTS = {
 
   /** The first request to each node times out, and node 2 answers only after node 1 is shown. */
   async aSlowLoadCallsNoNodeDown() {
-    Object.defineProperty(globalThis, 'sessionStorage', { value: { getItem: () => null } });
+    Object.defineProperty(global, 'sessionStorage', { value: { getItem: () => null } });
     const { Cluster } = await import('./cluster.js');
     const cluster = new Cluster();
     const until = (test) => new Promise((resolve) => { cluster.addEventListener('change', () => test() && resolve()); });
     const firstIsUp = until(() => cluster.up.length > 0);
     const asked = new Set();
-    globalThis.location = {};
-    globalThis.fetch = async (url) => {
+    global.location = {};
+    global.fetch = async (url) => {
       const id = parseInt(url, 10);
       if (url === 'cluster') {
         return Response.json({ nodes: [{ id: 1, url: '1' }, { id: 2, url: '2' }] });
@@ -113,6 +113,5 @@ const TESTS = {
   },
 };
 
-for (const test of Object.values(TESTS)) {
-  await test();
-}
+process.exitCode = 1;  // A test that never finishes has failed.
+Promise.all(Object.values(TESTS).map((test) => test())).then(() => { process.exitCode = 0; });

@@ -27,6 +27,8 @@ Feed::Feed(const HttpFacts* facts, Runner* runner)
       loop_(&runner->bridge().loop()),
       event_{{"node", json::LiveNodeJson(facts->self, nullptr)},
              {"blocks", Json::array()},
+             {"trace", Json::array()},
+             {"log", Json::array()},
              {"undecided", Json::array()}},
       trace_(runner, [this] { Send(); }),
       task_(runner, ThisProgram()) {}

@@ -21,7 +21,7 @@ export class Disks {
     const table = h('table', {},
       h('tr', {}, ['node', 'promised', 'accepted'].map((name) => h('th', { scope: 'col', class: 'label' }, name)),
         grid.shown.map((slot, i) => h('th', { scope: 'col', title: `slot ${count(slot)}` },
-          slot > 99_999 ? `…${String(slot).slice(-3)}` : `${i === 0 && slot < 100 ? 'slot ' : ''}${slot}`))),
+          slot > 99999 ? `…${String(slot).slice(-3)}` : `${i === 0 && slot < 100 ? 'slot ' : ''}${slot}`))),
       grid.rows.map((row) => this.row(row)));
     // Replacing an unchanged table would close its tooltips.
     if (!table.isEqualNode($('grid').firstChild)) {

@@ -3,12 +3,10 @@
 const KEPT = 900;
 
 export class Recording {
-  lanes = new Map();
-  added = 0;
-  latest = 0;
-
   /** Only events for which `isWanted` holds are kept. */
-  constructor(isWanted) { this.isWanted = isWanted; }
+  constructor(isWanted) {
+    Object.assign(this, { isWanted, lanes: new Map(), added: 0, latest: 0 });
+  }
 
   /** Takes the `start` of a node's status, and events of its stream. Events may be repeated. */
   take(node, start, events) {
@@ -80,7 +78,7 @@ function pair(events) {
   }
   for (const event of events.filter(({ verb }) => verb === 'received')) {
     const equal = sent.get([event.from, event.node, event.message, event.ballot, event.slot].join()) ?? [];
-    const distance = ({ time }) => Math.max(Math.abs(time - event.time), 100_000);
+    const distance = ({ time }) => Math.max(Math.abs(time - event.time), 100000);
     event.sent = equal.sort((a, b) => distance(a) - distance(b) || a.time - b.time).shift();
     if (event.sent) {
       event.sent.arrival = event;

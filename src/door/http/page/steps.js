@@ -2,7 +2,7 @@
 
 import { capital, count, nodes, plural, slots } from './dom.js';
 
-const PAUSE_US = 150_000;
+const PAUSE_US = 150000;
 // Widths in pixels.
 export const FLIGHT = 30;
 const [LETTER, PADDING, SPACE, PAUSE] = [6.8, 12, 5, 24];

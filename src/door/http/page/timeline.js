@@ -7,12 +7,8 @@ const REDRAW_MS = 400;
 const [TOP, LANE, MARK] = [14, 35, 19];  // Heights in pixels; page.css has the first two as well.
 
 export class Timeline {
-  steps = [];
-  at = -1;
-  paused = false;
-
   constructor(cluster) {
-    this.cluster = cluster;
+    Object.assign(this, { cluster, steps: [], at: -1, paused: false });
     $('pause').onclick = () => {
       this.paused = !this.paused;
       this.show(this.steps.length - 1);
