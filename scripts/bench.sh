@@ -60,7 +60,7 @@ for word in "$@"; do
     --etcd | --etcd=*) etcd=yes ;;
     *disk*) plots=yes ;;
   esac
-  [[ ! $word =~ kubernetes|large|slow-sync|one-connection|watch-delay|paged-list|idle-watches ]] ||
+  [[ ! $word =~ kubernetes|large|slow-sync|one-connection|one-client|drained-queue|watch-delay|paged-list|idle-watches ]] ||
     etcd_client=yes
 done
 if [[ -n $prepare ]]; then

@@ -170,7 +170,7 @@ def parse(words):
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
     add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000). "
-        "It also caps the objects or watches of slow-sync and the five parts after it")
+        "It also caps the objects or watches of slow-sync and the eight parts after it")
     add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk, and of kubernetes (300)")
     add("--gigabytes", type=_positive, metavar="N", help="of values in large (16)")
     add("--rate", type=_positive, default=0, metavar="N",

@@ -1,5 +1,6 @@
-"""Single loads through etcd's API: slow syncs, one connection, a watch, lists and idle watches."""
+"""Single loads through etcd's API: slow syncs, one connection, one client, watches and more."""
 
+import collections
 import dataclasses
 import functools
 import pathlib
@@ -12,7 +13,7 @@ from door import CairnByDoor
 from etcd_system import Etcd
 from kubernetes import NODES, OBJECT_BYTES, OBJECTS, fill
 from parts import Turns
-from system import MOST_CONNECTIONS, BenchError, Running, die_with_the_tests
+from system import MOST_CONNECTIONS, VALUE_BYTES, BenchError, Running, die_with_the_tests
 
 SYNC_DELAY_SECONDS = 0.005
 SLOW_SYNC = [sys.executable, str(pathlib.Path(__file__).with_name("slow_sync.py")),
@@ -97,6 +98,29 @@ class IdleWatches(Case):
         return {**figures, "watches": keys, "alone_us_per_op": alone["nodes_us_per_op"]}
 
 
+@dataclasses.dataclass
+class OneClient(Case):
+    at_leader: bool = True
+
+    def measure(self, bench: Any, system: Any, keys: int) -> dict[str, Any]:
+        fill(system, keys, VALUE_BYTES).figures(TIMEOUT_SECONDS)
+        leader = system.leader()
+        node_id = next(each for each in system.ids if (each == leader) == self.at_leader)
+        words = [*system.generator_words("load", [node_id]), "--clients", 1, "--keys", keys]
+        puts, gets = (_metered(bench, system, [*words, "--op", op]) for op in ("put", "get"))
+        if system.leader() != leader:
+            raise BenchError("the leader changed, so the client's node may have changed its role")
+        return {**puts, "get_p50_us": gets["p50_us"],
+                "errors": collections.Counter(puts["errors"]) + collections.Counter(gets["errors"])}
+
+
+class DrainedQueue(Case):
+    def measure(self, bench: Any, system: Any, keys: int) -> dict[str, Any]:
+        fill(system, keys, VALUE_BYTES).figures(TIMEOUT_SECONDS)
+        drain = Running([*system.generator_words("drain", [system.leader()]), "--keys", keys])
+        return {**drain.figures(2 * TIMEOUT_SECONDS), "errors": {}}
+
+
 def _metered(bench: Any, system: Any, words: list[Any]) -> dict[str, Any]:
     """Runs a load, and returns its figures with the processor time of the nodes."""
     before = meter.Sample(system.pids())
@@ -112,4 +136,7 @@ CASES = (
     Case("watch-delay", clients=256, beside="watch"),
     Case("paged-list", clients=64, keys=100_000, beside="list"),
     IdleWatches("idle-watches", clients=1, keys=15_000),
+    OneClient("one-client-leader", clients=1),
+    OneClient("one-client-follower", clients=1, at_leader=False),
+    DrainedQueue("drained-queue", clients=1, keys=400_000),
 )

@@ -141,6 +141,16 @@ def _other_rows(results):
         ("idle-watches", "alone_us_per_op", "µs", "idle-watches: processor time of a put, no watches"),
         ("idle-watches", "nodes_us_per_op", "µs", "idle-watches: the same beside {watches:,} watches"),
         ("idle-watches", "failed", "requests", "idle-watches: failed puts"),
+        *((kind, field, unit, f"{kind}: {words}")
+          for kind in ("one-client-leader", "one-client-follower", "drained-queue")
+          for field, unit, words in (
+              ("p50_us", "ms", "a put, p50"),
+              ("get_p50_us", "ms", "a get, p50"),
+              ("new_us", "ms", "first key of a new prefix"),
+              ("drained_us", "ms", "first key after {keys:,} puts and deletes"),
+              ("compacted_us", "ms", "the same after a compaction"),
+              ("failed", "requests", "failed"),
+          )),
         ("large_fill", "seconds", "s", "filling one node with {gigabytes:g} GB"),
         ("large_fill", "disk_bytes", "disk", "its files then"),
         ("large_restart", "seconds", "s", "its restart after kill -9, to the first read"),

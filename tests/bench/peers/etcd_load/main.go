@@ -9,6 +9,7 @@
 //	kubernetes  conditional updates, a watch of all keys with previous values, lists and compactions
 //	updates conditional updates, alone or (--beside) with a watch or paged lists
 //	idle    hold watches of ranges that get no events
+//	drain   delete the keys of a fill in order, and time the read of the first key that is left
 //	put     put one key, and try until it is put
 //	await   wait until the endpoint has a value, by a linearizable read or (--local) of its own
 //
@@ -122,7 +123,7 @@ func report(figures map[string]interface{}) {
 
 func main() {
 	if len(os.Args) < 2 {
-		fail("which verb? fill, load, scan, watch, list, kubernetes, updates, idle, put or await")
+		fail("which verb? fill, load, scan, watch, list, kubernetes, updates, idle, drain, put or await")
 	}
 	o := parse(os.Args[2:])
 	switch os.Args[1] {
@@ -142,11 +143,13 @@ func main() {
 		updates(o)
 	case "idle":
 		idle(o)
+	case "drain":
+		drain(o)
 	case "put":
 		putOne(o)
 	case "await":
 		await(o)
 	default:
-		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, updates, idle, put and await", os.Args[1])
+		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, updates, idle, drain, put and await", os.Args[1])
 	}
 }
