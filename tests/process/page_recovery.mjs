@@ -92,7 +92,7 @@ const TESTS = {
     const until = (test) => new Promise((resolve) => { cluster.addEventListener('change', () => test() && resolve()); });
     const firstIsUp = until(() => cluster.up.length > 0);
     const asked = new Set();
-    global.location = {};
+    Object.assign(global, { location: {} });
     global.fetch = async (url) => {
       const id = parseInt(url, 10);
       if (url === 'cluster') {
