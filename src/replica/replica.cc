@@ -39,7 +39,7 @@ Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* 
                  return core_.leader && IsSatisfied() ? std::optional(leads_since_) : std::nullopt;
                }),
       durable_(recovered.head),
-      durable_at_(now),
+      idle_from_(now),
       greatest_round_(core_.acceptor.promised().round) {}
 
 // --- the turn
@@ -156,9 +156,11 @@ Effects Replica::TakeEffects() {
 }
 
 bool Replica::ShouldStoreDecided() const {
+  // The leader goes first. If all disks stall, its followers then stall too, and do not replace it.
+  const Micros due = idle_from_ + (core_.leader ? kStoreDecidedAfter * 3 / 4 : kStoreDecidedAfter);
   // R7: a suspected old copy must not raise the number of commits by which its peers recognize it.
-  return core_.log().decided() > durable_.decided &&
-         core_.now - durable_at_ >= kStoreDecidedAfter && disks_.HasRoom() && !Doubted();
+  return core_.log().decided() > durable_.decided && core_.now >= due && disks_.HasRoom() &&
+         !Doubted();
 }
 
 bool Replica::AwaitsCommit() const {
@@ -172,6 +174,10 @@ bool Replica::AwaitsCommit() const {
 void Replica::OnDurable(Effects* effects) {
   CAIRN_CHECK(effects->write.needed == writing_since_.has_value(),
               "writes become durable in order");
+  if (writing_since_) {
+    // After a slow commit the next block comes late, because the other disks may be slow too.
+    idle_from_ = core_.now + (core_.now - *writing_since_);
+  }
   writing_since_.reset();
   if (Ended()) {
     effects->after_sync.clear();
@@ -181,7 +187,6 @@ void Replica::OnDurable(Effects* effects) {
               "a turn ends before the next one thinks, unless its write only appends");
   if (effects->write.needed) {
     durable_ = effects->write.head;
-    durable_at_ = core_.now;
     transfer_.OnDurable(durable_.decided);
   }
   if (!core_.acceptor.only_appended()) {

@@ -316,7 +316,7 @@ class Replica {
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
   LedgerHead durable_;                   // of the last write that is durable
-  Micros durable_at_;                    // The time of that write, or of the start.
+  Micros idle_from_;                     // Without another write, the disk is idle from then on.
   std::optional<Micros> writing_since_;  // set from TakeEffects with a write until its OnDurable
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;

@@ -39,5 +39,18 @@ TEST(IdleCommitTest, ItCostsABusyNodeNothingAndAnIdleNodeOneCommit) {
   EXPECT_EQ(world.disk(1).commits(), before + 11);
 }
 
+TEST(IdleCommitTest, AStallOfAllDisksAroundItCostsNoLeader) {
+  for (Micros pause = 700'000; pause <= 1'150'000; pause += 10'000) {
+    Scenario cluster(3, pause);
+    ASSERT_TRUE(cluster.Form());
+    ASSERT_TRUE(cluster.Writes(1, kSecond));
+    cluster.world.RunFor(pause);
+    for (const NodeId id : cluster.world.ids()) {
+      cluster.world.SlowDisk(id, 3 * kSecond, 10 * kSecond);
+    }
+    EXPECT_TRUE(cluster.IsQuietFor(10 * kSecond)) << pause;
+  }
+}
+
 }  // namespace
 }  // namespace cairn::sim

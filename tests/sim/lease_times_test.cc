@@ -139,8 +139,11 @@ TEST(LeaseTimesTest, ALeaderThatWasPausedSoonRepeatsALostQuestionForTheAges) {
 TEST(LeaseTimesTest, KeepAlivesWriteNothing) {
   Let s(3, 1, 1);
   const Slot tip = s.world.decided();
-  const std::uint64_t commits = s.world.disk(s.followers[0]).commits();
-  for (std::size_t turn = 0; turn < 12; ++turn) {
+  std::uint64_t commits = 0;
+  for (std::size_t turn = 0; turn < 16; ++turn) {
+    if (turn == 4) {  // By now the idle node has stored that the grant is decided.
+      commits = s.world.disk(s.followers[0]).commits();
+    }
     s.tenant.KeepAlive(s.world.ids()[turn % 3]);
     s.world.RunFor(kSecond / 3);
   }
