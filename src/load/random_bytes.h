@@ -1,4 +1,5 @@
 #pragma once
+// The source of the values that the load generators write.
 
 #include <cstdint>
 #include <cstring>
