@@ -92,11 +92,11 @@ bool StateEraser::Compact(bool moves_large_values) {
   rocksdb::DB* const db = state_->impl_->db.get();
   if (compaction_.valid()) {
     if (compaction_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
-      stop_ = stop_ || FreeSpaceAt(db) < kDiskFloorBytes;
+      cancel_ = cancel_ || FreeSpaceAt(db) < kDiskFloorBytes;
       return false;
     }
     obstacle_ = compaction_.get();
-    if (!stop_.exchange(false)) {  // A cancelled compaction starts again below.
+    if (!cancel_.exchange(false)) {  // A cancelled compaction starts again below.
       step_ = obstacle_.empty() ? step_ : Step::kFailed;
       return obstacle_.empty();
     }
@@ -108,7 +108,10 @@ bool StateEraser::Compact(bool moves_large_values) {
   obstacle_.clear();
   old_files_ = LiveFiles(db);
   compaction_ = std::async(std::launch::async, [this, db, moves_large_values] {
-    const rocksdb::Status status = MergeAll(db, moves_large_values, &stop_);
+    const rocksdb::Status status = MergeAll(db, moves_large_values, &cancel_);
+    if (cancel_) {  // RocksDB keeps the output of a cancelled compaction for hours.
+      DeleteUnusedFiles(db, stop_).PermitUncheckedError();
+    }
     return status.ok() ? std::string()
                        : "RocksDB reports \"" + status.ToString() + "\", so restart the node";
   });

@@ -28,7 +28,7 @@ class StateEraser {
   /// The state must outlive this object. `base` is the slot that the last step records.
   StateEraser(State* state, Slot base);
   /// Cancels the compaction, and waits for the thread.
-  ~StateEraser() { stop_ = true; }
+  ~StateEraser() { cancel_ = stop_ = true; }
   StateEraser(const StateEraser&) = delete;
   StateEraser& operator=(const StateEraser&) = delete;
 
@@ -70,6 +70,7 @@ class StateEraser {
   FileNames old_files_;         // The files that the current step is to remove.
   std::string obstacle_;
   std::atomic<bool> stop_ = false;
+  std::atomic<bool> cancel_ = false;  // Ends only the compaction.
   // Declared last, so that their threads end first.
   std::future<std::string> compaction_;  // Yields the error.
   system::Worker deleter_;

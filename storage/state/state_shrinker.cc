@@ -39,20 +39,21 @@ bool StateShrinker::Poll(Micros now) {
     }
   }
   // Writes, or the merge of another database, may take the space that was free at the start.
-  stop_ = stop_ || (worker_.started() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes);
+  cancel_ =
+      cancel_ || (worker_.started() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes);
   return is_done_;
 }
 
 void StateShrinker::Run() {
   rocksdb::DB* const db = state_->impl_->db.get();
-  if (HasRoomToMerge(db, false) && MergeAll(db, false, &stop_).ok()) {
+  if (HasRoomToMerge(db, false) && MergeAll(db, false, &cancel_).ok()) {
     // Only a merge finds out what is garbage.
     const LargeValueBytes large = LargeValuesIn(db);
     if (4 * large.garbage > large.all && HasRoomToMerge(db, true)) {
-      MergeAll(db, true, &stop_).PermitUncheckedError();
+      MergeAll(db, true, &cancel_).PermitUncheckedError();
     }
-    DeleteUnusedFiles(db, stop_).PermitUncheckedError();
   }
+  DeleteUnusedFiles(db, stop_).PermitUncheckedError();  // Includes the output of a cancelled merge.
   is_done_ = true;
 }
 

@@ -25,7 +25,7 @@ class StateShrinker {
   /// The state must outlive this object. It does nothing if the files are hardly larger than `live_bytes`.
   StateShrinker(State* state, std::uint64_t live_bytes);
   /// Cancels the merge, and waits for the thread.
-  ~StateShrinker() { stop_ = true; }
+  ~StateShrinker() { cancel_ = stop_ = true; }
   StateShrinker(const StateShrinker&) = delete;
   StateShrinker& operator=(const StateShrinker&) = delete;
 
@@ -43,6 +43,7 @@ class StateShrinker {
   bool is_deferred_ = false;
   Micros next_check_ = 0;  // While it is deferred.
   std::atomic<bool> stop_ = false;
+  std::atomic<bool> cancel_ = false;  // Ends only the compaction.
   std::atomic<bool> is_done_ = false;
   system::Worker worker_;  // Declared last: it uses the other members.
 };
