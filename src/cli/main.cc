@@ -25,8 +25,8 @@
 #include "cli/dev/dev_commands.h"
 #include "cli/file_kind.h"
 #include "cli/help/help.h"
-#include "cli/invocation.h"
 #include "cli/inspect_command.h"
+#include "cli/invocation.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
@@ -130,6 +130,7 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->envname("CAIRN_LOG_LEVEL");
   server->callback([=] {
     KeepMemoryForTheNextBlock();
+    cairn::start::PrepareBackgroundWork();
     *exit_code = cairn::cli::RunServer(*command);
   });
 }

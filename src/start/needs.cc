@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <pthread.h>
+#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "common/limits.h"
+#include "storage/files/background_work.h"
 #include "storage/files/files.h"
 #include "storage/ledger/block_files.h"
 #include "storage/salvage/salvage.h"
@@ -143,6 +145,16 @@ Status CheckLimits(const Needs& needs) {
         CheckLimit(RLIMIT_FSIZE, "the size of a file", "-f", kMiB, needs.who, needs.file_bytes);
   }
   return status.ok() ? CheckThreads(needs) : status;
+}
+
+void PrepareBackgroundWork() {
+  storage::SetBackgroundErrorLog([](const std::string& message) { spdlog::error(message); });
+  constexpr int kDatabases = 3;
+  // The probe covers a control group's limit. Other processes share the limit of the user.
+  const Needs ample = {"", 0, NeedsOfServer().threads + 4, 4096 * kMiB, 0};
+  if (CheckLimit(RLIMIT_NPROC, "", "", 1, "", 1024).ok() && CheckLimits(ample).ok()) {
+    storage::SetBackgroundPoolSize(kDatabases);
+  }
 }
 
 Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes, std::string_view purpose) {

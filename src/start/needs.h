@@ -27,6 +27,10 @@ struct Needs {
 /// and what to do. Threads are tried out: no number says how many the user already has.
 [[nodiscard]] Status CheckLimits(const Needs& needs);
 
+/// Gives each of a node's databases its own threads for flushes and compactions, if the limits of the
+/// process are ample, and logs their errors. Call it before a database is opened.
+void PrepareBackgroundWork();
+
 /// Returns kOther if the disk of the data directory has too little free space for a start and `bytes` more.
 /// The message names the `purpose`, the free space and the need.
 [[nodiscard]] Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes,

@@ -12,6 +12,7 @@
 #include "rocksdb/filter_policy.h"
 #include "rocksdb/sst_file_reader.h"
 #include "rocksdb/table.h"
+#include "storage/files/background_work.h"
 #include "storage/files/files.h"
 
 #if __has_include("rocksdb/advanced_cache.h")  // RocksDB 9 defines Cache there.
@@ -65,11 +66,12 @@ rocksdb::Status CheckTable(const std::string& path, const rocksdb::Options& opti
 
 rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   rocksdb::Options options;
+  SetUpBackgroundWork(&options);
   // A compaction writes in small pieces, so that a sync does not wait long behind one.
   options.writable_file_max_buffer_size = std::size_t{128} << 10;
   options.paranoid_checks = true;
   // RocksDB must not resume by itself after an error: the data that it could not write is in
-  // doubt.
+  // doubt. It still retries after a full disk.
   options.max_bgerror_resume_count = 0;
   options.write_buffer_size = sizes.write_buffer_bytes;
   options.max_write_buffer_number = 2;

@@ -13,6 +13,7 @@
 #include "api/readiness.h"
 #include "chain/block_format.h"
 #include "codec/wire.h"
+#include "storage/files/background_work.h"
 #include "system/clock.h"
 
 namespace cairn::node {
@@ -349,6 +350,8 @@ std::string Metrics::Text() const {
   all.Add("cairn_turn_seconds", "Processor time of the turns of its loop.", turns_);
   all.Add("cairn_quarantined", "Damaged or replaced data that its directory keeps.", kGauge,
           static_cast<double>(QuarantinedIn(directory_)));
+  all.Add("cairn_background_errors_total", "Flushes and compactions of RocksDB that failed.",
+          kCounter, static_cast<double>(storage::BackgroundErrorCount()));
   all.Add("process_cpu_seconds_total", "Processor time of the process.", kCounter,
           ProcessorSeconds());
   all.Add("process_resident_memory_bytes", "Resident memory of the process.", kGauge,
