@@ -102,8 +102,12 @@ Status ReplaceClusterFile(const std::string& path, const std::string& text,
     if (const Result<Cluster> read = LoadClusterToGiveKeys(draft); !read.ok()) {
       return read.status();
     }
-    return old.empty() || ::link(target.c_str(), old.c_str()) == 0
-               ? Status::Ok()
+    if (old.empty() || ::link(target.c_str(), old.c_str()) == 0) {
+      return Status::Ok();
+    }
+    struct stat info{};  // A file system without hard links gets a copy.
+    return errno != EEXIST && ::stat(target.c_str(), &info) == 0
+               ? CreateText(old, original.value(), info.st_mode & 0777)
                : Status::Other("can't replace " + path + ": " + std::strerror(errno));
   };
   return ReplaceByDraft(path, WithEndsOf(original.value(), text), approve);
