@@ -52,6 +52,10 @@ std::string_view AdviceFor(int error) {
     case ESTALE:
     case ENOTCONN:
       return "Check that its disk is there and mounted, and start again.";
+    case ENOLCK:
+    case ENOSYS:
+    case ENOTSUP:
+      return "Its file system does not support that operation: use a directory on another one.";
     case EIO:
       return "The disk or its connection is failing: the kernel log names the fault. Fix that, and "
              "start again. If a part of the disk can't be read any more, make a copy of that file "

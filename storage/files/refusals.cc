@@ -27,7 +27,8 @@ constexpr int kMostInterruptions = 100;
 int ErrorOf(const std::string& words) {
   for (int error = 1; error <= kLastError; ++error) {
     if (words.ends_with(": " + ErrnoText(error))) {
-      return error;
+      // For a sync, EINVAL means that the file system does not support it.
+      return error == EINVAL && words.find("While fsync") != std::string::npos ? ENOTSUP : error;
     }
   }
   return 0;
@@ -148,6 +149,10 @@ class WatchedWritableFile final : public rocksdb::FSWritableFileOwnerWrapper {
   }
   IOStatus Fsync(const IOOptions& options, IODebugContext* context) override {
     return Noted(FSWritableFileOwnerWrapper::Fsync(options, context));
+  }
+  IOStatus RangeSync(std::uint64_t offset, std::uint64_t bytes, const IOOptions& options,
+                     IODebugContext* context) override {
+    return Noted(FSWritableFileOwnerWrapper::RangeSync(offset, bytes, options, context));
   }
 
  private:
@@ -313,6 +318,29 @@ IOStatus WatchedFiles::NewWritableFile(const std::string& path, const rocksdb::F
     *result = std::make_unique<WatchedWritableFile>(std::move(*result), refusals_);
   }
   return status;
+}
+
+IOStatus WatchedFiles::ReopenWritableFile(const std::string& path,
+                                          const rocksdb::FileOptions& options,
+                                          std::unique_ptr<rocksdb::FSWritableFile>* result,
+                                          IODebugContext* context) {
+  IOStatus status = target()->ReopenWritableFile(path, options, result, context);
+  if (path.ends_with(".log")) {
+    return status;  // RocksDB only trims an old log, and can do without that.
+  }
+  if (status.ok()) {
+    *result = std::make_unique<WatchedWritableFile>(std::move(*result), refusals_);
+  }
+  return WatchChange(path, status);
+}
+
+IOStatus WatchedFiles::LinkFile(const std::string& from, const std::string& to,
+                                const IOOptions& options, IODebugContext* context) {
+  const IOStatus status = target()->LinkFile(from, to, options, context);
+  const int error = status.ok() ? 0 : ErrorOf(status.ToString());
+  return error == EPERM || error == ENOSYS || error == EACCES || error == EMLINK
+             ? IOStatus::NotSupported(status.ToString())
+             : WatchChange(from, status);
 }
 
 IOStatus WatchedFiles::NewDirectory(const std::string& path, const IOOptions& options,

@@ -194,7 +194,8 @@ CAIRN_PATH("change", unlink, (const char* path), (path))
 CAIRN_PATH("change", rmdir, (const char* path), (path))
 CAIRN_PATH("change", mkdir, (const char* path, mode_t mode), (path, mode))
 CAIRN_PATH("change", rename, (const char* path, const char* to), (path, to))
-CAIRN_PATH("change", link, (const char* path, const char* to), (path, to))
+CAIRN_PATH(KindCounts("link") ? "link" : "change", link, (const char* path, const char* to),
+           (path, to))
 CAIRN_PATH("write", truncate, (const char* path, off_t size), (path, size))
 
 #define CAIRN_FILE(kind, result, name, arguments, call)      \
@@ -216,10 +217,10 @@ CAIRN_FILE("write", ssize_t, pwrite64, (int file, const void* from, size_t count
            (file, from, count, at))
 CAIRN_FILE("write", int, ftruncate, (int file, off_t size), (file, size))
 CAIRN_FILE("write", int, ftruncate64, (int file, off64_t size), (file, size))
-CAIRN_FILE("write", int, fallocate, (int file, int mode, off_t at, off_t size),
-           (file, mode, at, size))
-CAIRN_FILE("write", int, fallocate64, (int file, int mode, off64_t at, off64_t size),
-           (file, mode, at, size))
+CAIRN_FILE(KindCounts("allocate") ? "allocate" : "write", int, fallocate,
+           (int file, int mode, off_t at, off_t size), (file, mode, at, size))
+CAIRN_FILE(KindCounts("allocate") ? "allocate" : "write", int, fallocate64,
+           (int file, int mode, off64_t at, off64_t size), (file, mode, at, size))
 int fsync(int file) {
   static auto* const real = Real<int(int)>("fsync");
   struct stat facts{};

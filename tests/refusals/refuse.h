@@ -7,7 +7,8 @@
 //   REFUSE_ERROR   the number of the error
 //   REFUSE_CALLS   which calls, by their kind: "open", "list", "look", "read", "write", "sync",
 //                  "change" (names), "lock"; some with commas, or "all" (the default); or
-//                  "directory" alone, for the syncs of directories
+//                  "directory" alone, for the syncs of directories. "link" selects only the hard
+//                  links of "change", and "allocate" only the fallocate calls of "write"
 //   REFUSE_FROM    the first of these calls that fails (default 1), and all that follow it
 //   REFUSE_COUNT   how many fail (default: all)
 //
