@@ -31,8 +31,11 @@ class Builder {
  public:
   Builder(std::string path, const Ledger::Options& options)
       : path_(std::move(path)),
+        env_(WatchedEnv(options.env, std::make_shared<Refusals>())),
         options_(LedgerOptions(options, true)),
-        table_bytes_(options.write_buffer_bytes) {}
+        table_bytes_(options.write_buffer_bytes) {
+    options_.env = env_.get();
+  }
 
   /// Requires: blocks come in descending order.
   Status Add(const BlockPtr& block) {
@@ -85,6 +88,7 @@ class Builder {
   }
 
   std::string path_;
+  std::unique_ptr<rocksdb::Env> env_;  // Lets RocksDB ingest tables without hard links.
   rocksdb::Options options_;
   std::size_t table_bytes_;
   std::vector<BlockPtr> waiting_;

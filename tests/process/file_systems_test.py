@@ -38,6 +38,15 @@ class FileSystems(ProcessTest):
         cluster.start()
         self.check_and_stop()
 
+    def test_a_ledger_is_salvaged_without_hard_links(self):
+        self.refuse(errno.ENOSYS, "link")
+        self.cluster.form().put("color", "green")
+        self.node.kill()
+        (self.node.data / "ledger/CURRENT").unlink()
+        self.node.start()
+        self.node.says("nothing is lost")
+        self.check_and_stop()
+
     def test_keys_init_keeps_the_old_file_without_hard_links(self):
         self.refuse(errno.EPERM, "link")
         before = self.cluster.config.read_bytes()
