@@ -54,7 +54,8 @@ std::string DescribeReplaced(const Situation& situation) {
     return replaced + ": it learns, without a vote, until a leader readmits it" +
            AndFull(situation);
   }
-  return "no majority: " + replaced + ", and stays without a vote unless it hears " +
+  return "no majority: " + replaced +
+         ": it learns, without a vote, and regains none unless it hears " +
          std::to_string(QuorumOf(situation.nodes)) + " nodes that have kept their data; it hears " +
          std::to_string(voters) +
          ". Start any node that is down. If too few have kept their data, see `cairn help recover`";
