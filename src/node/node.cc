@@ -126,6 +126,9 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
            .on_apply = [this] { CheckClusterKey(); },
            .on_applied = [this](Micros took) { of_etcd_->Applied(took); }}) {
+  if (cluster.allow_faults && cluster.Find(self)->http_port != 0) {
+    trace_.RecordForPage();
+  }
   driver_.stops().OnCrash([this](const char* when) {
     if (trace_.IsPolled()) {
       trace_.NoteCrash(when);

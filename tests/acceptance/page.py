@@ -21,7 +21,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process")]
 
 from cluster import (  # noqa: E402
-    PROGRAM, Cluster, clean_environment, die_with_the_tests, run_cairn, wait_until)
+    PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until)
+from page_token import PageOfAClusterWithKeys  # noqa: E402, F401
 from ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
@@ -138,10 +139,13 @@ class AtThePage(unittest.TestCase):
         self.reads(button, landmark)
         wait_until(f"{landmark} says /{sentence}/", arrives)
 
-    def crash_in_a_write(self, leader, when):
+    def crash_in_a_write(self, leader, when, old_value=None):
         self.press(f"Crash {when} sync", leader)
         self.reads("#common", "Cancel the crash")
         self.write("pay", "100", through=leader)
+        if old_value:
+            self.reads("#replace[open]", old_value)
+            self.browser.click("#replace [value=replace]")
         self.reads("#written .bad", "outcome is unknown")
         self.reads("#caption", f"Node {leader}'s directory")
 
@@ -255,9 +259,10 @@ class Recovery(AtThePage):
 
     def test_the_three_questions_of_a_teacher(self):
         leader, (a, b) = self.is_well()
-        slot = self.cairn("put", "color", "green", "--json").json["slot"] + 1
+        slot = self.cairn("put", "pay", "none", "--json").json["slot"] + 1
         ballot = self.cairn("status", "--json").json["nodes"][leader - 1]["promised"]
-        self.crash_in_a_write(leader, "after")
+        self.crash_in_a_write(leader, "after", old_value="none")
+        self.assertEqual(self.cairn("get", "pay").text, "100\n")
         self.reads("#caption", f"promised ballot {ballot} and accepted slot {slot},")
         self.assertEqual(self.cell(leader, slot, "accepted"), self.cell(a, slot, "decided"))
         self.jump("Crash", f"Node {leader} crashes just after the sync")
@@ -293,7 +298,8 @@ class Recovery(AtThePage):
         self.cairn("put", "retried", "1")
         self.jump("Crash", f"Node {leader} crashes just before a sync")
         self.reads("#caption", f"directory .* up to slot {missed}")
-        self.write("retried", "2")  # Its condition fails, because the key exists.
+        self.browser.run("fetch(arguments[0], { method: 'POST' })",  # Its condition fails, because the key exists.
+                         f"http://127.0.0.1:{self.ports[3 * self.leader() - 1]}/put?key=retried&revision=0")
         self.reads("#blocks li:last-child", 'put "retried"\\schanged nothing')
 
     def test_held_votes_and_two_blocks_in_one_slot(self):
@@ -561,32 +567,6 @@ class Readme(AtThePage):
         self.select(self.leader())
         self.jump("Surviving write", "survived")
         self.browser.picture(self.file)
-
-
-class PageOfAClusterWithKeys(unittest.TestCase):
-    def test_the_token_is_asked_for_once(self):
-        cluster = Cluster(3, http=True)
-        self.addCleanup(cluster.close)
-        self.assertEqual(cluster.cairn("keys", "init").code, 0)
-        made = cluster.cairn("keys", "token", "--json").json
-        with cluster.config.open("a") as file:
-            file.write(f'token_sha256 = "{made["token_sha256"]}"\n')  # the table of the admin is the last
-        cluster.form()
-        cluster.put("color", "green")
-        ports = Ports(1)
-        self.addCleanup(ports.release)
-        with Browser(ports[0]) as browser:
-            browser.open(f"http://127.0.0.1:{cluster.http_port(1)}/")
-            for token, reply in (("wrong", "No client has this token"), (made["token"], "")):
-                browser.wait("it asks", "return document.querySelector('#token').open")
-                browser.type("#secret", token + "\ue007")
-                browser.wait("it goes on", "return document.querySelector('#token').innerText.includes(arguments[0])", reply)
-            up = f"return /all 3 nodes are up/.test((() => {{ {HEADLINE} }})())"
-            browser.wait("all nodes tell of themselves", up)
-            browser.wait("the chain is there", "return document.querySelectorAll('#blocks li').length > 1")
-            browser.open(f"http://127.0.0.1:{cluster.http_port(1)}/")
-            browser.wait("it remembers the token", up)
-            self.assertFalse(browser.run("return document.querySelector('#token').open"))
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ const TESTS = {
       assert.ok(steps.flatMap(({ messages }) => messages).every(({ end, arrival }) => !arrival || arrival.x > end));
       assert.match(sentences(steps, 'Election'), /^Node 2 .* nodes 1 and 3 to promise ballot 10.2; no arrival at node 3 is recorded.$/);
       assert.match(sentences(steps, 'Surviving write'), /^Slot 4 \(put "pay"\) survived.* and node 1 had synced.*$/);
-      assert.match(sentences(steps, 'Catch-up'), /^Node 1 sends node 3 the decisions that it missed: slots 4 to 5/);
+      assert.match(sentences(steps, 'Catch-up'), /^Node 1 sends node 3 the decided slots 4 to 5/);
     }
   },
 

@@ -128,6 +128,10 @@ class RecoveryOverHttp(ProcessTest):
         disk = json.loads(ask(page, "/disk?node=1")[1])
         self.assertEqual((disk["promised"], disk["tip"], disk["blocks"][-1]["decided"]),
                          (synced["ballot"], slot + 1, False))
+        self.assertEqual(cluster.cairn("dev", "restart", "1").code, 0)
+        later = cluster.cairn("put", "later", "1", "--json").json["slot"]
+        self.assertEqual(cluster.cairn("dev", "kill", "1").code, 0)
+        self.assertGreaterEqual(json.loads(ask(page, "/disk?node=1")[1])["tip"], later)
 
     def test_with_keys_a_disk_needs_a_token(self):
         cluster = self.make_cluster(1, http=True)

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <memory>
@@ -103,6 +104,16 @@ Result<std::string> InspectInChild(const std::string& directory) {
   return printed;
 }
 
+std::filesystem::file_time_type LastChangeIn(const std::string& directory) {
+  std::error_code error;
+  auto last = std::filesystem::last_write_time(directory, error);
+  for (std::filesystem::recursive_directory_iterator at(directory, error), end; at != end;
+       at.increment(error)) {
+    last = std::max(last, at->last_write_time(error));
+  }
+  return last;
+}
+
 net::http::Reply DevDiskReply(const std::string& directory) {
   const Result<std::string> printed = InspectInChild(directory);
   text::Json disk = text::Json::parse(printed.ok() ? printed.value() : "", nullptr, false);
@@ -163,8 +174,12 @@ void DevPage::ServeDisk(const net::http::ExchangePtr& exchange, const config::Cl
   if (is_being_read) {
     return;
   }
-  std::thread([this, node, directory = config::DefaultDataDirectory(file, node)] {
-    loop_.Post([this, node, reply = DevDiskReply(directory)] {
+  std::thread([this, node, directory = config::DefaultDataDirectory(file, node),
+               known = replies_[node]] {
+    const auto changed = LastChangeIn(directory);
+    const bool is_known = changed == known.first && known.second.status == 200;
+    loop_.Post([this, node, changed, reply = is_known ? known.second : DevDiskReply(directory)] {
+      replies_[node] = {changed, reply};
       const auto waiting = readers_.extract(node);
       for (const net::http::ExchangePtr& reader : waiting.mapped()) {
         if (reader->open()) {

@@ -1,9 +1,11 @@
 #pragma once
 // The HTTP port of `cairn dev`: the page, the commands of its buttons, and the disks of stopped nodes.
 
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/dev/dev_site.h"
@@ -31,6 +33,8 @@ class DevPage {
   const door::TokenRule tokens_;
   // The requests that wait for a node's directory. They share one read.
   std::map<NodeId, std::vector<net::http::ExchangePtr>> readers_;
+  // The last reply for each node, and the time of the last change to its directory before that read.
+  std::map<NodeId, std::pair<std::filesystem::file_time_type, net::http::Reply>> replies_;
   net::http::Loop loop_;
   net::http::Server server_;
 };

@@ -57,6 +57,8 @@ class Trace {
   [[nodiscard]] std::vector<api::TraceEvent> TakeForConsole();
   /// Returns the events that a client has not had yet, and notes that the client watches.
   [[nodiscard]] api::TracePart Tell(const api::TraceCall& call);
+  /// Records for a minute, so that a page which opens later still shows the start.
+  void RecordForPage() { clients_until_ = now_ + 60 * kSecond; }
   /// Returns whether a client or the page has asked for events within the last second.
   [[nodiscard]] bool IsPolled() const { return now_ < polled_until_; }
   /// Records an injected crash. From now on, the part with the last events reports it.

@@ -102,11 +102,13 @@ export class Cluster extends EventTarget {
       return;
     }
     const { heard } = node;
+    const began = Date.now();
     node.nextRead = Infinity;
-    const directory = await request(`${this.dev}/disk?node=${node.id}`, { timeout: SLOW_STATUS_MS, optional: true }).then(answer)
+    const directory = await request(`${this.dev}/disk?node=${node.id}`, { optional: true }).then(answer)
       .catch(({ error, message }) => (error === 'usage' ? { problems: [message] } : null));
     node.directory = heard === node.heard ? directory : null;
-    node.nextRead = node.directory ? Date.now() + DIRECTORY_MS : 0;
+    // Each read starts a process, so a slow read is repeated rarely.
+    node.nextRead = heard === node.heard ? Date.now() + Math.max(node.directory ? DIRECTORY_MS : 0, 20 * (Date.now() - began)) : 0;
     this.change();
   }
 

@@ -102,7 +102,7 @@ const REPAIRS = {
 };
 
 function startNews(start, node, say, isBack) {
-  const { tip, repaired } = node.now.start;
+  const { tip, repaired, decided = tip } = node.now.start;
   const withoutVote = (why) => (node.role === 'learner' ? 'It is a learner, so no vote is lost.'
     : `${why}, so it has no vote until a decided block readmits it.`);
   const missed = node.now.decided - tip;
@@ -114,7 +114,8 @@ function startNews(start, node, say, isBack) {
     restored: () => say('starts from a restored directory.', `Its chain ended at block ${count(tip)}.`, 'good'),
     repaired: () => say(`${isBack}, and found damage on its disk.`,
       text(`It ${listed(Object.keys(REPAIRS).filter((part) => repaired.includes(part)).map((part) => REPAIRS[part]))}.`, since), 'busy'),
-    ordinary: () => say(`${isBack}.`, text(`It started from its own disk, which had the chain up to block ${count(tip)}.`, since), 'good'),
+    ordinary: () => say(`${isBack}.`, text(`It started from its own disk, which had the chain up to block ${count(decided)}${
+      tip > decided ? `, and ${plural(tip - decided, 'undecided block')}` : ''}.`, since), 'good'),
   }[start]();
 }
 

@@ -26,7 +26,7 @@ export function gridOf(all, chain, width) {
 
 function cellOf({ source, facts, blocks }, slot, chain) {
   if (!facts || slot > facts.tip || slot < facts.base) {
-    return { state: !facts ? 'unknown' : slot > facts.tip ? 'empty' : 'pruned' };
+    return { state: !facts ? 'unknown' : slot < facts.base ? 'pruned' : source === 'last report' ? 'unknown' : 'empty' };
   }
   const round = parseInt(facts.accepted, 10) || 0;
   // A node applies a block only when its own disk has it.
@@ -54,5 +54,5 @@ export function captionOf({ rows }, selected) {
   const rivals = having(({ variant }) => variant > 0);
   const ballot = rows.find(({ facts }) => facts?.promised)?.facts.promised;
   return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${nodes(rivals)}.`
-    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block, shown by its hash, is decided once a majority has synced it and told the leader.`;
+    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block, shown by its hash, is decided once a majority has synced it and reported that to the leader.`;
 }

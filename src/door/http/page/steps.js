@@ -25,14 +25,16 @@ const KINDS = {
   AcceptSync: (e, to) => ['block', 'AcceptSync', `leads in ballot ${e.ballot}, and asks ${to} to accept its whole log ${upTo(e.slot)}${
     e.count ? `, sending ${slots(e.slot - e.count + 1, e.slot)} along` : ''}`],
   Accept: (e, to) => ['block', `Accept ${e.slot}`, `asks ${to} to accept a block for ${range(e)} in ballot ${e.ballot}`],
-  Accepted: (e, to) => ['vote', 'Accepted', `votes: it tells ${to} that its disk holds the log of ballot ${e.ballot} ${upTo(e.slot)}`],
-  Behind: (e, to) => ['fetch', 'Behind', `tells ${to} that it needs the log of ballot ${e.ballot}`],
+  Accepted: (e, to) => ['vote', 'Accepted', `votes: it reports to ${to} that its disk holds the log of ballot ${e.ballot} ${upTo(e.slot)}`],
+  ForwardWrite: (e, to) => ['fetch', 'Forward', `forwards a client's write to ${to}`],
+  Behind: (e, to) => ['fetch', 'Behind', `reports to ${to} that it needs the log of ballot ${e.ballot}`],
   Fetch: (e, to) => ['fetch', 'Fetch', `asks ${to} for ${range(e)}`],
-  Blocks: (e, to) => ['fetch', 'Blocks', e.slot ? `sends ${to} the decisions that it missed: ${range(e)}, read from node ${e.node}'s own disk` : `has no blocks for ${to}`],
+  Blocks: (e, to) => ['fetch', 'Blocks', e.slot ? `sends ${to} the decided ${range(e)}, read from node ${e.node}'s own disk` : `has no blocks for ${to}`],
   Part: (e, to) => ['fetch', 'Part', `sends ${to} a part of the checkpoint at ${range(e)}, which replaces the pruned blocks`],
   received: (e) => ['missing', `${e.refusal ? 'rejects' : 'gets'} ${e.message}`, e.refusal
-    ? `rejects node ${e.from}'s ${e.message} by rule ${e.refusal}` : `receives ${e.message} from node ${e.from}, whose record of it is missing`],
+    ? `rejects node ${e.from}'s ${e.message} by rule ${e.refusal}` : `receives ${e.message} from node ${e.from}, but the sender's trace is missing`],
   synced: (e) => ['sync', 'sync', e.repeats ? 'syncs its disk with the same ballots and last slot, and stores which slots it knows as decided'
+    : e.adopts ? `syncs its disk, so its log ${upTo(e.slot)} now counts as accepted in ballot ${e.accepted}`
     : `syncs its disk, so ${e.ballot ? `${promise(e.ballot)} and ` : ''}its log ${upTo(e.slot)} will survive a crash`],
   decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${range(e)}, which a majority has on disk: ${nodes(e.by)}`]
     : ['vote', '✓', `learns${e.from ? ` from node ${e.from}` : ''} of the decision for ${range(e)}`]),
@@ -107,6 +109,7 @@ function follow(lane, event) {
     Object.assign(lane, { election: null, sync: verb === 'start' ? { ballot: event.promised } : null });
   } else if (verb === 'synced') {
     event.repeats = ['ballot', 'accepted', 'slot'].every((field) => lane.sync?.[field] === event[field]);
+    event.adopts = Boolean(lane.sync?.accepted) && lane.sync.ballot === ballot && lane.sync.accepted !== event.accepted;
     // A candidate first promises its ballot to itself. A single node accepts its log in the same sync.
     if (!election && ballot?.endsWith(`.${node}`) && (ballot !== event.accepted || (lane.sync && lane.sync.ballot !== ballot))) {
       lane.election = { ballot, logs: [event] };

@@ -4,24 +4,29 @@ import { $, clock, count, encoded, h, put, shown } from './dom.js';
 
 const [CONDITION_FAILED, OUTCOME_UNKNOWN] = [412, 504];  // statuses of HTTP
 const SHOWN_TEXT = 300;
+const READ_MS = 2000;
 
 /**
  * Writes a key that the person takes for new, or for unchanged since `revision`. If it has another value, the
  * person is asked, and only the version that the question has shown is replaced. Null: nothing was written.
  */
 export async function putWithCare(cluster, key, body, { node, revision = 0 } = {}) {
-  try {
-    return await cluster.ask(`/put?key=${encoded(key)}&revision=${revision}`, { method: 'POST', body }, node);
-  } catch (error) {
-    if (error.status !== CONDITION_FAILED) {
-      throw error;
+  // Reads first, because a failed condition also takes a block, which would trigger a planned crash.
+  let present = await cluster.ask(`/keys?prefix=${encoded(key)}`, { timeout: READ_MS }, node)
+    .then(({ entries }) => entries.find((entry) => entry.key === key) ?? { deleted: true }, () => ({ revision }));
+  for (;;) {
+    if (!present.deleted && present.revision !== revision && !await mayReplace(key, present)) {
+      return null;
     }
+    try {
+      return await cluster.ask(`/put?key=${encoded(key)}&revision=${present.deleted ? 0 : present.revision}`, { method: 'POST', body }, node);
+    } catch (error) {
+      if (error.status !== CONDITION_FAILED) {
+        throw error;
+      }
+    }
+    present = (await cluster.ask(`/history?key=${encoded(key)}`, {}, node)).entries[0] ?? { deleted: true };
   }
-  const { entries: [present] } = await cluster.ask(`/history?key=${encoded(key)}`, {}, node);
-  if (!present || present.deleted) {
-    return putWithCare(cluster, key, body, { node });
-  }
-  return await mayReplace(key, present) ? putWithCare(cluster, key, body, { node, revision: present.revision }) : null;
 }
 
 function mayReplace(key, { value, slot }) {
