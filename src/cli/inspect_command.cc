@@ -18,6 +18,7 @@ namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kInspectedRequests = 3;
+constexpr std::size_t kInspectedBytes = 300;
 
 struct InspectOptions {
   std::string directory;
@@ -41,9 +42,12 @@ std::string DiskHeading(const offline::DiskSummary& disk) {
 /// Returns the request as `cairn chain` prints it, without sessions, incarnations and signing keys.
 std::string BriefRequest(const Request& request) {
   const std::string text = RequestText(request, "");
-  return text.substr(0, request.op == Op::kForm || NamesSigners(request)
-                            ? text.find(':')
-                            : text.rfind("  (client "));
+  const bool is_long_record = request.op == Op::kForm || NamesSigners(request);
+  const std::string brief =
+      text.substr(0, is_long_record ? text.find(':') : text.rfind("  (client "));
+  return brief.size() <= kInspectedBytes
+             ? brief
+             : brief.substr(0, brief.rfind(' ', kInspectedBytes)) + " …";
 }
 
 std::string SlotLines(Slot slot, const BlockPtr& block, const replica::LedgerHead& head) {

@@ -98,9 +98,12 @@ Status Inspection::ReadIdentity() {
   const Result<storage::Identity> identity =
       text.ok() ? storage::ParseIdentity(text.value(), file) : text.status();
   if (identity.status().code() == Code::kIntegrity && !has_ledger) {
-    return Status::Usage(disk_.directory +
-                         " is not a node's data directory. Name the directory of one node, such as "
-                         "data/node1 or cairn-dev/node1.");
+    std::error_code error;
+    return Status::Usage(
+        disk_.directory +
+        (std::filesystem::exists(disk_.directory, error) ? " is not a node's data directory"
+                                                         : " does not exist") +
+        ". Name the directory of one node, such as data/node1 or cairn-dev/node1.");
   }
   CAIRN_RETURN_IF_ERROR(identity.status());
   disk_.identity = identity.value();
@@ -150,7 +153,9 @@ Status Inspection::ReadFragments() {
 Status Inspection::ReadState() {
   const auto state = storage::State::Open(disk_.directory, {.read_only = true});
   if (state.status().code() == Code::kNotFound) {
-    return Status::Ok();
+    const auto tables = storage::ListFiles(disk_.directory + "/state", ".sst");
+    return tables.ok() && !tables->empty() ? Status::Integrity("state/CURRENT is missing.")
+                                           : tables.status();
   }
   CAIRN_RETURN_IF_ERROR(state.ok() ? state.value()->VerifyRow(kv::kPositionRow) : state.status());
   if (IsOfOlderFormat(*state.value())) {

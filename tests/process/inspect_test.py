@@ -113,6 +113,7 @@ class Inspect(ProcessTest):
                 done = inspect(self.data, "--json")
                 self.assertEqual(done.code, 0 if done.json["ok"] else 6, path)
                 self.assertEqual(done.json["promised"], promised, path)
+                self.assertTrue(done.code == 6 or path.name != "CURRENT", path)
                 if done.code == 6 and path.suffix == ".sst":
                     noticed.add((path.parent.name, name))
                 path.write_bytes(content)
@@ -121,7 +122,7 @@ class Inspect(ProcessTest):
     def test_missing_empty_foreign_read_only_and_newer_directories(self):
         self.node.kill()
         other = self.cluster.directory / "other"
-        self.check(2, "not a node's data directory", other)
+        self.check(2, "does not exist", other)
         other.mkdir()
         self.check(2, "not a node's data directory", other)
         (other / "identity").write_text("a private key")

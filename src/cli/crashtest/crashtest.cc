@@ -190,6 +190,9 @@ class Crashtest {
       return run.status();
     }
     const auto [result, verdict] = JudgeCrashRun(run.value(), point);
+    if (result == "passed") {
+      Discard(folder);
+    }
     const bool is_reached = run->writes == point.write;
     const char* const effect = point.is_after ? "applied, reply lost" : "request lost";
     Print(fmt::format("write {}, {} ... {}", point.write,
@@ -201,9 +204,7 @@ class Crashtest {
                        {"result", result},
                        {"exit_code", run->exit_code ? text::Json(*run->exit_code) : text::Json()},
                        {"folder", nullptr}};
-    if (result == "passed") {
-      Discard(folder);
-    } else {
+    if (result != "passed") {
       ++failures_;
       json["folder"] = folder;
       Print("  output: " + folder + kCrashRunOutput +
