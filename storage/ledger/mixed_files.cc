@@ -45,25 +45,23 @@ struct IncarnationReader final : rocksdb::WriteBatch::Handler {
 // An open writes a manifest, names it in CURRENT, and then writes an options file, with rising numbers. So a
 // crash can leave a manifest that is newer than the current one, but no options file after that manifest.
 Status CheckNotMixed(const std::string& directory) {
-  for (const char* const database : {"/ledger/", "/state/", "/versions/"}) {
-    const std::string path = directory + database;
-    const auto names = ListNames(path);
-    const auto text = ReadSmallFile(path + "CURRENT", kMaxCurrentBytes);
-    const std::string current = text.ok() ? text->substr(0, text->find('\n')) : "";
-    const std::uint64_t number = NumberAfter("MANIFEST-", current);
-    // RocksDB begins again at manifest 1, beside the old files, if CURRENT was lost.
-    if (!names.ok() || number <= 1) {
-      continue;
-    }
-    std::string newer;
-    for (const std::string& name : names.value()) {  // Manifests sort before options files.
-      if (newer.empty()) {
-        newer = NumberAfter("MANIFEST-", name) > number ? name : "";
-      } else if (NumberAfter("OPTIONS-", name) > NumberAfter("MANIFEST-", newer)) {
-        const Result<std::uint64_t> bytes = FileBytes(path + current);
-        if (bytes.ok() && bytes.value() < kSmallManifestBytes) {
-          return MixedFiles(directory, path + current, path + newer);
-        }
+  const std::string path = directory + "/ledger/";
+  const auto names = ListNames(path);
+  const auto text = ReadSmallFile(path + "CURRENT", kMaxCurrentBytes);
+  const std::string current = text.ok() ? text->substr(0, text->find('\n')) : "";
+  const std::uint64_t number = NumberAfter("MANIFEST-", current);
+  // RocksDB begins again at manifest 1, beside the old files, if CURRENT was lost.
+  if (!names.ok() || number <= 1) {
+    return Status::Ok();
+  }
+  std::string newer;
+  for (const std::string& name : names.value()) {  // Manifests sort before options files.
+    if (newer.empty()) {
+      newer = NumberAfter("MANIFEST-", name) > number ? name : "";
+    } else if (NumberAfter("OPTIONS-", name) > NumberAfter("MANIFEST-", newer)) {
+      const Result<std::uint64_t> bytes = FileBytes(path + current);
+      if (bytes.ok() && bytes.value() < kSmallManifestBytes) {
+        return MixedFiles(directory, path + current, path + newer);
       }
     }
   }

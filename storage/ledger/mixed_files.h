@@ -13,7 +13,8 @@
 
 namespace cairn::storage {
 
-/// Checks the file names in ledger/, state/ and versions/. Skips a folder that it can't read.
+/// Checks the file names in ledger/, if it can read them. A state needs no such check: it replays no log,
+/// and a start rebuilds it unless it belongs to the chain.
 Status CheckNotMixed(const std::string& directory);
 
 /// Checks the ledger's logs while RocksDB opens it, and fails the open before a sequence number repeats,

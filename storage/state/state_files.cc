@@ -9,6 +9,7 @@
 #include "kv/record.h"
 #include "rocksdb/merge_operator.h"
 #include "rocksdb/perf_context.h"
+#include "rocksdb/wal_filter.h"
 #include "storage/files/rocks.h"
 
 namespace cairn::storage {
@@ -52,6 +53,16 @@ class RecordMerge final : public rocksdb::MergeOperator {
   [[nodiscard]] const char* Name() const override { return "cairn.record"; }
 };
 
+/// A state writes no log, so any record is foreign. Replaying it could abort the process.
+struct IgnoreLogs final : rocksdb::WalFilter {
+  WalProcessingOption LogRecord(const rocksdb::WriteBatch& /*batch*/,
+                                rocksdb::WriteBatch* /*replacement*/,
+                                bool* /*replaces*/) const override {
+    return WalProcessingOption::kIgnoreCurrentRecord;
+  }
+  [[nodiscard]] const char* Name() const override { return "IgnoreLogs"; }
+};
+
 }  // namespace
 
 void BackgroundTrouble::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
@@ -78,6 +89,8 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   }
   options.merge_operator = std::make_shared<RecordMerge>();
   options.listeners.push_back(trouble);
+  static auto* const ignore_logs = new IgnoreLogs;  // A database may stay open until the exit.
+  options.wal_filter = ignore_logs;
   options.avoid_flush_during_shutdown = true;
   // Each overlay becomes a file over the whole key range, so it always lands in level 0. While the
   // other data is small, it is one sorted run, and a merge reads and writes all of it. So it

@@ -38,10 +38,14 @@ bool StateShrinker::Poll(Micros now) {
       worker_.Post([this] { Run(); });
     }
   }
+  CancelIfDiskIsFull();
+  return is_done_;
+}
+
+void StateShrinker::CancelIfDiskIsFull() {
   // Writes, or the merge of another database, may take the space that was free at the start.
   cancel_ =
       cancel_ || (worker_.started() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes);
-  return is_done_;
 }
 
 void StateShrinker::Run() {

@@ -9,7 +9,7 @@
 // It is deferred while writes keep filling overlays, unless space is short: overwrites would soon replace
 // what it copies.
 //
-// The loop makes this object and polls it. A step that the disk has no room for is left out or cancelled.
+// The loop makes this object and polls it. A step that lacks free space is left out or cancelled.
 
 #include <atomic>
 #include <cstdint>
@@ -31,6 +31,8 @@ class StateShrinker {
 
   /// True when it is done. The state reports a failed merge, as it does for those that RocksDB begins.
   [[nodiscard]] bool Poll(Micros now = system::MonotonicNow());
+  /// Poll includes this check. Call it regularly while Poll is not called.
+  void CancelIfDiskIsFull();
   /// Whether the last poll found the state too busy to begin.
   [[nodiscard]] bool is_deferred() const { return is_deferred_; }
 

@@ -1,5 +1,6 @@
 """The threads that a node gives to RocksDB."""
 
+import contextlib
 import pathlib
 
 from case import ProcessTest
@@ -10,7 +11,10 @@ class BackgroundThreads(ProcessTest):
         cluster = self.make_cluster(1).form(wrap_of=lambda _: wrap)
         cluster.put("k", "v")
         tasks = pathlib.Path(f"/proc/{cluster[1].process.pid}/task")
-        names = [(task / "comm").read_text("ascii").strip() for task in tasks.iterdir()]
+        names = []
+        for task in tasks.iterdir():
+            with contextlib.suppress(OSError):  # The thread has ended.
+                names.append((task / "comm").read_text("ascii").strip())
         self.assertEqual([names.count("rocksdb:high"), names.count("rocksdb:low")], [threads] * 2)
         cluster.stop()
 

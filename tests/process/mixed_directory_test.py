@@ -52,16 +52,20 @@ class MixedDirectory(ProcessTest):
         self.cluster.start()
         self.assertEqual(self.cluster.get("color"), b"green")
 
-    def test_each_merged_database_is_refused(self):
+    def test_a_merged_ledger_is_refused(self):
         self.merge(self.old, self.new)
         self.assert_refused(*self.data.glob("ledger/MANIFEST-*"))
-        for name in ("state", "versions"):
-            self.merge(self.new)
-            for source in (self.old, self.new):
-                shutil.copytree(source / "state", self.data / name, dirs_exist_ok=True)
-            self.assert_refused(*self.data.glob(f"{name}/MANIFEST-*"))
+
+    def test_a_merged_state_does_no_harm(self):
         self.merge(self.new)
+        for source in (self.old, self.new):
+            shutil.copytree(source / "state", self.data / "state", dirs_exist_ok=True)
+        for name in ("000098.log", "000099.log"):
+            (self.data / "state" / name).write_bytes(self.first_log)
+        self.cluster.verify_all()
         self.assert_serves()
+        self.cluster.stop()
+        self.cluster.verify_all()
 
     def test_a_log_of_another_ledger_is_refused(self):
         """A copy replaces the manifest of a node that never restarted, but not its later logs.

@@ -162,6 +162,9 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
   erasure_.Poll(now, !sweeps() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
   // An erasure leaves nothing to shrink.
   if (erasure_.busy()) {
+    if (shrinker_ != nullptr) {
+      shrinker_->CancelIfDiskIsFull();
+    }
     return;
   }
   if (shrinker_ == nullptr || shrinker_->Poll()) {

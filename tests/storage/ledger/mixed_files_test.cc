@@ -15,11 +15,11 @@ namespace {
 bool AcceptsNames(const std::string& current, const std::vector<std::string>& names,
                   std::size_t bytes = 0) {
   const TempDirectory directory;
-  std::filesystem::create_directory(directory.Sub("state"));
-  WriteFile(directory.Sub("state/CURRENT"), current + "\n");
+  std::filesystem::create_directory(directory.Sub("ledger"));
+  WriteFile(directory.Sub("ledger/CURRENT"), current + "\n");
   for (const std::string& name : names) {
-    WriteFile(directory.Sub("state/" + name), "");
-    std::filesystem::resize_file(directory.Sub("state/" + name), bytes);
+    WriteFile(directory.Sub("ledger/" + name), "");
+    std::filesystem::resize_file(directory.Sub("ledger/" + name), bytes);
   }
   return CheckNotMixed(directory.path()).ok();
 }
