@@ -17,7 +17,7 @@ from rot import flip, table_of
 
 
 @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
-class PageSentences(unittest.TestCase):
+class PageSentences(ProcessTest):
     def test_they_are_true_in_all_small_clusters(self):
         self.run_script("page_sentences.mjs")
 
@@ -26,7 +26,10 @@ class PageSentences(unittest.TestCase):
 
     def run_script(self, script):
         with tempfile.TemporaryDirectory() as folder:
-            shutil.copytree(PAGE, folder, dirs_exist_ok=True)
+            cluster = self.make_cluster(1, http=True).form()
+            for source in PAGE.glob("*.js"):
+                served = ask(cluster.http_port(1), f"/{source.name}")[1]
+                pathlib.Path(folder, source.name).write_text(served, "utf-8")
             shutil.copy(pathlib.Path(__file__).with_name(script), folder)
             pathlib.Path(folder, "package.json").write_text('{"type": "module"}')
             done = subprocess.run(["node", script], cwd=folder, capture_output=True,
