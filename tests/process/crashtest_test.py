@@ -14,7 +14,7 @@ from cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_c
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"
 
 
-class CrashtestCase(ProcessTest):
+class _CrashtestCase(ProcessTest):
     maxDiff = None
 
     def setUp(self):
@@ -53,7 +53,7 @@ class CrashtestCase(ProcessTest):
         return list(self.folder.glob("cairn-crashtest-*"))
 
 
-class CrashtestGuide(CrashtestCase):
+class CrashtestGuide(_CrashtestCase):
     def setUp(self):
         super().setUp()
         section = GUIDE.read_text("utf-8").split("## Every crash point")[1]
@@ -81,7 +81,7 @@ class CrashtestGuide(CrashtestCase):
         self.assertEqual(self.kept(), [])
 
 
-class CrashtestPoints(CrashtestCase):
+class CrashtestPoints(_CrashtestCase):
     def test_an_http_client_gets_an_error_on_both_sides_of_the_commit(self):
         self.crashtest(0, "--", "sh", "-c", """
             curl -f "$CAIRN_HTTP_URL/put?key=k" -d v && reply=ok || reply=error
@@ -113,7 +113,7 @@ class CrashtestPoints(CrashtestCase):
         self.assertRegex(done.text, "(?s)TIMED OUT.*--timeout 0.1 -- sleep 600")
 
 
-class CrashtestMistakes(CrashtestCase):
+class CrashtestMistakes(_CrashtestCase):
     def test_bad_input_gets_a_message_and_leaves_nothing(self):
         for words, message in (
                 ("", "COMMAND"), ("-- ./missing", 'can\'t run "./missing"'),

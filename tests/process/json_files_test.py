@@ -36,6 +36,7 @@ restore <backup --config <config --out >
 import <export --config <config --out >
 recover <data --cluster-name cairn-test --out >
 verify <data
+inspect <data
 init >
 keys init --config <config
 keys certs --config <keyed

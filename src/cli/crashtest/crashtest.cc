@@ -287,8 +287,8 @@ void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
       "before or after committing it, and restarts. Each run gets a new cluster of one node, in "
       "$CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL. COMMAND must exit 0 only if its data "
       "are correct.\n\n"
-      "Exit codes: 0 all crash points passed, 2 COMMAND fails without a crash or writes nothing, 3 "
-      "a crash point did not pass.");
+      "It exits 3 if a crash point did not pass, and 2 if COMMAND fails without a crash or writes "
+      "nothing.");
   command->callback(
       [options, context] { *context->exit_code = Crashtest(*options, context->streams).Main(); });
 }
