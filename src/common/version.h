@@ -24,8 +24,11 @@ inline constexpr ClusterVersion kSecondVersion = 2;
 inline constexpr ClusterVersion kThirdVersion = 3;
 /// Members that come and go (common/members.h), and lists of signers of version 3.
 inline constexpr ClusterVersion kFourthVersion = 4;
+/// Changes only the data directory: the ledger's head has its own column family, and the state stores
+/// each large value in a separate row.
+inline constexpr ClusterVersion kFifthVersion = 5;
 /// The greatest version that this program runs.
-inline constexpr ClusterVersion kNewestVersion = kFourthVersion;
+inline constexpr ClusterVersion kNewestVersion = kFifthVersion;
 
 [[nodiscard]] Request VersionRequest(ClusterVersion version, const Author& author = {});
 /// Empty unless the request is a well-formed kVersion. The version may be above kNewestVersion.

@@ -51,7 +51,7 @@ class Drill(unittest.TestCase):
         self.assert_plays("forgotten", "no majority that knows the chain", r"Red\. Node \d leads")
 
     def test_upgrade(self):
-        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 4 from slot",
+        self.assert_plays("upgrade", "needs cluster version 2", r"\| cluster version 5 from slot",
                           "None of the clients' .* writes has failed")
 
     def test_restore(self):

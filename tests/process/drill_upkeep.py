@@ -68,7 +68,7 @@ def upgrade(stage):
     assert not stage.refused, f"writes failed: {stage.refused[:3]}"
     stage.note(f"None of the clients' {len(stage.acknowledged):,} writes has failed.")
     stage.end()
-    return f"cluster version 4 from slot {int(slot):,}; no write failed"
+    return f"cluster version 5 from slot {int(slot):,}; no write failed"
 
 
 def _restart(stage, node_id):

@@ -37,7 +37,7 @@ class Gate(ProcessTest):
     def test_a_cluster_stays_at_version_1_until_it_is_upgraded(self):
         cluster = self.make_cluster(3, http=True, etcd=True)
         cluster.form(lambda node: ["env", "CAIRN_CLUSTER_VERSION=1"] if node.id == 2 else None)
-        advice = "cluster version 1; all 3 nodes can run 4: cairn upgrade\n"
+        advice = "cluster version 1; all 3 nodes can run 5: cairn upgrade\n"
         wait_until("status advises the upgrade", lambda: advice in cluster.cairn("status").text)
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"v" * MIB).code, 0)
         for node in cluster.nodes:
@@ -63,16 +63,23 @@ class Gate(ProcessTest):
         done = cluster.cairn("upgrade", "--without", str(absent))
         self.assertEqual(done.code, 0, done)
         self.assertIn("can't be undone", done.err)
-        self.assertRegex(done.text, r"^cluster version 4 from slot \d+\n$")
+        self.assertRegex(done.text, r"^cluster version 5 from slot \d+\n$")
         again = cluster.cairn("upgrade", "--json").json
-        self.assertEqual((again["cluster_version"], again["changed"]), (4, False))
+        self.assertEqual((again["cluster_version"], again["changed"]), (5, False))
 
         self.assertEqual(cluster.cairn("put", "k", "-", stdin=b"w" * LARGEST).code, 0)
         cluster.start(absent)
-        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {4})
+        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {5})
         self.assertEqual(cluster.get("k", "--stale", "--node", str(absent)), b"w" * LARGEST)
         cluster.stop()
         cluster.verify_all()
+
+    def test_a_new_cluster_has_version_4_unless_5_is_requested_and_gets_no_advice(self):
+        for words, version in (((), 4), (("--cluster-version", "5"), 5)):
+            cluster = self.make_cluster(1)
+            cluster.server_words = words
+            cluster.form(lambda _: ["env", "-u", "CAIRN_CLUSTER_VERSION"])
+            self.assertIn(f"cluster version {version}\n", cluster.cairn("status").text)
 
     def test_a_new_cluster_takes_the_largest_value_by_every_door(self):
         cluster = self.make_cluster(1, http=True, etcd=True)

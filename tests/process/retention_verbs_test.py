@@ -88,7 +88,7 @@ class RetentionVerbs(ProcessTest):
         cluster.form()
         for words in (("retain", "compacted"), ("prune", "--yes")):
             self.assertIn("needs cluster version 3", self.cairn(*words, code=2).err)
-        self.assertRegex(self.cairn("upgrade").text, "^cluster version 4 from")
+        self.assertRegex(self.cairn("upgrade").text, "^cluster version 5 from")
         text = page("operate/disk.md")
         examples = section(text, "Choose a policy") + section(text, "Prune once")
         commands = re.findall(r"(?m)^    cairn ([^#\n]*)(?:# (.*))?", examples)
