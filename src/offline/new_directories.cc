@@ -126,7 +126,7 @@ Status NewDirectories::OpenLedgers() {
     if (!ledger.ok()) {
       return ledger.status();
     }
-    ledgers_.push_back(std::move(ledger).value());
+    ledgers_.emplace_back(std::move(ledger).value())->SetLogging(false);
   }
   return Status::Ok();
 }
@@ -160,6 +160,8 @@ void NewDirectories::Close(const BlockPtr& closing) {
   write.promise = true;
   write.head.decided = closing->slot();
   for (const auto& ledger : ledgers_) {
+    // The log needs one head, so that a start can recognize foreign logs (mixed_files.h).
+    ledger->SetLogging(true);
     ledger->Commit(write);
     if (chain::SkipIn(*closing)) {
       ledger->SetEra(closing->hash);
@@ -172,7 +174,6 @@ Status NewDirectories::FinishLedgers() {
   ledgers_.clear();
   Status status;
   for (const storage::DataDirectory& directory : directories_) {
-    // One at a time: an open ledger holds its log in memory.
     status = status.ok() ? OpenLedgerOf(directory, genesis_, true).status() : status;
     status = status.ok() ? storage::SyncFiles(directory.Sub("ledger")) : status;
   }

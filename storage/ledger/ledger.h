@@ -153,6 +153,10 @@ class Ledger {
   /// not count as a commit.
   void SetEra(const Hash& era);
 
+  /// Turns RocksDB's log off or on, for a new directory that a crash discards. Commits without the log
+  /// become durable only when it is turned on again. On any error the process ends.
+  void SetLogging(bool is_logging);
+
   /// The block at the slot, decoded and verified. NotFound above the tip; Integrity (naming slot
   /// and file) if the block is missing, does not verify or belongs to another slot; Other if the
   /// disk can't be read. A pruned block comes from SetKeptBlocks, whose errors are not damage of the

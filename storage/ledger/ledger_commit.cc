@@ -134,7 +134,8 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
 void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next, bool sync_guard) {
   CheckBatch(batch->Put(ToSlice(HeadKey()), EncodeHead(next)));
   rocksdb::WriteOptions synced;
-  synced.sync = true;
+  synced.sync = is_logging;
+  synced.disableWAL = !is_logging;
   if (const rocksdb::Status written = db->Write(synced, batch); !written.ok()) {
     StopCommit(written);
   }
@@ -295,6 +296,15 @@ void Ledger::FinishCommit() {
     impl_->committer.Await();
     impl_->Publish(std::move(*begun));
     begun.reset();
+  }
+}
+
+void Ledger::SetLogging(bool is_logging) {
+  FinishCommit();
+  if (const bool was_logging = std::exchange(impl_->is_logging, is_logging); !was_logging) {
+    if (const rocksdb::Status flushed = impl_->db->Flush({}); !flushed.ok()) {
+      impl_->StopCommit(flushed);
+    }
   }
 }
 

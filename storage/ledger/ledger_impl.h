@@ -44,6 +44,7 @@ struct Ledger::Impl {
   std::optional<GuardRecord> guarded;  // The guard's record at Open.
   HeadRecord record;                   // The last committed head.
   rocksdb::WriteBatch kept_batch;      // Of the last commit; the next one needs the same memory.
+  bool is_logging = true;
   std::function<void(const Status&)> on_damage;
   mutable std::mutex holes_mutex;  // Check runs concurrently with Commit.
   std::vector<replica::Hole> holes;
