@@ -11,6 +11,7 @@
 
 #include "backup/format.h"
 #include "common/printable.h"
+#include "offline/backup_files.h"
 #include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
 
@@ -87,7 +88,10 @@ Result<FileKind> KindOfFile(const std::string& path) {
     return FileKind::kDataDirectory;
   }
   if (!std::filesystem::is_regular_file(path, error)) {
-    return FileKind::kUnknown;
+    // A data directory that has lost its ledger still has its identity.
+    return offline::HoldsBackups(path) && !std::filesystem::exists(path + "/identity", error)
+               ? FileKind::kBackup
+               : FileKind::kUnknown;
   }
   std::string front(kRecognizedBytes, '\0');
   std::ifstream file(path, std::ios::binary);

@@ -87,7 +87,9 @@ int RunVerify(const VerifyWords& words, const Context& context) {
   if (is_missing && !global.json) {
     return refuse("there is no file and no data directory at " + storage::AbsolutePath(first));
   }
-  if (words.paths.size() > 1 || first == "-" ||
+  const bool holds_backups =
+      std::filesystem::is_directory(file) && KindOfFile(first).value() == FileKind::kBackup;
+  if (words.paths.size() > 1 || first == "-" || holds_backups ||
       (std::filesystem::exists(file) && !std::filesystem::is_directory(file))) {
     return VerifyFiles(words, context);
   }
@@ -109,9 +111,9 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
   CLI::App* verify = app->add_subcommand(
       "verify", "Verify a receipt, a head, a backup, a data directory or the running cluster");
   verify
-      ->add_option(
-          "PATH", words->paths,
-          "proof files, a backup with its increments, or the data directory of a stopped node")
+      ->add_option("PATH", words->paths,
+                   "proof files, the files or the directory of a backup, or the data directory of "
+                   "a stopped node")
       ->type_name("FILE");
   verify->add_flag("--cluster", words->cluster,
                    "compare the running nodes with each other, and verify their chain");

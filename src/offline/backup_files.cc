@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -51,6 +52,8 @@ backup::Source SourceAt(const std::string& path) {
 }
 
 constexpr Slot kUnknownReach = ~Slot{0};
+/// The subdirectory in which cairn-backup keeps its newest series.
+constexpr char kNewestSeries[] = "current";
 
 /// The last slot of the backup, if that can be read without using up a pipe.
 Slot ReachOfBackup(const std::string& path) {
@@ -60,6 +63,46 @@ Slot ReachOfBackup(const std::string& path) {
   }
   const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
   return start.ok() && !start->is_archive ? start->last : kUnknownReach;
+}
+
+/// Returns the paths that a shell would list for *.cairn in `directory`.
+std::vector<std::string> GlobBackups(const std::filesystem::path& directory) {
+  std::vector<std::string> paths;
+  if (const auto names = storage::ListNames(directory); names.ok()) {
+    for (const std::string& name : names.value()) {
+      if (name.ends_with(".cairn") && !name.starts_with('.')) {
+        paths.push_back(directory / name);
+      }
+    }
+  }
+  return paths;
+}
+
+/// Appends the backups in `directory` to `paths`, ordered by their slots.
+Status AppendSeries(const std::string& directory, std::vector<std::string>* paths) {
+  std::vector<std::string> found = GlobBackups(std::filesystem::path(directory) / kNewestSeries);
+  if (found.empty()) {
+    found = GlobBackups(directory);
+  } else {
+    std::cerr << "note: reading only the newest series of " << directory << ", in " << kNewestSeries
+              << "/\n";
+  }
+  std::set<std::tuple<Slot, Slot, std::string>> series;
+  bool has_full = false;
+  for (const std::string& path : found) {
+    const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+    if (!start.ok()) {
+      return start.status();
+    }
+    if (start->first == 0 && std::exchange(has_full, true)) {
+      return Status::Usage(directory + " has several full backups; name the files of one series");
+    }
+    series.emplace(start->last, start->first, path);
+  }
+  for (const auto& [last, first, path] : series) {
+    paths->push_back(path);
+  }
+  return Status::Ok();
 }
 
 /// Replaces each directory by its archive files, but those whose blocks another one has.
@@ -133,18 +176,32 @@ Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
   if (files.empty()) {
     return Status::Usage(directory +
                          " is a directory without archive files; name a file that `cairn backup` "
-                         "wrote, or the directory of `cairn server --archive`");
+                         "wrote, a directory with one series of *.cairn files, or the directory of "
+                         "`cairn server --archive`");
   }
   std::ranges::sort(files, {},
                     [](const ArchiveFile& file) { return std::tuple(file.first, ~file.last); });
   return files;
 }
 
+bool HoldsBackups(const std::string& directory) {
+  return !directory.empty() &&
+         (!GlobBackups(directory).empty() || !GlobBackups(directory + "/" + kNewestSeries).empty());
+}
+
 Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   if (std::ranges::count(paths, "-") > 1) {
     return Status::Usage("standard input can be read only once; join the files with `cat`");
   }
-  const Result<std::vector<std::string>> all = WithArchiveFiles(paths);
+  std::vector<std::string> named;
+  for (const std::string& path : paths) {
+    if (path == "-" || !HoldsBackups(path) || ListArchive(path).ok()) {
+      named.push_back(path);
+    } else if (Status listed = AppendSeries(path, &named); !listed.ok()) {
+      return listed;
+    }
+  }
+  const Result<std::vector<std::string>> all = WithArchiveFiles(named);
   if (!all.ok()) {
     return all.status();
   }

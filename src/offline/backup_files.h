@@ -25,10 +25,14 @@ struct BackupFiles {
   std::uint64_t bytes = 0;  ///< Of all files, for a display of progress; 0: not known.
 };
 
+/// Returns true if the directory, or its subdirectory current/, has backups or archive files.
+[[nodiscard]] bool HoldsBackups(const std::string& directory);
+
 /// "-" is standard input. A directory stands for its archive files, as far as a backup that is named behind it
 /// reaches; a note on standard error says if it has more than all later files. A file is open from its first read
 /// until its source and all copies of that are gone. Usage if a file does not exist or can't be read, or if a
-/// directory has no archive file.
+/// directory has no such files. A directory without archive files is replaced by the series of backups in its
+/// subdirectory current/, or else by its own.
 [[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
 
 struct ArchiveFile {

@@ -85,6 +85,30 @@ class BackupTimer(ProcessTest):
         self.cluster.leader()
         return re.search(r"--accept-recovery \d+:\w+", printed)[0]
 
+    def test_verify_and_restore_read_the_jobs_directory(self):
+        cluster = self.cluster.form()
+        for day, value in (("01", "blue"), ("02", "green"), ("02", "red")):
+            self.set_day(f"2026-05-{day}")
+            cluster.put("color", value)
+            self.service()
+        current = self.backups / "current"
+        full, later = sorted(current.iterdir())
+        expected = cluster.cairn("verify", full, later, "--json").json
+        for stray in ("._copied.cairn", "unfinished.cairn.new"):
+            (current / stray).write_text("no backup")
+        later = later.rename(current / "0.cairn")  # The slots give the order, not the names.
+        for directory in (self.backups, current):
+            self.assertEqual(cluster.cairn("verify", directory, "--json").json, expected)
+        done = cluster.cairn("restore", self.backups, "--out", cluster.directory / "out")
+        self.assertEqual((done.code, "only the newest series" in done.err), (0, True), done)
+
+        shutil.copy(full, later)
+        done = cluster.cairn("verify", current)
+        self.assertEqual((done.code, "several full backups" in done.err), (2, True), done)
+        later.write_text("damaged")
+        done = cluster.cairn("verify", current)
+        self.assertEqual((done.code, later.name in done.err + done.text), (6, True), done)
+
     def test_the_manuals_steps_back_up_restore_and_continue_with_a_readers_key(self):
         cluster = self.cluster
         self.assertEqual(cluster.cairn("keys", "init").code, 0)
