@@ -48,10 +48,11 @@ class PartReader {
       return {};
     }
     const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
-    return ScanSomeEntries(table_, range_.from, range_.to,
-                           [this](const EntryView& entry) { return Add(entry); },
-                           {.take = range_.count_only || range_.counts_rest ? take : nullptr,
-                            .most_erased = limits_.erased});
+    const auto add = [this](const EntryView& entry) { return Add(entry); };
+    const TableView::Some how{.take = range_.count_only || range_.counts_rest ? take : nullptr,
+                              .most_erased = limits_.erased};
+    return present != nullptr ? present->ScanSome(range_.from, range_.to, add, how)
+                              : ScanSomeEntries(table_, range_.from, range_.to, add, how);
   }
 
   std::string ScanLease() {

@@ -10,6 +10,9 @@ namespace {
 
 /// A scan remembers a gap when it has stepped over so many erased entries.
 constexpr std::size_t kErasedOfAGap = 1024;
+/// A read looks for gaps in at most so many short scans, each of which steps over so many erased entries.
+constexpr std::size_t kGapProbes = 8;
+constexpr std::size_t kErasedOfAProbe = 64;
 /// A delete reads so many keys at most, or steps over so many erased entries, and then erases what it has read.
 constexpr std::size_t kDeletedAtATime = 2048;
 /// A look-up in the files of a table takes as long as a scan of so many entries.
@@ -214,6 +217,46 @@ std::size_t Store::FillValues(const std::vector<std::size_t>& places, std::size_
     bytes += all[fitting].key.size() + all[fitting].value.size();
   }
   return fitting;
+}
+
+std::string Store::ScanSome(std::string_view from, std::string_view to,
+                            const std::function<bool(const EntryView&)>& visit,
+                            TableView::Some how) const {
+  bool goes_on = true;
+  std::optional<std::string> first;  // The current scan has found no entry before this key.
+  const auto see = [&](const EntryView& entry) {
+    if (!first) {
+      first = entry.key;
+    }
+    return goes_on = visit(entry);
+  };
+  const TableView::Take take = how.take;
+  if (take) {  // A tally does not name its first key.
+    how.take = [&](const Tally& tally) { return first && take(tally); };
+  }
+  const std::size_t most = how.most_erased;
+  std::size_t probes = std::min(kGapProbes, most / (2 * kErasedOfAProbe));
+  for (std::string at(from);; first.reset()) {
+    const Gaps::Stretch stretch = gaps_.From(at);
+    if (!to.empty() && stretch.from >= to) {
+      return {};
+    }
+    const bool last = probes == 0 || stretch.to.empty() || (!to.empty() && to <= stretch.to);
+    const std::string_view end = last ? to : stretch.to;
+    how.most_erased = probes == 0 ? most : kErasedOfAProbe;
+    std::string rest = ScanSomeEntries(*table_, stretch.from, end, see, how);
+    const std::string next(rest.empty() ? end : rest);
+    const bool found_gap = !first && !rest.empty();
+    if ((found_gap || stretch.from != at) && stretch.from < first.value_or(next)) {
+      gaps_.Add(stretch.from, first.value_or(next));
+    }
+    if (probes == 0 || !goes_on || (last && rest.empty())) {
+      return rest;
+    }
+    // After a new gap, one long scan skips that gap and extends it.
+    probes = found_gap ? 0 : probes - 1;
+    at = found_gap ? stretch.from : next;
+  }
 }
 
 bool Store::PassErased(std::string_view from, std::string_view to, std::size_t most) const {

@@ -90,6 +90,11 @@ class Store {
   /// Like Scan, but it copies no entry, and skips the known gaps.
   void ScanViews(const api::KeySpan& keys,
                  const std::function<bool(const EntryView& entry)>& visit) const;
+  /// Like ScanSomeEntries, but it skips and extends the first few gaps of the range. So repeated reads of a
+  /// queue or a lock step over each deleted key about once.
+  [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to,
+                                     const std::function<bool(const EntryView& entry)>& visit,
+                                     TableView::Some how) const;
   /// Gives the entries at these places their present values. Returns how many of all entries fit into about
   /// `most_bytes`; later ones may lack their values. Requires: the keys at the places ascend and exist.
   [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& places,

@@ -50,6 +50,20 @@ std::vector<std::string> KeysIn(const Store& store, const api::KeySpan& span, st
   return keys;
 }
 
+std::vector<std::string> KeysInParts(const Store& store, const api::KeySpan& span,
+                                     std::size_t most) {
+  std::vector<std::string> keys;
+  const auto add = [&](const EntryView& entry) {
+    keys.emplace_back(entry.key);
+    return keys.size() < most;
+  };
+  std::string from = span.from;
+  do {
+    from = store.ScanSome(from, *span.to, add, {.most_erased = 512});
+  } while (!from.empty());
+  return keys;
+}
+
 TEST(GapsTest, ManyRangesStepOverTheSameDeletedKeysOnce) {
   constexpr int kKeys = 10'000;
   TableWithErased table(16);
@@ -79,7 +93,7 @@ TEST(GapsTest, TheyChangeNoResult) {
   TableWithErased table(2);
   Store store(&table);
   std::set<std::string> present;
-  for (int step = 0; step < 20'000; ++step) {
+  for (int step = 0; step < 80'000; ++step) {
     const std::string key = any_key();
     if (const auto dice = random() % 10; dice == 0) {
       store.Put(key, "v", 0, {1, 2});
@@ -95,7 +109,7 @@ TEST(GapsTest, TheyChangeNoResult) {
            ++at) {
         expected.push_back(*at);
       }
-      ASSERT_EQ(KeysIn(store, span, most), expected) << step;
+      ASSERT_EQ((step % 4 == 0 ? KeysIn : KeysInParts)(store, span, most), expected) << step;
     }
   }
 }

@@ -130,7 +130,8 @@ TEST(StateScaleTest, TheWorkOfAReadGrowsWithItsKeysAndNoPartIsLong) {
   EXPECT_EQ(many.at("deleted: past count").count, 8'000U);
   EXPECT_EQ(many.at("deleted: past range").count, 8'000U);
   EXPECT_EQ(many.at("deleted: count").count, 0U);
-  EXPECT_GT(many.at("deleted: count").steps, 8'000U) << "the state still steps over them";
+  EXPECT_GT(many.at("deleted: range").steps, 8'000U) << "the first read steps over them";
+  EXPECT_LT(many.at("deleted: count").steps, limits.erased);
 
   if (const char* keys = std::getenv("CAIRN_SCALE_KEYS")) {
     const auto ms = [](Clock::duration time) { return time / std::chrono::milliseconds(1); };
