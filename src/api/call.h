@@ -5,6 +5,7 @@
 // reply (ChainCall: one part; the client asks again from the next slot).
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -163,8 +164,11 @@ struct ChainPart {
   Slot base = 0;  ///< The blocks below it are pruned, except those that its checkpoint keeps.
   std::vector<Slot> unchanged = {};  ///< The applied blocks whose writes changed no key.
 };
+/// Maps the name of each setting that admits clients, such as `client "ann"`, to the setting's digest.
+using AccessRules = std::map<std::string, Hash>;
 struct FaultDone {
   std::string words;
+  AccessRules access = {};  ///< Set after a ReloadCall, except by releases up to 0.4.0.
 };
 
 /// A file that proves something without a node.

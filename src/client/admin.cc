@@ -39,6 +39,27 @@ Result<NodeId> FirstThatAnswers(Client& client) {
                                                                   : reports->front().node;
 }
 
+Result<api::FaultDone> SendCommand(Client& client, NodeId node, const api::CallBody& call) {
+  if (Status status = client.FindNode(node); !status.ok()) {
+    return status;
+  }
+  // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
+  // life.
+  if (Status status = client.Hello(node); !status.ok()) {
+    return status;
+  }
+  return Expect<api::FaultDone>(client.Ask(node, call, false));
+}
+
+/// Returns the base that the reply to a ChainCall reports, or 0.
+Slot ReportedBase(const api::ReplyBody& reply) {
+  if (const auto* part = std::get_if<api::ChainPart>(&reply)) {
+    return part->base;
+  }
+  const auto* refusal = std::get_if<api::Answer>(&reply);
+  return refusal != nullptr && refusal->code == Code::kCompacted ? refusal->slot : 0;
+}
+
 }  // namespace
 
 Result<std::vector<NodeReport>> AwaitReports(
@@ -102,15 +123,21 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
     return reply;
   };
   while (next <= last) {
-    const Result<api::ChainPart> part =
-        Expect<api::ChainPart>(client.AskUntilReady(ask, next != first));
+    Result<api::ReplyBody> reply = client.AskUntilReady(ask, next != first);
+    const Slot base = reply.ok() ? ReportedBase(reply.value()) : 0;
+    if (const Slot start = std::min(base, to.value_or(base));
+        !from && previous == nullptr && next < start) {
+      first = next = last = start;
+      continue;
+    }
+    const Result<api::ChainPart> part = Expect<api::ChainPart>(std::move(reply));
+    if (part.status().code() == Code::kCompacted && previous != nullptr) {
+      return {Code::kCompacted, "the output ends early, at slot " + std::to_string(next - 1) +
+                                    ": " + part.status().message() + "; continue from slot " +
+                                    std::to_string(base)};
+    }
     if (!part.ok()) {
       return part.status();
-    }
-    if (!from && next < part->base && previous == nullptr) {
-      first = next = last = std::min(part->base, to.value_or(part->base));
-      from = first;
-      continue;
     }
     if (previous == nullptr) {
       last = std::min(to.value_or(part->tip), part->tip);
@@ -137,26 +164,15 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
 }
 
 Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call) {
-  if (Status status = client.FindNode(node); !status.ok()) {
-    return status;
-  }
-  // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
-  // life.
-  if (Status status = client.Hello(node); !status.ok()) {
-    return status;
-  }
-  const Result<api::FaultDone> done = Expect<api::FaultDone>(client.Ask(node, call, false));
-  if (!done.ok()) {
-    return done.status();
-  }
-  return done->words;
+  const Result<api::FaultDone> done = SendCommand(client, node, call);
+  return done.ok() ? Result<std::string>(done->words) : done.status();
 }
 
-Result<std::string> Reload(Client& client, NodeId node) {
-  Result<std::string> done = Command(client, node, api::ReloadCall{});
+Result<api::FaultDone> Reload(Client& client, NodeId node) {
+  Result<api::FaultDone> done = SendCommand(client, node, api::ReloadCall{});
   // What changes this client's own table ends its connection, and the answer is lost.
   if (done.status().code() == Code::kUnavailable && client.Hello(node).ok()) {
-    done = Command(client, node, api::ReloadCall{});
+    done = SendCommand(client, node, api::ReloadCall{});
   }
   return done;
 }

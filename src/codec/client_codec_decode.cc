@@ -15,6 +15,8 @@ namespace cairn::net {
 namespace {
 
 constexpr int kMaxNotes = 16;
+/// A cluster file has at most 1,000 clients, and a few other settings that admit clients.
+constexpr std::size_t kMaxAccessRules = 1024;
 
 using wire::CallEnvelope;
 using wire::ReplyEnvelope;
@@ -395,6 +397,17 @@ api::RangePart Take(wire::RangePart* from, FieldCheck& check) {
   return part;
 }
 
+api::FaultDone Take(wire::FaultDone* from, FieldCheck& check) {
+  api::FaultDone done{CheckedText(from->mutable_words(), check)};
+  Reader access(from->access());
+  while (access.ok() && access.left() > 0 && done.access.size() < kMaxAccessRules) {
+    const std::string_view name = access.String();
+    done.access.emplace(name, access.Digest());
+  }
+  check.Require(access.AtEnd(), "its access rules are malformed or too many");
+  return done;
+}
+
 api::ReplyBody TakeBody(wire::Reply& reply, FieldCheck& check) {
   switch (reply.body_case()) {
     case wire::Reply::kWelcome:
@@ -408,7 +421,7 @@ api::ReplyBody TakeBody(wire::Reply& reply, FieldCheck& check) {
     case wire::Reply::kRange:
       return Take(reply.mutable_range(), check);
     case wire::Reply::kFault:
-      return api::FaultDone{CheckedText(reply.mutable_fault()->mutable_words(), check)};
+      return Take(reply.mutable_fault(), check);
     case wire::Reply::kTrace:
       return Take(reply.trace(), check);
     case wire::Reply::kBackup:

@@ -284,6 +284,11 @@ void Put(const api::RangePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
 
 void Put(const api::FaultDone& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   reply.mutable_fault()->set_words(from.words);
+  Writer access;
+  for (const auto& [name, digest] : from.access) {
+    access.String(name).Digest(digest);
+  }
+  reply.mutable_fault()->set_access(access.Take());
 }
 
 void Put(const api::ProofFile& from, wire::Reply& reply, BlockLoan& /*loan*/) {

@@ -124,6 +124,18 @@ Hash DigestOfClients(const Cluster& file) {
   return chain::Sha256(text);
 }
 
+api::AccessRules AccessRulesOf(const Cluster& file) {
+  api::AccessRules rules;
+  for (Client client : file.clients) {
+    std::ranges::sort(client.caller.prefixes);
+    rules["client \"" + client.caller.name + "\""] = chain::Sha256(ClientSection(client));
+  }
+  if (file.plain_links) {
+    rules["plain_links"] = {};
+  }
+  return rules;
+}
+
 Member MemberOf(const NodeAddress& node) {
   return {.id = node.id,
           .address = {.host = node.host,

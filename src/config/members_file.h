@@ -40,6 +40,8 @@ namespace cairn::config {
 
 /// Returns a digest of all [[client]] tables that does not depend on their order or layout.
 [[nodiscard]] Hash DigestOfClients(const Cluster& file);
+/// Returns one rule for each [[client]] table, and one for `plain_links` if that is set.
+[[nodiscard]] api::AccessRules AccessRulesOf(const Cluster& file);
 
 /// The text of a cluster file that names these members and has the settings and clients of `file`. Programs
 /// that know no table read it, too. `cluster_key` may be empty.

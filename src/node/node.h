@@ -64,7 +64,7 @@ class Node {
   /// Reads the other nodes, the keys, the clients, their rights and the certificate again. A client that is no
   /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
   /// Usage, and all the old ones stay, if a file is wrong or has changed in more than that.
-  Result<std::string> Reload() { return settings_.Reload(); }
+  Result<api::FaultDone> Reload() { return settings_.Reload(); }
 
   // For the console and for client calls.
   [[nodiscard]] api::StatusReport Report() const;

@@ -175,16 +175,16 @@ void Settings::Describe(api::StatusReport* report) const {
   }
 }
 
-Result<std::string> Settings::Reload() {
+Result<api::FaultDone> Settings::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
-  Result<std::string> done =
+  const Result<std::string> done =
       cluster.ok() ? TakeFile(cluster.value()) : Result<std::string>(cluster.status());
-  if (done.ok()) {
-    spdlog::info(done.value());
-  } else {
+  if (!done.ok()) {
     spdlog::error("the old keys and clients stay: {}", done.status().message());
+    return done.status();
   }
-  return done;
+  spdlog::info(done.value());
+  return api::FaultDone{done.value(), config::AccessRulesOf(cluster_)};
 }
 
 Status Settings::CheckChanges(const config::Cluster& cluster) const {
@@ -198,7 +198,7 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
       cluster.has_keys() != cluster_.has_keys()) {
     return Status::Usage("the name, this node's address or the use of keys has changed in " +
                          cluster.path +
-                         ", which only a restart of this node can follow; nothing was reloaded");
+                         ": restart this node to apply the change; nothing was reloaded");
   }
   const Members& members = replica_->members();
   for (const Member& member : members.all) {
@@ -245,9 +245,9 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
     if (const Status used = certificates_->Reload(file.tls); !used.ok()) {
       return Status::Usage(used.message() + "; nothing was reloaded: correct it, and reload again");
     }
-    more = "; the certificate is that of " + file.tls.certificate;
+    more = "; loaded the certificate " + file.tls.certificate;
     if (!file.tls.client_ca.empty()) {
-      more += "; clients' certificates are verified by " + file.tls.client_ca;
+      more += "; client certificates are verified against " + file.tls.client_ca;
     }
   }
   std::vector<std::string> left = LeftForTheNextStart(runs, file);
@@ -255,21 +255,23 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
     left.emplace_back("allow_faults");
   }
   if (!left.empty()) {
-    more += "; only a restart of this node follows the change of " + text::JoinWords(left);
+    more += "; restart this node to apply the change to " + text::JoinWords(left);
   }
   if (TakeNodes(cluster)) {
-    more += "; it follows the file's addresses of the other nodes";
+    more += "; updated the addresses of the other nodes";
   }
   for (const std::string& difference : DifferencesOf(replica_->members(), cluster_, self)) {
     more += "; " + difference;
   }
   if (!cluster.has_keys()) {
-    return "there are no keys and clients in " + cluster.path + " to read again" + more;
+    return "reloaded " + cluster.path + ", which has no keys or clients" + more;
   }
-  return "the keys of " + std::to_string(cluster_.nodes.size()) + " nodes and " +
-         std::to_string(cluster_.clients.size()) + " clients are those of " + cluster_.path +
-         " now" +
-         (cluster_.plain_links ? "; clients without a key may also do everything (plain_links)"
+  const auto count = [](std::size_t number, const char* noun) {
+    return std::to_string(number) + noun + (number == 1 ? "" : "s");
+  };
+  return "reloaded " + count(cluster_.nodes.size(), " node key") + " and " +
+         count(cluster_.clients.size(), " client") + " from " + cluster_.path +
+         (cluster_.plain_links ? "; clients without a key still have full access (plain_links)"
                                : "") +
          more;
 }

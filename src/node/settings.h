@@ -47,7 +47,7 @@ class Settings {
   /// Sets `listens` and `differences`.
   void Describe(api::StatusReport* report) const;
   /// See Node::Reload.
-  Result<std::string> Reload();
+  Result<api::FaultDone> Reload();
 
  private:
   [[nodiscard]] const storage::Identity& identity() const { return memory_->directory.identity(); }

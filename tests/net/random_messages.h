@@ -259,7 +259,7 @@ class RandomMessages {
         Answer(),
         report,
         api::ChainPart{Chain(4), AnySlot(), AnySlot(), AnySlot()},
-        api::FaultDone{Bytes(40)},
+        api::FaultDone{Bytes(40), {{Bytes(20), AnyHash()}, {Bytes(20), AnyHash()}}},
         api::BackupPart{Bytes(300), 7, AnyHash(), Wide()},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
                        std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent())},
@@ -486,7 +486,7 @@ inline auto Fields(const api::BackupPart& m) {
   return std::tie(m.items, m.base, m.digest, m.index_bytes);
 }
 inline auto Fields(const api::ProofFile& m) { return std::tie(m.text); }
-inline auto Fields(const api::FaultDone& m) { return std::tie(m.words); }
+inline auto Fields(const api::FaultDone& m) { return std::tie(m.words, m.access); }
 inline auto Fields(const api::TraceEvent& m) {
   return std::tie(m.time, m.verb, m.to, m.from, m.ballot, m.accepted, m.first, m.slot, m.count,
                   m.by, m.refusal, m.cut);

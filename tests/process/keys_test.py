@@ -34,7 +34,7 @@ class Keys(ProcessTest):
         os.chmod(cluster.config, 0o666)
         for node in cluster.nodes.values():
             node.signal(signal.SIGHUP)
-            node.says("the keys of 3 nodes and 1 clients are those of")
+            node.says("reloaded 3 node keys and 1 client from")
             write()
         self.assertEqual(cluster.cairn("keys", "reload").code, 0)
         refused = cluster.cairn("get", "key1", "--config", str(old_file))

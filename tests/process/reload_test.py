@@ -74,5 +74,50 @@ class Reload(ProcessTest):
         self.cluster.form()
         self.change("etcd_port", "# etcd_port")
         for _ in range(2):
-            self.assertIn("only a restart of this node follows the change of etcd_port",
-                          self.reload(0))
+            self.assertIn("restart this node to apply the change to etcd_port", self.reload(0))
+
+
+class MissedFiles(ProcessTest):
+    """Each node has its own copy of the cluster file."""
+
+    def setUp(self):
+        cluster = self.cluster = self.make_cluster(3)
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        self.plain = cluster.config.read_text() + "\n"
+        self.key = cluster.directory / "ann.key"
+        self.ann = cluster.cairn("keys", "new", "ann", "--out", self.key).text
+        self.install(self.plain + self.ann, 1, 2, 3)
+        cluster.form(lambda node: ["env", f"CAIRN_CONFIG={cluster.directory}/{node.id}.toml"])
+
+    def install(self, text, *nodes):
+        for name in ("cluster", *nodes):
+            (self.cluster.directory / f"{name}.toml").write_text(text)
+
+    def reload(self, code, *words):
+        done = self.cluster.cairn("keys", "reload", *words)
+        self.assertEqual(done.code, code, done)
+        return done
+
+    def test_a_revocation_that_misses_nodes_names_them_and_the_client(self):
+        self.install(self.plain)
+        err = self.reload(0).err
+        self.assertEqual(err.count('still has client "ann"'), 3, err)
+        self.assertRegex(err, "warning: .* is not in effect on nodes 1, 2 and 3")
+        self.install(self.plain, 1, 3)
+        self.assertRegex(self.reload(6).err, 'node 2: .*still has client "ann"')
+        self.install(self.plain, 2)
+        self.assertNotIn("not in effect", self.reload(0).err)
+        self.assertEqual(self.cluster.cairn("put", "k", "v", "--key", self.key).code, 7)
+
+    def test_other_changes_of_access_that_miss_a_node_fail_too(self):
+        current = self.plain + self.ann
+        for stale, difference in (
+            (self.plain, 'lacks client "ann"'),
+            (current.replace('"writer"', '"admin"'), 'has different settings for client "ann"'),
+            ("plain_links = true\n" + current, "still has plain_links"),
+        ):
+            self.install(stale, 2)
+            self.install(current)
+            lines = self.reload(6, "--json").lines
+            self.assertEqual([(line["ok"], line["differences"]) for line in lines],
+                             [(True, []), (False, [difference]), (True, [])])

@@ -8,8 +8,8 @@
 
 #include "chain/sha256.h"
 #include "cli/admin/certificates.h"
+#include "cli/admin/reload.h"
 #include "cli/verb.h"
-#include "client/admin.h"
 #include "config/add_entry.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
@@ -164,24 +164,6 @@ Status Show(const KeyWords& words, const Streams& streams) {
                  << "\n";
   }
   return Status::Ok();
-}
-
-/// Has all members read the keys and clients of their cluster files again.
-int ReloadKeys(const Invocation& verb) {
-  Code worst = Code::kOk;
-  verb.client->LearnMembers();
-  for (const config::NodeAddress& node : verb.client->nodes()) {
-    const Result<std::string> done = client::Reload(*verb.client, node.id);
-    worst = done.ok() ? worst : done.status().code();
-    const std::string words = done.ok() ? done.value() : done.status().message();
-    if (verb.json) {
-      *verb.streams.out << text::Dump({{"node", node.id}, {"ok", done.ok()}, {"message", words}})
-                        << "\n";
-    } else {
-      *verb.streams.err << "node " << node.id << ": " << words << "\n";
-    }
-  }
-  return Written(verb.streams, worst);
 }
 
 }  // namespace

@@ -482,8 +482,8 @@ api::ReplyBody Service::Serve(const api::FaultCall& call) const {
 }
 
 api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {
-  const Result<std::string> done = hooks_.reload();
-  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : ErrorAnswer(done.status());
+  const Result<api::FaultDone> done = hooks_.reload();
+  return done.ok() ? api::ReplyBody(done.value()) : ErrorAnswer(done.status());
 }
 
 api::ReplyBody Service::Serve(const api::TraceCall& call) const { return hooks_.trace(call); }

@@ -33,8 +33,7 @@ class Service {
     /// Returns a sentence that says what was done.
     std::function<Result<std::string>(const api::FaultCall&)> fault;
     std::function<api::TracePart(const api::TraceCall&)> trace;
-    /// Returns a sentence that says what was done.
-    std::function<Result<std::string>()> reload;
+    std::function<Result<api::FaultDone>()> reload;
     /// The replica has answered a request after this time.
     std::function<void(Asked, Code, Micros)> answered = [](Asked, Code, Micros) {};
   };

@@ -1,0 +1,95 @@
+#include "cli/admin/reload.h"
+
+#include <map>
+#include <ostream>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/admin.h"
+#include "common/printable.h"
+#include "config/members_file.h"
+#include "text/json.h"
+#include "text/text.h"
+
+namespace cairn::cli {
+namespace {
+
+/// A node of release 0.4.0 reports only the `digest` of all its clients, and an older node reports nothing.
+std::vector<std::string> AccessDifferences(const api::AccessRules& rules, const Hash& digest,
+                                           const config::Cluster& file) {
+  std::vector<std::string> differences;
+  if (rules.empty()) {
+    if (!digest.IsZero() && digest != config::DigestOfClients(file)) {
+      differences.emplace_back("has different clients");
+    }
+    return differences;
+  }
+  api::AccessRules expected = config::AccessRulesOf(file);
+  for (const auto& [name, rule] : rules) {
+    if (const auto wanted = expected.extract(name); wanted.empty()) {
+      differences.push_back("still has " + Printable(name, name.size()));
+    } else if (wanted.mapped() != rule) {
+      differences.push_back("has different settings for " + name);
+    }
+  }
+  for (const auto& [name, rule] : expected) {
+    differences.push_back("lacks " + name);
+  }
+  return differences;
+}
+
+}  // namespace
+
+int ReloadKeys(const Invocation& command) {
+  client::Client& client = *command.client;
+  std::ostream& err = *command.streams.err;
+  std::map<NodeId, Result<api::FaultDone>> replies;
+  std::set<api::AccessRules> distinct_rules;
+  client.LearnMembers();
+  for (const config::NodeAddress& node : client.nodes()) {
+    const auto& reply = replies.emplace(node.id, client::Reload(client, node.id)).first->second;
+    if (reply.ok() && !reply->access.empty()) {
+      distinct_rules.insert(reply->access);
+    }
+  }
+  std::map<NodeId, Hash> digests;
+  std::set<Hash> distinct_digests;
+  for (const client::NodeReport& node : client.StatusOfAll()) {
+    if (node.report && !node.report->clients.IsZero()) {
+      distinct_digests.insert(digests[node.node] = node.report->clients);
+    }
+  }
+  const bool nodes_differ = distinct_rules.size() > 1 || distinct_digests.size() > 1;
+  Code code = nodes_differ ? Code::kIntegrity : Code::kOk;
+  std::vector<NodeId> outdated;
+  for (const auto& [node, reply] : replies) {
+    code = reply.ok() ? code : reply.status().code();
+    std::string message = reply.ok() ? reply->words : reply.status().message();
+    const std::vector<std::string> differences =
+        reply.ok() ? AccessDifferences(reply->access, digests[node], client.cluster())
+                   : std::vector<std::string>();
+    if (!differences.empty()) {
+      outdated.push_back(node);
+      message += "; compared with your file, this node " + text::JoinWords(differences);
+    }
+    if (command.json) {
+      const bool ok = reply.ok() && (differences.empty() || !nodes_differ);
+      *command.streams.out << text::Dump({{"node", node},
+                                          {"ok", ok},
+                                          {"message", message},
+                                          {"differences", differences}})
+                           << "\n";
+    } else {
+      err << "node " << node << ": " << message << "\n";
+    }
+  }
+  if (!outdated.empty()) {
+    err << (nodes_differ ? "cairn keys reload: the nodes admit different clients. " : "warning: ")
+        << client.cluster().path << " is not in effect on " << text::NodesText(outdated)
+        << ". If that file is the current one, copy it to every node and reload again.\n";
+  }
+  return Written(command.streams, code);
+}
+
+}  // namespace cairn::cli
