@@ -53,6 +53,7 @@ struct Words {
   std::string file;
   std::string archive;
   bool hash_only = false;
+  bool no_outcome = false;
   std::optional<std::uint64_t> older;  // blocks in the head that somebody has
   TrustWords trust;
 

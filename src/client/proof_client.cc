@@ -27,8 +27,11 @@ Result<HeadMemory::Met> WithNewsOf(const HeadMemory::Met& earlier, Result<HeadMe
 
 }  // namespace
 
-ProofClient::ProofClient(Client* client, chain::Trusted trusted)
-    : client_(client), memory_(client->heads_at()), trusted_(std::move(trusted)) {
+ProofClient::ProofClient(Client* client, chain::Trusted trusted, bool no_outcome)
+    : client_(client),
+      memory_(client->heads_at()),
+      trusted_(std::move(trusted)),
+      no_outcome_(no_outcome) {
   if (trusted_.cluster_key.empty()) {
     trusted_.cluster_key = client->cluster().cluster_key;
   }
@@ -124,9 +127,9 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
 }
 
 Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
-  call.with_outcome = true;
+  call.with_outcome = !no_outcome_;
   Result<HeadMemory::Met> asked = Ask(call);
-  if (!asked.ok() || asked->proven.statement || !asked->proven.request) {
+  if (no_outcome_ || !asked.ok() || asked->proven.statement || !asked->proven.request) {
     return asked;
   }
   HeadMemory::Met met = std::move(asked).value();
@@ -171,7 +174,7 @@ Status ProofClient::Entries(api::EntriesQuery query,
 Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   api::ReceiptCall call{
       .slot = receipt.slot, .index = receipt.request->index, .hash_only = !receipt.request->shown};
-  if (receipt.statement) {
+  if (receipt.statement && !no_outcome_) {
     Result<HeadMemory::Met> whole = Receipt(call);
     if (whole.ok() && !whole->proven.statement && whole->proof.header == receipt.header) {
       return Status::Unavailable(

@@ -18,8 +18,8 @@ namespace cairn::client {
 class ProofClient {
  public:
   /// `client` is not owned. Without a key in `trusted`, the key is that of the cluster file, else the
-  /// one that was met first.
-  ProofClient(Client* client, chain::Trusted trusted);
+  /// one that was met first. With `no_outcome`, receipts have the kind that verifiers up to release 0.3 read.
+  ProofClient(Client* client, chain::Trusted trusted, bool no_outcome = false);
 
   /// The newest head; it covers at least the slot, and all that was remembered. It is remembered from
   /// now on. Compacted if the cluster has dropped the hashes that would compare the two heads.
@@ -50,6 +50,7 @@ class ProofClient {
   Client* client_;
   HeadMemory memory_;
   chain::Trusted trusted_;
+  bool no_outcome_;
   std::set<chain::Recovery> confirmed_;  // the renewals in trusted_ that the user did not name
 };
 

@@ -1,5 +1,6 @@
 """GET /receipt at both HTTP ports."""
 
+import base64
 import hashlib
 import http.client
 import json
@@ -48,6 +49,28 @@ class HttpReceipts(WithTokens, ProcessTest):
         shown, hidden = self.proven(["key=large", "key=large&hash_only=1"])
         self.assertEqual((len(shown["value"]), hidden["value"]), (LARGEST_VALUE, None))
         self.assertEqual(hidden["value_sha256"], hashlib.sha256(bytes(LARGEST_VALUE)).hexdigest())
+
+    def test_no_outcome_gives_the_kind_of_receipt_that_release_0_3_reads(self):
+        def kind(receipt):
+            return base64.b64decode(receipt.split()[2])[len("cairnprf") + 1]
+
+        def saved_by(*words):
+            done = self.cluster.cairn(*words, self.cluster.directory / "receipt")
+            self.assertEqual(done.code, 0, done)
+            self.assertNotIn("does not show", done.err)
+            return (self.cluster.directory / "receipt").read_bytes()
+
+        self.assertEqual(kind(saved_by("put", "k", "v", "--receipt")), 4)
+        receipts = [saved_by("receipt", "--no-outcome", "refresh"),
+                    saved_by("receipt", "refresh"),
+                    saved_by("put", "k", "v", "--no-outcome", "--receipt"),
+                    saved_by("receipt", "--of", "k", "--no-outcome", "-o")]
+        receipts += [self.ask("/receipt?key=k&no_outcome=1", "admin", port=port)[1].encode()
+                     for port in self.ports()]
+        self.assertEqual(list(map(kind, receipts)), [1] * 6)
+        verdicts = judge(receipts, self.cluster.cairn("key").text.strip())
+        self.assertEqual([verdict["ok"] for verdict in verdicts], [True] * 6)
+        self.assertEqual(kind((self.cluster.directory / "receipt.outcome").read_bytes()), 4)
 
     def test_the_receipts_of_a_leased_key_name_the_lease(self):
         lease = self.cluster.cairn("lease", "grant", "600", "--json").json["id"]

@@ -143,6 +143,9 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   put->add_option("--receipt", put_words->receipt,
                   "save a proof of the write, which can be verified without the cluster")
       ->type_name("FILE");
+  put->add_flag("--no-outcome", put_words->no_outcome,
+                "leave the outcome out of the receipt, for verifiers up to release 0.3")
+      ->needs("--receipt");
   AddTrust(put, &put_words->trust);
   AddNode(put, "--node", &put_words->node, "ask this node first");
   put->footer(kDashes);

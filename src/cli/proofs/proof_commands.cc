@@ -143,7 +143,7 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
   }
   api::ReceiptCall wanted = call.value();
   wanted.hash_only = words.hash_only;
-  client::ProofClient proofs(verb.client, trusted);
+  client::ProofClient proofs(verb.client, trusted, words.no_outcome);
   Result<client::HeadMemory::Met> met =
       words.key.empty() ? proofs.Receipt(wanted)
                         : proofs.ReceiptAt(words.key, words.at.value_or(0), words.hash_only);
@@ -165,7 +165,8 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
 }
 
 /// Replaces the file by a proof of the same under a newer head.
-int RefreshReceipt(const Invocation& verb, const std::string& file, const chain::Trusted& trusted) {
+int RefreshReceipt(const Invocation& verb, const Words& words, const chain::Trusted& trusted) {
+  const std::string& file = words.file;
   const Result<chain::Proof> proof = ReadProof(file);
   if (!proof.ok()) {
     return Reject(verb, "receipt", proof.status());
@@ -177,7 +178,8 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
                                                   : " is the proof of a head: `cairn head`") +
                                 " makes a newer one"));
   }
-  const auto renewed = client::ProofClient(verb.client, trusted).Refresh(proof.value());
+  const auto renewed =
+      client::ProofClient(verb.client, trusted, words.no_outcome).Refresh(proof.value());
   if (renewed.ok() && renewed->proof.header != proof->header) {
     return Reject(
         verb, "receipt",
@@ -199,9 +201,9 @@ int RefreshReceipt(const Invocation& verb, const std::string& file, const chain:
     if (!saved.ok()) {
       return Reject(verb, "receipt", saved);
     }
-    *verb.streams.err << "the nodes can't sign the request's outcome again, so the earlier receipt "
-                         "is kept as "
-                      << kept << "\n";
+    *verb.streams.err << (words.no_outcome ? "the new receipt has no outcome"
+                                           : "the nodes can't sign the request's outcome again")
+                      << ", so the earlier receipt is kept as " << kept << "\n";
   }
   return WriteProof(verb, "receipt", renewed, file);
 }
@@ -312,7 +314,7 @@ int Receipt(const Invocation& verb, const Words& words) {
   }
   if (words.what == "refresh") {
     return words.key.empty() && !words.file.empty()
-               ? RefreshReceipt(verb, words.file, trusted.value())
+               ? RefreshReceipt(verb, words, trusted.value())
                : Reject(verb, "receipt", Status::Usage("write `cairn receipt refresh FILE`"));
   }
   if (words.what.empty() == words.key.empty()) {
@@ -342,6 +344,8 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       AddAt(receipt, words, "--at", "prove the last put or delete of KEY up to this revision")
           ->needs(of);
   receipt->add_flag("--hash-only", words->hash_only, "leave the value out; its hash stays");
+  receipt->add_flag("--no-outcome", words->no_outcome,
+                    "leave the outcome out, for verifiers up to release 0.3");
   receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
       ->type_name("DIR")
       ->excludes(at);
@@ -492,8 +496,8 @@ int PutWithReceipt(const Invocation& verb, const Words& words,
     }
     return failed;
   }
-  const auto met =
-      client::ProofClient(verb.client, trusted.value()).Receipt(verb.client->last_write());
+  const auto met = client::ProofClient(verb.client, trusted.value(), words.no_outcome)
+                       .Receipt(verb.client->last_write());
   const int saved = AfterWrite(verb.streams, true, WriteProof(verb, "receipt", met, words.receipt));
   if (saved != 0) {
     *verb.streams.err << "to get the receipt later, run `cairn receipt --of "

@@ -275,6 +275,8 @@ class Client {
   Reply Receipt(const std::string& key, std::string* receipt);
   /// The receipt of the put or delete that made the version which the key had at the revision.
   Reply ReceiptAt(const std::string& key, std::uint64_t revision, std::string* receipt);
+  /// If true, later receipts leave out the outcome, so that verifiers up to release 0.3 can read them.
+  void OmitOutcomes(bool omit);
   /// Checks a receipt without a cluster, and sets `proven` if the reply is ok. `cluster_key`: the line
   /// that `cairn key` prints; get it from somebody you trust. kIntegrity: the message says what is wrong.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,

@@ -433,13 +433,16 @@ Client::Reply Client::Put(const std::string& key, const std::string& value, std:
   impl_->Do([&](client::Client& client) {
     reply = ReplyOf(client.Put(key, value));
     if (reply.ok()) {
-      const auto met = client::ProofClient(&client, {}).Receipt(client.last_write());
+      const auto met =
+          client::ProofClient(&client, {}, impl_->no_outcome).Receipt(client.last_write());
       *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
       reply.message = met.status().message();
     }
   });
   return reply;
 }
+
+void Client::OmitOutcomes(bool omit) { impl_->no_outcome = omit; }
 
 Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
   return ReceiptAt(key, 0, receipt);
@@ -450,7 +453,8 @@ Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
   receipt->clear();
   Reply reply = Closed();
   impl_->Do([&](client::Client& client) {
-    const auto met = client::ProofClient(&client, {}).ReceiptAt(key, revision, false);
+    const auto met =
+        client::ProofClient(&client, {}, impl_->no_outcome).ReceiptAt(key, revision, false);
     *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
     reply = ReplyOf(met.status());
   });

@@ -1,6 +1,8 @@
 #pragma once
 // The classes that cairn/client.h hides from its users.
 
+#include <atomic>
+
 #include "client/cairn/client.h"
 #include "client/library/worker.h"
 #include "client/recipes/held_lease.h"
@@ -10,6 +12,8 @@ namespace cairn {
 class Client::Impl : public client::Worker {
  public:
   using Worker::Worker;
+
+  std::atomic<bool> no_outcome = false;
 };
 
 class Lease::Impl : public client::HeldLease {

@@ -375,17 +375,20 @@ void ServeReceipt(Errand& errand) {
   const std::string key = errand.request().Parameter("key").value_or("");
   const Result<std::uint64_t> revision = NumberIn(errand.request(), "revision", 0);
   const Result<std::uint64_t> hash_only = NumberIn(errand.request(), "hash_only", 0);
-  if (Refuses(errand, {api::CheckKey(key), revision.status(), hash_only.status()})) {
+  const Result<std::uint64_t> no_outcome = NumberIn(errand.request(), "no_outcome", 0);
+  if (Refuses(errand,
+              {api::CheckKey(key), revision.status(), hash_only.status(), no_outcome.status()})) {
     return;
   }
   errand.Run(std::make_unique<ops::FindWrite>(key, revision.value()), Errand::kSmall,
-             [&errand, hides = hash_only.value() != 0](ops::FindWrite& write) {
+             [&errand, hides = hash_only.value() != 0,
+              with_outcome = no_outcome.value() == 0](ops::FindWrite& write) {
                if (Refuses(errand, {write.status()})) {
                  return;
                }
                api::ReceiptCall call = write.found();
                call.hash_only = hides;
-               call.with_outcome = true;
+               call.with_outcome = with_outcome;
                SendProof(errand, std::move(call), "receipt");
              });
 }
@@ -473,7 +476,7 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/block", ServeBlock},
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
-      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only"}},
+      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only", "no_outcome"}},
       {"GET", "/proof", ServeProof, {"key", "prefix", "from", "revision", "hash_only"}},
       {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},

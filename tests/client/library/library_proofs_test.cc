@@ -33,6 +33,7 @@ class ReceiptTest : public ::testing::Test {
       if (!std::holds_alternative<api::ReceiptCall>(call)) {
         return client::FakeCluster::Ok(kWritten);
       }
+      outcomes_requested_ += std::get<api::ReceiptCall>(call).with_outcome ? 1 : 0;
       const std::string head = Stage().HeadOf(30, {1, 4, 5});
       return majority_ ? api::ReplyBody(api::ProofFile{FormatProof(
                              ProveRequest(Stage().archive(), Stage().At(kWritten), 0, true, head)
@@ -42,6 +43,7 @@ class ReceiptTest : public ::testing::Test {
   }
 
   std::atomic<bool> majority_ = true;
+  std::atomic<int> outcomes_requested_ = 0;
   client::FakeCluster fake_{3};
   Client client_{
       std::make_unique<Client::Impl>(fake_.cluster, client::Options{}, fake_.MakeEnvironment())};
@@ -61,6 +63,16 @@ TEST_F(ReceiptTest, WhoHasTheClusterKeyNeedsNoClusterToCheckAReceipt) {
     EXPECT_EQ(proven.request.value, "value");
     EXPECT_EQ(proven.slot, kWritten);
     EXPECT_GT(proven.signed_at, 0U);
+  }
+}
+
+TEST_F(ReceiptTest, OutcomesAreRequestedUnlessOmitted) {
+  for (const bool omit : {true, false}) {
+    client_.OmitOutcomes(omit);
+    std::string receipt;
+    ASSERT_TRUE(client_.Put("key 0", "value", &receipt).ok());
+    ASSERT_TRUE(client_.Receipt("key 0", &receipt).ok());
+    EXPECT_EQ(outcomes_requested_, omit ? 0 : 2);
   }
 }
 
