@@ -156,7 +156,14 @@ Result<Revision> ImportLines::Begin() {
                : more.status();
   }
   const std::string begins = R"(an export begins with the line {"cairn":1,"revision":R})";
+  const bool is_list_or_etcd =
+      line_.text.starts_with('[') || line_.text.starts_with(R"({"header")");
   const Result<text::Json> line = Parse();
+  if (is_list_or_etcd || (line.ok() && line->contains("key") && !line->contains("cairn"))) {
+    return Wrong(begins +
+                 "; `cairn batch <FILE` writes the JSON of etcdctl, Consul or `cairn get` to a "
+                 "running cluster");
+  }
   if (!line.ok() || !line->contains("cairn")) {
     return line.ok()
                ? Wrong(begins)

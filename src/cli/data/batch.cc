@@ -28,6 +28,8 @@ namespace {
 constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
 constexpr Micros kSayEvery = kSecond / 2;
+constexpr char kSplitAdvice[] =
+    "split the JSON of etcdctl with jq -c '.kvs[]', and a list with jq -c '.[]'";
 
 struct BatchLine {
   client::Operation operation;
@@ -39,13 +41,36 @@ struct BatchLine {
 /// What is kept of a line while its operation runs.
 struct Sent {
   std::size_t number;
+  std::size_t element;
   bool is_delete;
   bool is_exported;
 };
 
-/// A mistake in the line as a whole.
-Status Wrong(const text::Line& line, const Status& why) {
-  return Status::Usage(text::Mistake(line, line.text.find_first_not_of(" \t"), why.message()));
+/// `element` counts from 1 in a JSON list, and is 0 outside a list.
+std::string BatchPosition(std::size_t line, std::size_t element) {
+  return (element == 0 ? "" : "element " + std::to_string(element) + " of the JSON at ") + "line " +
+         std::to_string(line);
+}
+
+/// Returns the number of brackets that a line of JSON opens, minus those that it closes.
+int BracketBalance(std::string_view line) {
+  int balance = 0;
+  bool in_string = false;
+  for (std::size_t at = 0; at < line.size(); at += line[at] == '\\' ? 2 : 1) {
+    const char c = line[at];
+    in_string = in_string != (c == '"');
+    balance += in_string ? 0 : c == '{' || c == '[' ? 1 : c == '}' || c == ']' ? -1 : 0;
+  }
+  return balance;
+}
+
+/// `json` may span several lines, and has the number of the first.
+Status JsonMistake(text::Line json, std::size_t at, const std::string& why) {
+  const std::string_view before = json.text.substr(0, at);
+  const std::size_t begin = before.rfind('\n') + 1;
+  json.number += static_cast<std::size_t>(std::ranges::count(before, '\n'));
+  json.text = json.text.substr(begin, json.text.find('\n', begin) - begin);
+  return Status::Usage(text::Mistake(json, at - begin, why));
 }
 
 Result<text::Json> ParseJson(const text::Line& line) {
@@ -54,9 +79,10 @@ Result<text::Json> ParseJson(const text::Line& line) {
   if (parsed.ok()) {
     return parsed;
   }
-  const bool is_cut = text::Trim(line.text.substr(at)).empty();
-  return Status::Usage(text::Mistake(
-      line, at, parsed.status().message() + (is_cut ? "; write each object on one line" : "")));
+  const bool is_cut =
+      text::Trim(line.text.substr(at)).empty() && line.text.find('\n') == std::string_view::npos;
+  return JsonMistake(line, at,
+                     parsed.status().message() + (is_cut ? "; write each object on one line" : ""));
 }
 
 /// `json` is an operation or a transaction.
@@ -125,6 +151,7 @@ class BatchRun {
       : client_(client), streams_(streams), json_(json), progress_(progress) {}
 
   Status Run() {
+    bool begins_with_json = false;
     for (bool is_first = true; !reader_.ended(); is_first = false) {
       const Result<std::string> read = streams_.read_some(kMostBytes);
       if (!read.ok()) {
@@ -133,6 +160,9 @@ class BatchRun {
       if (const std::string advice = is_first ? text::AdviceIfPacked(read.value()) : "";
           !advice.empty()) {
         return EndAt(Status::Usage("standard input " + advice));
+      }
+      if (is_first) {
+        begins_with_json = read->starts_with(R"({"header")") || read->starts_with('[');
       }
       reader_.Add(read.value());
       while (const std::optional<text::Line> line = reader_.Next()) {
@@ -146,13 +176,20 @@ class BatchRun {
       }
       streams_.out->flush();
     }
-    const Status ended = reader_.error().ok() ? export_.CheckComplete() : reader_.error();
+    if (const Status& error = reader_.error(); !error.ok()) {
+      return EndAt(begins_with_json ? text::WithClause(error, kSplitAdvice) : error);
+    }
+    const Status ended = document_.empty() ? export_.CheckComplete()
+                                           : ParseJson({document_, document_line_}).status();
     return ended.ok() ? ended : EndAt(ended);
   }
 
   void Say(const Status& status) const {
     if (progress_) {
       *streams_.err << "\r\x1b[K";
+    }
+    for (const std::string& warning : export_.warnings()) {
+      *streams_.err << "cairn batch: warning: " << warning << "\n";
     }
     const Micros took = std::max<Micros>(system::MonotonicNow() - began_, 1);
     if (json_) {
@@ -193,7 +230,34 @@ class BatchRun {
                                                              : "the lines before it were executed");
   }
 
+  /// Reports a mistake in a whole line, or in the current element of its list.
+  [[nodiscard]] Status Wrong(const text::Line& line, const Status& why) const {
+    return element_ == 0
+               ? JsonMistake(line, line.text.find_first_not_of(" \t"), why.message())
+               : Status::Usage(BatchPosition(line.number, element_) + ": " + why.message());
+  }
+
+  /// Collects indented JSON until its brackets are closed.
+  Status TakeDocumentLine(const text::Line& given) {
+    if (document_.empty()) {
+      document_line_ = given.number;
+    }
+    document_.append(given.text).push_back('\n');
+    if (document_.size() > text::kMaxLineBytes) {
+      return EndAt(Status::Usage(BatchPosition(document_line_, 0) + ": this JSON is larger than " +
+                                 std::to_string(text::kMaxLineBytes >> 20) + " MiB; " +
+                                 kSplitAdvice));
+    }
+    open_brackets_ += BracketBalance(given.text);
+    return open_brackets_ > 0 ? Status::Ok()
+                              : TakeJson({std::exchange(document_, {}), document_line_});
+  }
+
   Status Take(const text::Line& given) {
+    if (const std::string_view trimmed = text::Trim(given.text);
+        !document_.empty() || trimmed == "{" || trimmed.starts_with('[')) {
+      return TakeDocumentLine(given);
+    }
     if (text::IsComment(given.text)) {
       return Status::Ok();
     }
@@ -218,6 +282,18 @@ class BatchRun {
       return EndAt(parsed.status());
     }
     text::Json json = std::move(parsed).value();
+    Status status = export_.Unwrap(&json);
+    if (!status.ok() || !json.is_array()) {
+      return status.ok() ? TakeObject(given, std::move(json)) : EndAt(Wrong(given, status));
+    }
+    while (status.ok() && element_ < json.size()) {
+      status = TakeObject(given, std::move(json[element_++]));
+    }
+    element_ = 0;
+    return status;
+  }
+
+  Status TakeObject(const text::Line& given, text::Json json) {
     const Result<ExportReader::Kind> kind = export_.Translate(&json);
     if (kind.ok() && kind.value() == ExportReader::Kind::kSkipped) {
       reader_.SetLimit(offline::ImportLines::kLineBytes);  // An export can have longer lines.
@@ -244,8 +320,8 @@ class BatchRun {
         return status;
       }
     }
-    sent_.push_back({given.number, line.is_delete, is_exported});
-    bytes_ += given.text.size();
+    sent_.push_back({given.number, element_, line.is_delete, is_exported});
+    bytes_ += line.operation.key.size() + line.operation.value.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
     return line.has_ranges ? Flush() : Status::Ok();
@@ -260,24 +336,25 @@ class BatchRun {
     bytes_ = 0;
     for (std::size_t i = 0; i < results.size(); ++i) {
       const client::OperationResult& result = results[i];
+      const auto position = [&] { return BatchPosition(sent[i].number, sent[i].element); };
       if (sent[i].is_exported && result.code == Code::kNoLease) {
         ++lease_ended_;  // Without its lease, the key would never expire.
-        *streams_.err << "cairn batch: line " << sent[i].number
+        *streams_.err << "cairn batch: " << position()
                       << " is skipped, because the lease of its key has ended\n";
         continue;
       }
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
           !(can_lack_its_key && result.code == Code::kNotFound)) {
-        return {result.code, "line " + std::to_string(sent[i].number) + ": " + result.message +
-                                 "; lines after it may have been executed"};
+        return {result.code,
+                position() + ": " + result.message + "; lines after it may have been executed"};
       }
       ++done_;
       deleted_ += sent[i].is_delete && result.ok() ? 1 : 0;
       not_found_ += result.code == Code::kNotFound ? 1 : 0;
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
       if (operations[i].write == Op::kTxn && result.value.empty()) {
-        *streams_.err << "cairn batch: line " << sent[i].number
+        *streams_.err << "cairn batch: " << position()
                       << " was executed, but the values that it read are no longer available\n";
       }
       Show(operations[i], result);
@@ -334,6 +411,10 @@ class BatchRun {
   bool progress_;
   text::LineReader reader_;
   ExportReader export_;
+  std::string document_;  // The lines of an unfinished JSON value.
+  std::size_t document_line_ = 0;
+  int open_brackets_ = 0;
+  std::size_t element_ = 0;  // See BatchPosition.
   std::vector<client::Operation> operations_;
   std::vector<Sent> sent_;      // one for each of operations_
   std::set<std::string> keys_;  // of operations_

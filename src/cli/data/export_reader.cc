@@ -1,9 +1,34 @@
 #include "cli/data/export_reader.h"
 
+#include <algorithm>
+#include <cstdlib>
 #include <utility>
+
+#include "text/text.h"
 
 namespace cairn::cli {
 namespace {
+
+constexpr char kEtcdConversion[] =
+    R"(pipe the output of etcdctl through jq -c '.kvs[] | {key: {base64: .key}, value: {base64: (.value // "")}}')";
+
+/// Decodes a field that is base64 text. A missing field is empty.
+std::optional<std::string> DecodedField(const text::Json& line, const char* name) {
+  return text::BytesOf({{"base64", line.value(name, text::Json(""))}});
+}
+
+/// Drops the fields that `cairn get --json` prints and an export lacks.
+void RewriteGetResult(text::Json* line) {
+  if (line->value("op", text::Json()) == "get" && line->value("entry", text::Json()).is_object()) {
+    *line = {{"key", line->at("key")},
+             {"value", line->at("value")},
+             {"lease", line->at("entry")["lease"]}};
+  } else if (line->contains("slot") && line->contains("created")) {
+    for (const char* name : {"slot", "revision", "created", "version", "more"}) {
+      line->erase(name);
+    }
+  }
+}
 
 /// Unknown fields stay, so that the reader of transactions rejects them.
 void RewriteAsPut(text::Json* line) {
@@ -21,8 +46,96 @@ void RewriteAsPut(text::Json* line) {
 
 }  // namespace
 
+Status ExportReader::RewriteEtcdKey(text::Json* line) {
+  // etcd omits an empty value, and with --keys-only it omits all values.
+  has_etcd_values_ = has_etcd_values_ || line->contains("value");
+  if (!has_etcd_values_ || !line->contains("key")) {
+    return Status::Usage(
+        std::string("this key of etcd has no value, as with --keys-only; to store empty values, ") +
+        kEtcdConversion);
+  }
+  for (const char* name : {"key", "value"}) {
+    (*line)[name] = {{"base64", line->value(name, text::Json(""))}};
+  }
+  if (const auto lease = line->find("lease"); lease != line->end()) {
+    const std::string decimal = lease->is_string() ? lease->get<std::string>() : text::Dump(*lease);
+    const std::uint64_t id = std::strtoull(decimal.c_str(), nullptr, 10);
+    *lease = id == 0 ? text::Json() : text::Json(text::ClientText(id));
+  }
+  return Status::Ok();
+}
+
+Status ExportReader::RewriteForeignKey(text::Json* line) {
+  if (line->contains("flags") && line->contains("value")) {
+    if (line->at("flags") != 0) {
+      warnings_.insert("cairn does not store the flags of Consul's keys");
+    }
+    line->erase("flags");
+    line->at("value") = {{"base64", line->at("value")}};
+    return Status::Ok();
+  }
+  // etcdctl prints a lease as a number. etcd's JSON gateway puts all numbers in quotes.
+  const bool has_etcd_types = line->value("lease", text::Json()).is_number() ||
+                              line->value("mod_revision", text::Json()).is_string();
+  const std::optional<std::string> key = DecodedField(*line, "key");
+  if ((line->contains("lease") && !has_etcd_types) || !key || !DecodedField(*line, "value")) {
+    return Status::Ok();
+  }
+  // An export has the value before the revisions, and etcd has it after the version.
+  const auto value_follows = [line](const char* name) {
+    return std::distance(line->begin(), line->find(name)) <
+           std::distance(line->begin(), line->find("value"));
+  };
+  const bool has_etcd_order = line->contains("mod_revision") && value_follows("version");
+  // Text such as "app/city" is valid base64 too, but seldom decodes to text.
+  const bool is_likely_encoded = has_etcd_values_ || text::IsUtf8(*key);
+  if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded)) {
+    return RewriteEtcdKey(line);
+  }
+  if (has_etcd_order || (value_follows("mod_revision") && is_likely_encoded)) {
+    return Status::Usage(
+        std::string(
+            R"(this key may be text or etcd's base64; for text, add "lease":null; for base64, )") +
+        kEtcdConversion);
+  }
+  constexpr std::size_t kMinSuspectBytes = 4;  // Shorter words often decode to text by chance.
+  if (key->size() >= kMinSuspectBytes &&
+      std::ranges::all_of(*key, [](char c) { return c >= ' ' && c <= '~'; })) {
+    warnings_.insert(std::string("keys that look like base64 were read as text; to decode them, ") +
+                     kEtcdConversion);
+  }
+  return Status::Ok();
+}
+
+Status ExportReader::Unwrap(text::Json* json) {
+  // A response without keys has only its header.
+  if (!json->contains("header") ||
+      (json->contains("kvs") ? !json->at("kvs").is_array() : json->size() > 1)) {
+    return Status::Ok();
+  }
+  *json = json->value("kvs", text::Json::array());
+  has_etcd_values_ = std::any_of(json->begin(), json->end(),
+                                 [](const text::Json& kv) { return kv.contains("value"); });
+  for (text::Json& kv : *json) {
+    if (Status status = RewriteEtcdKey(&kv); !status.ok()) {
+      return status;
+    }
+  }
+  return Status::Ok();
+}
+
 Result<ExportReader::Kind> ExportReader::Translate(text::Json* line) {
+  if (line->contains("Key") && line->contains("ModifyIndex")) {
+    return Status::Usage(
+        R"(this is a response of Consul's HTTP API; pipe it through jq -c '.[] | {key: .Key, value: {base64: (.Value // "")}}')");
+  }
+  if (!is_open_ && line->contains("key") && !line->contains("op") && !line->contains("slot")) {
+    if (Status status = RewriteForeignKey(line); !status.ok()) {
+      return status;
+    }
+  }
   if (line->contains("key") && line->contains("value") && !line->contains("put")) {
+    RewriteGetResult(line);
     RewriteAsPut(line);
     return Kind::kKey;
   }

@@ -1,7 +1,10 @@
 #pragma once
-// Lets `cairn batch` read the lines of `cairn export`: each key becomes a put with its value and lease.
+// Lets `cairn batch` read the output of `cairn export`, `cairn get --json`, `etcdctl get -w json` and
+// `consul kv export`: each key becomes a put with its value and lease.
 
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include "common/status.h"
 #include "text/json.h"
@@ -16,13 +19,22 @@ class ExportReader {
     kSkipped,  ///< The first line, a lease, or the last line.
   };
 
+  /// Replaces a whole response of etcd by the list of its keys. Leaves other JSON unchanged.
+  [[nodiscard]] Status Unwrap(text::Json* json);
   /// Classifies a line, and rewrites it if it is a key. Returns kUsage if the line begins an export
-  /// of a newer format, or if the previous export has not ended.
+  /// of a newer format, if the previous export has not ended, or if the line is ambiguous.
   [[nodiscard]] Result<Kind> Translate(text::Json* line);
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
+  [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
+  /// Rewrites a key of etcd or Consul as a key of an export.
+  Status RewriteForeignKey(text::Json* line);
+  Status RewriteEtcdKey(text::Json* line);
+
+  std::set<std::string> warnings_;
+  bool has_etcd_values_ = false;
   bool is_open_ = false;
 };
 
