@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "config/cluster.h"
+#include "system/clock.h"
 #include "system/file.h"
 
 namespace cairn::config {
@@ -49,8 +50,7 @@ Status ReplaceByDraft(
   if (error || ::stat(target.c_str(), &info) != 0) {
     return Status::Other("can't replace " + path + ": it is gone");
   }
-  const std::string draft = target + ".new";
-  ::unlink(draft.c_str());  // of a run that was killed
+  const std::string draft = DraftName(target);
   Status status;
   const auto failure = system::ReplaceFile(target, draft, text, info.st_mode & 0777, [&] {
     std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // as far as this user may
@@ -84,6 +84,22 @@ Result<std::string> ReadText(const std::string& path) {
 Status CreateText(const std::string& path, const std::string& text, mode_t mode) {
   const system::FileError error = system::CreateFile(path, text, mode);
   return error.number == 0 ? Status::Ok() : DiscardUnwritten(error);
+}
+
+std::string DraftName(const std::string& path) {
+  return path + ".tmp" + std::to_string(static_cast<std::uint32_t>(system::RandomBits()));
+}
+
+Status SaveText(const std::string& path, const std::string& text, std::optional<mode_t> mode) {
+  const std::string draft = DraftName(path);
+  const system::FileError error = system::ReplaceFile(path, draft, text, mode);
+  if (error.step == FileStep::kWrite || error.step == FileStep::kRename) {
+    ::unlink(draft.c_str());
+  }
+  return error.number == 0
+             ? Status::Ok()
+             : Status::Other("could not write " + path + ": " + std::strerror(error.number) +
+                             ". Check its directory and the free space.");
 }
 
 Status ReplaceText(const std::string& path, const std::string& text) {

@@ -5,12 +5,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <memory>
 #include <utility>
 
+#include "config/file_edit.h"
 #include "config/find_cluster_file.h"
 #include "config/members_file.h"
-#include "storage/files/draft_file.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -136,18 +135,12 @@ Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_ke
     listed.all.push_back(config::MemberOf(node));
   }
   std::ranges::sort(listed.all, {}, &Member::id);
-  const Result<std::unique_ptr<storage::DraftFile>> draft = storage::DraftFile::Begin(file.path);
-  if (!draft.ok()) {
-    return draft.status();
-  }
-  Status status = draft.value()->Append(std::string(config::kDevMark) +
-                                        " It writes it again when nodes or ports change.\n" +
-                                        config::FormatCluster(file, listed, cluster_key));
-  status = status.ok() ? draft.value()->Publish() : status;
-  if (status.ok()) {
-    (void)::chmod(file.path.c_str(), 0644);  // It has no secret, and other users may be clients.
-  }
-  return status;
+  // The file has no secret, and other users may be clients.
+  return config::SaveText(file.path,
+                          std::string(config::kDevMark) +
+                              " It writes it again when nodes or ports change.\n" +
+                              config::FormatCluster(file, listed, cluster_key),
+                          mode_t{0644});
 }
 
 config::Cluster WithPlannedNodes(config::Cluster file) {

@@ -12,6 +12,7 @@
 #include "chain/note.h"
 #include "cli/proofs/proof_file.h"
 #include "common/coding.h"
+#include "config/file_edit.h"
 #include "storage/files/files.h"
 #include "text/json.h"
 #include "text/mistake.h"
@@ -79,8 +80,8 @@ Answer SayFork(const ProofFile& older, const ProofFile& newer, const std::string
   if (out.empty()) {
     text += "; add -o FILE to keep the evidence";
   } else {
-    const Status written = storage::ReplaceFile(storage::AbsolutePath(out),
-                                                chain::FormatFork({older.proof, newer.proof}));
+    const Status written =
+        config::SaveText(storage::AbsolutePath(out), chain::FormatFork({older.proof, newer.proof}));
     text += written.ok() ? "; the evidence is in " + out : "; " + written.message();
   }
   return {Status::Integrity(text), "", ForkJson(older.proven, newer.proven)};
@@ -226,7 +227,7 @@ Answer JoinSignatures(const HeadWords& words) {
   if (const Status after = CheckFile(bytes); !after.ok()) {
     return refuse("the proof would not verify with these signatures", after);
   }
-  const Status written = storage::ReplaceFile(storage::AbsolutePath(words.file), bytes);
+  const Status written = config::SaveText(storage::AbsolutePath(words.file), bytes);
   return {written,
           names.empty() ? words.file + " already has these signatures"
                         : words.file + " has the signature of " +

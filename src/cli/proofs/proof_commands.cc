@@ -19,6 +19,7 @@
 #include "client/admin.h"
 #include "client/proof_client.h"
 #include "common/limits.h"
+#include "config/file_edit.h"
 #include "render/entry_text.h"
 #include "storage/files/files.h"
 #include "text/text.h"
@@ -89,7 +90,7 @@ int WriteProof(const Invocation& verb, const std::string& op,
   }
   const std::string bytes = met.ok() ? chain::FormatProof(met->proof) : "";
   const Status written = met.ok() && !file.empty()
-                             ? storage::ReplaceFile(storage::AbsolutePath(file), bytes)
+                             ? config::SaveText(storage::AbsolutePath(file), bytes)
                              : met.status();
   if (!written.ok()) {
     return Reject(verb, op, written);
@@ -119,8 +120,7 @@ Status CheckProofPath(const std::string& file, const char* what) {
   if (IsSpecialFile(path)) {
     return unusable("it is not a regular file");
   }
-  const std::string draft = storage::TemporaryName(path);
-  ::unlink(draft.c_str());
+  const std::string draft = config::DraftName(path);
   const storage::FileDescriptor probe(
       ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!probe.valid()) {
@@ -194,7 +194,7 @@ int RefreshReceipt(const Invocation& verb, const Words& words, const chain::Trus
     const bool is_free = !FileExists(kept) || (earlier.ok() && earlier.value() == proof.value());
     const Status saved =
         is_free
-            ? storage::ReplaceFile(storage::AbsolutePath(kept), chain::FormatProof(proof.value()))
+            ? config::SaveText(storage::AbsolutePath(kept), chain::FormatProof(proof.value()))
             : Status::Usage(
                   "the new receipt would lack the outcome, and the earlier one can't be kept as " +
                   kept + ", which exists: move that file away");
@@ -434,7 +434,7 @@ int GetWithProof(const Invocation& verb, const Words& words) {
     const std::string file = next_file();
     Status saved = CheckProofPath(file, "proof");
     saved = saved.ok()
-                ? storage::ReplaceFile(storage::AbsolutePath(file), chain::FormatProof(part.proof))
+                ? config::SaveText(storage::AbsolutePath(file), chain::FormatProof(part.proof))
                 : saved;
     if (saved.ok()) {
       files.push_back(file);
