@@ -19,7 +19,12 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
       context->caller = bridge.WhoHasLogin(token);
     }
     if (context->caller == nullptr && !is_open) {
-      return Refuse(GrpcCode::kUnauthenticated, "invalid auth token");
+      return Refuse(
+          GrpcCode::kUnauthenticated,
+          token.empty() && request.path == "/etcdserverpb.Cluster/MemberList"
+              ? "the member list needs credentials, and none were sent. Older releases of etcdctl "
+                "ignore --user for --cluster: list the nodes in --endpoints instead"
+              : "invalid auth token");
     }
   }
   if (request.Header("origin")) {
