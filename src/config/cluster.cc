@@ -18,6 +18,7 @@
 #include "config/clients.h"
 #include "config/host.h"
 #include "config/http_settings.h"
+#include "config/listen.h"
 #include "config/table_reader.h"
 #include "config/toml.h"
 #include "system/file.h"
@@ -331,18 +332,11 @@ class FileReader : private TableReader {
 
   [[nodiscard]] std::string Folder() const { return fs::path(cluster_.path).parent_path(); }
 
-  /// Over a network HTTP needs keys, because else everybody could read and write, and TLS, because else
-  /// tokens could be read on the way.
   Status CheckHttp() {
     for (const NodeAddress& node : cluster_.nodes) {
-      const bool open = node.http_port != 0 || node.etcd_port != 0;
-      if (open && !lenient_ && !IsLoopback(node.host) && !(node.key && node.tls.any())) {
-        return Wrong(lines_[node.id],
-                     "HTTP is served beyond loopback addresses only with keys and a certificate; "
-                     "run `cairn keys init` and write http_cert and http_key (`cairn keys certs` "
-                     "does that), or take " +
-                         std::string(node.http_port != 0 ? "http_port" : "etcd_port") +
-                         " out of node " + std::to_string(node.id));
+      if (const Status status = CheckHttpPorts(cluster_, node, node.host);
+          !lenient_ && !status.ok()) {
+        return Wrong(lines_[node.id], status.message());
       }
     }
     return Status::Ok();

@@ -79,16 +79,15 @@ Status ClusterEditor::Set(const toml::table* table, const std::string& key,
                          " must have a table [cluster], and a table [[node]] for each node and "
                          "[[client]] for each client");
   }
-  std::size_t line = 0;
   if (const toml::node* const old = table->get(key)) {
-    if (old->value_exact<std::string>() == value) {
-      return Status::Ok();
+    if (old->value_exact<std::string>() != value) {
+      replaced_[old->source().begin.line] = {old->source(), TomlString(value)};
     }
-    line = replaced_[old->source().begin.line] = old->source().end.line;
-  } else {
-    for (const auto& [name, other] : *table) {
-      line = std::max<std::size_t>(line, other.source().end.line);
-    }
+    return Status::Ok();
+  }
+  std::size_t line = 0;
+  for (const auto& [name, other] : *table) {
+    line = std::max<std::size_t>(line, other.source().end.line);
   }
   inserted_[line] += TextLine(key, value);
   return Status::Ok();
@@ -99,14 +98,18 @@ Status ClusterEditor::Save() const {
     return Status::Ok();
   }
   std::string text;
-  std::size_t skipped_up_to = 0;
+  toml::source_position resume{};  // The end of the last replaced value.
   text::LineReader reader(bytes_);
   while (const std::optional<text::Line> line = reader.Next()) {
     if (const auto old = replaced_.find(line->number); old != replaced_.end()) {
-      skipped_up_to = old->second;
+      const auto& [region, value] = old->second;
+      text.append(line->text.substr(0, OffsetOfColumn(line->text, region.begin.column)))
+          .append(value);
+      resume = region.end;
     }
-    if (line->number > skipped_up_to) {
-      text.append(line->text).append("\n");
+    if (line->number >= resume.line) {
+      const std::size_t column = line->number == resume.line ? resume.column : 1;
+      text.append(line->text.substr(OffsetOfColumn(line->text, column))).append("\n");
     }
     if (const auto added = inserted_.find(line->number); added != inserted_.end()) {
       text += added->second;

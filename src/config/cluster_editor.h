@@ -27,7 +27,9 @@ class ClusterEditor {
   /// Adds whole tables at the end of the file.
   void Append(const std::string& tables) { appended_ += tables; }
 
-  [[nodiscard]] bool has_changes() const { return !inserted_.empty() || !appended_.empty(); }
+  [[nodiscard]] bool has_changes() const {
+    return !inserted_.empty() || !replaced_.empty() || !appended_.empty();
+  }
   /// Replaces the file in one step. Nothing changes if the result is not a valid cluster file.
   [[nodiscard]] Status Save() const;
 
@@ -38,7 +40,8 @@ class ClusterEditor {
   std::string bytes_;
   toml::table root_;
   std::map<std::size_t, std::string> inserted_;  // New lines, by the line that they follow.
-  std::map<std::size_t, std::size_t> replaced_;  // The first and the last line of each old value.
+  // The position of each old value and its new text, by its first line.
+  std::map<std::size_t, std::pair<toml::source_region, std::string>> replaced_;
   std::string appended_;
 };
 

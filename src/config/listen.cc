@@ -5,6 +5,23 @@
 
 namespace cairn::config {
 
+bool IsUnprotected(const NodeAddress& node, const std::string& host) {
+  return !IsLoopback(host) && !(node.key && node.tls.any());
+}
+
+Status CheckHttpPorts(const Cluster& cluster, const NodeAddress& node, const std::string& host) {
+  const bool has_http = node.http_port != 0;
+  if (!IsUnprotected(node, host) || (!has_http && (node.etcd_port == 0 || cluster.insecure))) {
+    return Status::Ok();
+  }
+  return Status::Usage(
+      "HTTP is served beyond loopback addresses only with keys and a certificate; run `cairn keys "
+      "init` and write http_cert and http_key (`cairn keys certs` does that), or take " +
+      std::string(has_http ? "http_port" : "etcd_port") + " out of node " +
+      std::to_string(node.id) +
+      (has_http ? "" : ", or write insecure = true in [cluster] if the network is trusted"));
+}
+
 Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
   if (listen.empty() || IsLoopback(listen)) {
     return Status::Ok();
@@ -24,16 +41,9 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
                          cluster.path +
                          "`, or write insecure = true in [cluster] if the network is trusted");
   }
-  const NodeAddress& node = *cluster.Find(self);
-  if ((node.http_port != 0 || node.etcd_port != 0) && !(node.key && node.tls.any())) {
-    return Status::Usage(
-        flag +
-        " is not a loopback address, and HTTP is served there only with keys and a "
-        "certificate; run `cairn keys init` and write http_cert and http_key, or remove http_port "
-        "and etcd_port from node " +
-        std::to_string(self));
-  }
-  return Status::Ok();
+  const Status http = CheckHttpPorts(cluster, *cluster.Find(self), listen);
+  return http.ok() ? http
+                   : Status::Usage(flag + " is not a loopback address, and " + http.message());
 }
 
 std::string ListenHost(const Cluster& cluster, NodeId self) {

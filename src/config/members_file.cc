@@ -4,34 +4,16 @@
 #include <filesystem>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "chain/sha256.h"
 #include "config/clients.h"
 #include "config/host.h"
+#include "config/listen.h"
 
 namespace cairn::config {
 namespace {
-
-/// A basic string of TOML.
-std::string TomlString(std::string_view text) {
-  constexpr std::string_view kHexDigits = "0123456789abcdef";
-  std::string quoted = "\"";
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    if (byte < ' ' || byte == 0x7f) {
-      quoted += "\\u00";
-      quoted += kHexDigits[byte >> 4];
-      quoted += kHexDigits[byte & 15];
-      continue;
-    }
-    if (letter == '"' || letter == '\\') {
-      quoted += '\\';
-    }
-    quoted += letter;
-  }
-  return quoted + "\"";
-}
 
 std::string PortLine(const std::string& name, std::uint16_t port) {
   return name + " = " + std::to_string(port) + "\n";
@@ -71,10 +53,11 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
                      TextLine("host", node.host) + PortLine("client_port", node.client_port) +
                      PortLine("peer_port", node.peer_port);
   const bool may_serve = MayServeHttp(node, file);
-  for (const auto& [name, port] :
-       {std::pair("http_port", node.http_port), std::pair("etcd_port", node.etcd_port)}) {
+  for (const auto& [name, port, is_served] :
+       {std::tuple("http_port", node.http_port, may_serve),
+        std::tuple("etcd_port", node.etcd_port, MayServeEtcd(node, file))}) {
     if (port != 0) {
-      text += may_serve ? PortLine(name, port)
+      text += is_served ? PortLine(name, port)
                         : "# " + std::string(name) + " = " + std::to_string(port) +
                               "  # needs a certificate: run `cairn keys certs`\n";
     }
@@ -98,6 +81,25 @@ std::string ClientSection(const Client& client) {
 
 }  // namespace
 
+std::string TomlString(std::string_view text) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::string quoted = "\"";
+  for (const char letter : text) {
+    const auto byte = static_cast<unsigned char>(letter);
+    if (byte < ' ' || byte == 0x7f) {
+      quoted += "\\u00";
+      quoted += kHexDigits[byte >> 4];
+      quoted += kHexDigits[byte & 15];
+      continue;
+    }
+    if (letter == '"' || letter == '\\') {
+      quoted += '\\';
+    }
+    quoted += letter;
+  }
+  return quoted + "\"";
+}
+
 std::string TextLine(const std::string& name, std::string_view text) {
   return name + " = " + TomlString(text) + "\n";
 }
@@ -105,6 +107,14 @@ std::string TextLine(const std::string& name, std::string_view text) {
 bool MayServeHttp(const NodeAddress& node, const Cluster& file) {
   const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
   return !needs_tls || (node.key && (SharedTls(file).any() || node.tls.any()));
+}
+
+bool MayServeEtcd(const NodeAddress& node, const Cluster& file) {
+  return MayServeHttp(node, file) ||
+         (file.insecure && file.nodes.front().tls.client_ca.empty() &&
+          std::ranges::any_of(file.nodes, [](const NodeAddress& other) {
+            return other.etcd_port != 0 && IsUnprotected(other, other.host);
+          }));
 }
 
 std::string FormatNode(const NodeAddress& node, const Cluster& file) {
@@ -207,6 +217,21 @@ std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file) {
     }
   }
   return nodes;
+}
+
+std::string WildcardWarning(const std::vector<Client>& clients) {
+  for (const Client& client : clients) {
+    for (const std::string& prefix : client.caller.prefixes) {
+      if (const std::size_t star = prefix.find('*'); star != std::string::npos) {
+        return "the prefix " + TomlString(prefix) + " of client " + client.caller.name +
+               " matches only keys with a literal *, because prefixes have no wildcards: " +
+               (star == 0
+                    ? "remove `prefixes` to allow all keys"
+                    : TomlString(prefix.substr(0, star)) + " allows all keys that begin with it");
+      }
+    }
+  }
+  return "";
 }
 
 std::string FormatCluster(const Cluster& file, const Members& members,

@@ -31,10 +31,15 @@ namespace cairn::config {
 /// given later. A member whose address neither of them has is left out.
 [[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);
 
+/// Returns the text as a TOML string, in quotes.
+[[nodiscard]] std::string TomlString(std::string_view text);
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TextLine(const std::string& name, std::string_view text);
-/// Returns false if LoadCluster would refuse the node's HTTP ports, for lack of a key or a certificate.
+/// Returns false if LoadCluster would refuse the node's http_port, for lack of a key or a certificate.
 [[nodiscard]] bool MayServeHttp(const NodeAddress& node, const Cluster& file);
+/// Like MayServeHttp for etcd_port, but also true if the file already has an unprotected etcd_port. `insecure`
+/// alone is not enough: a command must not open the first such port for the user.
+[[nodiscard]] bool MayServeEtcd(const NodeAddress& node, const Cluster& file);
 /// Returns the node's [[node]] table for this file. Ports that it may not serve become comments.
 [[nodiscard]] std::string FormatNode(const NodeAddress& node, const Cluster& file);
 
@@ -42,6 +47,9 @@ namespace cairn::config {
 [[nodiscard]] Hash DigestOfClients(const Cluster& file);
 /// Returns one rule for each [[client]] table, and one for `plain_links` if that is set.
 [[nodiscard]] api::AccessRules AccessRulesOf(const Cluster& file);
+
+/// Returns a warning about the first prefix that contains `*`, or an empty string.
+[[nodiscard]] std::string WildcardWarning(const std::vector<Client>& clients);
 
 /// The text of a cluster file that names these members and has the settings and clients of `file`. Programs
 /// that know no table read it, too. `cluster_key` may be empty.

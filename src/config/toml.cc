@@ -30,8 +30,13 @@ std::string_view LineOf(std::string_view bytes, std::size_t number) {
   return bytes.substr(0, bytes.find('\n'));
 }
 
-/// The place of a column in its line, in bytes.
-std::size_t PlaceOf(std::string_view line, std::size_t column) {
+std::string Shown(std::string_view line, std::size_t at) {
+  return text::Excerpt(line, at) + " column " + std::to_string(text::ColumnOf(line, at));
+}
+
+}  // namespace
+
+std::size_t OffsetOfColumn(std::string_view line, std::size_t column) {
   std::size_t at = 0;
   for (; at < line.size(); ++at) {
     const bool begins = (static_cast<unsigned char>(line[at]) & 0xC0) != 0x80;
@@ -42,16 +47,10 @@ std::size_t PlaceOf(std::string_view line, std::size_t column) {
   return at;
 }
 
-std::string Shown(std::string_view line, std::size_t at) {
-  return text::Excerpt(line, at) + " column " + std::to_string(text::ColumnOf(line, at));
-}
-
-}  // namespace
-
 std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column) {
   const Result<std::string> plain = text::PlainText(bytes);
   const std::string_view shown = plain.ok() && line != 0 ? LineOf(plain.value(), line) : "";
-  return shown.empty() ? "" : Shown(shown, PlaceOf(shown, column));
+  return shown.empty() ? "" : Shown(shown, OffsetOfColumn(shown, column));
 }
 
 // toml++ asks whether a character is space outside of strings and comments, after a backslash, and at
@@ -80,7 +79,7 @@ Result<toml::table> ParseToml(const std::string& bytes, const std::string& path)
     const toml::source_position where = error.source().begin;
     const std::string_view line = LineOf(text, where.line);
     const std::size_t at = in_ascii ? std::min<std::size_t>(where.column - 1, line.size())
-                                    : PlaceOf(line, where.column);
+                                    : OffsetOfColumn(line, where.column);
     std::string why = text::Lookalike(line.substr(at));
     if (why.empty()) {
       why = text::Printable(error.description());

@@ -2,6 +2,7 @@
 // toml++, guarded against two claims about its input that are wrong.
 
 #include <string>
+#include <string_view>
 
 #include "common/status.h"
 
@@ -16,6 +17,9 @@ namespace cairn::config {
 /// Use this and not toml::parse,
 /// whose behaviour is undefined when it asks of some letters beyond ASCII whether they are space.
 [[nodiscard]] Result<toml::table> ParseToml(const std::string& bytes, const std::string& path);
+
+/// Returns the byte offset of a column in its line. toml++ counts columns in characters, from 1.
+[[nodiscard]] std::size_t OffsetOfColumn(std::string_view line, std::size_t column);
 
 /// For the end of a message: this line of the file, with a mark at the column. Empty for line 0.
 [[nodiscard]] std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column);

@@ -257,6 +257,9 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
   if (!left.empty()) {
     more += "; restart this node to apply the change to " + text::JoinWords(left);
   }
+  if (const std::string warning = config::WildcardWarning(cluster.clients); !warning.empty()) {
+    more += "; warning: " + warning;
+  }
   if (TakeNodes(cluster)) {
     more += "; updated the addresses of the other nodes";
   }

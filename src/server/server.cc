@@ -347,6 +347,12 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
       LinksText(cluster),
       cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
   spdlog::info(node::ConnectionsText(node, net::FileLimit()));
+  if (node.etcd_port != 0 && config::IsUnprotected(node, host)) {
+    spdlog::warn("serves etcd's API on {} without {} (insecure in the cluster file)",
+                 at(address, node.etcd_port),
+                 node.key ? "TLS: anybody on the network can read passwords and data"
+                          : "keys: anybody who reaches that port can read and change everything");
+  }
   if (config::IsLoopback(address) && !config::IsLoopback(host)) {
     spdlog::warn(
         "{} is the loopback address {} on this machine, so no other machine reaches this node: "
@@ -419,6 +425,9 @@ int RunServer(const ServerCommand& command) {
   }
   SayWhereItListens(cluster.value(), command.id);
   WarnOfWriters(cluster.value());
+  if (const std::string warning = config::WildcardWarning(cluster->clients); !warning.empty()) {
+    spdlog::warn(warning);
+  }
   node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
   Serve(node->get(), command.id, signals, &manager);
   if (const auto& why = node.value()->must_restart()) {

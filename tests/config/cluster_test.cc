@@ -197,19 +197,17 @@ TEST_F(ClusterTest, ListensOnLoopbackOnlyUnlessTheFileSaysInsecure) {
   }
 }
 
-TEST_F(ClusterTest, ServesHttpAndClientsOfEtcdOnLoopbackOnly) {
+TEST_F(ClusterTest, InsecureCoversTheEtcdPortButNotTheHttpPort) {
   const auto with = [](const std::string& host, const std::string& port) {
     return "[cluster]\nname = \"x\"\ninsecure = true\n[[node]]\nid = 1\nhost = \"" + host +
            "\"\nclient_port = 1\npeer_port = 2\n" + port + " = 3\n";
   };
-  for (const std::string port : {"http_port", "etcd_port"}) {
-    EXPECT_TRUE(Load(with("127.0.0.1", port)).ok());
-    EXPECT_EQ(ErrorOf(with("10.0.0.1", port)),
-              ":4: HTTP is served beyond loopback addresses only with keys and a certificate; run "
-              "`cairn keys init` and write http_cert and http_key (`cairn keys certs` does that), "
-              "or take " +
-                  port + " out of node 1");
-  }
+  EXPECT_TRUE(Load(with("127.0.0.1", "http_port")).ok());
+  EXPECT_TRUE(Load(with("10.0.0.1", "etcd_port")).ok());
+  EXPECT_EQ(ErrorOf(with("10.0.0.1", "http_port")),
+            ":4: HTTP is served beyond loopback addresses only with keys and a certificate; run "
+            "`cairn keys init` and write http_cert and http_key (`cairn keys certs` does that), "
+            "or take http_port out of node 1");
 }
 
 TEST_F(ClusterTest, RefusesAHostThatNobodyCanReach) {

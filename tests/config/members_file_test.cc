@@ -80,5 +80,16 @@ TEST_F(MembersFileTest, TheFileAddsWhatTheTableLacks) {
   EXPECT_EQ(nodes[1].key, file_.nodes[1].key);
 }
 
+TEST(MayServeEtcdTest, ANewNodeGetsAPlainPortOnlyIfAnotherNodeHasOne) {
+  Cluster file;
+  file.insecure = true;
+  file.nodes = {{.id = 1, .host = "127.0.0.1", .etcd_port = 2379}};
+  const NodeAddress added{.id = 2, .host = "db2", .http_port = 8001, .etcd_port = 2379};
+  EXPECT_NE(FormatNode(added, file).find("\n# etcd_port"), std::string::npos);
+  file.nodes[0].host = "db1";
+  EXPECT_NE(FormatNode(added, file).find("\netcd_port"), std::string::npos);
+  EXPECT_NE(FormatNode(added, file).find("\n# http_port"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace cairn::config

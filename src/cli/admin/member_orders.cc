@@ -95,7 +95,10 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
     *entry = planned.value();
     order.address = config::MemberOf(planned->node).address;
     if (!config::MayServeHttp(planned->node, client->cluster())) {
-      order.address.http_port = order.address.etcd_port = 0;
+      order.address.http_port = 0;
+    }
+    if (!config::MayServeEtcd(planned->node, client->cluster())) {
+      order.address.etcd_port = 0;
     }
     return order;
   }
