@@ -35,6 +35,9 @@ TEST(SummaryTest, NamesTheClusterVersionAndTheNextStep) {
   second.speaks = kFirstVersion;
   EXPECT_EQ(Summarize(reports).version_words, "cluster version 2");
   EXPECT_TRUE(Summarize(reports).warnings.at(0).starts_with("TOO OLD: the program of node 2"));
+  first.version = kFourthVersion;
+  first.speaks = second.speaks = kFifthVersion;
+  EXPECT_EQ(Summarize(reports).version_words, "cluster version 4");
 }
 
 TEST(SummaryTest, SaysThatNoNodeAnswers) {

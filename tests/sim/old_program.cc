@@ -87,7 +87,7 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
   if (speaks < kThirdVersion) {
     DropFieldsOfPruning(message);
   }
-  if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
+  if (auto* beat = std::get_if<paxos::Heartbeat>(message); beat && speaks < kFourthVersion) {
     beat->kept = beat->wall = 0;
     beat->signs_statements = false;
   }

@@ -1,5 +1,5 @@
 #pragma once
-// The last programs of cluster versions 1 to 3, as their peers see them. Their replica is today's, which
+// The last programs of cluster versions 1 to 4, as their peers see them. Their replica is today's, which
 // speaks that version. These functions do what their codecs did; they do not ask the product what is new.
 
 #include "common/block.h"

@@ -120,7 +120,7 @@ bool Prover::AcceptsSignaturesOfTheHead(chain::Proof proof) const {
 std::optional<std::string> Prover::ProvesEntries() {
   World& world = *world_;
   const auto is_ready = [&](NodeId id) {
-    return world.Up(id) && world.speaks(id) == kNewestVersion;
+    return world.Up(id) && world.speaks(id) >= kFourthVersion;
   };
   if (!std::ranges::all_of(world.ids(), is_ready)) {
     return std::nullopt;

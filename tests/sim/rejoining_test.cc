@@ -71,10 +71,11 @@ TEST(RejoiningTest, OnceAVoteIsReportedTheClusterCanLoseTheNextDisks) {
 }
 
 TEST(RejoiningTest, AnUpgradeRightAfterTheLastRestartIsNotRefusedAsTooOld) {
-  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options = SeededOptions(3, seed);
     options.old_programs = 0b1110;
+    options.old_version = seed <= 4 ? kFirstVersion : kFourthVersion;
     Scenario s(options);
     ASSERT_TRUE(s.Form());
     const NodeId leader = s.world.Leader();

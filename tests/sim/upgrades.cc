@@ -101,9 +101,10 @@ void TryUpgrade(World* world, std::uint64_t dice) {
   if (dead != 0) {
     world->KillFor(dead, random.Between(kSecond, 2 * kSecond));
   }
-  const ClusterVersion version = random.Chance(0.65)  ? kNewestVersion
-                                 : random.Chance(0.6) ? kSecondVersion
-                                                      : kThirdVersion;
+  const ClusterVersion version =
+      random.Chance(0.65)
+          ? kNewestVersion
+          : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
   if (random.Chance(0.6)) {
     for (const NodeId id : world->ids()) {
       if (id != dead) {

@@ -113,7 +113,7 @@ std::optional<std::pair<bool, bool>> WritingBranches(const api::CallBody& body) 
 }
 
 std::optional<api::ReplyBody> InOlderTerms(const ReturnAddress& to, const api::ReplyBody& body) {
-  if (to.speaks >= kNewestVersion) {
+  if (to.speaks >= kFourthVersion) {  // Version 5 adds no kind of request.
     return std::nullopt;
   }
   if (const auto* const blocks = std::get_if<api::ChainPart>(&body)) {

@@ -68,7 +68,8 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
 
 /// Whether a client that speaks that cluster version can check the receipt.
 Status CheckReadable(const Request& request, const api::ReceiptCall& call, ClusterVersion speaks) {
-  if (VersionNeeded(request) <= speaks) {
+  // Version 5 adds no kind of request.
+  if (std::min(VersionNeeded(request), kFourthVersion) <= speaks) {
     return Status::Ok();
   }
   if (request.value.size() <= kMaxValueBytesAtFirst) {

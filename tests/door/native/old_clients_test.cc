@@ -36,6 +36,11 @@ TEST(OldClientsTest, TheRecordsOfPruningAreHiddenBelowVersionThree) {
   EXPECT_EQ(block->requests.at(1).op, Op::kSkip);
 }
 
+TEST(OldClientsTest, AClientOfVersionFourSeesTheUpgradeToVersionFive) {
+  const api::ChainPart part{.blocks = {chain::Seal(2, {}, 0, {VersionRequest(kFifthVersion)})}};
+  EXPECT_FALSE(InOlderTerms({.speaks = kFourthVersion}, part));
+}
+
 class FirstVersionClientTest : public ::testing::Test {
  protected:
   [[nodiscard]] api::Answer AnswerTo(const api::ReplyBody& body) const {
