@@ -12,8 +12,6 @@ namespace {
 
 /// Half of what a double holds exactly: the other half is left for writes. The clock reaches it in 2112.
 constexpr Micros kLatestSkip = Micros{1} << 52;
-/// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
-constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
 
 }  // namespace
 
@@ -60,6 +58,14 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (Status skip = CheckSkip(wall, closing.skipped); !skip.ok()) {
     return skip;
   }
+  if (closing.bumped >= kEarliestClock) {
+    return Status::Usage("--bump-revision would give revision " + std::to_string(*closing.bumped) +
+                         ", which is as long as one from the clock. Leave the option out.");
+  }
+  // The term then comes from this block, which pruning keeps only if it names signers.
+  if (closing.bumped && closing.signers.last == 0) {
+    return Status::Usage("--bump-revision needs a chain with a cluster key. Leave the option out.");
+  }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
   const auto place = [](const Member& member) { return std::pair(member.id, member.role); };
@@ -81,7 +87,7 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (closing.prune) {
     requests.push_back(*closing.prune);
   }
-  requests.push_back(SkipRequest(wall, closing.doubted));
+  requests.push_back(SkipRequest(closing.bumped.value_or(wall), closing.doubted));
   return Seal(last.slot() + 1, last.hash, std::max(wall, last.header.time + 1),
               std::move(requests));
 }

@@ -26,6 +26,9 @@
 
 namespace cairn::chain {
 
+/// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
+inline constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
+
 /// Usage if the time of day `wall` can't give new revisions: it is not above `skipped`, the target of an
 /// earlier skip, or it is too large for JSON.
 [[nodiscard]] Status CheckSkip(Micros wall, Revision skipped);
@@ -48,8 +51,10 @@ struct Closing {
   Slot doubted = 0;   ///< See SkipRequest.
   std::optional<Request> prune = std::nullopt;
   Revision skipped = 0;  ///< The target of the last skip in the old chain, or 0.
+  /// The new revision, in place of the time of day. It must be below kEarliestClock.
+  std::optional<Revision> bumped = std::nullopt;
 };
-/// The block above `last`. Errors: those of CheckClock and CheckSkip.
+/// The block above `last`. Errors: those of CheckClock and CheckSkip; kUsage if `bumped` can't be used.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
 
 /// The revision to which a closing block skips; empty for any other block.

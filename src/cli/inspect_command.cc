@@ -18,7 +18,6 @@ namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kInspectedRequests = 3;
-constexpr std::size_t kInspectedBytes = 300;
 
 struct InspectOptions {
   std::string directory;
@@ -37,17 +36,6 @@ std::string DiskHeading(const offline::DiskSummary& disk) {
          (disk.head ? fmt::format("promised ballot {}    accepted ballot {}\n",
                                   name(disk.head->promised), name(disk.head->accepted))
                     : "no ballot and no block can be read\n");
-}
-
-/// Returns the request as `cairn chain` prints it, without sessions, incarnations and signing keys.
-std::string BriefRequest(const Request& request) {
-  const std::string text = RequestText(request, "");
-  const bool is_long_record = request.op == Op::kForm || NamesSigners(request);
-  const std::string brief =
-      text.substr(0, is_long_record ? text.find(':') : text.rfind("  (client "));
-  return brief.size() <= kInspectedBytes
-             ? brief
-             : brief.substr(0, brief.rfind(' ', kInspectedBytes)) + " …";
 }
 
 std::string SlotLines(Slot slot, const BlockPtr& block, const replica::LedgerHead& head) {

@@ -103,7 +103,7 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
   server
       ->add_option("--cluster-version", command->forms,
                    "Form a new cluster with at most this version, so that older programs can "
-                   "still run it; no effect on an existing cluster (default: the newest)")
+                   "still run it; no effect on an existing cluster (default: 4)")
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");
@@ -167,6 +167,7 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
                    "Discard all blocks above this slot, if one of them is lost on every node")
       ->check(CLI::Range(cairn::Slot{1}, std::numeric_limits<cairn::Slot>::max()))
       ->type_name("SLOT");
+  cairn::cli::AddBumpRevision(recover, &command->bump);
   recover->add_flag("--json", command->json, "Print JSON");
   recover->callback([=] {
     *exit_code = Said(cairn::offline::RunRecover(*command, std::cin, std::cout, std::cerr));

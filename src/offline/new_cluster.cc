@@ -70,6 +70,9 @@ class ChainCopy {
     chain::Closing plan = PlanClosing();
     const std::vector<kv::Skip>& skips = machine().skips().all();
     plan.skipped = std::max(skipped_, skips.empty() ? 0 : skips.back().to);
+    if (options_.bump) {
+      plan.bumped = std::max(machine().revision(), plan.skipped) + dropped_writes_ + *options_.bump;
+    }
     made_.chain_ahead = read_->header.time - std::min(read_->header.time, wall);
     const Result<BlockPtr> closing = chain::SealClosing(*kept_, plan, wall);
     if (!closing.ok()) {
@@ -126,6 +129,7 @@ class ChainCopy {
       kept_ = read_ = block;
     }
     made_.base = kept_->slot();
+    NoteWrites(kept_);
     return CheckPointIsKept();
   }
 
@@ -175,6 +179,9 @@ class ChainCopy {
         }
         directories_->Append(piece.value(), [&] { Apply(piece.value()); });
       }
+      for (const BlockPtr& block : piece.value()) {
+        NoteWrites(block);
+      }
       read_ = piece->back();
       options_.progress(read_->slot(), bytes);
       piece = ahead.get();
@@ -197,6 +204,21 @@ class ChainCopy {
       kept_ = *block;
       machine().Apply(*kept_);
       NoteSigners(*kept_);
+    }
+  }
+
+  /// Requires: the block was applied if it is kept.
+  void NoteWrites(const BlockPtr& block) {
+    for (std::size_t index = 0; index < block->requests.size(); ++index) {
+      const Op op = block->requests[index].op;
+      if (op != Op::kPut && op != Op::kDel && op != Op::kTxn && op != Op::kRevoke) {
+        continue;
+      }
+      if (block->slot() <= kept_->slot()) {
+        made_.last_kept = {block, index};
+      } else if (++dropped_writes_ == 1) {
+        made_.first_dropped = {block, index};
+      }
     }
   }
 
@@ -259,6 +281,7 @@ class ChainCopy {
   BlockPtr read_;
   Revision revision_before_ = 0;  // before kept_; 0: no restore can end there
   Revision skipped_ = 0;          // the last skip that was read, also behind the point
+  Revision dropped_writes_ = 0;   // Each of them has used one revision at most.
   SignerList signers_;            // by the blocks that NoteList has seen
   NewCluster made_;
 };

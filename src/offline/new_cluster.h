@@ -40,6 +40,14 @@ struct RebuildOptions {
   std::function<void(Slot slot, std::uintmax_t bytes)> progress = {};
   /// The same before that, while a base is copied and loaded.
   OldChain::Progress base_progress = [](std::uint64_t, std::uint64_t) {};
+  /// If set, revisions continue this far above all those of the old chain, and not from the time of day.
+  std::optional<Revision> bump = {};
+};
+
+/// A request that can change keys. `block` is null if there is no such request.
+struct WriteInBlock {
+  BlockPtr block = nullptr;
+  std::size_t index = 0;
 };
 
 struct NewDirectory {
@@ -63,6 +71,8 @@ struct NewCluster {
   std::string cluster_key = {};  ///< Empty: the chain names no signers yet.
   /// The blocks that verifiers must accept (chain/recovery.h). With a cluster key, the last one is `decision`.
   std::vector<std::pair<Slot, Hash>> recoveries = {};
+  WriteInBlock last_kept = {};  ///< Writes below the base are unknown.
+  WriteInBlock first_dropped = {};
 };
 
 /// Makes `out`/node1 … for all nodes of the new cluster, or nothing: it writes them to `out`.partial,

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "chain/closing.h"
 #include "chain/recovery.h"
 #include "common/roster.h"
 #include "text/text.h"
@@ -82,11 +83,13 @@ std::string ConsequencesText(const NewCluster& made) {
       "\n"
       "What clients must know:\n"
       "- Writes after slot {0} (revision {1}) are lost. Leases restart with their full time.\n"
-      "- Revisions continue from {2}, so none is issued twice. A read or a watch\n"
+      "- Revisions continue from {2}, {4}. A read or a watch\n"
       "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
       "- Restart programs that use the client library of release 0.2: a write that they\n"
       "  have queued for a lost node could be applied twice.\n",
-      tip, made.revision, made.new_revision, made.version);
+      tip, made.revision, made.new_revision, made.version,
+      made.new_revision < chain::kEarliestClock ? "which must be above all lost ones"
+                                                : "so none is issued twice");
   if (made.recoveries.empty()) {
     return text;
   }

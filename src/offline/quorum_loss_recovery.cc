@@ -312,8 +312,8 @@ int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& ou
       err << fmt::format("{}% of the checkpoint is copied\n", 100 * done / all) << std::flush;
     }
   };
-  const Result<NewCluster> made =
-      Rebuild(&old, {place, nodes.value(), {}, system::WallNow, progress, base_progress});
+  const Result<NewCluster> made = Rebuild(
+      &old, {place, nodes.value(), {}, system::WallNow, progress, base_progress, command.bump});
   if (!made.ok()) {
     return Refuse(command, made.status(), out, err);
   }

@@ -21,6 +21,7 @@ struct RecoverCommand {
   std::optional<Slot> up_to = {};  ///< The blocks above it are given up.
   /// The cluster file with the nodes of the new cluster; empty: it has the chain's members.
   std::string config = {};
+  std::optional<Revision> bump = {};  ///< See RebuildOptions.
 };
 
 /// Prints the result to `out` and everything else to `err`. Returns the exit code: 2 if the name

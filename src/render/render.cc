@@ -180,6 +180,16 @@ std::string RequestText(const Request& request, const std::string& author) {
          (row != nullptr && row->has_value ? " = " + text::Quote(request.value) : "") + who;
 }
 
+std::string BriefRequest(const Request& request) {
+  constexpr std::size_t kBriefBytes = 300;
+  const std::string text = RequestText(request, "");
+  const bool is_long_record = request.op == Op::kForm || NamesSigners(request);
+  const std::string brief =
+      text.substr(0, is_long_record ? text.find(':') : text.rfind("  (client "));
+  return brief.size() <= kBriefBytes ? brief
+                                     : brief.substr(0, brief.rfind(' ', kBriefBytes)) + " …";
+}
+
 std::string BlockText(const Block& block, const config::Cluster& cluster) {
   std::string text = "block " + std::to_string(block.slot()) + "\n";
   text += "  hash      " + block.hash.Hex() + "\n";

@@ -17,6 +17,8 @@ namespace cairn::cli {
 
 /// What a request does and who sent it, without a newline. `author`: empty if there is none.
 [[nodiscard]] std::string RequestText(const Request& request, const std::string& author);
+/// Returns the request as `cairn chain` prints it, without sessions, incarnations and signing keys.
+[[nodiscard]] std::string BriefRequest(const Request& request);
 /// Several lines, with a newline at the end: slot, hash, previous hash, nonce, time, operations.
 [[nodiscard]] std::string BlockText(const Block& block, const config::Cluster& cluster);
 /// As json::BlockJson.

@@ -89,6 +89,18 @@ TEST(Closing, RefusesAClockThatCouldRepeatRevisionsOrExceedJson) {
   }
 }
 
+TEST(Closing, ABumpedRevisionMustBeShortAndNeedsSigners) {
+  Closing closing = OfTheSameNodes(2);
+  const auto seal = [&closing] { return SealClosing(*LastKept(), closing, kLastKept + 5); };
+  closing.bumped = kEarliestClock;
+  EXPECT_EQ(seal().status().code(), Code::kUsage);
+  closing.bumped = 1000;
+  EXPECT_EQ(SkipIn(*seal().value()), 1000U);
+  EXPECT_EQ(seal().value()->header.time, kLastKept + 5);
+  closing.signers = {};
+  EXPECT_EQ(seal().status().code(), Code::kUsage);
+}
+
 constexpr Micros kOneYear = Micros{365} * 86'400 * kSecond;
 
 TEST(Closing, AChainInTheFutureIsClosedWithRevisionsFromTheClock) {

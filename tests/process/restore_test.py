@@ -9,6 +9,7 @@ import subprocess
 import small_disk
 from case import ProcessTest
 from cluster import clean_environment, run_cairn, wait_until
+from etcd_port import EtcdPort, b64
 
 
 class _RestoreCase(ProcessTest):
@@ -174,6 +175,85 @@ class Restore(_RestoreCase):
         self.assertEqual(cluster.get("new"), b"1")
         done = run_cairn("head", "--accept-recovery", again["accept_recovery"], environment=user)
         self.assertEqual(done.code, 0, done)
+
+
+class RestoreOptions(ProcessTest):
+    def setUp(self):
+        self.cluster = self.make_cluster(1, etcd=True)
+        self.cluster.server_words = ("--cluster-version", "4")
+        self.cluster.form()
+        self.good, self.bad = (self.cluster.put("k", value) for value in ("good", "bad"))
+        self.backup, self.out = self.cluster.directory / "backup", self.cluster.directory / "out"
+        self.ok("backup", self.backup)
+        self.recover = ("recover", self.cluster[1].data, "--cluster-name", self.cluster.name)
+
+    ok = _RestoreCase.ok
+
+    def rebuild(self, *words, **options):
+        self.cluster.kill()
+        done = self.ok(*words, "--out", self.out, **options)
+        shutil.rmtree(self.cluster[1].data)
+        self.cluster.take_directories(self.out)
+        self.cluster.start()
+        self.cluster.leader()
+        return done
+
+    def term(self):
+        reply = EtcdPort(self.cluster, 1).call("kv/range", {"key": b64("k")})
+        return int(reply["header"]["raft_term"])
+
+    def test_the_report_names_the_last_kept_and_the_first_dropped_write(self):
+        good, bad = self.good["slot"], self.bad["slot"]
+        text = self.rebuild("restore", self.backup, "--at", str(bad)).text
+        self.assertIn(f'last write kept, in slot {bad}: put "k" = "bad"\n', text)
+        self.assertNotIn("first write dropped", text)
+        earlier = ("restore", self.backup, "--at-revision", str(self.good["revision"]))
+        self.assertIn(f'last write kept, in slot {good}: put "k" = "good"\n'
+                      f'first write dropped, in slot {bad}: put "k" = "bad"\n',
+                      self.rebuild(*earlier).text)
+        made = self.rebuild(*earlier, "--json").json
+        self.assertEqual((made["last_kept_write"], made["first_dropped_write"]), (good, bad))
+
+    def test_bumped_revisions_stay_short_and_the_term_never_falls(self):
+        cluster, bump = self.cluster, ("--bump-revision", "1000")
+        self.rebuild("restore", self.backup)
+        terms, revision = [self.term()], self.bad["revision"]
+        cluster.kill()
+        refused = cluster.cairn(*self.recover, *bump, "--out", self.out)
+        self.assertEqual((refused.code, "Leave the option out" in refused.err), (2, True), refused)
+        for words in (("restore", self.backup, "--at", str(self.good["slot"])), self.recover):
+            self.rebuild(*words, *bump)
+            terms.append(self.term())
+            lost = cluster.cairn("get", "k", "--at", str(revision + 999), "--json")
+            self.assertEqual(lost.json["error"], "compacted", lost)
+            revision += 1001
+            self.assertEqual(cluster.put("k", "new")["revision"], revision)
+        self.ok("prune", "--yes")
+        cluster.kill()
+        cluster.start()
+        cluster.leader()
+        terms.append(self.term())
+        self.assertEqual(terms, sorted(set(terms)))
+
+    def test_new_directories_stay_at_version_4_until_the_upgrade(self):
+        export = self.ok("export").out
+        for words in (("restore", self.backup), self.recover, ("import", "-")):
+            self.rebuild(*words, stdin=export)
+            self.assertEqual(self.cluster.status()["cluster_version"], 4)
+        self.ok("upgrade")
+        self.rebuild(*self.recover)
+        self.assertEqual(self.cluster.status()["cluster_version"], 5)
+
+    def test_restored_blocks_bypass_the_log_of_rocksdb(self):
+        value = b"x" * 100_000
+        self.ok("put", "large", "-", stdin=value)
+        for _ in range(2):
+            self.ok("restore", "-", "--out", self.out, stdin=self.ok("backup", "-").out)
+            logs = b"".join(log.read_bytes() for log in self.out.glob("node1/ledger/*.log"))
+            self.assertTrue(logs and value[:1000] not in logs)
+            self.ok("verify", self.out / "node1")
+            shutil.rmtree(self.out)
+            self.ok("upgrade")
 
 
 class RestoreEras(_RestoreCase):

@@ -17,6 +17,7 @@
 #include "offline/backup_chain.h"
 #include "offline/new_cluster.h"
 #include "offline/new_cluster_words.h"
+#include "render/render.h"
 #include "system/clock.h"
 #include "system/progress.h"
 #include "text/text.h"
@@ -31,6 +32,7 @@ struct RestoreWords {
   std::string out;
   offline::RestorePoint point;
   std::optional<std::string> time;
+  std::optional<Revision> bump;
   TrustWords trust;
   bool is_unsigned = false;
   bool json = false;
@@ -85,7 +87,7 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   };
   Result<offline::NewCluster> made =
       offline::Rebuild(&old, {words.out, config::TableEntriesOf(cluster.value()), point.value(),
-                              system::WallNow, progress, base_progress});
+                              system::WallNow, progress, base_progress, words.bump});
   if (!made.ok()) {
     return made.status();
   }
@@ -98,7 +100,17 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
                   unsigned_from};
 }
 
-std::string RestoredText(const Restored& restored) {
+std::string WriteLine(const char* label, const offline::WriteInBlock& write) {
+  return write.block == nullptr ? ""
+                                : fmt::format("{}, in slot {}: {}\n", label, write.block->slot(),
+                                              BriefRequest(write.block->requests[write.index]));
+}
+
+text::Json SlotOfWrite(const offline::WriteInBlock& write) {
+  return write.block == nullptr ? text::Json() : text::Json(write.block->slot());
+}
+
+std::string RestoredText(const Restored& restored, bool has_point) {
   const offline::NewCluster& made = restored.made;
   const Slot tip = made.decision->slot() - 1;
   std::string text =
@@ -113,6 +125,10 @@ std::string RestoredText(const Restored& restored) {
   }
   if (made.last_read > tip) {
     text += fmt::format("slots {} to {} of the backup are left out\n", tip + 1, made.last_read);
+  }
+  if (has_point) {
+    text += WriteLine("last write kept", made.last_kept) +
+            WriteLine("first write dropped", made.first_dropped);
   }
   if (restored.ends_early) {
     text +=
@@ -140,15 +156,27 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
     json["ends_early"] = restored->ends_early;
     json["unsigned_from"] =
         restored->unsigned_from ? text::Json(*restored->unsigned_from) : text::Json();
+    json["last_kept_write"] = SlotOfWrite(restored->made.last_kept);
+    json["first_dropped_write"] = SlotOfWrite(restored->made.first_dropped);
     json.update(offline::NewClusterJson(restored->made));
     *streams.out << text::Dump(json) << "\n";
   } else {
-    *streams.out << RestoredText(restored.value());
+    *streams.out << RestoredText(restored.value(),
+                                 words.point.slot || words.point.revision || words.time);
   }
   return Written(streams, Code::kOk);
 }
 
 }  // namespace
+
+void AddBumpRevision(CLI::App* command, std::optional<Revision>* bump) {
+  command
+      ->add_option("--bump-revision", *bump,
+                   "add N to the old revision instead of using the clock; N must exceed the number "
+                   "of lost writes")
+      ->type_name("N")
+      ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""));
+}
 
 void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<RestoreWords>();
@@ -163,18 +191,20 @@ void AddRestore(CLI::App* app, int* exit_code, const Streams& streams) {
       ->check(NotEmpty("name a new or empty directory"))
       ->required();
   const CLI::Validator number = CLI::Range(Slot{1}, Slot{1} << 56).description("");
-  CLI::Option* slot = verb->add_option("--at", words->point.slot, "restore up to this slot")
-                          ->type_name("SLOT")
-                          ->check(number);
-  CLI::Option* revision =
-      verb->add_option("--at-revision", words->point.revision, "restore up to this revision")
-          ->type_name("REVISION")
-          ->check(number)
-          ->excludes(slot);
+  CLI::Option* slot =
+      verb->add_option("--at", words->point.slot, "restore up to and including this slot")
+          ->type_name("SLOT")
+          ->check(number);
+  CLI::Option* revision = verb->add_option("--at-revision", words->point.revision,
+                                           "restore up to and including this revision")
+                              ->type_name("REVISION")
+                              ->check(number)
+                              ->excludes(slot);
   verb->add_option("--at-time", words->time,
                    "restore up to this time, such as 2026-05-01T12:00:00Z")
       ->type_name("TIMESTAMP")
       ->excludes(slot, revision);
+  AddBumpRevision(verb, &words->bump);
   AddTrust(verb, &words->trust);
   AddUnsigned(verb, &words->is_unsigned);
   verb->add_flag("--json", words->json, "print one JSON object");

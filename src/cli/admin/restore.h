@@ -3,11 +3,15 @@
 // (offline/new_cluster.h). It needs no running node, and changes nothing that exists.
 
 #include <CLI/CLI.hpp>
+#include <optional>
 
 #include "cli/streams.h"
+#include "common/types.h"
 
 namespace cairn::cli {
 
 void AddRestore(CLI::App* app, int* exit_code, const Streams& streams);
+/// Adds the option --bump-revision, which `restore` and `recover` share.
+void AddBumpRevision(CLI::App* command, std::optional<Revision>* bump);
 
 }  // namespace cairn::cli

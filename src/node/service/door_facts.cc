@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "chain/closing.h"
 #include "common/retention.h"
 
 namespace cairn::node {
@@ -41,9 +42,22 @@ void DoorFacts::ReadImportTime() {
   }
 }
 
+void DoorFacts::ReadBumpTime() {
+  const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
+  if (skips.empty() || skips.back().to >= chain::kEarliestClock ||
+      skips.back().slot == bump_slot_) {
+    return;
+  }
+  if (const Result<BlockPtr> closing = durable_->ledger->Read(skips.back().slot); closing.ok()) {
+    bump_slot_ = skips.back().slot;
+    bump_time_ = closing.value()->header.time;
+  }
+}
+
 Micros DoorFacts::StartOfEra() const {
   const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
-  return std::max<Micros>(import_time_.value_or(0), skips.empty() ? 0 : skips.back().to);
+  return std::max<Micros>(
+      {import_time_.value_or(0), bump_time_, skips.empty() ? 0 : skips.back().to});
 }
 
 bool DoorFacts::Update(bool leaving, Micros now) {
@@ -52,6 +66,7 @@ bool DoorFacts::Update(bool leaving, Micros now) {
     next_poll_ = now + kLeaderPollInterval;
     TrackLeader(replica_->Report(), now, &facts_);
     ReadImportTime();
+    ReadBumpTime();
   }
   const kv::StateMachine& machine = *durable_->machine;
   const Member* const own = machine.members().Find(durable_->directory.identity().node);
