@@ -177,9 +177,14 @@ set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BI
 add_library(cairn-slow-clock SHARED process/slow_clock.cc)
 set_target_properties(cairn-slow-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# A library that is preloaded into nodes to hold their flushes: process/backpressure_test.py.
+add_library(cairn-hold-tables SHARED process/hold_tables.cc)
+set_target_properties(cairn-hold-tables PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 # The tools and libraries that process tests use.
 add_custom_target(process_test_tools)
-add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse cairn-slow-clock)
+add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse cairn-slow-clock
+                 cairn-hold-tables)
 
 # What the tests with the label `quick` need besides cairn, and what all tests need.
 add_custom_target(quick_tests)

@@ -147,15 +147,13 @@ std::vector<Outcome> StateMachine::Apply(const Block& block) {
 }
 
 std::optional<std::vector<Outcome>> StateMachine::Apply(const BlockPtr& block, KeyBudget* budget) {
-  const bool goes_on = paused();
-  if (goes_on) {
+  if (paused()) {
     CAIRN_CHECK(block->hash == paused_->hash, "the block that has paused goes on");
   } else {
     BeginBlock(*block);
     paused_ = block;
   }
-  // A long block fills the table's memory, whose former content may still be on its way to the disk.
-  if (!ApplyRequests(*paused_, budget) || (goes_on && budget->IsLimited() && table_->MayWait())) {
+  if (!ApplyRequests(*paused_, budget)) {
     return std::nullopt;
   }
   return EndBlock(*std::exchange(paused_, nullptr));

@@ -98,12 +98,14 @@ class StateMachine {
   /// Applies the block at applied() + 1 and returns an outcome for each of its requests. Requires:
   /// its parent is the block at applied(). Calls the table's EndBlock once, at the end.
   std::vector<Outcome> Apply(const Block& block);
-  /// The same, but it returns nothing if it has paused, because the budget is spent or the table is
-  /// busy. The next call, with the same block, goes on.
+  /// The same, but it returns nothing if it has paused, because the budget is spent.
+  /// The next call, with the same block, goes on.
   std::optional<std::vector<Outcome>> Apply(const BlockPtr& block, KeyBudget* budget);
   /// Whether the block after applied() is half applied. Then the store must not be read, and the leases
   /// and sessions are those after some of its requests.
   [[nodiscard]] bool paused() const { return paused_ != nullptr; }
+  /// Whether applying the next block may wait for the disk.
+  [[nodiscard]] bool MayWait() const { return table_->MayWait(); }
 
   /// For an import, between two blocks: the caller has put the rows of a store with this revision into the
   /// table. No replay repeats that, so the next block must become the base of all nodes.

@@ -67,7 +67,7 @@ class Table : public TableView {
   virtual void BeginBlock() {}
   /// A block's changes are complete. After a crash the table is as it was at one such point.
   virtual void EndBlock() = 0;
-  /// Whether EndBlock may have to wait for the disk.
+  /// Whether the next EndBlock may wait for the disk. Only EndBlock can make this true.
   [[nodiscard]] virtual bool MayWait() const { return false; }
   /// The bytes that Get and GetLatest have read from files so far. A small record may continue a large one.
   /// The figure differs between nodes: it may limit a read, never a change (R11).

@@ -146,7 +146,8 @@ int Node::WaitMs() const {
   if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || checkpointer_.HasWork()) {
     return 0;
   }
-  if (replica_.IsBatching() || checkpointer_.sweeps() || service_.past().sweeps()) {
+  if (replica_.IsBatching() || checkpointer_.sweeps() || service_.past().sweeps() ||
+      replica_.backpressure().IsActive() || service_.past().AwaitsWriter()) {
     return kShortWaitMs;
   }
   if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
@@ -183,6 +184,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     if (service_.watches() > 0) {
       replica_.NoteWatched();
     }
+    replica_.SetFlushBehind(ledger().IsFlushBehind());
     replica_.Tick(replica_now_, system::WallNow());
     SayWhatChanged();
     SayWhoIsSilent();
@@ -559,6 +561,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kUnsentToClients, door_->unsent());
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
   set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
+  set(Figure::kBackpressure, static_cast<double>(replica_.backpressure().total_wait()) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
   set(Figure::kProofMismatches, replica_.statements().mismatch_count());
   set(Figure::kProofKeyChanges, replica_.heads().succession().KeyChanges());

@@ -29,6 +29,8 @@ class Log {
   [[nodiscard]] Slot decided() const { return decided_; }
   [[nodiscard]] const Hash& tip_hash() const { return blocks_.back()->hash; }
   [[nodiscard]] const Block& tip_block() const { return *blocks_.back(); }
+  /// The encoded size of the decided blocks in memory.
+  [[nodiscard]] std::size_t decided_bytes() const { return decided_bytes_; }
   /// Null if the slot is not in memory.
   [[nodiscard]] BlockPtr At(Slot slot) const;
   /// Whether the block at the slot is in memory and has this hash.

@@ -47,8 +47,8 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
     return;
   }
   core_.acceptor.OnDecided(heartbeat.promised, heartbeat.decided);
-  if (heartbeat.tip > core_.log().tip() && !disks_.MayTake()) {
-    return;  // the missing blocks would not fit on this disk
+  if (heartbeat.tip > core_.log().tip() && (!disks_.MayTake() || !backpressure().MayAccept())) {
+    return;  // This disk can't take the missing blocks now.
   }
   // The leader's blocks may still be in transit, unless this heartbeat came behind them.
   if (heartbeat.behind_blocks && (core_.acceptor.accepted() != heartbeat.promised ||
@@ -182,6 +182,9 @@ void Replica::OnAcceptSync(NodeId from, Incarnation incarnation, const paxos::Ac
 void Replica::OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept& accept) {
   if (core_.MustNotForm() && accept.decided == 0) {
     return;
+  }
+  if (accept.block->slot() > core_.log().tip() && !backpressure().MayAccept()) {
+    return;  // This node asks for the block again at a later heartbeat.
   }
   if (Owns(from, incarnation, accept.ballot) && NoteRound(accept.ballot) && !Doubted() &&
       disks_.MayTake(accept.block->slot(), accept.block->hash) &&

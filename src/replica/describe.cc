@@ -138,6 +138,12 @@ api::ReplicaStatus Replica::Report() const {
   status.leaving = handover_.leaving();
   status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
                                 : api::Describe(Assess());
+  if (backpressure().IsHung()) {
+    status.quorum = false;
+    status.words =
+        "node " + std::to_string(status.node) +
+        " waits for RocksDB to write a table file, and does not lead meanwhile: check its disk";
+  }
   return status;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "replica/backpressure.h"
 #include "replica/core.h"
 #include "replica/room.h"
 
@@ -38,6 +39,9 @@ class Disks {
   /// Those of this node and the voters whose disks are full, ascending.
   [[nodiscard]] std::vector<NodeId> Full() const;
 
+  [[nodiscard]] Backpressure& backpressure() { return backpressure_; }
+  [[nodiscard]] const Backpressure& backpressure() const { return backpressure_; }
+
  private:
   [[nodiscard]] bool IsMajority(bool with_reserves) const;
   /// Requires: the node is this one, or is linked.
@@ -47,6 +51,7 @@ class Disks {
 
   const Core& core_;
   Room room_ = Room::kFree;
+  Backpressure backpressure_{core_};
 };
 
 }  // namespace cairn::replica

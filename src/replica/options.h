@@ -38,6 +38,8 @@ struct Options {
   ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
   /// Keys that a turn deletes before it pauses (kv/key_budget.h); not 0.
   std::size_t keys_a_turn = 2048;
+  /// A follower takes no further blocks while more bytes than this wait to be applied.
+  std::size_t max_unapplied_bytes = std::size_t{16} << 20;
   /// Under the policy "compacted" a checkpoint is due after so many bytes of blocks, or after twice the
   /// size of the last checkpoint if that is more.
   std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;

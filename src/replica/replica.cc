@@ -52,6 +52,7 @@ void Replica::Advance(Micros now, Micros wall) {
     core_.election.NoteSyncSoFar(now - *writing_since_);
   }
   requests_.Advance();
+  disks_.backpressure().Advance();
 }
 
 void Replica::Tick(Micros now, Micros wall) {
@@ -66,7 +67,8 @@ void Replica::Tick(Micros now, Micros wall) {
   } else {
     ConsiderElection();
   }
-  requests_.lease_times().Tick(core_.leader && IsSatisfied());
+  // Backpressure delays the answers to keep-alives, so leases must not age meanwhile.
+  requests_.lease_times().Tick(core_.leader && IsSatisfied() && !backpressure().IsActive());
   requests_.LookAtLeases();
   if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
     SendPrepares();
@@ -369,7 +371,7 @@ void Replica::KeepLeading() {
     return;
   }
   unsupported_since_ = 0;
-  if (!disks_.MayLead() && disks_.MajorityHasReserve()) {
+  if ((!disks_.MayLead() && disks_.MajorityHasReserve()) || backpressure().IsHung()) {
     StopLeading();  // the others can go on without this disk
     return;
   }
@@ -404,7 +406,7 @@ void Replica::ConsiderElection() {
     tries_ = 0;
     next_stand_ = 0;
   }
-  if (!may_stand) {
+  if (!may_stand || backpressure().IsHung()) {
     unled_since_ = 0;
     return;
   }

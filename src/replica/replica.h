@@ -112,6 +112,9 @@ class Replica {
   /// Sets what the disk has room for, as last measured. A node whose disk is full keeps its data
   /// and serves reads, but takes no new block, unless too few others have room (MayTake).
   void SetRoom(Room room);
+  /// Sets whether the ledger's flushes are behind its commits, as last measured.
+  void SetFlushBehind(bool is_behind) { disks_.backpressure().SetFlushBehind(is_behind); }
+  [[nodiscard]] const Backpressure& backpressure() const { return disks_.backpressure(); }
 
   /// A peer says that this node was removed at that slot. This is advice: it changes no durable state, and
   /// counts only while the node hears no leader and no quorum.
@@ -188,7 +191,9 @@ class Replica {
   /// The node that leads, as far as this one knows; 0 if none does.
   [[nodiscard]] NodeId LeaderHint() const { return core_.LeaderHint(); }
   /// Whether this node will learn what is decided: it hears a leader, and its disk takes the blocks.
-  [[nodiscard]] bool Learns() const { return LeaderHint() != 0 && disks_.MayTake(); }
+  [[nodiscard]] bool Learns() const {
+    return LeaderHint() != 0 && disks_.MayTake() && !backpressure().IsHung();
+  }
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
   [[nodiscard]] const paxos::Acceptor& acceptor() const { return core_.acceptor; }
@@ -298,7 +303,9 @@ class Replica {
   void ApplyDecided(Effects* effects);
   /// R6: a block is applied only when it is decided and durable here.
   [[nodiscard]] Slot LastToApply() const { return std::min(core_.log().decided(), durable_.tip); }
-  [[nodiscard]] bool MustApply() const { return core_.machine->applied() < LastToApply(); }
+  [[nodiscard]] bool MustApply() const {
+    return core_.machine->applied() < LastToApply() && !core_.machine->MayWait();
+  }
 
   // For people (describe.cc).
   [[nodiscard]] api::Situation Assess() const;

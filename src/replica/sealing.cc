@@ -24,8 +24,7 @@ bool Replica::MaySeal() const {
   return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
          core_.Formed() && requests_.queued() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
-         !core_.machine->paused() &&
-         log.decided() - core_.machine->applied() < 2 * core_.options.max_slots_in_flight;
+         !core_.machine->paused() && backpressure().MaySeal();
 }
 
 void Replica::SealBlocks() {
@@ -85,7 +84,7 @@ void Replica::ApplyDecided(Effects* effects) {
   // What has waited for a block gets its turn before the next one can pause.
   const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
   while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
-         !keys.IsSpent()) {
+         !keys.IsSpent() && !core_.machine->MayWait()) {
     const BlockPtr block = core_.log().At(core_.machine->applied() + 1);
     CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
     const std::optional<std::vector<kv::Outcome>> outcomes = core_.machine->Apply(block, &keys);

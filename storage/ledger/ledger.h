@@ -136,6 +136,9 @@ class Ledger {
   Status AwaitReclaim();
   /// Whether AwaitReclaim would wait.
   [[nodiscard]] bool IsReclaiming() const;
+  /// Whether two memtables wait for their flush. The caller should then add no blocks: they would take
+  /// more memory, and RocksDB would finally stall a commit.
+  [[nodiscard]] bool IsFlushBehind() const;
 
   /// Gives this ledger a new incarnation (R7): the blocks stay where they are, and all promises and
   /// accepted ballots are cleared. The ledger and the guard are durable on return; on any error the

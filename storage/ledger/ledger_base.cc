@@ -111,6 +111,12 @@ void Ledger::SetKeptBlocks(KeptBlocks kept) {
   }
 }
 
+bool Ledger::IsFlushBehind() const {
+  std::uint64_t memtables = 0;
+  return impl_->db->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &memtables) &&
+         memtables >= 2;
+}
+
 bool Ledger::IsReclaiming() const {
   return impl_->reclaimer != nullptr && impl_->reclaimer->IsBusy();
 }

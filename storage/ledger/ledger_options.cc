@@ -16,6 +16,8 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
   options.recycle_log_file_num = 0;
   options.wal_compression = rocksdb::kNoCompression;
   options.manual_wal_flush = false;
+  // A node stops at two full memtables (Ledger::IsFlushBehind), well before RocksDB delays a commit.
+  options.max_write_buffer_number = 5;
   // Blocks come in ascending order. So each block is written to the log, to its first table, and
   // once more when four tables are merged into level 1. Then it stays there.
   options.target_file_size_base = std::size_t{64} << 20;

@@ -88,6 +88,7 @@ bool State::Impl::Full() const {
 void State::Impl::Freeze() {
   CAIRN_CHECK(writer != nullptr, "a state that was opened read-only is not written");
   frozen = std::move(active);
+  is_backlogged = false;
   ++generation;
   active = std::make_shared<Overlay>(options.is_scanned || frozen->was_walked());
   writer->Start(frozen);
@@ -264,12 +265,15 @@ void State::EndBlock() {
   }
   impl_->active->Settle();
   const bool full = !impl_->active->empty() && impl_->Full();
-  if (const rocksdb::Status status = impl_->PickUp(full); !status.ok()) {
+  if (const rocksdb::Status status = impl_->PickUp(impl_->is_backlogged); !status.ok()) {
     impl_->Fail("write", status);
   }
   if (full) {
     impl_->filled_at = impl_->rebuilding ? 0 : system::MonotonicNow();
-    impl_->Freeze();
+    impl_->is_backlogged = true;
+    if (impl_->frozen == nullptr) {
+      impl_->Freeze();
+    }
   }
 }
 
@@ -277,19 +281,13 @@ void State::SetRebuilding(bool rebuilding) {
   CAIRN_CHECK(impl_->writer != nullptr, "a state that was opened read-only is not written");
   impl_->rebuilding = rebuilding;
   DeferMerges(rebuilding);
+  impl_->is_backlogged = impl_->Full() && !impl_->active->empty();
   EndBlock();
 }
 
-void State::DeferMerges(bool defer) {
-  if (const rocksdb::Status status = SetMerging(impl_->db.get(), defer); !status.ok()) {
-    impl_->Fail("write", status);
-  }
-}
+void State::DeferMerges(bool defer) { impl_->writer->DeferMerges(defer); }
 
-bool State::MayWait() const {
-  return impl_->frozen != nullptr &&
-         impl_->active->held_bytes() > impl_->options.overlay_bytes / 2 && !impl_->writer->Idle();
-}
+bool State::MayWait() const { return impl_->is_backlogged && !impl_->writer->Idle(); }
 
 Status State::Flush() {
   impl_->active->Settle();

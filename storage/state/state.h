@@ -14,8 +14,8 @@
 // overlay is full at the end of a block, it is frozen, and a thread writes it to one table file
 // (state_writer.h). The file holds whole blocks and the applied slot; it is synced before it
 // counts, and is taken in completely or not at all. So a crash or a power loss costs the replay of
-// at most two overlays. The loop waits only if the active overlay is full again while the frozen
-// one is still being written.
+// at most two overlays. While both overlays are full, a serving node applies no block (MayWait), and
+// a replay waits in EndBlock.
 
 #include <functional>
 #include <memory>
@@ -107,7 +107,6 @@ class State final : public kv::Table {
   void SetRebuilding(bool rebuilding);
   /// The part of a rebuild that suits a running node: files are merged less often.
   void DeferMerges(bool defer);
-  /// Whether the end of one of the next blocks may have to wait for the writer.
   [[nodiscard]] bool MayWait() const override;
 
   /// Writes the overlays durably, so that a start after a clean stop replays nothing. If a block is

@@ -33,8 +33,9 @@ struct State::Impl {
   std::uint64_t generation = 0;
   Micros filled_at = 0;  // When an overlay was last full, outside a rebuild; monotonic, or 0.
   bool rebuilding = false;
-  bool* left_open = nullptr;  // If set, the destructor reports there that the database stays open.
-  bool in_block = false;      // Between BeginBlock and EndBlock.
+  bool is_backlogged = false;  // The active overlay was full before the frozen one was written.
+  bool* left_open = nullptr;   // If set, the destructor reports there that the database stays open.
+  bool in_block = false;       // Between BeginBlock and EndBlock.
   std::uint64_t loaded_bytes = 0;
 
   ~Impl();

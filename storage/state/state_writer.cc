@@ -122,7 +122,7 @@ StateWriter::~StateWriter() {
 
 void StateWriter::Start(std::shared_ptr<const Overlay> frozen) {
   const std::lock_guard<std::mutex> lock(mutex_);
-  CAIRN_CHECK(job_ == nullptr && last_.ok(), "one overlay is written at a time");
+  CAIRN_CHECK(job_ == nullptr, "one overlay is written at a time");
   job_ = std::move(frozen);
   changed_.notify_all();
 }
@@ -148,19 +148,32 @@ void StateWriter::Discard(std::shared_ptr<const Overlay> garbage) {
   changed_.notify_all();
 }
 
+void StateWriter::DeferMerges(bool defer) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  defer_merges_ = defer;
+  changed_.notify_all();
+}
+
 void StateWriter::Run() {
   std::unique_lock<std::mutex> lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return stop_ || job_ != nullptr || !garbage_.empty(); });
+    changed_.wait(lock, [this] {
+      return stop_ || job_ != nullptr || !garbage_.empty() || defer_merges_.has_value();
+    });
     std::vector<std::shared_ptr<const Overlay>> garbage = std::exchange(garbage_, {});
     if (!garbage.empty()) {
       lock.unlock();
       garbage.clear();
       lock.lock();
+    } else if (const std::optional<bool> defer = std::exchange(defer_merges_, std::nullopt)) {
+      lock.unlock();
+      rocksdb::Status status = last_.ok() ? SetMerging(db_, *defer) : last_;
+      lock.lock();
+      last_ = std::move(status);
     } else if (job_ != nullptr) {
       const std::shared_ptr<const Overlay> job = job_;
       lock.unlock();
-      rocksdb::Status status = WriteOut(db_, path_, *job);
+      rocksdb::Status status = last_.ok() ? WriteOut(db_, path_, *job) : last_;
       lock.lock();
       last_ = std::move(status);
       job_.reset();

@@ -16,6 +16,7 @@
 #include <condition_variable>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -34,16 +35,18 @@ class StateWriter {
   StateWriter(const StateWriter&) = delete;
   StateWriter& operator=(const StateWriter&) = delete;
 
-  /// Requires: idle, and the previous write had no error. `frozen` must not change any more.
+  /// Requires: idle. `frozen` must not change any more. After an error, nothing is written.
   void Start(std::shared_ptr<const Overlay> frozen);
   /// Nothing is being written.
   [[nodiscard]] bool Idle() const;
   void Wait();
-  /// The result of the last write. Requires: idle.
+  /// The first error of the writer, if any. Requires: idle.
   [[nodiscard]] rocksdb::Status last() const;
   /// Frees the overlay on the writer's thread, because that takes milliseconds, which the loop
   /// can't spare.
   void Discard(std::shared_ptr<const Overlay> garbage);
+  /// Calls SetMerging (state_files.h) on the writer's thread, because it syncs an options file.
+  void DeferMerges(bool defer);
 
  private:
   void Run();
@@ -54,6 +57,7 @@ class StateWriter {
   std::condition_variable changed_;
   std::shared_ptr<const Overlay> job_;
   std::vector<std::shared_ptr<const Overlay>> garbage_;
+  std::optional<bool> defer_merges_;
   rocksdb::Status last_;
   bool stop_ = false;
   std::thread thread_;  // Declared last, because it uses all the others.

@@ -13,9 +13,8 @@
 namespace cairn::kv {
 namespace {
 
-class BusyTable final : public MemoryTable {
+class ObservedTable final : public MemoryTable {
  public:
-  [[nodiscard]] bool MayWait() const override { return is_busy; }
   void EndBlock() override { ++blocks; }
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
     is_scanned_ = true;
@@ -27,7 +26,6 @@ class BusyTable final : public MemoryTable {
     MemoryTable::Put(key, value);
   }
 
-  bool is_busy = false;
   std::size_t blocks = 0;
 
  private:
@@ -79,7 +77,7 @@ class PausesTest : public ::testing::Test {
     return Changes(*block, machine_.EffectsOf(block->slot())).pieces().size();
   }
 
-  BusyTable table_;
+  ObservedTable table_;
   StateMachine machine_{&table_, 10};
   Sequence sequence_ = 0;
   std::size_t turns_ = 0;
@@ -88,7 +86,7 @@ class PausesTest : public ::testing::Test {
 TEST_F(PausesTest, AnyPausesGiveEqualTablesAndTheAnswersOfTheModel) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     MemoryTable whole_table;
-    BusyTable table;
+    ObservedTable table;
     const std::size_t piece_keys = 1 + seed % 3;
     StateMachine whole(&whole_table, 10, kSessionRest, piece_keys);
     StateMachine machine(&table, 10, kSessionRest, piece_keys);
@@ -180,19 +178,6 @@ TEST_F(PausesTest, LongKeysMakeShortTurnsAndPieces) {
   InTurns(&machine_, block, 1'000);
   EXPECT_GT(turns_, 2U);
   EXPECT_GT(Pieces(block), 2U);
-}
-
-TEST_F(PausesTest, ALongBlockEndsWhenTheTableNeedNotWait) {
-  Fill(2);
-  const BlockPtr block = Next({Txn({api::TxnDelete{{"k", "l"}}})});
-  table_.is_busy = true;
-  for (int i = 0; i < 5; ++i) {
-    KeyBudget budget(1);
-    EXPECT_FALSE(machine_.Apply(block, &budget).has_value());
-  }
-  table_.is_busy = false;
-  InTurns(&machine_, block, 1);
-  EXPECT_EQ(turns_, 1U);
 }
 
 using PausesDeathTest = PausesTest;

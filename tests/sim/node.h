@@ -44,16 +44,28 @@ struct Startup {
   std::optional<Micros> accused_at = {};  // when a peer last told it, truly, that its disk is stale
 };
 
+/// A state whose writer can fall behind, like storage::State.
+struct DelayedTable final : kv::MemoryTable {
+  explicit DelayedTable(const kv::MemoryTable& rows) : kv::MemoryTable(rows) {}
+  void BeginBlock() override { has_blocked = has_blocked || is_full; }
+  void EndBlock() override { is_full = is_writer_held; }
+  [[nodiscard]] bool MayWait() const override { return is_full; }
+
+  bool is_writer_held = false;
+  bool is_full = false;
+  bool has_blocked = false;  // A real node's loop would have waited.
+};
+
 /// The state that a process has left behind.
 struct LeftState {
-  std::unique_ptr<kv::MemoryTable> table = nullptr;
+  std::unique_ptr<DelayedTable> table = nullptr;
   BlockPtr block = nullptr;  // the last one that is applied
 };
 
 struct SimulatedNode {
   explicit SimulatedNode(Disk d) : disk(std::move(d)) {}
   Disk disk;
-  std::unique_ptr<kv::MemoryTable> table;
+  std::unique_ptr<DelayedTable> table;
   std::unique_ptr<kv::StateMachine> machine;
   std::unique_ptr<replica::Replica> replica;
   std::unique_ptr<Startup> startup;  // never beside `replica`

@@ -65,6 +65,8 @@ class Striker {
         return WrongClock();
       case FaultKind::kSlowDisk:
         return SlowDisk();
+      case FaultKind::kDelayWriters:
+        return DelayWriters();
       case FaultKind::kStand:
         return world_->MakeStand(Any());
       case FaultKind::kDuel:
@@ -95,6 +97,15 @@ class Striker {
   }
 
  private:
+  void DelayWriters() {
+    for (std::uint64_t i = dice_.Between(1, 3); i > 0; --i) {
+      const NodeId id = LeaderOrAny();
+      const Micros duration = dice_.Between(10'000, kSecond);
+      dice_.Chance(0.8) ? world_->DelayStateWriter(id, duration)
+                        : world_->DelayLedgerFlush(id, duration);
+    }
+  }
+
   /// The steps of an operator.
   void Operate(FaultKind kind) {
     switch (kind) {
@@ -392,6 +403,20 @@ void DrawDamagedStarts(Plan* plan) {
   plan->all_start_damaged = random.Chance(0.15);
 }
 
+/// In some plans RocksDB's background work falls behind. Uses its own random numbers.
+void DrawDelayedWriters(Plan* plan) {
+  Random random(plan->seed * 217'645'199 + 43);
+  if (!random.Chance(0.25)) {
+    return;
+  }
+  if (!plan->hardship) {
+    plan->world.max_unapplied_bytes = random.Between(1, 20'000);
+  }
+  for (std::uint64_t i = random.Between(1, 8); i > 0; --i) {
+    AddStep(plan, FaultKind::kDelayWriters, 0, 80, random);
+  }
+}
+
 /// In some plans the members change. These begin with few nodes and have no hardship, which pays for the
 /// changes. Uses its own random numbers.
 void DrawChanges(Plan* plan) {
@@ -495,6 +520,7 @@ Plan PlanOf(std::uint64_t seed) {
   DrawPruning(&plan);
   DrawChanges(&plan);
   DrawDamagedStarts(&plan);
+  DrawDelayedWriters(&plan);
   return plan;
 }
 

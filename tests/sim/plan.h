@@ -52,6 +52,7 @@ struct Fault {
     kSpoilState,
     kChangeMembers,
     kRotAndRestart,
+    kDelayWriters,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;

@@ -127,6 +127,7 @@ enum class Situation : std::uint8_t {
   kRetiredKeyRefused,
   kRemovedNodeTold,
   kRestoredWithOtherMembers,
+  kTooManyUnappliedBlocks,
   kCount,
 };
 
@@ -250,6 +251,7 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "retired key refused",
         "removed node told so",
         "cluster restored or recovered with other members",
+        "too many blocks waited for the state's writer",
 };
 
 class Situations {

@@ -89,9 +89,10 @@ void World::LoadState(Node& node) {
   LeftState left = std::exchange(node.left, {});
   if (left.block) {
     node.table = std::move(left.table);
+    node.table->is_writer_held = node.table->is_full = false;
   } else {
-    node.table = std::make_unique<kv::MemoryTable>(node.disk.base() ? node.disk.base()->table
-                                                                    : kv::MemoryTable());
+    node.table = std::make_unique<DelayedTable>(node.disk.base() ? node.disk.base()->table
+                                                                 : kv::MemoryTable());
   }
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
                                                     options_.session_rest, options_.piece_keys);
@@ -135,6 +136,7 @@ void World::Start(NodeId id) {
   options.key = chain::PublicHalf(node.disk.seed());
   options.timing.settled = 300'000;  // or idle clusters would hardly ever occur
   options.max_slots_in_flight = options_.slots_in_flight;
+  options.max_unapplied_bytes = options_.max_unapplied_bytes;
   options.speaks = node.speaks;
   options.forms = options_.forms;
   options.checkpoint_bytes = options_.checkpoint_bytes;
@@ -284,6 +286,7 @@ void World::ApplyAndSpeak(NodeId id, replica::Effects effects) {
                                                             node.machine->applied(), node.disk)) {
     return Fail(*breach);
   }
+  CheckBackpressure(id);
   WorkOnApplied(node, applied);
   if (node.machine->paused()) {
     RestInABlock(id);

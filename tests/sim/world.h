@@ -57,6 +57,7 @@ struct WorldOptions {
   ClusterVersion forms = kNewestVersion;  ///< See replica::Options.
   /// If not 0, each life of a node draws the budget of Apply from 1 to this.
   std::size_t keys_a_turn = 0;
+  std::size_t max_unapplied_bytes = replica::Options().max_unapplied_bytes;
   std::size_t piece_keys = 4096;  ///< See kv::StateMachine.
   double state_survives = 0;      ///< The share of restarts that need no replay.
   std::size_t padding = 0;        ///< See CheckpointMaker.
@@ -104,6 +105,9 @@ class World {
   void BreakClock(NodeId node, bool ahead, Micros duration);
   /// For `duration`, each sync of the node takes `sync`.
   void SlowDisk(NodeId node, Micros sync, Micros duration);
+  /// Delays the writer of the node's state, or the flush of its ledger, in the current process run.
+  void DelayStateWriter(NodeId node, Micros duration);
+  void DelayLedgerFlush(NodeId node, Micros duration);
   /// For `duration`, the node's disk is full except for a reserve of `reserve` bytes of blocks.
   void FillDisk(NodeId node, Micros duration, std::size_t reserve = 1 << 20);
   /// The present content of the node's disk, for RestoreDisk.
@@ -439,6 +443,8 @@ class World {
   void CheckBase(NodeId id, const Checkpoint& file);
   /// The slot of the newest checkpoint that the era's chain has agreed on.
   [[nodiscard]] Slot NewestAgreed() const;
+
+  void CheckBackpressure(NodeId id);
 
   // Fetching files (world_install.cc).
   /// Reports a rotten part of the base until it is mended.

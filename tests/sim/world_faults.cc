@@ -98,6 +98,39 @@ void World::SlowDisk(NodeId id, Micros sync, Micros duration) {
   nodes_.at(id).slow_until = now_ + duration;
 }
 
+void World::DelayStateWriter(NodeId id, Micros duration) {
+  Node& node = nodes_.at(id);
+  if (!node.replica) {
+    return;
+  }
+  node.table->is_writer_held = true;
+  At(now_ + duration, [this, id] {
+    if (DelayedTable* const table = nodes_.at(id).table.get()) {
+      table->is_writer_held = table->is_full = false;
+    }
+  });
+}
+
+void World::DelayLedgerFlush(NodeId id, Micros duration) {
+  const auto set = [this, id](bool is_behind) {
+    if (nodes_.at(id).replica) {
+      nodes_.at(id).replica->SetFlushBehind(is_behind);
+    }
+  };
+  set(true);
+  At(now_ + duration, [set] { set(false); });
+}
+
+void World::CheckBackpressure(NodeId id) {
+  const Node& node = nodes_.at(id);
+  if (node.table->has_blocked) {
+    Fail("the loop of node " + std::to_string(id) + " waited for the state's writer");
+  }
+  if (node.table->is_full && !node.replica->backpressure().MayAccept()) {
+    situations_.Note(Situation::kTooManyUnappliedBlocks);
+  }
+}
+
 void World::Heal() {
   const auto standing = [this](NodeId id) {
     return Up(id) && replica(id).Report().role == "candidate";

@@ -170,6 +170,8 @@ constexpr auto kRows = std::to_array<Row>({
      "Blocks that the current pass has to verify."},
     {Figure::kScrubTime, kGauge, "cairn_scrub_last_pass_timestamp_seconds",
      "When the last pass ended; 0: none has."},
+    {Figure::kBackpressure, kCounter, "cairn_backpressure_seconds_total",
+     "Time for which blocks were held up until RocksDB had written a table file."},
     {Figure::kLongestTurn, kGauge, "cairn_longest_turn_seconds",
      "Processor time of the longest turn of its loop; the target is 0.02."},
 });

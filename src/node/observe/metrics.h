@@ -86,6 +86,7 @@ enum class Figure : std::uint8_t {
   kScrubVerified,
   kScrubBlocks,
   kScrubTime,
+  kBackpressure,
   kLongestTurn,
   kLast = kLongestTurn,
 };

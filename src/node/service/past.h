@@ -54,8 +54,11 @@ class Past {
   void WorkAhead(const TimeIsUp& time_is_up);
   /// Whether a call waits for Work, and Work can go on.
   [[nodiscard]] bool HasWork() const {
-    return (!waiting_.empty() || behind() > 0 || DelaysBase()) && blocked_by_.ok();
+    return (behind() > 0 || ((!waiting_.empty() || DelaysBase()) && !AwaitsWriter())) &&
+           blocked_by_.ok();
   }
+  /// Whether the index can't grow until its writer has finished a table file.
+  [[nodiscard]] bool AwaitsWriter() const { return table_ != nullptr && table_->MayWait(); }
   /// The highest slot to which the base can move without discarding an index that clients need.
   [[nodiscard]] Slot HighestBase() const;
   /// Whether each turn seeds or sweeps some rows of the index, so that the loop should turn often.

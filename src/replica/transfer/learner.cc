@@ -33,7 +33,8 @@ void Learner::Run(bool goes_on) {
     AskWhoIsAhead();
     return;
   }
-  if (decided - core_.machine->applied() > core_.options.recent_blocks) {
+  if (decided - core_.machine->applied() > core_.options.recent_blocks ||
+      !disks_.backpressure().MayAccept()) {
     waits_ = true;  // the blocks that are here are applied first
     return;
   }
@@ -42,7 +43,8 @@ void Learner::Run(bool goes_on) {
 
 void Learner::OnApplied() {
   const Slot applied = core_.machine->applied();
-  if (waits_ && !core_.leader && core_.log().decided() - applied <= core_.options.recent_blocks) {
+  if (waits_ && !core_.leader && core_.log().decided() - applied <= core_.options.recent_blocks &&
+      disks_.backpressure().MayAccept()) {
     waits_ = false;
     AskForMore(true);
   }

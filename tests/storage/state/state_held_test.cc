@@ -105,6 +105,14 @@ int UseWhileHeldAt(int change, std::size_t value_bytes) {
   for (int round = 0; round < 5; ++round) {
     UseAll(&life.state(), round);
   }
+  // The second overlay fills up, and neither call waits for the writer.
+  EXPECT_FALSE(life.state().MayWait());
+  Fill(&life.state(), value_bytes);
+  life.state().EndBlock();
+  life.state().DeferMerges(true);
+  if (change == 0) {
+    EXPECT_TRUE(life.state().MayWait());
+  }
   gate.Open();
   Fill(&life.state(), value_bytes);
   EXPECT_TRUE(life.state().Flush().ok());
