@@ -24,6 +24,9 @@ constexpr std::uint64_t kMostSteps = 16;
 /// An overlay that is flushed must not be cut in two (state_writer.h).
 constexpr std::size_t kMoreThanAnOverlay = std::size_t{256} << 20;
 
+/// Bytes of the records that merges on this thread have replaced. RocksDB counts only their compressed size.
+thread_local std::uint64_t replaced_bytes = 0;
+
 /// Merges the records of a key, oldest first (kv/record.h). Only the last value is copied.
 void MergeRecords(std::optional<std::string_view> oldest, const std::vector<rocksdb::Slice>& newer,
                   std::string* merged) {
@@ -40,6 +43,7 @@ class RecordMerge final : public rocksdb::MergeOperator {
  public:
   bool FullMergeV2(const MergeOperationInput& input, MergeOperationOutput* output) const override {
     const rocksdb::Slice* const oldest = input.existing_value;
+    replaced_bytes += oldest == nullptr ? 0 : oldest->size();
     MergeRecords(oldest == nullptr ? std::nullopt : std::optional(oldest->ToStringView()),
                  input.operand_list, &output->new_value);
     return true;
@@ -105,6 +109,7 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   options.target_file_size_base = std::uint64_t{16} << 20;
   options.bytes_per_sync = std::uint64_t{1} << 20;
   options.enable_blob_files = true;
+  options.blob_compression_type = options.compression;
   options.min_blob_size = kLargeValue;
   options.blob_file_size = std::uint64_t{64} << 20;
   return options;
@@ -183,8 +188,7 @@ rocksdb::Status VerifyLargeValues(rocksdb::DB* db,
 }
 
 std::uint64_t LoadedByThisThread() {
-  const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
-  return counters.block_read_byte + counters.blob_read_byte;
+  return rocksdb::get_perf_context()->block_read_byte + replaced_bytes;
 }
 
 Status StateFailure(const char* what, const std::string& path, const rocksdb::Status& status,

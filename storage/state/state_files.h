@@ -70,7 +70,7 @@ struct LargeValueBytes {
 /// The part of State::VerifyFiles that covers the files of large values.
 [[nodiscard]] rocksdb::Status VerifyLargeValues(
     rocksdb::DB* db, const std::function<bool(std::size_t bytes)>& goes_on);
-/// The bytes that RocksDB has read from its files on this thread.
+/// Returns the bytes of table blocks, and of records below merges, that RocksDB has read on this thread.
 [[nodiscard]] std::uint64_t LoadedByThisThread();
 
 }  // namespace cairn::storage

@@ -273,7 +273,7 @@ TEST(StateCrashTest, VerifyingTheFilesFindsADamagedLargeValue) {
   EXPECT_LT(read, 3 * kLarge + 10'000);
   const Result<std::vector<std::string>> files = ListFiles(dir.Sub("state"), ".blob");
   ASSERT_TRUE(files.ok() && !files->empty());
-  FlipBit(dir.Sub("state/") + files->back(), 1'000'000);
+  FlipBit(dir.Sub("state/") + files->back(), 1'000);
   EXPECT_EQ(life.state().VerifyFiles().code(), Code::kIntegrity);
 }
 

@@ -75,6 +75,7 @@ TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
   constexpr int kRounds = 40;
   StateWriter writer(db_.get(), path_);
   const std::string value(10 * kLargeValue, 'v');
+  ASSERT_TRUE(db_->SetOptions({{"blob_compression_type", "kNoCompression"}}).ok());
   for (int round = 0; round < kRounds; ++round) {
     const auto overlay = std::make_shared<Overlay>();
     overlay->Put("stays" + std::to_string(round), value);

@@ -219,7 +219,7 @@ TEST_F(TalliesTest, TheRestIsCountedWithoutMostOfItsLargeValues) {
   constexpr std::size_t kBytes = 5'000;
   Write(0, kKeys, kBytes);
   const rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
-  const std::uint64_t before = counters.blob_read_byte;
+  const std::uint64_t before = counters.blob_read_count;
   api::RangeCall range{.count_only = true, .counts_rest = true};
   std::uint64_t count = 0;
   do {
@@ -228,7 +228,7 @@ TEST_F(TalliesTest, TheRestIsCountedWithoutMostOfItsLargeValues) {
     range.from = part.next;
   } while (!range.from.empty());
   EXPECT_EQ(count, kKeys);
-  EXPECT_LT(counters.blob_read_byte - before, kKeys * kBytes / 4);
+  EXPECT_LT(counters.blob_read_count - before, kKeys / 4);
 }
 
 TEST_F(TalliesTest, TheRestIsCountedAlikeWithTallies) {
