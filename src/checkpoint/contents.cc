@@ -298,22 +298,22 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
 Status ScanTable(const FileReader& file, std::string_view from, std::string_view to,
                  const kv::TableView::Visit& visit) {
   std::string record;
-  return ScanKind(file, std::max(from, kv::kPositionRow), to, "the state",
-                  [&](const Row& row) -> std::optional<bool> {
-                    if (row.key.front() != kv::kEntryPrefix) {
-                      record = row.head;
-                      if (row.key == kv::kPositionRow && record.starts_with(kFormatOfTable)) {
-                        record.front() = kv::kTableVersion;  // A file has no placed record.
-                      }
-                      return row.value.empty() ? std::optional(visit(row.key, record))
-                                               : std::nullopt;
-                    }
-                    if (!IsRecordHead(row.head)) {
-                      return std::nullopt;
-                    }
-                    record.assign(1, '\0').append(row.head).append(row.value);
-                    return visit(row.key, record);
-                  });
+  return ScanKind(
+      file, std::max(from, kv::kPositionRow), to, "the state",
+      [&](const Row& row) -> std::optional<bool> {
+        if (row.key.front() != kv::kEntryPrefix) {
+          record = row.head;
+          if (row.key == kv::kPositionRow && record.starts_with(kFormatOfTable)) {
+            record.front() = static_cast<char>(kv::TableVersionAt(file.index()->version()));
+          }
+          return row.value.empty() ? std::optional(visit(row.key, record)) : std::nullopt;
+        }
+        if (!IsRecordHead(row.head)) {
+          return std::nullopt;
+        }
+        record.assign(1, '\0').append(row.head).append(row.value);
+        return visit(row.key, record);
+      });
 }
 
 Status LoadTable(const FileReader& file, kv::Table* table) {

@@ -42,7 +42,10 @@ class PartReader {
   std::string ScanKeys(const Store* present) {
     // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
     if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
-      if (const auto record = present->table().Get(kEntryPrefix + range_.from)) {
+      const std::string row = kEntryPrefix + range_.from;
+      const bool needs_value = !range_.keys_only && !range_.count_only;
+      if (const auto record =
+              needs_value ? present->table().Get(row) : present->table().GetHead(row)) {
         Add({range_.from, *record});
       }
       return {};
@@ -114,7 +117,9 @@ class PartReader {
     ++part_.count;
     admitted_ += is_admitted ? 1 : 0;
     // Values count even if they are not sent: callers cut their reads and deletes where parts end.
-    (is_sent ? sent_bytes_ : passed_bytes_) += entry.bytes();
+    // A count of the rest cuts nothing, so it pays only for the bytes that it reads.
+    (is_sent ? sent_bytes_ : passed_bytes_) +=
+        !is_sent && range_.counts_rest ? entry.key.size() + entry.record.size() : entry.bytes();
     if (is_sent) {
       part_.entries.push_back(range_.keys_only ? entry.WithoutValue() : entry.Copy());
     }

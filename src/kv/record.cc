@@ -6,8 +6,8 @@ namespace cairn::kv {
 
 HeadBytes::HeadBytes(const RecordHead& head) : bytes_() {
   char* end = bytes_.data();
-  *end++ =
-      static_cast<char>((head.continues ? kContinuesFlag : 0) | (head.placed ? kPlacedFlag : 0));
+  *end++ = static_cast<char>((head.continues ? kContinuesFlag : 0) |
+                             (head.placed ? kPlacedFlag : 0) | (head.separate ? kSeparateFlag : 0));
   for (const std::uint64_t number :
        {head.slot, head.revision, head.revision - head.created, head.version, head.lease}) {
     end = PutVarint(number, end);
@@ -25,6 +25,7 @@ RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   const std::uint8_t flags = r.U8();
   head.continues = (flags & kContinuesFlag) != 0;
   head.placed = (flags & kPlacedFlag) != 0;
+  head.separate = (flags & kSeparateFlag) != 0;
   head.slot = r.Varint();
   head.revision = r.Varint();
   head.created = head.revision - r.Varint();
@@ -35,10 +36,14 @@ RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   return head;
 }
 
+std::size_t RecordSize(std::string_view record) {
+  constexpr std::size_t kSizeAndChecksum = 4 + 8;
+  return IsSeparate(record) ? record.size() - kSizeAndChecksum + ValueSize(record) : record.size();
+}
+
 std::size_t ValueSize(std::string_view record) {
   std::string_view value;
-  DecodeRecord(record, &value);
-  return value.size();
+  return DecodeRecord(record, &value).separate ? Reader(value).U32() : value.size();
 }
 
 MergedRecord::MergedRecord(std::optional<std::string_view> older, std::string_view newer)
@@ -61,6 +66,7 @@ RecordHead MergedRecord::Merge(std::optional<std::string_view> older, std::strin
       if (before.revision == head.revision) {
         continues_ = before.continues;
         before.placed = head.placed;
+        before.separate = head.separate;
         return before;  // the older record already contains the newer one
       }
       head.continues = before.continues;

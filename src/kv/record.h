@@ -1,8 +1,10 @@
 #pragma once
 // How the store keeps the entry of a key in the table.
 //
-//   record   u8 flags: 1 continues, 2 placed | varint slot | varint revision |
+//   record   u8 flags: 1 continues, 2 placed, 4 separate | varint slot | varint revision |
 //            varint revision - created | varint version | varint lease | value
+//
+// A separate record has "u32 size | u64 XXH3" instead of its value (storage/state/separate_values.h).
 //
 // A put does not read what it replaces, because that would take longer than the put itself. It
 // writes a record that continues: it counts `created` and `version` from itself on. MergedRecord
@@ -37,12 +39,14 @@ struct RecordHead {
   std::uint64_t version = 0;  ///< Number of puts since then.
   std::uint64_t lease = 0;    ///< 0: none.
   bool placed = false;        ///< Only in states of older releases: storage/state/placed_values.h.
+  bool separate = false;      ///< The value is stored in another row.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
 
 inline constexpr int kContinuesFlag = 1;
 inline constexpr int kPlacedFlag = 2;
+inline constexpr int kSeparateFlag = 4;
 
 /// The encoded form of a head.
 class HeadBytes {
@@ -60,6 +64,11 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 /// `value` receives a view into the record. Requires: the bytes are a record.
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
 
+[[nodiscard]] inline bool IsSeparate(std::string_view record) {
+  return !record.empty() && (record.front() & ~kContinuesFlag) == kSeparateFlag;
+}
+/// Both sizes are the same for a separate record as for its whole form.
+[[nodiscard]] std::size_t RecordSize(std::string_view record);
 [[nodiscard]] std::size_t ValueSize(std::string_view record);
 
 /// A record on top of an older one of the same key.

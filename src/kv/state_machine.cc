@@ -50,10 +50,10 @@ Result<Position> PositionOf(const Table& table) {
   }
   Reader r(*record);
   if (const std::uint8_t version = r.U8();
-      version != kTableVersion && version != kTableVersionWithPlaces) {
+      version < kTableVersion || version > kTableVersionWithSeparateValues) {
     return Status::Integrity("the key-value state has format version " + std::to_string(version) +
                              ", and this program reads version " +
-                             std::to_string(kTableVersionWithPlaces));
+                             std::to_string(kTableVersionWithSeparateValues));
   }
   Position position;
   position.applied = r.U64();
@@ -194,7 +194,7 @@ std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
   applied_revision_ = revision_;
   applied_compacted_ = compacted_;
   Writer w;
-  w.U8(kTableVersion).U64(applied_).Digest(applied_hash_).U64(revision_);
+  w.U8(TableVersionAt(version_)).U64(applied_).Digest(applied_hash_).U64(revision_);
   table_->Put(kPositionRow, w.bytes());
   table_->EndBlock();
   return std::exchange(outcomes_, {});

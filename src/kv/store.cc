@@ -38,7 +38,10 @@ Entry EntryOf(const EntryView& entry, bool with_value) {
 
 }  // namespace
 
-Entry EntryView::Copy() const { return EntryOf(*this, true); }
+Entry EntryView::Copy() const {
+  return IsSeparate(record) ? EntryOf({key, table->LoadRecord(Prefixed(key), record)}, true)
+                            : EntryOf(*this, true);
+}
 
 Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
 
@@ -49,17 +52,15 @@ Entry EntryBefore(const UndoLog::Undo& change) {
 
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView&)>& visit) {
-  const auto see = [&](std::string_view key, std::string_view record) {
-    return visit({key.substr(1), record});
-  };
-  table.Scan(Prefixed(from), EndOf(to), see);
+  (void)ScanSomeEntries(table, from, to, visit, {});
 }
 
 std::string ScanSomeEntries(const TableView& table, std::string_view from, std::string_view to,
                             const std::function<bool(const EntryView&)>& visit,
-                            const TableView::Some& how) {
+                            TableView::Some how) {
+  how.skips_large_values = true;
   const auto see = [&](std::string_view key, std::string_view record) {
-    return visit({key.substr(1), record});
+    return visit({key.substr(1), record, &table});
   };
   const std::string rest = table.ScanSome(Prefixed(from), EndOf(to), see, how);
   return rest.empty() ? rest : rest.substr(1);
@@ -121,7 +122,7 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
         rest = entry.key;
         return false;
       }
-      budget->SpendEntry(entry.key.size() + entry.record.size());
+      budget->SpendEntry(entry.bytes());
       if (!admit(entry)) {
         return false;
       }
@@ -152,7 +153,7 @@ std::vector<std::optional<RecordHead>> Store::GetHeads(const std::vector<std::st
     std::size_t seen = 0;
     bool is_dense = true;
     const auto see = [&](const EntryView& entry) {
-      budget->SpendEntry(entry.record.size());
+      budget->SpendEntry(RecordSize(entry.record));
       while (keys[known] < entry.key) {
         ++known;
       }
@@ -178,7 +179,7 @@ std::optional<Entry> Store::Get(std::string_view key) const {
 }
 
 std::optional<RecordHead> Store::GetHead(std::string_view key) const {
-  const std::optional<std::string> record = table_->Get(Prefixed(key));
+  const std::optional<std::string> record = table_->GetHead(Prefixed(key));
   std::string_view value;
   return record ? std::optional(DecodeRecord(*record, &value)) : std::nullopt;
 }
@@ -186,8 +187,8 @@ std::optional<RecordHead> Store::GetHead(std::string_view key) const {
 void Store::ScanViews(const api::KeySpan& keys,
                       const std::function<bool(const EntryView&)>& visit) const {
   if (!keys.to) {
-    if (const std::optional<std::string> record = table_->Get(Prefixed(keys.from))) {
-      visit({keys.from, *record});
+    if (const std::optional<std::string> record = table_->GetHead(Prefixed(keys.from))) {
+      visit({keys.from, *record, table_});
     }
   } else if (keys.to->empty() || keys.from < *keys.to) {
     ScanBetweenGaps(keys.from, *keys.to, visit);

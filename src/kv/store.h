@@ -25,7 +25,8 @@ inline constexpr char kEntryPrefix = 'k';
 /// An entry whose bytes lie in a table.
 struct EntryView {
   std::string_view key;
-  std::string_view record;  ///< kv/record.h
+  std::string_view record;           ///< kv/record.h
+  const TableView* table = nullptr;  ///< Copy loads the value from it if the record is separate.
 
   [[nodiscard]] Entry Copy() const;
   [[nodiscard]] Entry WithoutValue() const;
@@ -33,7 +34,7 @@ struct EntryView {
     std::string_view value;
     return DecodeRecord(record, &value);
   }
-  [[nodiscard]] std::size_t bytes() const { return key.size() + record.size(); }
+  [[nodiscard]] std::size_t bytes() const { return key.size() + RecordSize(record); }
 };
 /// The entry that the change has replaced. It has no key if the change has created its key.
 [[nodiscard]] Entry EntryBefore(const UndoLog::Undo& change);
@@ -45,7 +46,7 @@ void ScanEntries(const TableView& table, std::string_view from, std::string_view
 [[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
                                           std::string_view to,
                                           const std::function<bool(const EntryView& entry)>& visit,
-                                          const TableView::Some& how);
+                                          TableView::Some how);
 
 class Store {
  public:

@@ -38,7 +38,8 @@ class TableView {
   struct Some {
     /// If not null, it may be offered a tally of the next entries. If it returns true, they are not visited.
     Take take = nullptr;
-    std::size_t most_erased = 0;  ///< 0: no limit.
+    std::size_t most_erased = 0;      ///< 0: no limit.
+    bool skips_large_values = false;  ///< `visit` may get separate records (record.h).
   };
   /// Like Scan, but it may give up when it has stepped over so many erased entries. Then it
   /// returns where the rest begins, which is after `from` and may be no entry's key; otherwise nothing.
@@ -48,11 +49,20 @@ class TableView {
     Scan(from, to, visit);
     return {};
   }
+  /// Returns the whole form of a separate record. Requires: the key still has this record.
+  [[nodiscard]] virtual std::string LoadRecord(std::string_view /*key*/,
+                                               std::string_view record) const {
+    return std::string(record);
+  }
 };
 
 class Table : public TableView {
  public:
   [[nodiscard]] virtual std::optional<std::string> Get(std::string_view key) const = 0;
+  /// Like Get, but it may return a separate record (record.h).
+  [[nodiscard]] virtual std::optional<std::string> GetHead(std::string_view key) const {
+    return Get(key);
+  }
   /// Like Get, but a merged record may still continue an older one (record.h): cheaper.
   [[nodiscard]] virtual std::optional<std::string> GetLatest(std::string_view key) const = 0;
   /// The size of what GetLatest returns.

@@ -4,12 +4,20 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/version.h"
+
 namespace cairn::kv {
 
 /// The format of the table, and the first byte of kPositionRow.
 inline constexpr std::uint8_t kTableVersion = 4;
 /// Older releases write this format. It differs only in that records may be placed (record.h).
 inline constexpr std::uint8_t kTableVersionWithPlaces = 5;
+/// This format differs from kTableVersion only in that records may be separate (record.h).
+inline constexpr std::uint8_t kTableVersionWithSeparateValues = 6;
+
+[[nodiscard]] constexpr std::uint8_t TableVersionAt(ClusterVersion version) {
+  return version >= kFifthVersion ? kTableVersionWithSeparateValues : kTableVersion;
+}
 
 /// No key is below this one.
 inline constexpr std::string_view kPositionRow = "a";

@@ -121,7 +121,9 @@ std::string RewoundTable::ScanSome(std::string_view from, std::string_view to, c
     return goes_on;
   };
   // The tallies are those of the present, so they are not offered.
-  std::string rest = present_->ScanSome(from, to, merge, {.most_erased = how.most_erased});
+  std::string rest = present_->ScanSome(
+      from, to, merge,
+      {.most_erased = how.most_erased, .skips_large_values = how.skips_large_values});
   visit_before(rest.empty() ? to : rest);
   return goes_on ? rest : std::string();
 }

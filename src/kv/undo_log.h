@@ -72,6 +72,10 @@ class RewoundTable final : public TableView {
   }
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                                      const Some& how) const override;
+  [[nodiscard]] std::string LoadRecord(std::string_view key,
+                                       std::string_view record) const override {
+    return present_->LoadRecord(key, record);
+  }
 
  private:
   const TableView* present_;

@@ -1,11 +1,10 @@
 #include "storage/state/placed_values.h"
 
-#include <xxhash.h>
-
 #include "common/coding.h"
 #include "kv/record.h"
 #include "kv/store.h"
 #include "kv/table_rows.h"
+#include "storage/state/separate_values.h"
 
 namespace cairn::storage {
 
@@ -33,8 +32,7 @@ bool IsPlacedFormOf(std::string_view stored, std::string_view whole) {
   Reader location(stored.substr(expected.view().size()));
   const std::uint32_t length = location.U32();
   location.U32();  // offset
-  return length == value.size() && location.U64() == XXH3_64bits(value.data(), value.size()) &&
-         location.AtEnd();
+  return length == value.size() && location.U64() == ValueChecksum(value) && location.AtEnd();
 }
 
 }  // namespace cairn::storage

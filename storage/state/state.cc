@@ -112,14 +112,14 @@ rocksdb::Status State::Impl::PickUp(bool wait) {
   return status;
 }
 
-std::optional<std::string_view> State::Impl::Latest(std::string_view key) {
+std::optional<std::string_view> State::Impl::Latest(std::string_view key, bool with_value) {
   active->Settle();
   const Overlay::Entry* found = active->Find(key);
   found = found == nullptr && frozen != nullptr ? frozen->Find(key) : found;
-  return (found != nullptr ? found : InDatabase(key))->value();
+  return (found != nullptr ? found : InDatabase(key, with_value))->value();
 }
 
-std::optional<std::string> State::Impl::Get(std::string_view key) {
+std::optional<std::string> State::Impl::Get(std::string_view key, bool with_value) {
   active->Settle();
   const Overlay::Entry* const newest = active->Find(key);
   if (newest != nullptr && !newest->merges()) {
@@ -127,7 +127,8 @@ std::optional<std::string> State::Impl::Get(std::string_view key) {
   }
   const Overlay::Entry* const older = frozen == nullptr ? nullptr : frozen->Find(key);
   const bool known = older != nullptr && !older->merges();
-  return Merged(known ? std::nullopt : InDatabase(key)->value(), older, newest);
+  with_value = with_value && newest == nullptr && older == nullptr;  // A merge needs only the head.
+  return Merged(known ? std::nullopt : InDatabase(key, with_value)->value(), older, newest);
 }
 
 /// Drops the cached reads from RocksDB.
@@ -138,18 +139,24 @@ void State::Impl::Forget() {
   remembered = std::make_shared<Overlay>();
 }
 
-/// Looks up a key that is in no overlay.
-const Overlay::Entry* State::Impl::InDatabase(std::string_view key) {
-  if (const Overlay::Entry* found = remembered->Find(key)) {
+/// Looks up a key in RocksDB. `with_value` requires that no overlay has the key, so that the writer can't change
+/// it between the reads of record and value.
+const Overlay::Entry* State::Impl::InDatabase(std::string_view key, bool with_value) {
+  const Overlay::Entry* const found = remembered->Find(key);
+  if (found != nullptr && !(with_value && IsSeparateRow(key, found->value().value_or("")))) {
     return found;
   }
-  std::string value;
+  std::string value(found != nullptr ? *found->value() : "");
   const std::uint64_t before = LoadedByThisThread();
-  const rocksdb::Status status = db->Get({}, ToSlice(key), &value);
-  loaded_bytes += std::max<std::uint64_t>(LoadedByThisThread() - before, value.size());
+  const rocksdb::Status status =
+      found != nullptr ? rocksdb::Status::OK() : db->Get({}, ToSlice(key), &value);
   if (!status.ok() && !status.IsNotFound()) {
     Fail("read", status);
   }
+  if (with_value && IsSeparateRow(key, value)) {
+    value = LoadRecord(nullptr, key, value);
+  }
+  loaded_bytes += std::max<std::uint64_t>(LoadedByThisThread() - before, value.size());
   if (remembered->held_bytes() + value.size() > options.read_bytes) {
     Forget();
   }
@@ -202,14 +209,20 @@ bool State::Close(std::unique_ptr<State> state) {
   return !left_open;
 }
 
-std::optional<std::string> State::Get(std::string_view key) const { return impl_->Get(key); }
+std::optional<std::string> State::Get(std::string_view key) const {
+  return impl_->Get(key, /*with_value=*/true);
+}
+
+std::optional<std::string> State::GetHead(std::string_view key) const {
+  return impl_->Get(key, /*with_value=*/false);
+}
 
 std::optional<std::string> State::GetLatest(std::string_view key) const {
-  return TextOf(impl_->Latest(key));
+  return TextOf(impl_->Latest(key, /*with_value=*/true));
 }
 
 std::size_t State::SizeOf(std::string_view key) const {
-  return impl_->Latest(key).value_or("").size();
+  return WholeRowSize(key, impl_->Latest(key, /*with_value=*/false).value_or(""));
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }

@@ -7,7 +7,8 @@
 //   RocksDB          all older blocks                              table files only
 //
 // A merged record (kv/record.h) may continue one of the same key below it: RocksDB merges them when
-// it reads or compacts, and this class does it for the overlays.
+// it reads or compacts, and this class does it for the overlays. Keys that begin with byte 0 or 1 are
+// reserved for large values (separate_values.h).
 //
 // Reads search the three in this order. Results from RocksDB are cached until the next overlay has
 // been written into it, because a search in its files takes twenty times as long. When the active
@@ -69,6 +70,7 @@ class State final : public kv::Table {
   // not be served. Errors of the writer and of RocksDB's own threads are noticed at the end of the
   // next block.
   [[nodiscard]] std::optional<std::string> Get(std::string_view key) const override;
+  [[nodiscard]] std::optional<std::string> GetHead(std::string_view key) const override;
   [[nodiscard]] std::optional<std::string> GetLatest(std::string_view key) const override;
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const override;
   void Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) override;
@@ -77,6 +79,8 @@ class State final : public kv::Table {
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                                      const Some& how) const override;
+  [[nodiscard]] std::string LoadRecord(std::string_view key,
+                                       std::string_view record) const override;
   void BeginBlock() override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;

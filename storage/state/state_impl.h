@@ -6,6 +6,7 @@
 #include <string>
 
 #include "rocksdb/env.h"
+#include "storage/state/separate_values.h"
 #include "storage/state/state.h"
 #include "storage/state/state_files.h"
 #include "storage/state/state_layers.h"
@@ -45,10 +46,12 @@ struct State::Impl {
   void Freeze();
   /// Drops the frozen overlay if it is written. Returns an error if the write failed.
   [[nodiscard]] rocksdb::Status PickUp(bool wait);
-  [[nodiscard]] std::optional<std::string> Get(std::string_view key);
-  const Overlay::Entry* InDatabase(std::string_view key);
+  [[nodiscard]] std::optional<std::string> Get(std::string_view key, bool with_value);
+  const Overlay::Entry* InDatabase(std::string_view key, bool with_value);
   /// The newest record, unmerged; valid until the next call.
-  [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key);
+  [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key, bool with_value);
+  [[nodiscard]] std::string LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
+                                       std::string_view row) const;
   void Forget();
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;

@@ -7,6 +7,7 @@
 #include "kv/record.h"
 #include "rocksdb/perf_context.h"
 #include "storage/files/rocks.h"
+#include "storage/state/separate_values.h"
 
 namespace cairn::storage {
 namespace {
@@ -37,14 +38,23 @@ class WrittenCursor {
     options_.fill_cache = false;
     options_.snapshot = snapshot;
     options_.iterate_upper_bound = to.empty() ? nullptr : &bound_;
-    Seek(from);
+    Seek(std::max(from, kFirstVisibleRow));
   }
 
   /// Empty at the end, after an error, and when it has given up.
   [[nodiscard]] const std::optional<std::string_view>& key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return at_->value().ToStringView(); }
   [[nodiscard]] rocksdb::Status status() const {
-    return gave_up_at_ ? rocksdb::Status::OK() : at_->status();
+    return gave_up_at_ || !loaded_.ok() ? loaded_ : at_->status();
+  }
+  /// Visits the current entry. Returns false if `visit` does, or if the value can't be loaded.
+  bool Visit(const kv::TableView::Visit& visit, bool skips_large_values) {
+    const std::string_view row = value();
+    if (skips_large_values || !IsSeparateRow(*key_, row)) {
+      return visit(*key_, row);
+    }
+    loaded_ = ReadWholeRecord(db_, options_.snapshot, *key_, row, &record_);
+    return loaded_.ok() && visit(*key_, record_);
   }
   /// Set if one step met too many erased entries: it has passed all keys before this one.
   [[nodiscard]] const std::optional<std::string>& gave_up_at() const { return gave_up_at_; }
@@ -99,6 +109,8 @@ class WrittenCursor {
   rocksdb::ReadOptions options_;
   std::unique_ptr<rocksdb::Iterator> at_;
   std::optional<std::string_view> key_;
+  std::string record_;
+  rocksdb::Status loaded_;
   std::optional<TallyCursor> stretches_;
   std::size_t passed_ = 0;
   std::optional<std::string> gave_up_at_;
@@ -151,8 +163,8 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
         continue;
       }
       behind = written.erased();
-      if (gives_up_at(*written.key()) || !visit(*written.key(), written.value())) {
-        return rocksdb::Status::OK();
+      if (gives_up_at(*written.key()) || !written.Visit(visit, how.skips_large_values)) {
+        return written.status();
       }
       written.Next();
     }

@@ -139,8 +139,9 @@ Overlay::Entry* Overlay::EntryFor(std::string_view key, std::size_t hash, std::s
     held_bytes_ += kBeforeBytes;
   } else if (old->room_ < value_bytes) {
     // The value has grown and may grow again, as a session does. The old bytes are freed only with
-    // the overlay.
-    places[at].entry = NewEntry(key, value_bytes + value_bytes / 2);
+    // the overlay. A cached separate record grows only once, when its value is loaded.
+    places[at].entry =
+        NewEntry(key, value_bytes + std::min<std::size_t>(value_bytes / 2, old->room_));
     if (auto before = before_.extract(old)) {
       before.key() = places[at].entry;
       before_.insert(std::move(before));

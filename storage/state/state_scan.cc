@@ -34,6 +34,10 @@ class State::Kept final : public kv::TableView {
                                      const Some& how) const override {
     return impl_->Scan(Layers(), from, to, visit, how);
   }
+  [[nodiscard]] std::string LoadRecord(std::string_view key,
+                                       std::string_view record) const override {
+    return impl_->LoadRecord(written_, key, record);
+  }
 
  private:
   [[nodiscard]] StateLayers Layers() const {
@@ -74,6 +78,19 @@ std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, 
     Fail("read", status);
   }
   return rest;
+}
+
+std::string State::Impl::LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
+                                    std::string_view row) const {
+  std::string record;
+  if (const auto status = ReadWholeRecord(db.get(), snapshot, key, row, &record); !status.ok()) {
+    Fail("read", status);
+  }
+  return record;
+}
+
+std::string State::LoadRecord(std::string_view key, std::string_view record) const {
+  return impl_->LoadRecord(nullptr, key, record);
 }
 
 void State::Scan(std::string_view from, std::string_view to, const Visit& visit) const {

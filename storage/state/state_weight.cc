@@ -26,7 +26,7 @@ std::uint64_t WeightOfRow(std::string_view key, std::optional<std::string_view> 
   if (!row || key.starts_with(kv::kEffectRows)) {
     return 0;
   }
-  return kRowFrameBytes + key.size() + row->size();
+  return kRowFrameBytes + key.size() + WholeRowSize(key, *row);
 }
 
 }  // namespace
@@ -68,7 +68,9 @@ bool StateWeight::ReadSome() {
     return true;
   };
   std::string rest;
-  has_failed_ = !ScanLayers(state_->impl_->db.get(), {}, from, "", weigh, {}, &rest).ok();
+  has_failed_ =
+      !ScanLayers(state_->impl_->db.get(), {}, from, "", weigh, {.skips_large_values = true}, &rest)
+           .ok();
   return has_failed_ || next_.empty();
 }
 

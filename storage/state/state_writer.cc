@@ -8,7 +8,7 @@
 #include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"
 #include "rocksdb/write_batch.h"
-#include "storage/files/rocks.h"
+#include "storage/state/separate_values.h"
 #include "storage/state/state_files.h"
 
 namespace cairn::storage {
@@ -19,16 +19,13 @@ rocksdb::Status WriteFile(rocksdb::DB* db, const std::string& file, const Overla
   // Keep the pages in the cache: they are read at once, and again by the next compaction.
   rocksdb::SstFileWriter writer(rocksdb::EnvOptions(options), options, db->DefaultColumnFamily(),
                                 /*invalidate_page_cache=*/false);
+  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
+    return !value   ? writer.Delete(key)
+           : merges ? writer.Merge(key, *value)
+                    : writer.Put(key, *value);
+  };
   rocksdb::Status status = writer.Open(file);
-  for (const Overlay::Entry* entry : overlay.Sorted()) {
-    if (!status.ok()) {
-      return status;
-    }
-    const auto value = entry->value();
-    status = !value            ? writer.Delete(ToSlice(entry->key()))
-             : entry->merges() ? writer.Merge(ToSlice(entry->key()), ToSlice(*value))
-                               : writer.Put(ToSlice(entry->key()), ToSlice(*value));
-  }
+  status = status.ok() ? EncodeOverlay(db, overlay, add) : status;
   return status.ok() ? writer.Finish() : status;
 }
 
@@ -47,36 +44,26 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
 }
 
 /// Writes the overlay by a flush, which puts large values into files of their own. A merge of files
-/// leaves such a value where it is, so each record is complete from the beginning.
+/// leaves such a value where it is, so each large record is complete from the beginning.
 rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
   // One batch, because a compaction on another thread may flush at any moment (state_shrinker.h).
   rocksdb::WriteBatch batch(overlay.held_bytes());
-  for (const Overlay::Entry* entry : overlay.Sorted()) {
-    const rocksdb::Slice key = ToSlice(entry->key());
-    const auto value = entry->value();
-    rocksdb::Status status;
-    if (!value) {
-      status = batch.Delete(key);
-    } else if (!entry->merges()) {
-      status = batch.Put(key, ToSlice(*value));
-    } else {
-      rocksdb::PinnableSlice older;
-      status = db->Get({}, db->DefaultColumnFamily(), key, &older);
-      const bool exists = !status.IsNotFound();
-      if (exists && !status.ok()) {
-        return status;
-      }
-      const kv::MergedRecord merged(exists ? std::optional(older.ToStringView()) : std::nullopt,
-                                    *value);
-      status = batch.Put(key, merged.Text());
+  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
+    if (!merges || value->size() < kLargeRecord) {
+      return !value   ? batch.Delete(key)
+             : merges ? batch.Merge(key, *value)
+                      : batch.Put(key, *value);
     }
-    if (!status.ok()) {
-      return status;
-    }
-  }
+    rocksdb::PinnableSlice older;  // Records are this large only before cluster version 5.
+    const rocksdb::Status read = db->Get({}, db->DefaultColumnFamily(), key, &older);
+    const kv::MergedRecord merged(read.ok() ? std::optional(older.ToStringView()) : std::nullopt,
+                                  *value);
+    return read.ok() || read.IsNotFound() ? batch.Put(key, merged.Text()) : read;
+  };
+  rocksdb::Status status = EncodeOverlay(db, overlay, add);
   rocksdb::WriteOptions unlogged;
   unlogged.disableWAL = true;
-  const rocksdb::Status status = db->Write(unlogged, &batch);
+  status = status.ok() ? db->Write(unlogged, &batch) : status;
   batch = rocksdb::WriteBatch();
   return status.ok() ? db->Flush({}) : status;
 }

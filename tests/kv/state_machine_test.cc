@@ -366,11 +366,11 @@ TEST(StateMachineTest, ATableOfANewerFormatIsRefusedWithBothVersions) {
   Chain chain;
   StateMachine(&table, 10).Apply(*chain.Add({}));
   EXPECT_TRUE(CheckFormat(table).ok());
-  table.Put("a", "\x06 something newer");
+  table.Put("a", "\x07 something newer");
   const Status status = CheckFormat(table);
   EXPECT_EQ(status.code(), Code::kIntegrity);
+  EXPECT_NE(status.message().find("version 7"), std::string::npos) << status.message();
   EXPECT_NE(status.message().find("version 6"), std::string::npos) << status.message();
-  EXPECT_NE(status.message().find("version 5"), std::string::npos) << status.message();
 }
 
 TEST(StateMachineTest, ATableSaysWhereItStandsOrThatItCannotTell) {

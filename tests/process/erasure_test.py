@@ -38,10 +38,12 @@ class Erasure(ProcessTest):
         self.cluster.start()
         self.cluster.leader()
 
-    def assert_erases(self, nodes, size):
-        cluster = self.cluster = self.make_cluster(nodes).form()
+    def assert_erases(self, nodes, size, *server_words):
+        cluster = self.cluster = self.make_cluster(nodes)
+        cluster.server_words = server_words
+        cluster.form()
         kept = {f"kept/{number}": self.put(f"kept/{number}", size) for number in range(12)}
-        secrets = [self.put("deleted", size), self.put("replaced", size)]
+        secrets = [self.put("deleted", size), self.put("replaced", size), self.put("shrunk", size)]
         self.restart()
         self.ok("history", "deleted", "--node", "1", "--json")
         self.assertIn("state", [path.parent.name for path in files_with(cluster[1], secrets[0])])
@@ -49,6 +51,7 @@ class Erasure(ProcessTest):
         self.ok("del", "deleted")
         self.ok("del", "recent")
         kept["replaced"] = self.put("replaced", size)
+        kept["shrunk"] = self.put("shrunk", 1)
 
         done = self.ok("prune", "--yes", "--json").json
         for node in cluster.nodes.values():
@@ -65,6 +68,9 @@ class Erasure(ProcessTest):
 
     def test_large_values_are_gone_from_all_files(self):
         self.assert_erases(1, LARGE)
+
+    def test_large_values_are_gone_from_all_files_at_cluster_version_5(self):
+        self.assert_erases(1, LARGE, "--cluster-version", "5")
 
     def test_a_node_that_was_down_erases_when_it_is_back_and_only_once(self):
         cluster = self.cluster = self.make_cluster(3).form()

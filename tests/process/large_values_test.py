@@ -1,9 +1,12 @@
 """A value of any size is stored in RocksDB's files of the ledger, and the state has its own copy.
 When either copy rots, the node repairs it."""
 
+import base64
+import json
+import pathlib
 import random
-import secrets
 import shutil
+import urllib.request
 
 import power_loss
 from case import ProcessTest, report_of
@@ -62,11 +65,15 @@ class BlocksInRocksDb(ProcessTest):
 
 
 class LargeValues(ProcessTest):
-    def form(self, size):
+    def form(self, size, *server_words):
         """Returns a stopped cluster whose states have all values. The ledgers have them in their
         logs, until a start moves them into tables."""
-        self.cluster = self.make_cluster(size).form()
-        self.values = {str(key): secrets.token_hex(SIZE // 2) for key in range(KEYS)}
+        self.cluster = self.make_cluster(size, etcd=True)
+        self.cluster.server_words = server_words
+        self.cluster.form()
+        # LZ4 leaves random Base64 as it is, so a test can find a value in a file.
+        self.values = {str(key): base64.b64encode(random.randbytes(SIZE * 3 // 4)).decode()
+                       for key in range(KEYS)}
         for key, value in self.values.items():
             self.cluster.put(key, value)
         for _ in range(3):
@@ -108,8 +115,38 @@ class LargeValues(ProcessTest):
                              [f"{folder}-1"])
         self.cluster.verify_all()
 
+    def test_counts_and_key_lists_read_no_values_at_cluster_version_5(self):
+        cluster = self.form(1, "--cluster-version", "5")
+        self.start_and_await_scrub()
+        pid = cluster[1].process.pid
+
+        def read_by_the_loop():
+            return int(pathlib.Path(f"/proc/{pid}/task/{pid}/io").read_text().split()[1])
+
+        def etcd_range(**flags):
+            request = json.dumps({"key": "MA==", "range_end": "YQ==", **flags}).encode()
+            url = f"http://127.0.0.1:{cluster.etcd_port(1)}/v3/kv/range"
+            with urllib.request.urlopen(url, request, timeout=60) as reply:
+                return json.load(reply)
+
+        before = read_by_the_loop()
+        get = ("get", "0", "--to", "a")
+        self.assertEqual(int(cluster.cairn(*get, "--count").text), KEYS)
+        self.assertEqual(len(cluster.cairn(*get, "--keys-only").text.split()), KEYS)
+        self.assertEqual(int(etcd_range(count_only=True)["count"]), KEYS)
+        self.assertEqual(len(etcd_range(keys_only=True)["kvs"]), KEYS)
+        self.assertLess(read_by_the_loop() - before, SIZE)
+        self.assertEqual([base64.b64decode(kv["value"]).decode() for kv in etcd_range()["kvs"]],
+                         list(self.values.values()))
+        self.assertGreater(read_by_the_loop() - before, KEYS * SIZE)
+
     def test_a_read_finds_a_rotten_value_and_its_node_rebuilds_the_state(self):
-        node = self.form(3)[1]
+        self.assert_rebuilds_the_state(self.form(3)[1])
+
+    def test_a_read_finds_a_rotten_value_at_cluster_version_5(self):
+        self.assert_rebuilds_the_state(self.form(1, "--cluster-version", "5")[1])
+
+    def assert_rebuilds_the_state(self, node):
         self.start_and_await_scrub()
         (blob,) = self.rot(node, "4", "state")
         self.assertEqual(blob.suffix, ".blob")

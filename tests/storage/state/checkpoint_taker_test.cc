@@ -71,6 +71,34 @@ TEST_F(CheckpointTakerTest, AStateOfFormatFiveGivesTheSameDigest) {
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).value()->index()->digest(), DigestAt(kBase));
 }
 
+TEST_F(CheckpointTakerTest, SeparateValuesGiveTheSameDigestAndALoadSeparatesTheOlderOnes) {
+  constexpr Slot kSlot = kTip + 1;
+  chain_.push_back(chain::Seal(
+      kSlot, chain_.back()->hash, chain_.back()->header.time,
+      {VersionRequest(kFifthVersion), {1, kSlot, kSlot, 0, Op::kPut, "large1", Large(kSlot)}}));
+  Open("upgraded", 12 << 20);
+  for (const Slot slot : {kTip, kSlot}) {
+    ApplyUpTo(slot);
+    ASSERT_TRUE(state_->Flush().ok());
+  }
+  for (const bool is_loaded : {false, true}) {
+    EXPECT_TRUE(kv::IsSeparate(state_->GetHead("klarge1").value()));
+    EXPECT_EQ(kv::IsSeparate(state_->GetHead("klarge2").value()), is_loaded);
+    std::string file;
+    const auto append = [&file](std::string_view bytes) {
+      file += bytes;
+      return Status::Ok();
+    };
+    const auto block = [this](Slot at) -> Result<BlockPtr> { return chain_.at(at); };
+    const auto index = checkpoint::Write({kSlot, state_->Capture().get(), block, Levels()}, append);
+    EXPECT_EQ(index.value()->digest(), DigestAt(kSlot));
+    Open(is_loaded ? "reloaded" : "loaded", 1000);
+    ASSERT_TRUE(
+        state_->LoadBase(checkpoint::FileReader::Of(file).value(), [](std::size_t) {}).ok());
+    EXPECT_TRUE(RowsOf(*state_, kSlot) == RowsOf(TableAt(kSlot), kSlot));
+  }
+}
+
 TEST_F(CheckpointTakerTest, TheStateIsDurableUpToATakenCheckpoint) {
   Open("durable", 12 << 20);
   ApplyUpTo(kBase);
@@ -108,7 +136,7 @@ TEST_F(CheckpointTakerTest, AValueThatCantBeReadLeavesNoFile) {
   ASSERT_TRUE(state_->Flush().ok());
   AwaitRocksDb();
   const std::string file = path_ + "/rotten/" + ListFiles(path_ + "/rotten", ".blob")->back();
-  FlipBit(file, ReadFile(file).find("290xxxxx") + 1000);
+  FlipBit(file, ReadFile(file).find("290x") + 100);
   EXPECT_EQ(AwaitCheckpoint(Take(Levels()).get()).status().code(), Code::kIntegrity);
   EXPECT_TRUE(ListFiles(CheckpointFolder(path_), "")->empty());
 }
