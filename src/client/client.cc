@@ -19,9 +19,9 @@ namespace {
 
 /// How long to wait for the connection to a single node, which may not be running.
 constexpr Micros kConnectTime = 1'000'000;
-/// How long to wait for the status of all nodes.
+/// How long to wait for the status of a node whose connection makes no progress.
 constexpr Micros kStatusTime = 1'000'000;
-/// If all other nodes have answered, nodes without a connection by then are not waited for.
+/// The same for a node without a connection that refuses one, or that the other nodes do not hear.
 constexpr Micros kStatusConnectTime = 400'000;
 /// How long to wait for each node in turn.
 constexpr Micros kStatusSlice = 2'000;
@@ -31,12 +31,16 @@ constexpr Micros kTimeoutsForThePast = 12;
 /// second.
 constexpr Micros kWaitForChanges = 600'000;
 
-void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report) {
+void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report,
+                std::map<NodeId, bool>* heard) {
   if (!sender.ok()) {
     report->reason = sender.message();
     report->refused = sender.code();
   } else if (const auto* status = std::get_if<api::StatusReport>(&reply.body)) {
     report->report = *status;
+    for (const api::LinkStatus& link : status->links) {
+      (*heard)[link.peer] |= link.state == "up";
+    }
   } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
     report->reason = answer->message;
     report->refused = IsLasting(RefusalOf(*answer)) ? answer->code : Code::kOk;
@@ -250,14 +254,14 @@ Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool 
 Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool repeat) {
   const Micros began = environment_.now();
   const Micros deadline = began + options_.timeout;
-  Micros connect_timeout = began + std::min(kConnectTime, options_.timeout);
-  Micros next_send = began;
+  Micros connect_timeout = std::min(kConnectTime, options_.timeout);
+  Micros sent_at = began;
   std::set<std::uint64_t> sent;
   for (Micros now = began; now < deadline; now = environment_.now()) {
-    if (sent.empty() || (repeat && now >= next_send)) {
+    if (sent.empty() || (repeat && now >= link.RetryAt(sent_at, options_.try_timeout))) {
       if (const Result<std::uint64_t> id = link.Send(body); id.ok()) {
         sent.insert(id.value());
-        next_send = now + options_.try_timeout;
+        sent_at = now;
       }
     }
     const std::optional<api::ClientReply> reply = link.Receive(std::min(deadline, now + kSlice));
@@ -265,13 +269,13 @@ Result<api::ReplyBody> Client::AskAt(Link& link, const api::CallBody& body, bool
       Status sender = link.CheckSender(*reply);
       return sender.ok() ? Result<api::ReplyBody>(reply->body) : std::move(sender);
     }
-    const bool has_waited = environment_.now() >= connect_timeout;
+    const bool has_waited = environment_.now() >= link.RetryAt(began, connect_timeout);
     if (!reply && !link.Connected() && (has_waited || (!repeat && !sent.empty()))) {
       // A node that waits for its disk completes no handshake, but it does listen.
       if (!has_waited || !link.IsListening()) {
         break;
       }
-      connect_timeout = deadline;
+      connect_timeout = options_.timeout;
     }
   }
   if (!repeat && !link.Connected()) {
@@ -373,18 +377,13 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
     reports.push_back({node, std::nullopt, "no answer"});
   }
   const Micros deadline = environment_.now() + options_.timeout;
-  Micros until = 0;
-  Micros connect_until = 0;
-  const auto start_waiting = [&] {
-    until = std::min(deadline, environment_.now() + kStatusTime);
-    connect_until = environment_.now() + kStatusConnectTime;
-  };
-  start_waiting();
+  Micros began = environment_.now();
   std::map<NodeId, std::uint64_t> sent;
   std::set<NodeId> answered;
+  std::map<NodeId, bool> heard;  // by any node that has answered
   bool has_report = false;
   bool worth_waiting = true;
-  while (worth_waiting && environment_.now() < until) {
+  while (worth_waiting && environment_.now() < deadline) {
     worth_waiting = false;
     for (NodeReport& report : reports) {
       Link& link = links_.at(report.node);
@@ -398,18 +397,22 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
       }
       // A slow name server delays all nodes alike, so its time does not count until one has answered.
       if (!has_report && link.IsResolving()) {
-        start_waiting();
+        began = environment_.now();
       }
       const std::optional<api::ClientReply> reply =
-          link.Receive(std::min(until, environment_.now() + kStatusSlice));
+          link.Receive(std::min(deadline, environment_.now() + kStatusSlice));
       const auto id = sent.find(report.node);
       if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
-        TakeReport(*reply, link.CheckSender(*reply), &report);
+        TakeReport(*reply, link.CheckSender(*reply), &report, &heard);
         answered.insert(report.node);
         has_report = has_report || report.report.has_value();
       } else if (awaits_others || !has_report || !view_.members ||
                  view_.members->table.Find(report.node) != nullptr) {
-        worth_waiting = worth_waiting || link.Connected() || environment_.now() < connect_until;
+        const std::optional<Micros> progress_at = link.ProgressAt();
+        const bool may_run = link.Connected() || progress_at > Micros{0} ||
+                             (progress_at && (!has_report || heard[report.node]));
+        worth_waiting |= environment_.now() <
+                         (may_run ? link.RetryAt(began, kStatusTime) : began + kStatusConnectTime);
       }
     }
   }

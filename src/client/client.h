@@ -152,7 +152,7 @@ class Client {
   [[nodiscard]] ops::WatchQuery WatchOf(const api::RangeCall& range) const;
 
   /// The status reports of all members, ascending by id. `with_others`: also of the file's nodes that are
-  /// no members. All nodes are asked at once. However long the timeout is, it takes a second at most, and
+  /// no members. All nodes are asked at once. It waits one second for a node that makes no progress, and
   /// another one if the reports name nodes or addresses that were not asked yet.
   std::vector<NodeReport> StatusOfAll(bool with_others = false);
   /// Asks the nodes for their table of members.

@@ -63,7 +63,8 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
     source.opened = source.link.Send(api::Hello{}).ok();  // opens the connection
   }
   const bool connected = source.link.Connected();
-  const bool overdue = source.question && now - source.asked_at > kTracePatience;
+  const bool overdue =
+      source.question && now > source.link.RetryAt(source.asked_at, kTracePatience);
   if (source.answers && (!connected || overdue)) {
     source.answers = false;
     news->push_back({.node = source.link.node(), .kind = News::Kind::kSilent});

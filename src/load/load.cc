@@ -463,7 +463,8 @@ bool Load::Silent(const LoadClient& client, Micros now) const {
   const LoadConnection& connection = connections_[client.connection];
   const bool answers = now - connection.heard_at() < options_.try_timeout;
   const Micros most = 2 * std::max(slow_, options_.try_timeout);
-  return !connection.standing() || now - client.sent_at >= (answers ? most : options_.try_timeout);
+  const Micros since = std::max(client.sent_at, connection.progress_at());
+  return !connection.standing() || now >= since + (answers ? most : options_.try_timeout);
 }
 
 void Load::NoteAnswer(const LoadClient& client, Micros now) {

@@ -8,6 +8,7 @@ namespace cairn::load {
 namespace {
 
 constexpr Micros kHelloAgain = 500'000;
+constexpr Micros kQuickAnswer = 50'000;
 
 }  // namespace
 
@@ -18,6 +19,9 @@ LoadConnection::LoadConnection(config::NodeAddress address,
 void LoadConnection::Tick(Micros now) {
   // One check is not enough: a connection with a full queue looks as if it were gone.
   missed_ = transport_->Connected() ? 0 : missed_ + 1;
+  if (open > 0 && now > heard_at_ + kQuickAnswer) {  // A quick connection needs no system call.
+    progress_at_ = transport_->ProgressAt().value_or(0);
+  }
   if (!standing()) {
     trusted_ = false;
     next_hello_ = 0;

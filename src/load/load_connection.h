@@ -32,6 +32,8 @@ class LoadConnection {
   /// The node answered something.
   void Heard(Micros now) { heard_at_ = now; }
   [[nodiscard]] Micros heard_at() const { return heard_at_; }
+  /// Returns when a slow transfer last advanced.
+  [[nodiscard]] Micros progress_at() const { return progress_at_; }
 
   // Fields that the load manages.
   std::size_t open = 0;               ///< Clients that wait for an answer on this connection.
@@ -54,6 +56,7 @@ class LoadConnection {
   Micros next_hello_ = 0;
   int missed_ = 0;  // ticks without a connection
   Micros heard_at_ = 0;
+  Micros progress_at_ = 0;
 };
 
 /// The ids of every Hello, and of every question for the members. Those of the clients' calls are higher.

@@ -185,6 +185,9 @@ bool Node::RunOnce(const std::vector<int>& fds) {
       replica_.NoteWatched();
     }
     replica_.SetFlushBehind(ledger().IsFlushBehind());
+    for (const auto& [peer, at] : peers_->SlowSenders(replica_now_)) {
+      replica_.transfer().NoteArriving(peer, at);
+    }
     replica_.Tick(replica_now_, system::WallNow());
     SayWhatChanged();
     SayWhoIsSilent();

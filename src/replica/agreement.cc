@@ -194,6 +194,7 @@ void Replica::OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept
 }
 
 void Replica::AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict verdict) {
+  transfer_.SetInStep(verdict != paxos::Verdict::kBehind);
   switch (verdict) {
     case paxos::Verdict::kAccepted:
       ack_to_ = leader;
@@ -218,7 +219,8 @@ Micros Replica::RepeatAfter() const { return core_.AtLeast(core_.options.timing.
 
 void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
   const Repetition::Word word = {ballot, core_.acceptor.matched()};
-  if (!behind_.IsDue(word, RepeatAfter(), core_.now)) {
+  // The leader would answer with the blocks that a slow fetch is bringing.
+  if (!behind_.IsDue(word, RepeatAfter(), core_.now) || transfer_.learner().IsFetchArriving()) {
     return;
   }
   behind_.Said(word, RepeatAfter(), core_.now);

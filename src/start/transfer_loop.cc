@@ -161,6 +161,9 @@ class TransferLoop {
                       {},
                       0});
     }
+    for (const auto& [peer, at] : network_->SlowSenders(system::MonotonicNow())) {
+      transfer_->NoteArriving(peer, at);
+    }
     transfer_->Tick(system::MonotonicNow());
     return CarryOut(transfer_->TakeEffects());
   }

@@ -14,6 +14,7 @@
 #include "client/roll.h"
 #include "common/limits.h"
 #include "load/report.h"
+#include "net/wire/tcp.h"
 #include "render/summary.h"
 #include "text/text.h"
 
@@ -130,6 +131,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
   options.warmup = ToMicros(command_.warmup);
   options.duration = ToMicros(command_.seconds);
   options.timeout = timeout;
+  net::RaiseFileLimit();  // Each connection takes four descriptors.
   for (const std::string& word : command_.nodes) {
     if (word == "all") {
       for (const config::NodeAddress& node : cluster_.nodes) {

@@ -11,7 +11,7 @@ namespace cairn::cli {
 namespace {
 
 constexpr Micros kPauseBetweenRounds = 50'000;
-constexpr Micros kTimeForOneRound = kSecond;
+constexpr Micros kTimeForOneRound = 5 * kSecond;  // Only a slow line needs more than a second.
 
 std::string NodeWords(NodeId node, const std::string& words) {
   return "node " + std::to_string(node) + " " + words;

@@ -76,7 +76,8 @@ Status PieceFetch::AwaitPiece() {
       heard = now;
       status = Take(*std::move(reply));
       status = status.ok() ? Ask() : status;
-    } else if (now - heard >= (link.Connected() ? client_->timeout() : kUnconnectedTime)) {
+    } else if (const Micros to_connect = link.ProgressAt() ? kSecond : kUnconnectedTime;
+               now >= link.RetryAt(heard, link.Connected() ? client_->timeout() : to_connect)) {
       status = Status::Unavailable("it does not answer");
     }
   }

@@ -3,10 +3,14 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <condition_variable>
+#include <csignal>
 #include <ctime>
 #include <deque>
 #include <map>
 #include <mutex>
+#include <set>
+#include <thread>
 #include <utility>
 
 #include "codec/client_codec.h"
@@ -25,17 +29,17 @@ constexpr net::SocketBounds kBounds = {.send_queue = static_cast<int>(kMaxWaitin
 
 using Clock = std::chrono::steady_clock;
 
-// If a client without a key waits for its connection for so long, the link looks for the reason. With a
-// key it does so from the start.
-constexpr auto kDoubtAfter = std::chrono::milliseconds(600);
+// ZeroMQ gives up after a protocol error. So a link dials again if calls wait this long without a connection.
+constexpr auto kRedialAfter = std::chrono::milliseconds(600);
+constexpr auto kWatchTick = std::chrono::milliseconds(500);
 // How long a new link waits for the look-up of its host's name, and how often it polls for a later result.
 constexpr auto kLookupTime = std::chrono::milliseconds(5);
-// Two for each link. ZeroMQ takes memory for all of them at once.
+// Three for each link. ZeroMQ takes memory for all of them at once.
 constexpr int kMostSockets = 4 * 1024;
 
-api::Answer RefusalAnswer(net::RefusalWatch::Refusal refusal, const std::string& endpoint,
+api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::string& endpoint,
                           const std::optional<net::DialKeys>& keys) {
-  using Refusal = net::RefusalWatch::Refusal;
+  using Refusal = net::ConnectionWatch::Refusal;
   api::Answer answer;
   if (refusal == Refusal::kOwnKey && !keys) {
     answer.code = Code::kDenied;
@@ -75,7 +79,23 @@ Status Unreadable(const std::string& why) {
 }  // namespace
 
 struct ClientContext::Impl {
-  Impl() { context.set(zmq::ctxopt::max_sockets, kMostSockets); }
+  Impl() {
+    context.set(zmq::ctxopt::max_sockets, kMostSockets);
+    // The thread inherits this mask, so that it takes no signal away from the application.
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    const auto restore = [](sigset_t* mask) { pthread_sigmask(SIG_SETMASK, mask, nullptr); };
+    const std::unique_ptr<sigset_t, decltype(restore)> restorer(&before, restore);
+    ticker = std::jthread([this](const std::stop_token& stop) {
+      std::condition_variable_any timer;
+      std::unique_lock lock(mutex);
+      while (!timer.wait_for(lock, stop, kWatchTick, [&] { return stop.stop_requested(); })) {
+        std::ranges::for_each(watches, &net::ConnectionWatch::Tick);
+      }
+    });
+  }
 
   /// Links share the look-up of a host, so a slow look-up outlasts the link that started it.
   net::HostLookup* LookupOf(const std::string& host) {
@@ -86,12 +106,14 @@ struct ClientContext::Impl {
   zmq::context_t context;
   std::mutex mutex;
   std::map<std::string, net::HostLookup> lookups;
+  std::set<net::ConnectionWatch*> watches;
+  std::jthread ticker;  // It also serves the links that nobody polls.
 };
 
 Result<std::shared_ptr<ClientContext>> ClientContext::Open() {
   try {
     return std::shared_ptr<ClientContext>(new ClientContext(std::make_unique<Impl>()));
-  } catch (const zmq::error_t& error) {
+  } catch (const std::exception& error) {
     return Status::Other(std::string("can't start ZeroMQ: ") + error.what() +
                          "; too many files or threads may be open");
   }
@@ -116,7 +138,7 @@ struct ClientLink::Impl {
   int descriptor = -1;  // Of the socket.
   // Set while the calls in `closed` wait for the connection.
   std::optional<Clock::time_point> waits_since;
-  std::optional<net::RefusalWatch> refusals;
+  std::optional<net::ConnectionWatch> watch;
   std::deque<api::ClientReply> dropped;  // The answers to calls that a refusal has dropped.
   bool was_dropped = false;              // The last reply was one of them.
   net::SocketReadiness bell;
@@ -140,32 +162,35 @@ struct ClientLink::Impl {
   /// on the one thread that serves all connections.
   Status FollowAddress(std::chrono::milliseconds wait) {
     const Result<std::string> address = lookup->Address(wait);
-    return address.ok() && address.value() != dialed
-               ? Dial(address.value(), keys.has_value() || refusals.has_value())
-               : Status::Ok();
+    return address.ok() && address.value() != dialed ? Dial(address.value()) : Status::Ok();
   }
 
   /// Stops the socket's monitor before it closes the receiver. An event without a receiver would block the
   /// thread that serves all connections, for good.
   void StopWatching() {
-    if (refusals) {
+    if (watch) {
+      const std::lock_guard lock(context->impl_->mutex);
+      context->impl_->watches.erase(&*watch);
       zmq_socket_monitor(socket.handle(), nullptr, 0);
-      refusals.reset();
+      watch.reset();
     }
   }
 
-  Status Dial(const std::string& address, bool watched) {
+  Status Dial(const std::string& address) {
     StopWatching();
-    Result<zmq::socket_t> dealer = net::MakeDealer(context->impl_->context, kBounds, address, port,
-                                                   keys, watched ? &refusals : nullptr);
+    Result<zmq::socket_t> dealer =
+        net::MakeDealer(context->impl_->context, kBounds, address, port, keys, &watch);
     if (!dealer.ok()) {
-      refusals.reset();
+      watch.reset();
       return dealer.status();
     }
     dialed = address;
     socket = std::move(dealer).value();
     descriptor = net::DescriptorOf(socket);
     bell.Disturbed();
+    waits_since.reset();
+    const std::lock_guard lock(context->impl_->mutex);
+    context->impl_->watches.insert(&*watch);
     return Status::Ok();
   }
 
@@ -181,16 +206,16 @@ struct ClientLink::Impl {
     }
     const Clock::time_point now = Clock::now();
     waits_since = waits_since.value_or(now);
-    if (!refusals) {
-      if (now - *waits_since > kDoubtAfter) {
-        (void)Dial(dialed, true);
-      }
-    } else if (const auto refusal = refusals->Look();
-               refusal != net::RefusalWatch::Refusal::kNone) {
+    constexpr auto kNoRefusal = net::ConnectionWatch::Refusal::kNone;
+    if (const auto refusal = watch ? watch->TakeRefusal() : kNoRefusal; refusal != kNoRefusal) {
       DropCalls(RefusalAnswer(refusal, net::Endpoint(host, port), keys));
-      (void)Dial(dialed, true);  // ZeroMQ gives up when it is refused.
+      (void)Dial(dialed);  // ZeroMQ gives up when it is refused.
+    } else if (now - *waits_since > kRedialAfter && !ProgressAt()) {
+      (void)Dial(dialed);
     }
   }
+
+  std::optional<Micros> ProgressAt() { return watch ? watch->ProgressAt() : std::nullopt; }
 
   /// Drops all queued calls, and gives each of them the answer.
   void DropCalls(const api::Answer& answer) {
@@ -390,6 +415,8 @@ bool ClientLink::Connected() {
   impl_->bell.Looked(now.can_receive);
   return now.can_send;
 }
+
+std::optional<Micros> ClientLink::ProgressAt() { return impl_->ProgressAt(); }
 
 bool ClientLink::IsResolving() const { return impl_->lookup->IsPending(); }
 

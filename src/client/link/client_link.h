@@ -69,6 +69,8 @@ class ClientLink {
   [[nodiscard]] bool WasDropped() const;
   /// True while a connection to a ZeroMQ peer is up and accepts calls. Does not wait.
   [[nodiscard]] bool Connected();
+  /// As net::ConnectionWatch::ProgressAt.
+  [[nodiscard]] std::optional<Micros> ProgressAt();
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] bool IsResolving() const;
   /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.

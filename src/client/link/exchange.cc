@@ -113,7 +113,7 @@ void Exchange::Run(std::span<Item> items) {
     Ask(link);
     // A node that has failed may have a new key or address, which the members know.
     if (!Over() || route_.asked().size() > 1) {
-      link.AwaitMembers(std::min(deadline_, Now() + HelloTime(options_)), Receiver(link));
+      link.AwaitMembers(deadline_, HelloTime(options_), Receiver(link));
       FollowMembers(environment_, view_, links_);
     }
     const bool follow = route_.Usable(hint_);
@@ -288,7 +288,6 @@ bool Exchange::SendCall(Link& link) {
   if (prepare_ && !items_[0].tracker.Doubtful()) {
     prepare_();
   }
-  const Micros until = std::min(deadline_, Now() + options_.try_timeout);
   const Result<std::uint64_t> id = link.Send(*call_);
   if (!id.ok()) {
     return false;
@@ -296,7 +295,9 @@ bool Exchange::SendCall(Link& link) {
   const Transmission sent{link.node(), id.value()};
   items_[0].tracker.Sent();
   transmissions_[sent] = 0;
-  link.Await(until, [&](const api::ClientReply& reply) {
+  const auto* const write = std::get_if<api::Write>(call_);
+  const std::size_t bytes = write == nullptr ? 0 : write->request.value.size();
+  link.Await(deadline_, options_.try_timeout, bytes, [&](const api::ClientReply& reply) {
     return Take(link, reply) || !transmissions_.contains(sent) || !link.greeted();
   });
   return Over() || !transmissions_.contains(sent);
@@ -328,10 +329,11 @@ bool Exchange::SendBatch(Link& link) {
     if (in_flight_.empty()) {
       break;  // it has refused all operations
     }
-    if (const auto reply = link.Receive(std::min(heard + options_.try_timeout, Now() + kSlice))) {
-      heard = Now();
+    if (const auto reply = link.Receive(Now() + kSlice)) {
+      heard = std::holds_alternative<api::Welcome>(reply->body) ? heard : Now();
       Take(link, *reply);
-    } else if (Now() - heard >= options_.try_timeout || link.IsBroken()) {
+    } else if (Now() >= link.RetryAt(heard, options_.try_timeout, bytes_in_flight_) ||
+               link.IsBroken()) {
       return false;
     }
   }

@@ -19,6 +19,8 @@ constexpr Micros kLongestConnectionLook = 80'000;
 constexpr Micros kWelcomeHolds = 100'000;
 /// One of two addresses has this long to connect. A distant node with keys needs several round trips.
 constexpr Micros kTurnOfAnAddress = 900'000;
+/// Bytes a second. A node that answers gets the time to replicate a write at this rate.
+constexpr std::size_t kSlowestReplication = std::size_t{64} * 1024;
 
 bool IsSameWay(const config::NodeAddress& a, const config::NodeAddress& b) {
   return a.host == b.host && a.client_port == b.client_port && a.key == b.key;
@@ -44,6 +46,7 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
     told_ = true;
   }
   const std::uint64_t id = ++last_id_;
+  sent_at_ = environment_->now();
   const auto* const write = std::get_if<api::Write>(&body);
   if (write != nullptr && VersionNeeded(write->request) > speaks_) {
     RefuseAsTooNew(id, VersionNeeded(write->request));
@@ -111,6 +114,9 @@ void Link::Note(const api::ClientReply& reply) {
     environment_->keep(*reply.formed);
   }
   members_at_ = reply.members_at;
+  if (reply.id == last_id_) {
+    round_trip_ = std::min(round_trip_.value_or(kSecond), environment_->now() - sent_at_);
+  }
   if (reply.id == members_call_) {
     members_call_.reset();
   }
@@ -143,14 +149,29 @@ void Link::Listen(Micros until, const Take& take) {
   }
 }
 
-void Link::Await(Micros until, const Take& take) {
+void Link::Await(Micros until, Micros timeout, std::size_t bytes, const Take& take) {
+  const Micros since = environment_->now();
+  Micros end = std::min(until, since + timeout);
   bool enough = false;
   Micros look = kFirstConnectionLook;
   do {
-    Listen(std::min(until, environment_->now() + look),
+    Listen(std::min(end, environment_->now() + look),
            [&](const api::ClientReply& reply) { return enough = take(reply); });
     look = std::min(2 * look, kLongestConnectionLook);
-  } while (!enough && environment_->now() < until && !IsBroken());
+    end = enough ? 0 : std::min(until, RetryAt(since, timeout, bytes));
+  } while (environment_->now() < end && !IsBroken());
+}
+
+Micros Link::RetryAt(Micros since, Micros timeout, std::size_t bytes) {
+  const Micros now = environment_->now();
+  Micros alive_at = std::max(since, ProgressAt().value_or(0));
+  if (now + timeout < since + bytes * kSecond / kSlowestReplication) {
+    alive_at = std::max(alive_at, welcomed_at_);
+    if (now >= std::max(alive_at, sent_at_) + timeout / 3) {
+      (void)Send(api::Hello{});
+    }
+  }
+  return alive_at + timeout + round_trip_.value_or(0);
 }
 
 bool Link::IsBroken() { return was_greeted_ && !Connected(); }
@@ -177,14 +198,19 @@ void Link::Close() {
 void Link::Greet(const Options& options, Micros until, const Take& take) {
   LeaveFailedAddress();
   const Micros began = environment_->now();
-  until = std::min(until, began + HelloTime(options));
+  const Micros hello_until = began + HelloTime(options) + round_trip_.value_or(0);
   bool sent = false;
   bool enough = false;
   refusal_ = Status::Ok();
   for (Micros now = began; !enough && !greeted_ && refusal_.ok() && now < until;
        now = environment_->now()) {
+    // The handshake with a distant node takes several round trips.
+    const Micros progress_at = was_greeted_ ? 0 : ProgressAt().value_or(0);
+    const bool is_connecting = progress_at != 0 && now < progress_at + 2 * HelloTime(options);
     // A connection that broke is being made again in the background: other nodes answer sooner.
-    if ((now >= began + options.connect_timeout && !Connected()) || (sent && IsBroken())) {
+    const bool is_late =
+        now >= hello_until || (now >= began + options.connect_timeout && !Connected());
+    if ((is_late && !is_connecting) || (sent && IsBroken())) {
       return;
     }
     if (!sent) {
@@ -220,14 +246,15 @@ void Link::AskForMembers() {
   }
 }
 
-void Link::AwaitMembers(Micros until, const Take& take) {
+void Link::AwaitMembers(Micros until, Micros timeout, const Take& take) {
   // A node that is about to stop refuses the Hello, and still gives its status.
   if (!greeted_ && refusal_.code() != Code::kUnavailable) {
     return;
   }
   AskForMembers();
   if (members_call_) {
-    Await(until, [&](const api::ClientReply& reply) { return take(reply) || !members_call_; });
+    Await(until, timeout, 0,
+          [&](const api::ClientReply& reply) { return take(reply) || !members_call_; });
     members_call_.reset();  // Nobody waits for it again.
   }
 }
@@ -263,7 +290,8 @@ bool Link::LeaveFailedAddress() {
     return false;
   }
   const bool has_failed =
-      IsLasting(refusal_) || (environment_->now() >= opened_at_ + kTurnOfAnAddress && !Connected());
+      IsLasting(refusal_) ||
+      (environment_->now() >= RetryAt(opened_at_, kTurnOfAnAddress) && !Connected());
   return has_failed && TryOtherAddress();
 }
 

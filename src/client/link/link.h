@@ -46,8 +46,16 @@ class Link {
   /// Passes replies to `take` until the time `until`, or until `take` returns true. Replies that
   /// have already come are passed on even if no time is left.
   void Listen(Micros until, const Take& take);
-  /// Like Listen, but ends when the connection breaks: no reply can come then.
-  void Await(Micros until, const Take& take);
+  /// Like Listen, but also ends at RetryAt, and when the connection breaks: no reply can come then.
+  void Await(Micros until, Micros timeout, std::size_t bytes, const Take& take);
+  /// Returns when to stop waiting for a reply that is awaited `since` then: after `timeout` and a round trip
+  /// without progress. Poll it while waiting. Large writes may be slow between the nodes too, so for a time
+  /// that grows with their `bytes` this sends Hellos, and counts each Welcome as progress.
+  [[nodiscard]] Micros RetryAt(Micros since, Micros timeout, std::size_t bytes = 0);
+  /// As net::ConnectionWatch::ProgressAt.
+  [[nodiscard]] std::optional<Micros> ProgressAt() {
+    return transport_ == nullptr ? std::nullopt : transport_->ProgressAt();
+  }
   [[nodiscard]] bool Connected();
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] bool IsResolving() const {
@@ -82,7 +90,7 @@ class Link {
   /// gives the table to the view.
   void AskForMembers();
   /// If the node answers, asks likewise and waits for the table as Await does.
-  void AwaitMembers(Micros until, const Take& take);
+  void AwaitMembers(Micros until, Micros timeout, const Take& take);
   /// True unless the known table lacks the node.
   [[nodiscard]] bool is_member() const { return is_member_; }
   void SetMember(bool is_member) { is_member_ = is_member; }
@@ -112,6 +120,8 @@ class Link {
   bool was_greeted_ = false;                // at any time since the transport was opened
   ClusterVersion speaks_ = kNewestVersion;  // the node, by its last Welcome
   Micros welcomed_at_ = 0;
+  Micros sent_at_ = 0;                   // of the last call
+  std::optional<Micros> round_trip_;     // the shortest time that a call has taken; 1 s at most
   std::deque<api::ClientReply> unsent_;  // refusals of writes that the node could not read
   Status refusal_;
   Micros quiet_until_ = 0;

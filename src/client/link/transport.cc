@@ -24,6 +24,7 @@ class LinkTransport final : public Transport {
   }
   [[nodiscard]] bool WasDropped() const override { return link_->WasDropped(); }
   bool Connected() override { return link_->Connected(); }
+  std::optional<Micros> ProgressAt() override { return link_->ProgressAt(); }
   bool IsResolving() const override { return link_->IsResolving(); }
   bool IsListening() const override { return link_->IsListening(); }
   void MeantFor(const Hash& formed) override { link_->MeantFor(formed); }

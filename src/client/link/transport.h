@@ -29,6 +29,7 @@ class Transport {
   /// True if the last reply answers a call that was not sent, because a key was refused.
   [[nodiscard]] virtual bool WasDropped() const { return false; }
   [[nodiscard]] virtual bool Connected() = 0;
+  [[nodiscard]] virtual std::optional<Micros> ProgressAt() { return std::nullopt; }
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] virtual bool IsResolving() const { return false; }
   /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.

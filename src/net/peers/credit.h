@@ -26,6 +26,7 @@ class Credit {
 
   /// Bytes that were sent and that the peer may not have taken.
   [[nodiscard]] std::size_t unread() const { return sent_ - echoed_; }
+  [[nodiscard]] bool is_unused() const { return sent_ == 0; }
   [[nodiscard]] bool awaits_echo() const { return !asks_.empty(); }
   /// Whether an echo is overdue even for a very slow link: the connection leads nowhere.
   [[nodiscard]] bool IsLost(Micros now) const;

@@ -305,6 +305,12 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
 
 bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) {
   const std::size_t bytes = frame.size();
+  // A small first frame identifies the connection, so that the peer knows whose large frame is arriving.
+  if (zmq::message_t first; bytes > kLargeMessageBytes && peer.echoes &&
+                            dealer->credit().is_unused() &&
+                            encoder_.Encode(header_, AskEcho{0}, InFrame(first)).ok()) {
+    (void)dealer->socket().Send(first);
+  }
   if (!(peer.multipart ? SendInParts(&dealer->socket(), frame) : dealer->socket().Send(frame))) {
     return false;
   }

@@ -271,7 +271,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
   }
   said = std::move(opened).value();
   received[said.from] += router->body().size();
-  router->Trust();
+  router->Trust(said.from);
   outbox->Heard(said.from, said.echoes, peer_decoder.multipart());
   links.Met(said.from, said.stamp.life);
   NoteAddress();
@@ -416,6 +416,10 @@ void PeerNetwork::Tend() {
 }
 
 std::optional<replica::Inbound> PeerNetwork::Next() { return impl_->NextFromPeer(); }
+
+std::map<NodeId, Micros> PeerNetwork::SlowSenders(Micros now) {
+  return impl_->router->SlowSenders(now);
+}
 
 void PeerNetwork::StayAlive() {
   Look();

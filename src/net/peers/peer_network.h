@@ -25,6 +25,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -91,6 +92,9 @@ class PeerNetwork final : public Port {
   /// but only a bounded number in one call, so that a flood of garbage can't hold up the caller.
   /// Then nothing is returned, and MayReceive is true.
   std::optional<replica::Inbound> Next();
+  /// Returns the peers of which a frame is arriving slowly, each with the time of its last progress. Call it
+  /// once a tick, after Next. It makes a system call for each connection.
+  [[nodiscard]] std::map<NodeId, Micros> SlowSenders(Micros now);
 
   /// Sends messages in order; the messages to one peer share as few frames as their size allows.
   /// Every frame carries `stamp` and what `seen_of` returns for the receiver (R7).

@@ -70,7 +70,8 @@ class Router {
   [[nodiscard]] std::string remote() const;
   [[nodiscard]] std::string source() const { return visitors_.SourceOf(connection()); }
   /// The frame is that of a node, so its connection is no stranger.
-  void Trust() { visitors_.Trust(connection(), user()); }
+  void Trust(NodeId node) { visitors_.Trust(connection(), user(), node); }
+  [[nodiscard]] auto SlowSenders(Micros now) { return visitors_.SlowSenders(now); }
 
   /// Sends a frame back over a connection. It is lost if that is gone, or takes nothing.
   void Send(const std::string& to, zmq::message_t& frame);

@@ -16,6 +16,9 @@ constexpr const char* kUnknownAddress = "an unknown address";
 constexpr std::size_t kFewestStrangers = 16;
 // Strangers may take this part of the files that the process may open.
 constexpr std::size_t kStrangersPart = 8;
+// An incomplete frame is slow after the first time, and stalled after the second time without progress.
+constexpr Micros kSlowFrame = 20'000;
+constexpr Micros kStalledFrame = 2 * kSecond;
 
 }  // namespace
 
@@ -53,12 +56,33 @@ void Visitors::Closed(int fd) {
   visitors_.erase(fd);
 }
 
-void Visitors::Trust(int fd, std::string_view user) {
-  const auto found = visitors_.find(fd);
-  if (found != visitors_.end() && (found->second.stranger != 0 || found->second.user != user)) {
+void Visitors::Trust(int fd, std::string_view user, NodeId node) {
+  if (const auto found = visitors_.find(fd); found != visitors_.end()) {
     found->second.user = user;
+    found->second.node = node;
+    found->second.has_delivered = true;
     Uncount(fd);
   }
+}
+
+std::map<NodeId, Micros> Visitors::SlowSenders(Micros now) {
+  std::map<NodeId, Micros> senders;
+  for (auto& [fd, visitor] : visitors_) {
+    const std::uint64_t received = visitor.node == 0 ? 0 : CountersOf(fd).received;
+    if (std::exchange(visitor.has_delivered, false)) {
+      visitor.received = received;
+      visitor.frame_since = visitor.progress_at = 0;
+    } else if (received >= visitor.received + kProgressBytes) {
+      visitor.received = received;
+      visitor.progress_at = now;
+      visitor.frame_since = visitor.frame_since == 0 ? now : visitor.frame_since;
+    }
+    if (visitor.progress_at >= visitor.frame_since + kSlowFrame &&
+        now < visitor.progress_at + kStalledFrame) {
+      senders[visitor.node] = std::max(senders[visitor.node], visitor.progress_at);
+    }
+  }
+  return senders;
 }
 
 void Visitors::Expel(const std::function<bool(std::string_view)>& is_admitted) {
@@ -90,7 +114,7 @@ void Visitors::Weigh() {
   std::vector<std::pair<std::uint64_t, int>> senders;
   senders.reserve(descriptors_.size());
   for (const auto& [stranger, fd] : descriptors_) {
-    senders.emplace_back(BytesReceived(fd), fd);
+    senders.emplace_back(CountersOf(fd).received, fd);
   }
   std::ranges::sort(senders);
   std::uint64_t sum = 0;

@@ -32,7 +32,9 @@ class Visitors {
   void Accepted(int fd);
   void Closed(int fd);
   /// The connection has brought a frame of a node. `user` names its key; empty: it has none.
-  void Trust(int fd, std::string_view user);
+  void Trust(int fd, std::string_view user, NodeId node);
+  /// As PeerNetwork::SlowSenders.
+  [[nodiscard]] std::map<NodeId, Micros> SlowSenders(Micros now);
   /// Cuts off the trusted connections whose keys are no longer admitted.
   void Expel(const std::function<bool(std::string_view user)>& is_admitted);
   /// Enforces kMostStrangerBytes. It makes a system call for each stranger.
@@ -49,6 +51,11 @@ class Visitors {
     std::string remote;
     std::string source;
     std::string user = {};
+    NodeId node = 0;
+    std::uint64_t received = 0;  // bytes, at `progress_at`
+    Micros progress_at = 0;
+    Micros frame_since = 0;      // the first progress of the incomplete frame; 0: none
+    bool has_delivered = false;  // a whole frame, since the last poll
   };
   [[nodiscard]] Visitor Identify(int fd) const;
   void CutOff(int fd);

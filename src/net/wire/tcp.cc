@@ -87,10 +87,11 @@ Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::str
   return fd;
 }
 
-std::uint64_t BytesReceived(int fd) {
+TcpCounters CountersOf(int fd) {
   tcp_info info{};
   socklen_t size = sizeof info;
-  return ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
+  (void)::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return {info.tcpi_bytes_received, info.tcpi_bytes_acked, info.tcpi_rtt};
 }
 
 void QueueLittle(int fd) { Set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kKernelUnsent); }

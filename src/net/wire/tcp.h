@@ -17,8 +17,15 @@ namespace cairn::net {
                                    const std::string& setting);
 /// Sets options: small messages are sent at once, and a peer that disappears silently is detected.
 void TuneConnection(int fd);
-/// Bytes that have arrived over a connection; 0 if `fd` is none.
-[[nodiscard]] std::uint64_t BytesReceived(int fd);
+/// So many bytes show that a transfer advances. The pings of a second and their answers are fewer.
+inline constexpr std::uint64_t kProgressBytes = 512;
+struct TcpCounters {
+  std::uint64_t received = 0;      ///< Bytes that have arrived.
+  std::uint64_t acknowledged = 0;  ///< Bytes that the other side's kernel has confirmed.
+  std::uint32_t round_trip = 0;    ///< Microseconds.
+};
+/// Returns the kernel's counters for a connection, or zeros if `fd` is no connection.
+[[nodiscard]] TcpCounters CountersOf(int fd);
 /// The kernel queues little unsent data for the connection, so that the caller can count the rest.
 void QueueLittle(int fd);
 /// The port of an IP address; 0 for an address of another family.

@@ -1,6 +1,6 @@
 #include "net/wire/zmq_io.h"
 
-#include <netdb.h>
+#include <fcntl.h>
 #include <sys/socket.h>
 
 #include <atomic>
@@ -11,6 +11,8 @@
 
 #include "common/check.h"
 #include "net/wire/endpoint.h"
+#include "system/clock.h"
+#include "system/file.h"
 
 namespace cairn::net {
 namespace {
@@ -21,7 +23,9 @@ constexpr int kReconnectMax = 500;
 constexpr int kConnectTimeout = 2000;
 // Milliseconds. TCP alone takes minutes to notice a cut cable.
 constexpr int kHeartbeat = 1000;
-constexpr int kHeartbeatTimeout = 3000;
+constexpr int kMostSilentTicks = 7;
+// The kernel of a stopped node still accepts connections, so that is progress only on a distant line.
+constexpr Micros kDistantRoundTrip = 100'000;
 
 void SetCommon(zmq::socket_t& socket, const SocketBounds& bounds, const std::string& host) {
   socket.set(zmq::sockopt::linger, 0);
@@ -33,8 +37,8 @@ void SetCommon(zmq::socket_t& socket, const SocketBounds& bounds, const std::str
   socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(bounds.max_frame_bytes));
   socket.set(zmq::sockopt::handshake_ivl, kHandshakeMillis);
   socket.set(zmq::sockopt::heartbeat_ivl, kHeartbeat);
-  socket.set(zmq::sockopt::heartbeat_timeout, kHeartbeatTimeout);
-  socket.set(zmq::sockopt::heartbeat_ttl, kHeartbeatTimeout);
+  // ZeroMQ's timeout would cut a slow frame. ConnectionWatch::Tick replaces it.
+  socket.set(zmq::sockopt::heartbeat_timeout, 0);
   if (host.find(':') != std::string::npos) {
     socket.set(zmq::sockopt::ipv6, true);
   }
@@ -75,7 +79,7 @@ std::optional<ConnectionEvent> EventIn(const zmq::message_t& frame) {
 Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bounds,
                                  const std::string& host, std::uint16_t port,
                                  const std::optional<DialKeys>& keys,
-                                 std::optional<RefusalWatch>* watch) {
+                                 std::optional<ConnectionWatch>* watch) {
   const std::string endpoint = Endpoint(host, port);
   try {
     zmq::socket_t socket(context, zmq::socket_type::dealer);
@@ -99,23 +103,70 @@ Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bo
   }
 }
 
-RefusalWatch::RefusalWatch(zmq::context_t& context, zmq::socket_t& socket)
+ConnectionWatch::ConnectionWatch(zmq::context_t& context, zmq::socket_t& socket)
     : events_(MonitorOf(context, socket,
-                        ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)) {}
+                        ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
+                            ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
+                            ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED)) {}
 
-RefusalWatch::Refusal RefusalWatch::Look() {
-  Refusal refusal = Refusal::kNone;
+void ConnectionWatch::Poll() {
+  const Micros now = system::MonotonicNow();
   zmq::message_t frame;
   while (TryReceive(events_, frame)) {
     const auto [kind, value] = EventIn(frame).value_or(ConnectionEvent{});
-    if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
+    if (kind == ZMQ_EVENT_CONNECTED) {
+      fd_ = static_cast<int>(value);
+      counted_ = {};
+      progress_at_ = CountersOf(fd_).round_trip > kDistantRoundTrip ? now : 0;
+    } else if (kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+      is_open_ = true;
+      refusal_ = Refusal::kNone;
+      progress_at_ = now;
+    } else if (kind == ZMQ_EVENT_DISCONNECTED || kind == ZMQ_EVENT_CLOSED) {
+      fd_ = -1;
+      is_open_ = false;
+      progress_at_.reset();
+    } else if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
       constexpr std::uint32_t kUnknownKey = 400;
-      refusal = value == kUnknownKey ? Refusal::kOwnKey : Refusal::kServerKey;
+      refusal_ = value == kUnknownKey ? Refusal::kOwnKey : Refusal::kServerKey;
     } else if (value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {
-      refusal = Refusal::kNoKeys;
+      refusal_ = Refusal::kNoKeys;
     }
   }
-  return refusal;
+  const TcpCounters counters = CountersOf(fd_);
+  if (counters.received >= counted_.received + (is_open_ ? kProgressBytes : 1) ||
+      counters.acknowledged >= counted_.acknowledged + kProgressBytes) {
+    counted_ = counters;
+    progress_at_ = now;
+    silent_ticks_ = 0;
+  }
+}
+
+ConnectionWatch::Refusal ConnectionWatch::TakeRefusal() {
+  const std::lock_guard lock(mutex_);
+  Poll();
+  return std::exchange(refusal_, Refusal::kNone);
+}
+
+std::optional<Micros> ConnectionWatch::ProgressAt() {
+  const std::lock_guard lock(mutex_);
+  Poll();
+  return progress_at_;
+}
+
+void ConnectionWatch::Tick() {
+  const std::lock_guard lock(mutex_);
+  // ZeroMQ reports a disconnect before it closes the descriptor. So unless Poll finds that event, this is
+  // a duplicate of the connection, and of no other file.
+  const system::FileDescriptor silent(
+      ++silent_ticks_ >= kMostSilentTicks ? ::fcntl(fd_, F_DUPFD_CLOEXEC, 0) : -1);
+  Poll();
+  const TcpCounters before = std::exchange(counted_, CountersOf(fd_));
+  if (!is_open_ || counted_.received != before.received) {
+    silent_ticks_ = 0;
+  } else if (silent_ticks_ >= kMostSilentTicks) {
+    (void)::shutdown(silent.get(), SHUT_RDWR);
+  }
 }
 
 bool TrySend(zmq::socket_t& socket, zmq::message_t& frame, bool more) {

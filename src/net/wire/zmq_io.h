@@ -3,6 +3,7 @@
 // options that cairn uses, and sends and receives that return false if they did nothing.
 
 #include <cstdint>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "codec/wire.h"
 #include "common/status.h"
 #include "net/wire/endpoint.h"
+#include "net/wire/tcp.h"
 
 namespace cairn::net {
 
@@ -36,11 +38,12 @@ struct SocketBounds {
   std::size_t max_frame_bytes = 0;  ///< A connection that sends a larger frame is closed.
 };
 
-/// Learns why a DEALER can't get its connection.
-class RefusalWatch {
+/// Reports why a DEALER's connection is refused, and whether it is slow or dead. ZeroMQ shows only whole
+/// messages, so progress is read from the kernel's counters. Thread-safe.
+class ConnectionWatch {
  public:
   /// Watches a socket that has not connected yet.
-  RefusalWatch(zmq::context_t& context, zmq::socket_t& socket);
+  ConnectionWatch(zmq::context_t& context, zmq::socket_t& socket);
 
   enum class Refusal : std::uint8_t {
     kNone,
@@ -49,10 +52,24 @@ class RefusalWatch {
     kNoKeys,     ///< The other side has no keys, and this one has.
   };
   /// What has happened since the last call.
-  [[nodiscard]] Refusal Look();
+  [[nodiscard]] Refusal TakeRefusal();
+  /// Returns when the handshake or a transfer last advanced, by the monotonic clock, or 0 if it has not.
+  /// Pings do not count. Returns nothing while the connection is refused or lost.
+  [[nodiscard]] std::optional<Micros> ProgressAt();
+  /// Ends a connection that has been silent for 3.5 s; ZeroMQ then reconnects. Call it twice a second.
+  void Tick();
 
  private:
+  void Poll();
+
+  std::mutex mutex_;
   zmq::socket_t events_;
+  Refusal refusal_ = Refusal::kNone;
+  int fd_ = -1;  // ZeroMQ owns it.
+  bool is_open_ = false;
+  TcpCounters counted_;  // at the last progress or tick
+  std::optional<Micros> progress_at_ = 0;
+  int silent_ticks_ = 0;
 };
 
 /// A DEALER that connects to `host`:`port` in the background, retries until it succeeds, and accepts
@@ -62,7 +79,7 @@ class RefusalWatch {
 [[nodiscard]] Result<zmq::socket_t> MakeDealer(zmq::context_t& context, const SocketBounds& bounds,
                                                const std::string& host, std::uint16_t port,
                                                const std::optional<DialKeys>& keys = std::nullopt,
-                                               std::optional<RefusalWatch>* watch = nullptr);
+                                               std::optional<ConnectionWatch>* watch = nullptr);
 
 /// False if the frame can't be sent now: the connection is down or its queue is full.
 [[nodiscard]] bool TrySend(zmq::socket_t& socket, zmq::message_t& frame, bool more = false);

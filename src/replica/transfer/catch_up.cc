@@ -72,7 +72,7 @@ std::vector<NodeId> CatchUp::Able(Slot first, const Piece& piece,
 }
 
 std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Source>& sources,
-                                            Micros now) {
+                                            Micros now, const Arrivals& arrivals) {
   Forget(decided);
   Plan(decided, sources);
   std::vector<Question> questions;
@@ -81,7 +81,7 @@ std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Sour
     return questions;
   }
   for (auto& [first, piece] : pieces_) {
-    if (piece.asked != 0 && now >= piece.until) {
+    if (piece.asked != 0 && now >= arrivals.Since(piece.asked, piece.asked_at) + patience_) {
       piece.not_from.insert(std::exchange(piece.asked, 0));
     }
     if (piece.asked != 0 || !piece.blocks.empty()) {
@@ -96,11 +96,17 @@ std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Sour
         *std::ranges::min_element(able, {}, [&](NodeId node) { return AskedOf(node); });
     if (AskedOf(idlest) < kMaxAPeer) {
       piece.asked = idlest;
-      piece.until = now + patience_;
+      piece.asked_at = now;
       questions.push_back({idlest, {first, piece.last}});
     }
   }
   return questions;
+}
+
+bool CatchUp::IsArriving(const Arrivals& arrivals, Micros now) const {
+  return std::ranges::any_of(pieces_, [&](const auto& piece) {
+    return arrivals.IsArriving(piece.second.asked, piece.second.asked_at, patience_, now);
+  });
 }
 
 void CatchUp::OnIdle(Micros now) {

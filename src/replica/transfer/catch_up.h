@@ -10,6 +10,7 @@
 
 #include "common/check.h"
 #include "paxos/message.h"
+#include "replica/transfer/arrivals.h"
 
 namespace cairn::replica {
 
@@ -35,7 +36,10 @@ class CatchUp {
     paxos::Fetch fetch;
   };
   /// Returns the requests to send now. This node's log is decided up to `decided`.
-  std::vector<Question> Ask(Slot decided, const std::vector<Source>& sources, Micros now);
+  std::vector<Question> Ask(Slot decided, const std::vector<Source>& sources, Micros now,
+                            const Arrivals& arrivals = {});
+  /// Returns whether a peer that owes a piece is sending slowly.
+  [[nodiscard]] bool IsArriving(const Arrivals& arrivals, Micros now) const;
   /// Takes blocks that a peer sent. False if they were not asked for; otherwise Next returns them
   /// when they continue the log.
   bool Take(NodeId from, const std::vector<BlockPtr>& blocks, Micros now);
@@ -52,8 +56,8 @@ class CatchUp {
  private:
   struct Piece {
     Slot last = 0;
-    NodeId asked = 0;           // 0: no peer at the moment
-    Micros until = 0;           // the deadline of the answer
+    NodeId asked = 0;  // 0: no peer at the moment
+    Micros asked_at = 0;
     std::set<NodeId> not_from;  // peers whose answer did not come, or did not help
     std::vector<BlockPtr> blocks;
   };

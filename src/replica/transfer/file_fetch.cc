@@ -40,14 +40,17 @@ void FileFetch::Add(std::span<const std::size_t> parts) {
   }
 }
 
-std::vector<Outbound> FileFetch::Ask(std::span<const NodeId> peers, Micros patience, Micros now) {
+std::vector<Outbound> FileFetch::Ask(std::span<const NodeId> peers, Micros patience, Micros now,
+                                     const Arrivals& arrivals) {
   std::vector<Outbound> questions;
   if (index_ == nullptr) {
-    AskForIndex(peers, patience, now, &questions);
+    if (!index_asked_at_ || now >= arrivals.Since(index_from_, *index_asked_at_) + patience) {
+      AskForIndex(peers, patience, now, &questions);
+    }
     return questions;
   }
   for (const auto& [node, peer] : peers_) {
-    if (!peer.asked.empty() && now - peer.since >= patience) {
+    if (!peer.asked.empty() && now >= arrivals.Since(node, peer.since) + patience) {
       Fail(node, now);
     }
   }
@@ -80,9 +83,6 @@ bool FileFetch::Rests(NodeId node, Micros patience, Micros now) {
 void FileFetch::AskForIndex(std::span<const NodeId> peers, Micros patience, Micros now,
                             std::vector<Outbound>* questions) {
   if (index_asked_at_) {
-    if (now - *index_asked_at_ < patience) {
-      return;
-    }
     Fail(index_from_, now);
     index_asked_at_.reset();
   }

@@ -16,6 +16,7 @@
 #include "checkpoint/index.h"
 #include "checkpoint/index_parser.h"
 #include "replica/effects.h"
+#include "replica/transfer/arrivals.h"
 
 namespace cairn::replica {
 
@@ -38,7 +39,7 @@ class FileFetch {
 
   /// Returns the requests to send now. Call it once a tick and after Take. A peer has `patience` to answer.
   [[nodiscard]] std::vector<Outbound> Ask(std::span<const NodeId> peers, Micros patience,
-                                          Micros now);
+                                          Micros now, const Arrivals& arrivals = {});
   /// Takes an answer, and appends what is to be stored.
   void Take(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps);
   /// More parts of a file that is being mended are damaged.

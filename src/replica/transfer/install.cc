@@ -181,7 +181,8 @@ bool Install::SomePeerHas(Slot slot) const {
 }
 
 bool Install::IsStalled(Micros progress_at) const {
-  return core_.now - std::max(progress_at, hindered_at_) >
+  return core_.now -
+             learner_.arrivals().Since(Arrivals::kAnyPeer, std::max(progress_at, hindered_at_)) >
          (kElectionsToStall * core_.ElectionTime() << setbacks_);
 }
 
@@ -257,7 +258,8 @@ void Install::CopyWanted() {
 
 void Install::AskForParts() {
   const auto ask = [&](FileFetch& work) {
-    for (Outbound& question : work.Ask(Holders(), core_.ElectionTime(), core_.now)) {
+    for (Outbound& question :
+         work.Ask(Holders(), core_.ElectionTime(), core_.now, learner_.arrivals())) {
       core_.SendEarly(question.to, std::move(question.message));
     }
   };

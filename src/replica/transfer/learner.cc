@@ -65,10 +65,16 @@ void Learner::AskForMore(bool goes_on) {
     sources.push_back({node, last.decided, last.leading});
     far = far || last.decided > decided + core_.options.recent_blocks / 2;
   }
-  const bool stalled = core_.now - decided_at_ > core_.AtLeast(2 * core_.options.timing.heartbeat);
-  if (!sources.empty() && (goes_on || far || stalled || catch_up_.busy())) {
+  behind_since_ = sources.empty() ? std::nullopt : std::optional(behind_since_.value_or(core_.now));
+  const Micros since = std::max(decided_at_, behind_since_.value_or(0));
+  const bool stalled = core_.now - since > core_.AtLeast(2 * core_.options.timing.heartbeat);
+  const NodeId leader =
+      core_.LeaderHint() != 0 ? core_.LeaderHint() : core_.acceptor.promised().node;
+  const bool is_under_way = in_step_ && IsArrivingAfter(leader, since);
+  if (!sources.empty() && !is_under_way && (goes_on || far || stalled || catch_up_.busy())) {
     catch_up_.BePatient(core_.ElectionTime());
-    for (const CatchUp::Question& question : catch_up_.Ask(decided, sources, core_.now)) {
+    for (const CatchUp::Question& question :
+         catch_up_.Ask(decided, sources, core_.now, arrivals_)) {
       core_.Send(question.to, question.fetch);
     }
   }
@@ -86,7 +92,7 @@ void Learner::AskWhoIsAhead() {
 }
 
 void Learner::FetchForCandidate(NodeId node) {
-  if (core_.now >= fetch_until_) {
+  if (core_.now >= fetch_until_ && !IsArrivingAfter(node, fetch_until_)) {
     fetch_until_ = core_.now + core_.AtLeast(core_.options.timing.heartbeat);
     const Slot decided = core_.log().decided();
     core_.Send(node, paxos::Fetch{decided + 1, decided + core_.options.catch_up_blocks});
@@ -94,7 +100,8 @@ void Learner::FetchForCandidate(NodeId node) {
 }
 
 void Learner::AskForRepair() {
-  if (repair_.whole() || core_.now < repair_until_ || disks_.HasNone()) {
+  if (repair_.whole() || core_.now < repair_until_ ||
+      IsArrivingAfter(repair_asked_, repair_until_) || disks_.HasNone()) {
     return;
   }
   const Repair::Range range = repair_.Next();
@@ -155,12 +162,13 @@ bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
     restored_ += fitting.size();
     restored_at_ = core_.now;
     repaired_.insert(repaired_.end(), fitting.begin(), fitting.end());
-    repair_until_ = core_.now;
+    repair_until_ = 0;
     AskForRepair();
   }
   if (blocks.by_hash || !disks_.MayTake()) {
     return false;
   }
+  in_step_ = in_step_ && from != core_.LeaderHint();  // The slow message was no Accept.
   const Slot before = core_.log().decided();
   if (catch_up_.Take(from, blocks.blocks, core_.now)) {
     fetched_[from] += blocks.blocks.size();
@@ -172,7 +180,7 @@ bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
     return false;
   }
   Run(true);
-  fetch_until_ = core_.now;
+  fetch_until_ = 0;
   return true;
 }
 

@@ -29,6 +29,15 @@ class Learner {
   /// Fetches the decided blocks of `node`: a candidate needs them before it can adopt a log.
   void FetchForCandidate(NodeId node);
 
+  /// TCP may pause after a loss, so a message also counts as arriving for as long as its sender is heard.
+  void NoteArriving(NodeId peer, Micros at) {
+    arrivals_.Note(peer, std::max(at, core_.election.HeardAt(peer)));
+  }
+  /// Sets whether the leader's last blocks continued the log. If so, its next ones need no fetch.
+  void SetInStep(bool in_step) { in_step_ = in_step; }
+  [[nodiscard]] const Arrivals& arrivals() const { return arrivals_; }
+  [[nodiscard]] bool IsFetchArriving() const { return catch_up_.IsArriving(arrivals_, core_.now); }
+
   /// Drops the blocks that wait for earlier ones, and the open questions.
   void ForgetPieces() { catch_up_.Stop(); }
 
@@ -58,6 +67,10 @@ class Learner {
   [[nodiscard]] Slot last_lost() const { return repair_.whole() ? 0 : repair_.holes().back().last; }
 
  private:
+  /// `since`: when the wait began; 0: nothing is awaited.
+  [[nodiscard]] bool IsArrivingAfter(NodeId peer, Micros since) const {
+    return since != 0 && arrivals_.IsArriving(peer, since, core_.ElectionTime(), core_.now);
+  }
   void AskForMore(bool goes_on);
   /// A node without a vote that is ahead of the leader may have another chain. Its blocks show that.
   void AskWhoIsAhead();
@@ -70,8 +83,11 @@ class Learner {
   const Disks& disks_;
   std::function<void()> on_overruled_;
   CatchUp catch_up_;
-  bool waits_ = false;  // until the blocks that are here are applied
-  Slot last_decided_;   // to notice that no blocks come
+  Arrivals arrivals_;
+  bool in_step_ = true;
+  std::optional<Micros> behind_since_ = 0;  // empty while no peer is ahead
+  bool waits_ = false;                      // until the blocks that are here are applied
+  Slot last_decided_;                       // to notice that no blocks come
   Micros decided_at_;
   Micros fetch_until_ = 0;  // the deadline of a candidate's Fetch
   std::map<NodeId, Slot> fetched_;

@@ -103,7 +103,7 @@ void StartupTransfer::OnBlocks(const paxos::Blocks& blocks) {
     effects_.write.needed = true;
     effects_.write.head = options_.head;
     effects_.write.repaired.push_back(std::move(block));
-    led_from_ = led_until_ = ask_for_blocks_at_ = unanswered_ = 0;
+    led_from_ = led_until_ = ask_for_blocks_at_ = unanswered_ = asked_for_blocks_ = 0;
   }
 }
 
@@ -143,7 +143,7 @@ void StartupTransfer::Tick(Micros now) {
   }
   if (fetch_ && !stored_) {
     const std::vector<NodeId> holders(holders_.begin(), holders_.end());
-    for (Outbound& request : fetch_->Ask(holders, kAnswerTimeout, now_)) {
+    for (Outbound& request : fetch_->Ask(holders, kAnswerTimeout, now_, arrivals_)) {
       effects_.after_sync.push_back(std::move(request));
     }
   }
@@ -182,7 +182,7 @@ Slot StartupTransfer::HighestMissing() const {
 }
 
 bool StartupTransfer::MustGiveUp() const {
-  if (led_until_ - led_from_ < kGiveUpAfter) {
+  if (led_until_ < arrivals_.Since(Arrivals::kAnyPeer, led_from_) + kGiveUpAfter) {
     return false;
   }
   // Peers answer no request of a node whose disk they know to be stale. One message proves nothing.
@@ -196,19 +196,22 @@ bool StartupTransfer::MustGiveUp() const {
 }
 
 void StartupTransfer::AskForBlocks() {
-  if (!LacksBlocks() || now_ < ask_for_blocks_at_) {
+  if (!LacksBlocks() || now_ < ask_for_blocks_at_ ||
+      arrivals_.IsArriving(asked_for_blocks_, ask_for_blocks_at_, kAnswerTimeout, now_)) {
     return;
   }
   const Repair::Range range = repair_.Next();
-  const NodeId peer = options_.peers[next_peer_++ % options_.peers.size()];
-  effects_.after_sync.push_back({peer, paxos::Fetch{range.first, range.last, true}});
+  asked_for_blocks_ = options_.peers[next_peer_++ % options_.peers.size()];
+  effects_.after_sync.push_back({asked_for_blocks_, paxos::Fetch{range.first, range.last, true}});
   ask_for_blocks_at_ = now_ + kAnswerTimeout;
   ++unanswered_;
 }
 
 void StartupTransfer::ChooseLaterBase() {
   const bool blocks_may_come = !lacks_base_ && unanswered_ <= options_.peers.size();
-  if (blocks_may_come || (fetch_ && now_ - fetch_->progress_at() < kFileTimeout)) {
+  if (blocks_may_come ||
+      (fetch_ &&
+       now_ < arrivals_.Since(Arrivals::kAnyPeer, fetch_->progress_at()) + kFileTimeout)) {
     return;
   }
   if (now_ >= ask_for_bases_at_) {

@@ -63,6 +63,8 @@ class StartupTransfer {
   void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
 
   void Step(const Inbound& inbound, Micros now);
+  /// As StateTransfer::NoteArriving.
+  void NoteArriving(NodeId peer, Micros at) { arrivals_.Note(peer, at); }
   void Tick(Micros now);
   /// Uses `write`, `after_sync`, `serve`, `serve_parts` and `file`. Carry them out before the next call of
   /// any other function but the two below.
@@ -109,7 +111,9 @@ class StartupTransfer {
   Micros led_from_ = 0;
   Micros led_until_ = 0;
 
+  Arrivals arrivals_;
   Repair repair_;
+  NodeId asked_for_blocks_ = 0;  // the peer that owes an answer
   Micros ask_for_blocks_at_ = 0;
   std::size_t next_peer_ = 0;
   std::size_t unanswered_ = 0;  // requests since the last useful block

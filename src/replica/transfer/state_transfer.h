@@ -27,6 +27,8 @@ class StateTransfer {
 
   // --- for the driver
 
+  /// A message of the peer is arriving slowly, and last made progress at that time.
+  void NoteArriving(NodeId peer, Micros at) { learner_.NoteArriving(peer, at); }
   /// Ends Effects::take with the durable file. An empty digest reports that there is none.
   void OnCheckpointTaken(const HeldFile& file);
   /// Ends FileStep::Kind::kFinish: the file of this slot is durable, and `block` is the one that it has for
@@ -71,6 +73,7 @@ class StateTransfer {
   void OnBase(NodeId from, const Base& base);
   void OnFetchPart(NodeId from, const FetchPart& ask) { install_.OnFetchPart(from, ask); }
   void OnPart(NodeId from, const Part& part) { install_.OnPart(from, part); }
+  void SetInStep(bool in_step) { learner_.SetInStep(in_step); }
   void FetchForCandidate(NodeId node) { learner_.FetchForCandidate(node); }
   [[nodiscard]] std::optional<Request> NextRecord() { return pruning_.NextRecord(); }
 

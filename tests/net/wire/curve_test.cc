@@ -33,7 +33,7 @@ class CurveTest : public ::testing::Test {
     listener_->SetAdmission(std::move(admission));
   }
   zmq::socket_t Dial(const std::optional<DialKeys>& keys,
-                     std::optional<RefusalWatch>* watch = nullptr) {
+                     std::optional<ConnectionWatch>* watch = nullptr) {
     return MakeDealer(context_, {.send_queue = 10, .max_frame_bytes = std::size_t{2} << 20},
                       "127.0.0.1", port_, keys, watch)
         .value();
@@ -111,7 +111,7 @@ TEST_F(CurveTest, ARequestWithItsEmptyFrameIsAnsweredWithOne) {
 
 // Attacks 1, 2, 4 and 5.
 TEST_F(CurveTest, NobodyElseSendsAMessageAndEachLearnsWhy) {
-  using Refusal = RefusalWatch::Refusal;
+  using Refusal = ConnectionWatch::Refusal;
   keys::LinkKeys borrowed = keys::NewLinkKeys();
   borrowed.public_key = client_.public_key;  // without its secret
   const std::vector<std::pair<std::optional<DialKeys>, Refusal>> strangers = {
@@ -121,11 +121,11 @@ TEST_F(CurveTest, NobodyElseSendsAMessageAndEachLearnsWhy) {
       {DialKeys{client_, keys::NewLinkKeys().public_key}, Refusal::kServerKey},
   };
   for (const auto& [keys, expected] : strangers) {
-    std::optional<RefusalWatch> watch;
+    std::optional<ConnectionWatch> watch;
     zmq::socket_t socket = Dial(keys, &watch);
     Refusal refusal = Refusal::kNone;
     const int before = denied_;
-    EXPECT_TRUE(Until([&] { return (refusal = watch->Look()) != Refusal::kNone; }));
+    EXPECT_TRUE(Until([&] { return (refusal = watch->TakeRefusal()) != Refusal::kNone; }));
     EXPECT_EQ(refusal, expected);
     EXPECT_FALSE(EventsOf(socket).can_send);
     EXPECT_EQ(denied_, before + 1);
@@ -135,14 +135,14 @@ TEST_F(CurveTest, NobodyElseSendsAMessageAndEachLearnsWhy) {
 
 TEST_F(CurveTest, APortWithoutKeysIsNoticed) {
   listener_->SetAdmission(nullptr);
-  std::optional<RefusalWatch> watch;
+  std::optional<ConnectionWatch> watch;
   zmq::socket_t socket = Dial(Keys(), &watch);
-  auto refusal = RefusalWatch::Refusal::kNone;
+  auto refusal = ConnectionWatch::Refusal::kNone;
   EXPECT_TRUE(Until([&] {
-    refusal = watch->Look();
-    return refusal != RefusalWatch::Refusal::kNone;
+    refusal = watch->TakeRefusal();
+    return refusal != ConnectionWatch::Refusal::kNone;
   }));
-  EXPECT_EQ(refusal, RefusalWatch::Refusal::kNoKeys);
+  EXPECT_EQ(refusal, ConnectionWatch::Refusal::kNoKeys);
 }
 
 TEST_F(CurveTest, WhileKeysAreIntroducedBothKindsOfLinksWork) {

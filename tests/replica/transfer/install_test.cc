@@ -98,6 +98,20 @@ TEST_F(InstallTest, ANewProcessIsOfferedTheBaseWhateverReleaseRanBefore) {
   EXPECT_EQ(node.Said<Base>(3), std::vector(1, file_.base));
 }
 
+TEST_F(InstallTest, PartsThatAreArrivingAreNotRequestedAgain) {
+  OneNode node(UpTo(5, 3));
+  PruneBoth(node, file_);
+  Run(node, 200'000, /*sends_parts=*/false);
+  const std::size_t asked = node.Said<FetchPart>().size();
+  ASSERT_GT(asked, 2U);
+  for (int i = 0; i < 50; ++i) {
+    node->transfer().NoteArriving(2, node.now());
+    node->transfer().NoteArriving(3, node.now());
+    node.Pass(100'000);
+  }
+  EXPECT_EQ(node.Said<FetchPart>().size(), asked);
+}
+
 TEST_F(InstallTest, HeartbeatsAndPromisesNameTheBase) {
   OneNode node(UpTo(30, 30));
   node->transfer().SetBase(file_.base);

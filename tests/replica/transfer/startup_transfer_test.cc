@@ -170,6 +170,15 @@ class StartupTransferTest : public TransferRulesTest {
   bool has_stored_ = false;
 };
 
+TEST_F(StartupTransferTest, ItDoesNotGiveUpWhileABlockIsArriving) {
+  Lose(kUndecided);
+  for (int i = 0; i < 100; ++i) {
+    transfer_->NoteArriving(2, now_);
+    ASSERT_FALSE(Pass(kSecond / 10, {Beat(true, true)}).has_value());
+  }
+  EXPECT_EQ(Pass(4 * kSecond, {Beat(true, true)}), Outcome::kGiveUp);
+}
+
 TEST_F(StartupTransferTest, ItRepairsTheLostBlockAndNeitherVotesNorSendsAHeartbeat) {
   Lose(kDecided);
   inbox_.push_back({3, 30, paxos::Prepare{{9, 3, 30}, 10, {4, 3, 30}, 12}});

@@ -41,6 +41,9 @@ constexpr auto kNewFor = 1s;
 // Bytes of queued data that one Look sends. Sending copies them.
 constexpr std::size_t kSendALook = std::size_t{4} << 20;
 constexpr auto kPingEvery = 500ms;
+// A client's pings wait behind its slow frame, and a proxy hides TCP's acknowledgements. So the node
+// confirms the frame's progress with PONGs, of as many bytes as ConnectionWatch counts as progress.
+constexpr auto kConfirmEvery = 250ms;
 
 }  // namespace
 
@@ -246,7 +249,7 @@ Listener::Next Listener::Receive() {
         }
         break;
       case ZmtpReader::Next::kMessage:
-        connection.heard = clock_;
+        connection.heard = connection.confirmed = clock_;
         current_ = &connection;
         EnqueueIfMore(connection);
         return Next::kMessage;
@@ -294,6 +297,15 @@ bool Listener::Read(Connection& connection) {
     received_ += bytes;
     if (connection.in.held() == 0) {
       connection.coming.Begin(clock_);
+      connection.confirmed = clock_;
+    } else if (connection.in.open() && bytes >= kProgressBytes &&
+               clock_ - connection.confirmed >= kConfirmEvery) {
+      connection.confirmed = clock_;
+      std::string pongs;
+      while (connection.out.empty() && pongs.size() < kProgressBytes) {
+        pongs += ZmtpPong("receiving", connection.in.curve());
+      }
+      SendNow(connection, pongs);
     }
     connection.in.Received(bytes);
     connection.coming.Moved(bytes, clock_);

@@ -132,6 +132,7 @@ class Listener {
     ZmtpReader in;
     Time heard;  // when it connected, or last sent something
     Progress coming;
+    Time confirmed{};       // when the incoming frame began, or its progress was last confirmed
     bool readable = false;  // the kernel may have data
     bool ends = false;      // the other side has closed it, after the data that the kernel has
     bool queued = false;    // in ready_
