@@ -13,8 +13,8 @@ MIB = 1 << 20
 LARGEST = 1552 << 10
 OF_ETCD = 1536 << 10
 ANSWER, TOO_LARGE = 17, 10
-# The field `speaks` of a CallEnvelope, with the value 3.
-SPEAKS = b"\x30\x04"
+# The field `speaks` of a CallEnvelope, with the value 5.
+SPEAKS = b"\x30\x05"
 
 
 def post(port, path, body):

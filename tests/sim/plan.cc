@@ -14,7 +14,9 @@ using FaultKind = Fault::Kind;
 constexpr std::uint64_t kPlansAHardship = 16;
 
 ClusterVersion AnyOldVersion(Random& random) {
-  return random.Chance(0.5) ? kFirstVersion : random.Chance(0.5) ? kSecondVersion : kThirdVersion;
+  return random.Chance(0.5)
+             ? kFirstVersion
+             : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
 }
 
 /// Applies one fault to one world, with its own random numbers.

@@ -80,7 +80,7 @@ void World::BreakClock(NodeId id, bool ahead, Micros duration) {
 }
 
 void World::CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks) {
-  had_old_program_ = had_old_program_ || nodes_.at(id).speaks < kNewestVersion;
+  had_old_program_ = had_old_program_ || nodes_.at(id).speaks < kFourthVersion;
   // Other clocks are two hours ahead at most.
   if (blocks.empty() || chain_is_ahead_ ||
       blocks.back()->header.time < TrueTime() + 3 * 3600 * kSecond) {
