@@ -46,5 +46,5 @@ class PlainEtcdPort(ProcessTest):
         self.assertIn("in --endpoints instead", port.ctl("member", "list").stderr)
         self.assertNotIn("invalid", port.ctl(user, "endpoint", "status", "--cluster").stderr)
         self.assertEqual(port.ctl(user, "endpoint", "status").returncode, 0)
-        self.assertIn("user name is empty", port.call("auth/authenticate", {})["message"])
+        self.assertIn("user name is empty", port.ctl("get", "a").stderr)
         self.assertIn("invalid user ID or password", port.ctl(user + "x", "get", "a").stderr)

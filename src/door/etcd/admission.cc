@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "net/grpc/call.h"
+
 namespace cairn::door::etcd {
 
 Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
@@ -19,12 +21,16 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
       context->caller = bridge.WhoHasLogin(token);
     }
     if (context->caller == nullptr && !is_open) {
-      return Refuse(
-          GrpcCode::kUnauthenticated,
-          token.empty() && request.path == "/etcdserverpb.Cluster/MemberList"
-              ? "the member list needs credentials, and none were sent. Older releases of etcdctl "
-                "ignore --user for --cluster: list the nodes in --endpoints instead"
-              : "invalid auth token");
+      // Go clients retry an invalid token 100 times, even if they have sent none.
+      const char* why = "invalid auth token";
+      if (token.empty() && net::grpc::IsCall(request)) {
+        why = request.path.ends_with("/MemberList")
+                  ? "the member list needs credentials, and none were sent. Older releases of "
+                    "etcdctl "
+                    "ignore --user for --cluster: list the nodes in --endpoints instead"
+                  : "user name is empty";
+      }
+      return Refuse(GrpcCode::kUnauthenticated, why);
     }
   }
   if (request.Header("origin")) {

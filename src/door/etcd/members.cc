@@ -148,9 +148,6 @@ Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
   if (!bridge.has_keys()) {
     return Refuse(GrpcCode::kFailedPrecondition, "authentication is not enabled");
   }
-  if (request.name().empty()) {  // Clients of 3.4 that have no credentials try to log in, too.
-    return Refuse(GrpcCode::kInvalidArgument, "user name is empty");
-  }
   const CallerPtr caller = bridge.WhoHas(request.password());
   if (caller == nullptr || caller->name != request.name()) {
     return Refuse(GrpcCode::kInvalidArgument, "authentication failed, invalid user ID or password");
