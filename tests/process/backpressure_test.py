@@ -29,8 +29,8 @@ class Backpressure(ProcessTest):
             elif metric(cluster, 1, "cairn_backpressure_seconds_total") > 0:
                 break
             else:
-                self.assertEqual(cluster.get("before", "--stale"), b"value")
-        self.assertEqual(cluster.get("before", "--stale"), b"value")
+                self.assertEqual(cluster.get("before", "--stale", "--node", "1"), b"value")
+        self.assertEqual(cluster.get("before", "--stale", "--node", "1"), b"value")
         hold.unlink()
         cluster.put("after", "value")
         self.assertEqual(cluster.get(acknowledged[-1]), VALUE)
