@@ -36,16 +36,18 @@ void PurgeObsoleteFiles(rocksdb::DB* db) {
 }  // namespace
 
 FileNames LiveFiles(rocksdb::DB* db) {
-  rocksdb::ColumnFamilyMetaData files;
-  db->GetColumnFamilyMetaData(&files);
+  std::vector<rocksdb::ColumnFamilyMetaData> families;
+  db->GetAllColumnFamilyMetaData(&families);
   FileNames names;
-  for (const rocksdb::LevelMetaData& level : files.levels) {
-    for (const rocksdb::SstFileMetaData& table : level.files) {
-      names.insert(WithoutFolder(table.name));
+  for (const rocksdb::ColumnFamilyMetaData& files : families) {
+    for (const rocksdb::LevelMetaData& level : files.levels) {
+      for (const rocksdb::SstFileMetaData& table : level.files) {
+        names.insert(WithoutFolder(table.name));
+      }
     }
-  }
-  for (const rocksdb::BlobMetaData& blob : files.blob_files) {
-    names.insert(WithoutFolder(blob.blob_file_name));
+    for (const rocksdb::BlobMetaData& blob : files.blob_files) {
+      names.insert(WithoutFolder(blob.blob_file_name));
+    }
   }
   return names;
 }

@@ -132,7 +132,7 @@ void Ledger::Impl::CommitOrStop(rocksdb::WriteBatch* batch, const HeadRecord& ne
 }
 
 void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next, bool sync_guard) {
-  CheckBatch(batch->Put(ToSlice(HeadKey()), EncodeHead(next)));
+  CheckBatch(batch->Put(head_family(), ToSlice(HeadKey()), EncodeHead(next)));
   rocksdb::WriteOptions synced;
   synced.sync = is_logging;
   synced.disableWAL = !is_logging;
@@ -218,6 +218,7 @@ BlockPtr Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, const replica::Le
 Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   CAIRN_CHECK(guard.has_value(), "a ledger that was opened read-only is not written");
   CheckWrite(record, write);
+  SeparateOldRepairs(write);
   HeadRecord next = record;
   rocksdb::WriteBatch& batch = kept_batch;
   batch.Clear();
@@ -248,9 +249,10 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   for (Slot slot = next.head.tip + 1; slot <= std::max(record.head.tip, write.head.tip); ++slot) {
     CheckBatch(batch.Delete(BlockKey(slot)));
   }
-  if (left != holes) {
-    CheckBatch(left.empty() ? batch.Delete(ToSlice(HolesKey()))
-                            : batch.Put(ToSlice(HolesKey()), EncodeHoles(left)));
+  // Every head comes with its holes, so that the loss of an older table does not hide them.
+  if (!left.empty() || !holes.empty()) {
+    CheckBatch(left.empty() ? batch.Delete(head_family(), ToSlice(HolesKey()))
+                            : batch.Put(head_family(), ToSlice(HolesKey()), EncodeHoles(left)));
   }
   return {next, std::move(left)};
 }
@@ -259,8 +261,11 @@ void Ledger::Impl::Publish(Staged staged) {
   record = staged.record;
   // The base first: a reader that no longer sees a hole must see that its slots are pruned.
   *base = record.lifecycle.base;
-  const std::lock_guard<std::mutex> lock(holes_mutex);
-  holes = std::move(staged.holes);
+  {
+    const std::lock_guard<std::mutex> lock(holes_mutex);
+    holes = std::move(staged.holes);
+  }
+  MoveHeadIfDue();
 }
 
 void Ledger::Commit(const replica::LedgerWrite& write) {
@@ -268,9 +273,20 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
     return;
   }
   FinishCommit();
-  Impl::Staged staged = impl_->Stage(write);
-  impl_->SyncOrStop(&impl_->kept_batch, staged.record, write.promise);
-  impl_->Publish(std::move(staged));
+  const auto commit = [this](const replica::LedgerWrite& part) {
+    Impl::Staged staged = impl_->Stage(part);
+    impl_->SyncOrStop(&impl_->kept_batch, staged.record, part.promise);
+    impl_->Publish(std::move(staged));
+  };
+  if (!write.blocks.empty() && impl_->RepairsFarFrom(write, head().tip)) {
+    // One batch would go into one table, so the repair, on which no vote depends, gets its own commit.
+    replica::LedgerWrite vote = write;
+    vote.repaired.clear();
+    commit(vote);
+    commit({.needed = true, .head = write.head, .blocks = {}, .repaired = write.repaired});
+  } else {
+    commit(write);
+  }
   if (write.base) {
     impl_->Reclaim();
   }
@@ -302,9 +318,7 @@ void Ledger::FinishCommit() {
 void Ledger::SetLogging(bool is_logging) {
   FinishCommit();
   if (const bool was_logging = std::exchange(impl_->is_logging, is_logging); !was_logging) {
-    if (const rocksdb::Status flushed = impl_->db->Flush({}); !flushed.ok()) {
-      impl_->StopCommit(flushed);
-    }
+    impl_->FlushOrStop({});
   }
 }
 

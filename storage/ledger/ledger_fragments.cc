@@ -186,7 +186,7 @@ void LedgerFragments::AddHead(std::string_view bytes) {
   Result<HeadRecord> head = DecodeHead(bytes);
   if (head.ok()) {
     heads_.push_back(head.value());
-  } else if (head.status().code() == Code::kUsage) {
+  } else if (head.status().code() == Code::kUsage && bytes != MovedHeadMarker()) {
     foreign_version_ = head.status();
   }
 }

@@ -1,6 +1,7 @@
 #pragma once
 // The implementation of the ledger: ledger_open.cc opens and judges it, ledger_commit.cc commits,
-// ledger_base.cc moves the base, ledger_migration.cc migrates block files, ledger.cc reads and checks.
+// ledger_base.cc moves the base, ledger_migration.cc migrates block files, ledger.cc reads and checks,
+// ledger_layout.cc keeps the tables from overlapping.
 
 #include <atomic>
 #include <map>
@@ -38,7 +39,11 @@ struct Ledger::Impl {
   rocksdb::Env* unwatched_env = nullptr;
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;
-  std::vector<TornTail> tails;  // The torn ends that this read-only ledger ignores.
+  // In the order of LedgerFamilies. They must be destroyed before the database.
+  std::vector<std::unique_ptr<rocksdb::ColumnFamilyHandle>> families;
+  bool is_head_moved = false;      // The head in the default column family no longer counts.
+  std::optional<Slot> old_repair;  // A repaired slot, if the memtable has no blocks near the tip.
+  std::vector<TornTail> tails;     // The torn ends that this read-only ledger ignores.
   std::vector<std::string> torn;
   std::optional<Guard> guard;          // None if read-only.
   std::optional<GuardRecord> guarded;  // The guard's record at Open.
@@ -106,6 +111,17 @@ struct Ledger::Impl {
   void Reclaim();
   Status Reclaimed(const rocksdb::Status& status);
 
+  // ledger_layout.cc
+  [[nodiscard]] rocksdb::ColumnFamilyHandle* head_family() const {
+    return (is_head_moved ? families.back() : families.front()).get();
+  }
+  void MoveHeadIfDue();
+  /// Returns true if a table with both the repaired blocks and `slot` would overlap many tables.
+  [[nodiscard]] bool RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) const;
+  /// Begins a new table if the write jumps between the tip and an old hole.
+  void SeparateOldRepairs(const replica::LedgerWrite& write);
+  void FlushOrStop(const rocksdb::FlushOptions& options);
+
   // ledger_migration.cc
   using SlotsOfFiles = std::map<std::uint32_t, std::vector<Slot>>;
   /// Adds each slot whose record names a block file, in ascending order. Calls `tick` for every slot.
@@ -129,5 +145,10 @@ struct Ledger::Impl {
 
 /// The options of the ledger's database.
 [[nodiscard]] rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create);
+/// Returns the column family of the head and the holes, given the options of the blocks.
+[[nodiscard]] rocksdb::ColumnFamilyDescriptor HeadFamily(rocksdb::ColumnFamilyOptions options);
+/// Returns the default column family, followed by the head's if the manifest in `path` lists it.
+[[nodiscard]] std::vector<rocksdb::ColumnFamilyDescriptor> LedgerFamilies(
+    const rocksdb::Options& options, const std::string& path);
 
 }  // namespace cairn::storage

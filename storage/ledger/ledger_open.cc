@@ -60,6 +60,8 @@ Status Ledger::Impl::OpenGuard(bool read_only) {
 }
 
 Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
+  families.clear();
+  db.reset();
   const Result<bool> exists = Exists(path + "/CURRENT");
   if (!exists.ok()) {
     return exists.status();
@@ -99,10 +101,14 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   LogOrderCheck order(directory, guarded);
   chosen.wal_filter = options.read_only ? &order : nullptr;
   rocksdb::DB* opened = nullptr;
-  const rocksdb::Status status = options.read_only
-                                     ? rocksdb::DB::OpenForReadOnly(chosen, path, &opened)
-                                     : rocksdb::DB::Open(chosen, path, &opened);
+  const auto wanted = LedgerFamilies(chosen, path);
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  const rocksdb::Status status =
+      options.read_only ? rocksdb::DB::OpenForReadOnly(chosen, path, wanted, &handles, &opened)
+                        : rocksdb::DB::Open(chosen, path, wanted, &handles, &opened);
   db.reset(opened);
+  families = decltype(families)(handles.begin(), handles.end());
+  is_head_moved = order.has_seen_moved_head();
   refusals->StopAtWrites({});
   if (!order.status().ok()) {
     return order.status();
@@ -112,9 +118,20 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
 }
 
 Status Ledger::Impl::LoadHead(bool* found) {
-  const std::string_view key = HeadKey();
   std::string bytes;
-  const rocksdb::Status status = db->Get({}, rocksdb::Slice(key.data(), key.size()), &bytes);
+  rocksdb::Status status = rocksdb::Status::NotFound();
+  if (families.size() > 1) {
+    status = db->Get({}, families.back().get(), ToSlice(HeadKey()), &bytes);
+  }
+  if (status.IsNotFound()) {
+    status = db->Get({}, ToSlice(HeadKey()), &bytes);
+    // RocksDB silently skips the logged writes of a column family that its manifest has lost.
+    if (is_head_moved || bytes == MovedHeadMarker()) {
+      return Status::Integrity("the ledger " + path + " has lost the column family of its head.");
+    }
+  } else {
+    is_head_moved = true;
+  }
   *found = status.ok();
   if (status.IsNotFound()) {
     return Status::Ok();
@@ -137,7 +154,7 @@ Status Ledger::Impl::LoadHead(bool* found) {
 
 Status Ledger::Impl::LoadHoles() {
   std::string bytes;
-  const rocksdb::Status status = db->Get({}, ToSlice(HolesKey()), &bytes);
+  const rocksdb::Status status = db->Get({}, head_family(), ToSlice(HolesKey()), &bytes);
   if (status.IsNotFound()) {
     holes.clear();
     return Status::Ok();
@@ -324,7 +341,6 @@ Status Ledger::Impl::JudgeWithoutTornTails(const BlockPtr& genesis, const Option
     return found.ok() ? status : found.status();
   }
   tails = std::move(found).value();
-  db.reset();
   status = Judge(genesis, options);
   if (guarded && IsBehind({record.commits, record.head}, *guarded)) {
     return status;  // The write was synced, so it has rotted and is not torn.
@@ -364,7 +380,6 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
                                : impl->Judge(genesis, options);
   }
   if (status.ok() && !options.read_only) {
-    impl->db.reset();
     status = impl->guarded ? impl->guard->BeforeStart(impl->record) : status;
     status = status.ok() ? impl->OpenDatabase(options, create) : status;
     bool found = false;
@@ -376,6 +391,9 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   }
   if (!status.ok()) {
     return status;
+  }
+  if (!options.read_only) {
+    impl->MoveHeadIfDue();
   }
   if (!options.read_only && *impl->base > 0) {
     impl->Reclaim();

@@ -1,3 +1,4 @@
+#include "rocksdb/sst_partitioner.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
@@ -18,14 +19,39 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
   options.manual_wal_flush = false;
   // A node stops at two full memtables (Ledger::IsFlushBehind), well before RocksDB delays a commit.
   options.max_write_buffer_number = 5;
-  // Blocks come in ascending order. So each block is written to the log, to its first table, and
-  // once more when four tables are merged into level 1. Then it stays there.
+  // Both column families are flushed together, so that the head keeps no old log alive.
+  options.atomic_flush = true;
+  // A table that held both blocks and the head's marker would overlap all later tables for ever.
+  options.sst_partitioner_factory = rocksdb::NewSstPartitionerFixedPrefixFactory(1);
+  // Blocks come in ascending order, so they can stay in level 1.
   options.target_file_size_base = std::size_t{64} << 20;
   options.max_bytes_for_level_base = std::uint64_t{1} << 40;
   // With a compaction filter, the defaults rewrite all blocks every 30 days.
   options.periodic_compaction_seconds = 0;
   options.ttl = 0;
   return options;
+}
+
+rocksdb::ColumnFamilyDescriptor HeadFamily(rocksdb::ColumnFamilyOptions options) {
+  // The heads of the smallest commits take about as much memory as their blocks. With this size, both
+  // together fill one write buffer. A smaller size would make more and smaller tables of blocks.
+  options.write_buffer_size /= 2;
+  options.sst_partitioner_factory = nullptr;
+  options.compaction_filter_factory = nullptr;
+  return {"head", options};
+}
+
+std::vector<rocksdb::ColumnFamilyDescriptor> LedgerFamilies(const rocksdb::Options& options,
+                                                            const std::string& path) {
+  std::vector<rocksdb::ColumnFamilyDescriptor> families = {
+      {rocksdb::kDefaultColumnFamilyName, options}};
+  std::vector<std::string> names;
+  // If the manifest can't be read, the open reports that.
+  if (rocksdb::DB::ListColumnFamilies(options, path, &names).ok() && names.size() > 1) {
+    families.front().options.level0_file_num_compaction_trigger = 1;  // A move copies nothing.
+    families.push_back(HeadFamily(options));
+  }
+  return families;
 }
 
 }  // namespace cairn::storage

@@ -31,12 +31,19 @@ std::uint64_t NumberAfter(std::string_view prefix, const std::string& name) {
 }
 
 struct IncarnationReader final : rocksdb::WriteBatch::Handler {
-  void Put(const rocksdb::Slice& key, const rocksdb::Slice& value) override {
+  rocksdb::Status PutCF(std::uint32_t family, const rocksdb::Slice& key,
+                        const rocksdb::Slice& value) override {
     if (key.ToStringView() == HeadKey()) {
       const Result<HeadRecord> head = DecodeHead(value.ToStringView());
       incarnation = head.ok() ? std::optional(head->incarnation) : std::nullopt;
+      is_moved = family != 0;
     }
+    return rocksdb::Status::OK();
   }
+  rocksdb::Status DeleteCF(std::uint32_t /*family*/, const rocksdb::Slice& /*key*/) override {
+    return rocksdb::Status::OK();
+  }
+  bool is_moved = false;
   std::optional<Incarnation> incarnation;
 };
 
@@ -85,6 +92,7 @@ rocksdb::WalFilter::WalProcessingOption LogOrderCheck::LogRecordFound(
                             head.incarnation.value_or(guarded_) != guarded_;
     status_ = repeats || is_foreign ? MixedFiles(directory_, log_, log) : status_;
     has_seen_guarded_ = head.incarnation == guarded_;
+    has_seen_moved_head_ = has_seen_moved_head_ || head.is_moved;
     log_ = log;
   }
   next_sequence_ = sequence + batch.Count();

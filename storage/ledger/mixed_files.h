@@ -30,12 +30,15 @@ class LogOrderCheck final : public rocksdb::WalFilter {
 
   /// Returns an error if two logs come from different ledgers. Disorder within one log is damage instead.
   [[nodiscard]] const Status& status() const { return status_; }
+  /// Returns true if the first batch of a log has its head outside the default column family.
+  [[nodiscard]] bool has_seen_moved_head() const { return has_seen_moved_head_; }
 
  private:
   std::string directory_;
   Incarnation guarded_;  // The incarnation in the guard, or 0 if the guard names none.
   std::string log_;
   bool has_seen_guarded_ = false;
+  bool has_seen_moved_head_ = false;
   std::uint64_t next_sequence_ = 0;
   Status status_;
 };

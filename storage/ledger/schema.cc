@@ -103,6 +103,11 @@ Result<HeadRecord> DecodeHead(std::string_view bytes) {
   return record;
 }
 
+std::string MovedHeadMarker() {
+  const std::string version(1, static_cast<char>(kMovedHeadVersion));
+  return version + Checksum(version);
+}
+
 std::string EncodeHoles(const std::vector<replica::Hole>& holes) {
   Writer writer;
   writer.U8(kHolesVersion).U32(static_cast<std::uint32_t>(holes.size()));

@@ -12,6 +12,7 @@
 //   head     u8 version=3 | 32 genesis hash | u32 node | u64 incarnation | u64 commits |
 //            registers | 32 hash of the tip | 8 checksum
 //            u8 version=4 | the same fields | lifecycle | 8 checksum
+//   marker   u8 version=5 | 8 checksum
 //   lifecycle  u32 greatest cluster version seen | u64 base | 32 digest | 32 era | u64 erased
 //   holes    u8 version=1 | u32 count | count times: u64 first | u64 last | 32 hash of the last
 //            | 8 checksum
@@ -22,7 +23,8 @@
 //
 // The head's key sorts behind all blocks. So a table of newly written blocks, which spans from its
 // first block to the head, overlaps only the last of the older tables, and compaction never
-// rewrites old blocks.
+// rewrites old blocks. From cluster version 5 on, "f" and "h" are in the column family "head", and "h" in
+// the default column family is the marker (ledger_layout.cc).
 //
 // A head has version 3 as long as its lifecycle has the default values. The batch that first writes a
 // block of a later cluster version, decided or not, also writes version 4, which older programs refuse.
@@ -50,6 +52,7 @@ inline constexpr std::uint8_t kLocationVersion = 2;
 /// version must not take such a ledger for a damaged one.
 inline constexpr std::uint8_t kHeadVersion = 3;
 inline constexpr std::uint8_t kGatedHeadVersion = 4;
+inline constexpr std::uint8_t kMovedHeadVersion = 5;
 inline constexpr std::uint8_t kOldestHeadVersion = 2;
 inline constexpr std::uint8_t kHolesVersion = 1;
 inline constexpr std::size_t kChecksumBytes = 8;
@@ -91,6 +94,8 @@ struct HeadRecord {
 /// Errors don't name a path. Integrity, "its checksum does not fit"; Usage, naming both versions,
 /// if the checksum fits and the format or the cluster version is not this program's.
 [[nodiscard]] Result<HeadRecord> DecodeHead(std::string_view bytes);
+/// Returns the record that replaces a moved head. Older releases refuse it as a head of a newer format.
+[[nodiscard]] std::string MovedHeadMarker();
 
 [[nodiscard]] std::string EncodeHoles(const std::vector<replica::Hole>& holes);
 /// Like DecodeHead. Integrity unless the holes are ascending and not adjacent.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "rocksdb/db.h"
 #include "storage/ledger/schema.h"
@@ -20,30 +21,44 @@ class LedgerEditor {
     options.write_buffer_size = std::size_t{64} << 10;
     options.stats_dump_period_sec = 0;
     options.stats_persist_period_sec = 0;
-    Check(rocksdb::DB::Open(options, directory + "/ledger", &db));
+    std::vector<std::string> names;
+    Check(rocksdb::DB::ListColumnFamilies(options, directory + "/ledger", &names));
+    std::vector<rocksdb::ColumnFamilyDescriptor> wanted;
+    wanted.reserve(names.size());
+    for (const std::string& name : names) {
+      wanted.emplace_back(name, options);
+    }
+    Check(rocksdb::DB::Open(options, directory + "/ledger", wanted, &families_, &db));
     db_.reset(db);
   }
   /// Moves the alterations from the log to a table.
-  ~LedgerEditor() { Check(db_->Flush({})); }
+  ~LedgerEditor() {
+    Check(db_->Flush({}, families_));
+    for (rocksdb::ColumnFamilyHandle* family : families_) {
+      Check(db_->DestroyColumnFamilyHandle(family));
+    }
+  }
   LedgerEditor(const LedgerEditor&) = delete;
   LedgerEditor& operator=(const LedgerEditor&) = delete;
 
   [[nodiscard]] std::string Get(std::string_view key) const {
     std::string value;
-    Check(db_->Get({}, std::string(key), &value));
+    Check(db_->Get({}, FamilyOf(key), std::string(key), &value));
     return value;
   }
   void Put(std::string_view key, const std::string& value) {
-    Check(db_->Put({}, std::string(key), value));
+    Check(db_->Put({}, FamilyOf(key), std::string(key), value));
   }
-  void Delete(std::string_view key) { Check(db_->Delete({}, std::string(key))); }
+  void Delete(std::string_view key) { Check(db_->Delete({}, FamilyOf(key), std::string(key))); }
 
   /// Removes overwritten values from all tables.
   void Compact() {
-    Check(db_->Flush({}));
+    Check(db_->Flush({}, families_));
     rocksdb::CompactRangeOptions all;
     all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
-    Check(db_->CompactRange(all, nullptr, nullptr));
+    for (rocksdb::ColumnFamilyHandle* family : families_) {
+      Check(db_->CompactRange(all, family, nullptr, nullptr));
+    }
   }
 
   /// Replaces the stored block with `block`, whatever its slot.
@@ -64,11 +79,15 @@ class LedgerEditor {
   }
 
  private:
+  [[nodiscard]] rocksdb::ColumnFamilyHandle* FamilyOf(std::string_view key) const {
+    return key == HeadKey() || key == HolesKey() ? families_.back() : families_.front();
+  }
   static void Check(const rocksdb::Status& status) {
     CAIRN_CHECK(status.ok(), status.ToString().c_str());
   }
 
   std::unique_ptr<rocksdb::DB> db_;
+  std::vector<rocksdb::ColumnFamilyHandle*> families_;
 };
 
 }  // namespace cairn::storage

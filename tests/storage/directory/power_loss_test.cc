@@ -9,8 +9,12 @@
 #include <mutex>
 #include <random>
 
+#include "rocksdb/db.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
+#include "storage/ledger/schema.h"
+#include "storage/ledger/torn_tail.h"
+#include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/forgetful_file_system.h"
 #include "tests/storage/temp_directory.h"
@@ -86,6 +90,14 @@ class Victim {
         storage::Accept(round, {storage::Extend(known_.chain.at(parent), value)});
     write.head.promised = std::max(write.head.promised, known_.head.promised);
     write.head.decided = std::max(decided, known_.head.decided);
+    Commit(write);
+  }
+  /// Accepts a block that raises the cluster version.
+  void Upgrade(ClusterVersion version) {
+    replica::LedgerWrite write =
+        storage::Accept(1, {chain::Seal(tip() + 1, known_.chain.back()->hash, 1000 + tip(),
+                                        {VersionRequest(version)})});
+    write.head.decided = known_.head.decided;
     Commit(write);
   }
   /// Takes the block as base, and waits until the space is back. Blocks above the tip are made up.
@@ -177,8 +189,9 @@ class Victim {
 };
 
 /// Two starts: several leaders, replaced blocks, and enough bytes for flushes and compactions.
-void Live(Victim* victim) {
+void Live(Victim* victim, ClusterVersion version) {
   victim->Start();
+  victim->Upgrade(version);
   std::uint64_t round = 0;
   for (int leader = 1; leader <= 12; ++leader) {
     victim->Promise(++round);
@@ -195,7 +208,31 @@ void Live(Victim* victim) {
   }
 }
 
-class PowerLossTest : public ::testing::Test {
+/// Reads the ledger as release 0.4 does, which knows only the default column family. Expects that it either
+/// refuses the head by its version, or finds no other column family.
+void ExpectReadableOrRefusedByOlderRelease(const std::string& ledger) {
+  const auto tails = FindTornTails(ledger);
+  ASSERT_TRUE(tails.ok());
+  const auto env = rocksdb::NewCompositeEnv(
+      std::make_shared<WithoutTornTails>(rocksdb::FileSystem::Default(), tails.value()));
+  rocksdb::Options options;
+  options.env = env.get();
+  options.max_file_opening_threads = 1;
+  std::vector<std::string> families;
+  if (!rocksdb::DB::ListColumnFamilies(options, ledger, &families).ok() || families.size() == 1) {
+    return;
+  }
+  rocksdb::DB* opened = nullptr;
+  ASSERT_TRUE(rocksdb::DB::OpenForReadOnly(options, ledger, &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::string bytes;
+  ASSERT_TRUE(db->Get({}, HeadKey(), &bytes).ok());
+  const Result<HeadRecord> head = DecodeHead(bytes);
+  EXPECT_TRUE(head.ok() ? head->lifecycle.version == kFifthVersion
+                        : head.status().code() == Code::kUsage);
+}
+
+class PowerLossTest : public ::testing::TestWithParam<ClusterVersion> {
  protected:
   void Recover(const Wreck& wreck, Bytes bytes, Names names, bool guard_kept) {
     const std::string path = dir_.Sub("next");
@@ -211,6 +248,9 @@ class PowerLossTest : public ::testing::Test {
       here[path + "/ledger/" + std::filesystem::path(file).filename().string()] = content;
     }
     Restore(here, path + "/ledger");
+    if (checks_older_release_) {
+      ExpectReadableOrRefusedByOlderRelease(path + "/ledger");
+    }
     std::string said;
     const Say say = [&said](const std::string& line) { said += line + "\n"; };
     auto directory = DataDirectory::Open(path, Genesis()->hash, "test", 1, say);
@@ -278,18 +318,19 @@ class PowerLossTest : public ::testing::Test {
 
   TempDirectory dir_{MemoryDirectory()};
   std::size_t tried_ = 0;
+  bool checks_older_release_ = false;
   int cuts_ = 0;
   int salvages_ = 0;
 };
 
-TEST_F(PowerLossTest, AtAnyChangeOfTheDiskNothingAcknowledgedIsLost) {
+TEST_P(PowerLossTest, AtAnyChangeOfTheDiskNothingAcknowledgedIsLost) {
   const bool exhaustive = std::getenv("CAIRN_EXHAUSTIVE") != nullptr;
   const std::size_t stride = exhaustive ? 8 : 16;
   for (std::size_t phase = 0; phase < (exhaustive ? stride : 1); ++phase) {
     const std::string directory = dir_.Sub("victim" + std::to_string(phase));
     std::filesystem::create_directories(directory);
     Victim victim(directory, stride, phase);
-    Live(&victim);
+    Live(&victim, GetParam());
     ASSERT_FALSE(HasFatalFailure());
     RecoverEach(victim, victim.wrecks());
     ASSERT_FALSE(HasFatalFailure());
@@ -303,12 +344,13 @@ TEST_F(PowerLossTest, AtAnyChangeOfTheDiskNothingAcknowledgedIsLost) {
             << " salvages\n";
 }
 
-TEST_F(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhole) {
+TEST_P(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhole) {
   std::filesystem::create_directories(dir_.Sub("victim"));
   Victim victim(dir_.Sub("victim"), 0, 0);
   for (int start = 0; start < 3; ++start) {  // Each leaves a table.
     victim.Start();
-    for (int block = 0; block < 8; ++block) {
+    victim.Upgrade(GetParam());
+    for (int block = 0; block < 7; ++block) {
       victim.Accept(1, victim.tip(), victim.tip());
     }
   }
@@ -330,6 +372,33 @@ TEST_F(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhol
     ASSERT_NO_FATAL_FAILURE(Recover(wreck, tried_ % 2 == 0 ? Bytes::kLost : Bytes::kTorn,
                                     tried_ % 4 < 2 ? Names::kLost : Names::kKept, false));
   }
+}
+
+INSTANTIATE_TEST_SUITE_P(Version, PowerLossTest, ::testing::Values(kFourthVersion, kFifthVersion));
+
+using FormatPowerLossTest = PowerLossTest;
+
+TEST_F(FormatPowerLossTest, AtAnyStepOfMovingTheHeadNothingIsLostAndOlderReleasesKeepOut) {
+  std::filesystem::create_directories(dir_.Sub("victim"));
+  Victim victim(dir_.Sub("victim"), 0, 0);
+  victim.Start();
+  victim.Accept(1, 0, 0);
+  victim.Start();
+  victim.Watch(1);
+  victim.Upgrade(kFifthVersion);
+  victim.Accept(2, 1, 0);  // Replaces the block that raised the version.
+  victim.Accept(3, 1, 0);
+  victim.Promise(4);  // Begins the first flush of both column families.
+  AwaitRocksDb();
+  victim.Watch(std::getenv("CAIRN_EXHAUSTIVE") != nullptr ? 1 : 4);
+  victim.Start();
+  victim.Stop();
+  // The moment before a sync covers the writes that precede it.
+  std::erase_if(victim.wrecks(),
+                [](const Wreck& wreck) { return wreck.operation.starts_with("write "); });
+  checks_older_release_ = true;
+  RecoverEach(victim, victim.wrecks());
+  EXPECT_EQ(salvages_, 0) << "of " << tried_;
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ TEST_F(LedgerGateTest, ALaterClusterVersionIsRefusedByEveryReaderEvenBesideOlder
   Open()->Commit(Accept(1, {Gate(kNewestVersion + 1)}));
   const auto expect_refused = [](const Status& status) {
     EXPECT_EQ(status.code(), Code::kUsage);
-    EXPECT_NE(status.message().find("cluster version 5, and this program runs versions up to 4"),
+    EXPECT_NE(status.message().find("cluster version 6, and this program runs versions up to 5"),
               std::string::npos)
         << status.message();
   };

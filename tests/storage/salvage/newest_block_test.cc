@@ -5,6 +5,7 @@
 
 #include "storage/directory/open_or_salvage.h"
 #include "storage/ledger/guard.h"
+#include "storage/ledger/ledger_fragments.h"
 #include "tests/storage/chains.h"
 #include "tests/storage/temp_directory.h"
 
@@ -64,6 +65,19 @@ class NewestBlockTest : public ::testing::Test {
     Stop();
     const auto [file, at] = Needle();
     FlipBit(file, at + behind_the_needle);
+  }
+  void Upgrade() {
+    chain_.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kFifthVersion)}));
+    opened_.ledger->Commit(Accept(1, {chain_.back()}));
+  }
+  void RotTheTableOfTheHead() {
+    Stop();
+    for (const auto& entry : fs::directory_iterator(path_ + "/ledger")) {
+      if (const auto facts = ReadTableFacts(entry.path(), nullptr).value();
+          facts && facts->head && facts->head->commits == commits_) {
+        FlipBit(entry.path(), 20);
+      }
+    }
   }
   void ExpectHole() {
     Start();
@@ -175,6 +189,34 @@ TEST_F(NewestBlockTest, InATableWithoutAGuardOfThatStartTheNodeForgets) {
   Add("a later one");
   Start();
   Rot();
+  WriteFile(GuardPath(), guard);
+  ExpectForgotten();
+}
+
+TEST_F(NewestBlockTest, WithTwoColumnFamiliesARottenLogRecordIsAHole) {
+  Upgrade();
+  AddSome();
+  Rot();
+  ExpectHole();
+}
+
+TEST_F(NewestBlockTest, TheGuardOfTheStartReplacesARottenTableOfTheHeadFamily) {
+  Upgrade();
+  AddSome();
+  Start();
+  RotTheTableOfTheHead();
+  Start();
+  EXPECT_TRUE(opened_.salvaged);
+  EXPECT_EQ(opened_.ledger->head(), head_);
+  EXPECT_TRUE(opened_.ledger->holes().empty());
+}
+
+TEST_F(NewestBlockTest, AnOlderGuardDoesNotReplaceARottenTableOfTheHeadFamily) {
+  Upgrade();
+  const std::string guard = ReadFile(GuardPath());
+  AddSome();
+  Start();
+  RotTheTableOfTheHead();
   WriteFile(GuardPath(), guard);
   ExpectForgotten();
 }

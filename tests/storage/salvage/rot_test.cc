@@ -1,6 +1,7 @@
 // Damages every file of a stopped node in each way: flip, cut, zero, delete. Afterwards the node is
 // unharmed, or knows which blocks it lost, or has forgotten and gets a new incarnation. The
-// test runs without a base and with one. process.PrunedRot damages the files outside the ledger.
+// test runs without a base and with one, and with one column family and with two.
+// process.PrunedRot damages the files outside the ledger.
 // With CAIRN_EXHAUSTIVE set, the test tries many more places of each file.
 
 #include <gtest/gtest.h>
@@ -32,9 +33,10 @@ std::string Noise(std::size_t bytes, std::uint32_t seed) {
 /// The directory of a stopped node, and what the node knew.
 class StoppedNode {
  public:
-  StoppedNode(std::string path, Slot its_base) : base(its_base), path_(std::move(path)) {
-    Life([this](Ledger* ledger) {
-      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kThirdVersion)}));
+  StoppedNode(std::string path, Slot its_base, ClusterVersion version)
+      : base(its_base), path_(std::move(path)) {
+    Life([this, version](Ledger* ledger) {
+      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(version)}));
       ledger->Commit(Accept(1, {chain.back()}));
       for (Slot slot = 2; slot <= 150; ++slot) {
         Extend(ledger, 1, slot);
@@ -135,7 +137,7 @@ std::vector<Damage> AllDamages(const std::string& root) {
   return all;
 }
 
-class RotTest : public ::testing::TestWithParam<Slot> {
+class RotTest : public ::testing::TestWithParam<std::pair<Slot, ClusterVersion>> {
  protected:
   enum class Outcome { kUnharmed, kHoles, kForgot };
 
@@ -272,7 +274,7 @@ class RotTest : public ::testing::TestWithParam<Slot> {
 
   int lives_ = 0;
   TempDirectory dir_{MemoryDirectory()};
-  StoppedNode node_{dir_.Sub("stopped"), GetParam()};
+  StoppedNode node_{dir_.Sub("stopped"), GetParam().first, GetParam().second};
 };
 
 TEST_P(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
@@ -303,7 +305,11 @@ TEST_P(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
   EXPECT_GT(outcomes[Outcome::kForgot], 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Base, RotTest, ::testing::Values(0, 90));
+INSTANTIATE_TEST_SUITE_P(Base, RotTest,
+                         ::testing::Values(std::pair(0, kThirdVersion),
+                                           std::pair(90, kThirdVersion),
+                                           std::pair(0, kFifthVersion),
+                                           std::pair(90, kFifthVersion)));
 
 }  // namespace
 }  // namespace cairn::storage
