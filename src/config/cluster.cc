@@ -18,7 +18,6 @@
 #include "config/clients.h"
 #include "config/host.h"
 #include "config/http_settings.h"
-#include "config/listen.h"
 #include "config/table_reader.h"
 #include "config/toml.h"
 #include "system/file.h"
@@ -332,11 +331,13 @@ class FileReader : private TableReader {
 
   [[nodiscard]] std::string Folder() const { return fs::path(cluster_.path).parent_path(); }
 
+  /// Over a network HTTP needs keys, because else everybody could read and write, and TLS, because else
+  /// tokens could be read on the way.
   Status CheckHttp() {
     for (const NodeAddress& node : cluster_.nodes) {
-      if (const Status status = CheckHttpPorts(cluster_, node, node.host);
-          !lenient_ && !status.ok()) {
-        return Wrong(lines_[node.id], status.message());
+      const bool open = node.http_port != 0 || (node.etcd_port != 0 && !cluster_.insecure);
+      if (open && !lenient_ && !IsLoopback(node.host) && !(node.key && node.tls.any())) {
+        return Wrong(lines_[node.id], UnprotectedPortText(node.id, node.http_port != 0));
       }
     }
     return Status::Ok();

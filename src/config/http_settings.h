@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/status.h"
+#include "common/types.h"
 #include "config/table_reader.h"
 #include "keys/tls_files.h"
 
@@ -24,5 +25,8 @@ namespace cairn::config {
 /// port and a last slash.
 [[nodiscard]] Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table,
                                                             const TableReader& reader);
+
+/// Explains why the node's http_port, or else its etcd_port, is refused beyond loopback.
+[[nodiscard]] std::string UnprotectedPortText(NodeId node, bool is_http_port);
 
 }  // namespace cairn::config

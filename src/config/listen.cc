@@ -1,25 +1,13 @@
 #include "config/listen.h"
 
 #include "config/host.h"
+#include "config/http_settings.h"
 #include "text/text.h"
 
 namespace cairn::config {
 
 bool IsUnprotected(const NodeAddress& node, const std::string& host) {
   return !IsLoopback(host) && !(node.key && node.tls.any());
-}
-
-Status CheckHttpPorts(const Cluster& cluster, const NodeAddress& node, const std::string& host) {
-  const bool has_http = node.http_port != 0;
-  if (!IsUnprotected(node, host) || (!has_http && (node.etcd_port == 0 || cluster.insecure))) {
-    return Status::Ok();
-  }
-  return Status::Usage(
-      "HTTP is served beyond loopback addresses only with keys and a certificate; run `cairn keys "
-      "init` and write http_cert and http_key (`cairn keys certs` does that), or take " +
-      std::string(has_http ? "http_port" : "etcd_port") + " out of node " +
-      std::to_string(node.id) +
-      (has_http ? "" : ", or write insecure = true in [cluster] if the network is trusted"));
 }
 
 Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
@@ -41,9 +29,13 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
                          cluster.path +
                          "`, or write insecure = true in [cluster] if the network is trusted");
   }
-  const Status http = CheckHttpPorts(cluster, *cluster.Find(self), listen);
-  return http.ok() ? http
-                   : Status::Usage(flag + " is not a loopback address, and " + http.message());
+  const NodeAddress& node = *cluster.Find(self);
+  if ((node.http_port != 0 || (node.etcd_port != 0 && !cluster.insecure)) &&
+      IsUnprotected(node, listen)) {
+    return Status::Usage(flag + " is not a loopback address, and " +
+                         UnprotectedPortText(self, node.http_port != 0));
+  }
+  return Status::Ok();
 }
 
 std::string ListenHost(const Cluster& cluster, NodeId self) {

@@ -10,10 +10,6 @@ namespace cairn::config {
 
 /// Returns true if `host` is beyond loopback, and the node lacks a key or a certificate.
 [[nodiscard]] bool IsUnprotected(const NodeAddress& node, const std::string& host);
-/// Returns kUsage if the node's HTTP ports would be unprotected at `host`. Without keys everybody could read and
-/// write, and without TLS tokens could be intercepted. `insecure` exempts etcd_port.
-[[nodiscard]] Status CheckHttpPorts(const Cluster& cluster, const NodeAddress& node,
-                                    const std::string& host);
 
 /// Usage if `listen` is no address, or if the cluster file does not allow a node there: the rules for a
 /// host beyond loopback hold for it, too. Empty is always allowed.
