@@ -66,6 +66,7 @@ class BatchFormats(ProcessTest):
         for text, message in (
             (lines(KVS, sort_keys=True), "{base64: .key}"),
             (lines([{"key": "app/city", **REVISIONS, "value": "Rome"}]), '"lease":null'),
+            (lines([dict(reversed(KVS[0].items()))]), "{base64: .key}"),
             (lines(KVS[2:]), "--keys-only"),
             (lines([ETCD | {"kvs": KVS[2:]}]), "--keys-only"),
             (lines([[{"Key": "a", "Value": None, "ModifyIndex": 1}]]), "{key: .Key"),

@@ -92,7 +92,9 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
   if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded)) {
     return RewriteEtcdKey(line);
   }
-  if (has_etcd_order || (value_follows("mod_revision") && is_likely_encoded)) {
+  const bool has_export_order = value_follows("key") && !value_follows("mod_revision");
+  if (has_etcd_order ||
+      (line->contains("mod_revision") && !has_export_order && is_likely_encoded)) {
     return Status::Usage(
         std::string(
             R"(this key may be text or etcd's base64; for text, add "lease":null; for base64, )") +
