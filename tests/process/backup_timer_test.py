@@ -98,7 +98,8 @@ class BackupTimer(ProcessTest):
             (current / stray).write_text("no backup")
         later = later.rename(current / "0.cairn")  # The slots give the order, not the names.
         for directory in (self.backups, current):
-            self.assertEqual(cluster.cairn("verify", directory, "--json").json, expected)
+            self.assertEqual(cluster.cairn("verify", directory, "--json").json,
+                             expected | {"files": [str(directory)]})
         done = cluster.cairn("restore", self.backups, "--out", cluster.directory / "out")
         self.assertEqual((done.code, "only the newest series" in done.err), (0, True), done)
 
