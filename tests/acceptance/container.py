@@ -35,6 +35,7 @@ from tour_test import Terminal  # noqa: E402
 
 WORK = ROOT / "build" / "container"
 FILES = ROOT / "scripts" / "container"
+NODES = ("node1", "node2", "node3")
 BUILDAH = (
     "buildah",
     "--root",
@@ -188,6 +189,63 @@ class Container:
         return self.process.wait(PATIENCE)
 
 
+class Compose:
+    """Runs the services of compose.yaml."""
+
+    def __init__(self, case):
+        path = FILES / "compose.yaml"
+        checked = run("docker-compose", "--file", path, "--profile", "tools", "config")
+        self.case = case
+        self.file = yaml.safe_load(path.read_text().replace("$$", "$"))
+        self.services = self.file["services"]
+        case.assertCountEqual(yaml.safe_load(checked)["services"], self.services)
+        self.containers = {
+            name: Container(case, name, each["volumes"]) for name, each in self.services.items()
+        }
+        self.put, self.get, self.add_key, self.add_token, self.reload = (
+            words[5:] for words in documented("docker compose run --rm cairn")
+        )
+
+    def cairn(self, *words):
+        entrypoint = ["env", "CAIRN_TIMEOUT=30", *self.case.config["Entrypoint"]]
+        return run(*self.containers["cairn"].words(words, entrypoint))
+
+    def etcdctl(self, node, *words):
+        (port,) = self.services[node]["expose"]
+        return run("etcdctl", "--endpoints", f"{self.containers[node].address}:{port}", *words)
+
+    def setup(self, *variables):
+        service = self.services["setup"]
+        entrypoint = ["env", *variables, *service["entrypoint"]]
+        run(*self.containers["setup"].words(service["command"], entrypoint))
+
+    def is_healthy(self, node):
+        form, *command = self.services[node]["healthcheck"]["test"]
+        self.case.assertEqual(form, "CMD")
+        return subprocess.run(self.containers[node].words([], command)).returncode == 0
+
+    def start(self, *nodes):
+        for node in nodes:
+            self.containers[node].start(self.services[node]["command"])
+        wait_until("all nodes are healthy", lambda: all(map(self.is_healthy, NODES)))
+
+    def up(self):
+        self.setup()
+        self.start(*NODES)
+
+    def down(self):
+        for node in NODES:
+            self.case.assertEqual(self.containers[node].signal(signal.SIGTERM), 0)
+
+    def add_client(self):
+        """Adds the manual's client, and returns its option for etcdctl."""
+        self.cairn(*self.add_key)
+        token = self.cairn(*self.add_token)
+        self.setup()
+        self.cairn(*self.reload)
+        return f"--user=app:{token}"
+
+
 class Image(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -322,49 +380,47 @@ class Image(unittest.TestCase):
         self.assertEqual(container.signal(signal.SIGTERM), 0)
 
     def test_the_compose_file_keeps_a_write_through_a_kill_and_a_restart(self):
-        checked = run(
-            "docker-compose", "--file", FILES / "compose.yaml", "--profile", "tools", "config"
-        )
-        services = yaml.safe_load((FILES / "compose.yaml").read_text().replace("$$", "$"))[
-            "services"
-        ]
-        self.assertCountEqual(yaml.safe_load(checked)["services"], services)
-        containers = {
-            name: Container(self, name, each["volumes"]) for name, each in services.items()
-        }
-        nodes = ("node1", "node2", "node3")
+        compose = Compose(self)
+        compose.up()
+        compose.cairn(*compose.put)
+        user = compose.add_client()
+        self.assertEqual(compose.cairn(*compose.get, "--key", "app.key"), "green")
+        self.assertEqual(compose.etcdctl("node2", user, "get", "color"), "color\ngreen")
+        with self.assertRaises(subprocess.CalledProcessError):
+            compose.etcdctl("node2", "get", "color")
 
-        def cairn(*words):
-            return run(*containers["cairn"].words([*words, "--timeout", "30"]))
-
-        def copy_files():
-            run(
-                *containers["setup"].words(
-                    services["setup"]["command"], services["setup"]["entrypoint"]
-                )
-            )
-
-        def up():
-            copy_files()
-            for node in nodes:
-                containers[node].start(services[node]["command"])
-
-        put, get, add, reload = (words[5:] for words in documented("docker compose run --rm cairn"))
-        up()
-        cairn(*put)
-        run(*containers["cairn"].words(add))
-        copy_files()
-        cairn(*reload)
-        self.assertEqual(cairn(*get, "--key", "app.key"), "green")
-        containers["node1"].signal(signal.SIGKILL)
-        self.assertEqual(cairn(*get), "green")
-        self.assertEqual([containers[node].signal(signal.SIGTERM) for node in nodes[1:]], [0, 0])
-        up()
-        cairn("wait", "--same-tip")
-        self.assertEqual(cairn(*get), "green")
-        for node in nodes:
-            self.assertIn("links have keys", containers[node].log.read_text())
+        killed = documented("docker compose kill")[0][-1]
+        compose.containers[killed].signal(signal.SIGKILL)
+        self.assertEqual(compose.cairn(*compose.get), "green")
+        self.assertEqual([node for node in NODES if not compose.is_healthy(node)], [killed])
+        compose.start(documented("docker compose start")[0][-1])
+        compose.down()
+        compose.up()
+        self.assertEqual(compose.cairn(*compose.get), "green")
+        for node in NODES:
+            self.assertIn("links have keys", compose.containers[node].log.read_text())
+            self.assertIn("without TLS", compose.containers[node].log.read_text())
             self.assertEqual(os.listdir(self.folder / node / "keys"), [f"{node}.key"])
+
+    def test_old_volumes_are_healthy_and_get_the_etcd_port_only_on_request(self):
+        compose = Compose(self)
+        # The compose file of release 0.4 ran this command, and had these volumes.
+        compose.cairn("init", "--hosts", ",".join(NODES))
+        self.assertEqual(compose.file["volumes"], dict.fromkeys(("admin", *NODES)))
+        self.assertNotIn("name", compose.file)
+        compose.up()
+        compose.cairn(*compose.put)
+        user = compose.add_client()
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection((compose.containers["node1"].address, 2379)).close()
+
+        compose.setup(documented("docker compose run --rm -e")[0][-2])
+        compose.down()
+        compose.up()
+        for node in "123":
+            compose.cairn("member", "update", node)
+        self.assertEqual(compose.etcdctl("node1", user, "get", "color"), "color\ngreen")
+        self.assertIn("http://node3:2379", compose.etcdctl("node1", user, "member", "list"))
 
 
 if __name__ == "__main__":
