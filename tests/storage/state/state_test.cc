@@ -40,7 +40,7 @@ class ChainWalk {
 
   std::size_t Below(std::size_t bound) { return random_() % bound; }
   std::string Key() {
-    std::string key(Below(3), static_cast<char>(Below(256)));
+    std::string key(Below(3), static_cast<char>(2 + Below(254)));  // 0 and 1 are reserved.
     return key + static_cast<char>('a' + Below(12)) + std::string(Below(2), '\xff');
   }
   void Change(kv::Table* one, kv::Table* two) {
