@@ -13,6 +13,9 @@
 namespace cairn::cli {
 namespace {
 
+/// The comparison starts again if a node prunes a block that it needs.
+constexpr int kMaxComparisons = 10;
+
 std::string Name(NodeId node) { return "node " + std::to_string(node); }
 
 class Comparison {
@@ -57,9 +60,15 @@ class Comparison {
     return std::move(verdict_);
   }
 
+  [[nodiscard]] bool was_pruned() const { return was_pruned_; }
+
  private:
-  /// A node that has stopped meanwhile is unreachable; any other status is a problem of the node.
-  static void Note(NodeVerdict* node, const Status& status) {
+  /// A node that has stopped meanwhile is unreachable; any other status but kCompacted is a problem of the node.
+  void Note(NodeVerdict* node, const Status& status) {
+    if (status.code() == Code::kCompacted) {
+      was_pruned_ = node->below_a_base = true;
+      return Note(node, Status::Unavailable("it pruned blocks while they were being read"));
+    }
     node->reachable = node->reachable && status.code() != Code::kUnavailable;
     node->problem = status;
   }
@@ -208,7 +217,9 @@ class Comparison {
     std::uint64_t requests = 0;
     Hash last;
     const Status status = client::ReadChain(
-        *client_, node->node, node->base, node->decided, [&](const Block& block, Slot /*decided*/) {
+        *client_, node->node, std::nullopt, node->decided,
+        [&](const Block& block, Slot /*decided*/) {
+          node->base = node->blocks == 0 ? block.slot() : node->base;
           if (block.slot() == 0 && !IsGenesisOfFile(block)) {
             node->problem = Status::Integrity(
                 Name(node->node) +
@@ -239,6 +250,11 @@ class Comparison {
                                      : Name(node.node) + ": " + node.problem.message());
       }
     }
+    if (was_pruned_) {
+      return Status::Unavailable(
+          "the nodes kept pruning blocks during the check; try again, or keep blocks for longer "
+          "with `cairn retain`");
+    }
     if (Answering() < QuorumOf(voters_)) {
       return Status::Unavailable(
           "no majority to compare: " + std::to_string(Answering()) + " of " +
@@ -257,6 +273,7 @@ class Comparison {
   client::Client* client_;
   ClusterVerdict verdict_;
   std::size_t voters_ = 0;
+  bool was_pruned_ = false;
   Status proofs_;  // whether the cluster can give them
   std::map<NodeId, Hash> eras_;
   NodeVerdict* reference_ = nullptr;
@@ -291,7 +308,14 @@ std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
 }  // namespace
 
 ClusterVerdict VerifyCluster(client::Client* client, bool full) {
-  return Comparison(client).Run(full);
+  for (int attempt = 1;; ++attempt) {
+    Comparison comparison(client);
+    ClusterVerdict verdict = comparison.Run(full);
+    if (!comparison.was_pruned() || verdict.status.code() == Code::kIntegrity ||
+        attempt == kMaxComparisons) {
+      return verdict;
+    }
+  }
 }
 
 std::string VerdictText(const ClusterVerdict& verdict) {

@@ -45,7 +45,7 @@ struct ClusterVerdict {
   Status status;
 };
 
-/// Checks the blocks that are decided when it starts.
+/// Checks the blocks that are decided when it starts. Starts again if a node prunes them meanwhile.
 [[nodiscard]] ClusterVerdict VerifyCluster(client::Client* client, bool full);
 
 /// One line for each node, and a summary of what was verified.

@@ -97,6 +97,10 @@ int RunExport(const Invocation& verb, const Words& words) {
   progress.Erase();
   status = status.ok() ? Status(result.code, result.message) : status;
   status = status.ok() ? lines.Begin(at.value_or(scan.summary().revision)) : status;
+  if (status.code() == Code::kCompacted && !at) {
+    status = {status.code(), "the export is incomplete, because " + status.message() +
+                                 "; export again, or use `cairn backup`, which delays pruning"};
+  }
   if (!status.ok()) {
     return Reject(verb, "export", status);
   }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "chain/block_format.h"
+#include "client/admin.h"
 #include "client/fake_cluster.h"
 
 namespace cairn::cli {
@@ -52,6 +53,26 @@ class VerifyClusterTest : public ::testing::Test {
         part.blocks.push_back(chain.at(slot));
       }
       return part;
+    };
+  }
+  /// Makes the node prune the blocks below `base` after it has answered `calls` more calls.
+  void PruneAfter(NodeId node, int calls, Slot base) {
+    fake_.nodes[node].answer =
+        [=, answer = fake_.nodes[node].answer](
+            const api::CallBody& body) mutable -> std::optional<api::ReplyBody> {
+      std::optional<api::ReplyBody> reply = answer(body);
+      if (calls-- > 0) {
+        return reply;
+      }
+      if (auto* report = std::get_if<api::StatusReport>(&*reply)) {
+        report->replica.base = base;
+      } else if (const auto& call = std::get<api::ChainCall>(body);
+                 call.last != 0 && call.first < base) {
+        return api::Answer{Code::kCompacted, "pruned", base, {}, 0};
+      } else {
+        std::get<api::ChainPart>(*reply).base = base;
+      }
+      return reply;
     };
   }
   ClusterVerdict Run(bool full = false) {
@@ -177,6 +198,41 @@ TEST_F(VerifyClusterTest, ABlockThatANodeHasLostIsNamed) {
   EXPECT_EQ(verdict.status.message(), "node 4: the block of slot 5 in /data is missing");
   EXPECT_NE(VerdictText(verdict).find("node 4: decided up to slot 20, DOES NOT VERIFY"),
             std::string::npos);
+}
+
+TEST_F(VerifyClusterTest, PruningAtAnyMomentNeitherFailsASoundNodeNorHidesAFork) {
+  Hold(5, chain_, 8);
+  for (int calls = 0; calls < 12; ++calls) {
+    for (const bool forked : {false, true}) {
+      Hold(2, forked ? Forked(13) : chain_, 20);
+      PruneAfter(2, calls, 15);
+      const Status status = Run(true).status;
+      EXPECT_EQ(status.code(), forked ? Code::kIntegrity : Code::kOk) << calls << status.message();
+      EXPECT_EQ(status.message().starts_with("DISAGREEMENT"), forked) << calls;
+    }
+  }
+}
+
+TEST_F(VerifyClusterTest, EndlessPruningIsNeitherSuccessNorDamage) {
+  fake_.nodes[2].answer = [answer = fake_.nodes[2].answer](const api::CallBody& body) {
+    return std::holds_alternative<api::ChainCall>(body)
+               ? client::FakeCluster::Failed(Code::kCompacted, "pruned")
+               : answer(body);
+  };
+  const ClusterVerdict verdict = Run();
+  EXPECT_EQ(verdict.status.code(), Code::kUnavailable);
+  EXPECT_NE(VerdictText(verdict).find("node 2: not compared: it pruned"), std::string::npos);
+}
+
+TEST_F(VerifyClusterTest, AChainStartsAtTheNewBaseIfThatMovesBeforeTheFirstBlock) {
+  PruneAfter(1, 0, 5);
+  PruneAfter(1, 1, 15);
+  client::Client client(fake_.cluster, {}, fake_.MakeEnvironment());
+  std::vector<Slot> slots;
+  EXPECT_TRUE(client::ReadChain(client, 1, std::nullopt, 16, [&](const Block& block, Slot) {
+                slots.push_back(block.slot());
+              }).ok());
+  EXPECT_EQ(slots, (std::vector<Slot>{15, 16}));
 }
 
 TEST_F(VerifyClusterTest, AnotherGenesisBlockThanTheClusterFilesIsFound) {
