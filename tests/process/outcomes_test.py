@@ -58,6 +58,21 @@ class AppliedWrites(SharedClusterTest):
         self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text).code, 3)
         self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text, wrap=FULL_OUTPUT).code, 8)
 
+    def test_a_transaction_that_wrote_nothing_is_not_reported_as_applied(self):
+        self.cluster.put("read", "v")
+        for text in (b"\nget read\n", b'value("read") = "x"\n\nput read 1\n\nget read\n',
+                     b'value("read") = "v"\n\nget read\n\nput read 1\n',
+                     b"\ndel absent\nget read\n"):
+            for words in ((), ("--json",)):
+                done = self.cluster.cairn("txn", *words, stdin=text, wrap=FULL_OUTPUT)
+                self.assertEqual((done.code, "was applied" in done.err), (1, False), done)
+        for words in ("cas read x y", "put read x --if-absent", "del absent --prefix",
+                      "del absent --prev", "compact 99999", "lease revoke 0000000000000001"):
+            done = self.cluster.cairn(*words.split(), "--json", wrap=FULL_OUTPUT)
+            self.assertNotIn(done.code, (0, 8), done)
+        done = self.cluster.cairn("txn", "--json", stdin=b"\ndel read\n", wrap=FULL_OUTPUT)
+        self.assertEqual(done.code, 8, done)
+
 
 class RefusedWritesAlone(ProcessTest):
     def test_a_post_without_a_majority_is_not_applied(self):

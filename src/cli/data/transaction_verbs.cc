@@ -104,13 +104,26 @@ int ExitCodeOfWrite(const Invocation& verb, const client::OperationResult& resul
   return AfterWrite(verb.streams, result.ok(), Written(verb.streams, result.code));
 }
 
+/// Returns true if the branch that ran has put or deleted a key. If its results are lost, any write counts.
+bool HasWritten(const api::Transaction& transaction, const Done& done) {
+  if (!done.result.ok() && done.result.code != Code::kConditionFailed) {
+    return false;
+  }
+  bool wrote =
+      done.lost &&
+      !api::IsReadOnly({.then = done.result.ok() ? transaction.then : transaction.otherwise});
+  VisitParts(transaction, done.returned, [&wrote](const auto& operation, const auto& part) {
+    wrote = wrote || std::holds_alternative<api::TxnPut>(operation) ||
+            (std::holds_alternative<api::TxnDelete>(operation) && part.count > 0);
+  });
+  return wrote;
+}
+
 /// Like ExitCodeOfWrite, but a failed condition is no error of its own: the other branch has run.
-int ExitCodeOfTxn(const Invocation& verb, const api::Transaction& transaction,
-                  const client::OperationResult& result) {
-  const int code = ExitCodeOfWrite(verb, result);
-  const bool ran_other_branch =
-      result.code == Code::kConditionFailed && !transaction.otherwise.empty();
-  return AfterWrite(verb.streams, ran_other_branch && code != ExitCode(result.code), code);
+int ExitCodeOfTxn(const Invocation& verb, const api::Transaction& transaction, const Done& done) {
+  const int code = Written(verb.streams, done.result.code);
+  return AfterWrite(verb.streams,
+                    code != ExitCode(done.result.code) && HasWritten(transaction, done), code);
 }
 
 /// The client names the request, which is a transaction. The user has typed `op`.
@@ -288,7 +301,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
       json.update(json::ResultJson(done.returned));
     }
     *verb.streams.out << text::Dump(json) << "\n";
-    return ExitCodeOfTxn(verb, transaction.value(), result);
+    return ExitCodeOfTxn(verb, transaction.value(), done);
   }
   VisitParts(transaction.value(), done.returned, [&verb](const auto& operation, const auto& part) {
     *verb.streams.out << PartText(operation, part);
@@ -308,7 +321,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
                                                  api::CountOf(transaction.value()) > 0)
                       << (done.lost ? kLost : "") << "\n";
   }
-  return ExitCodeOfTxn(verb, transaction.value(), result);
+  return ExitCodeOfTxn(verb, transaction.value(), done);
 }
 
 }  // namespace cairn::cli
