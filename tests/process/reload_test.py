@@ -114,7 +114,8 @@ class MissedFiles(ProcessTest):
         for stale, difference in (
             (self.plain, 'lacks client "ann"'),
             (current.replace('"writer"', '"admin"'), 'has different settings for client "ann"'),
-            ("plain_links = true\n" + current, "still has plain_links"),
+            (current.replace("[cluster]", "[cluster]\nplain_links = true"),
+             "still has plain_links"),
         ):
             self.install(stale, 2)
             self.install(current)
