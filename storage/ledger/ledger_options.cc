@@ -17,6 +17,8 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
   options.recycle_log_file_num = 0;
   options.wal_compression = rocksdb::kNoCompression;
   options.manual_wal_flush = false;
+  // After unlogged writes, a close would flush, and leave the log without a head (mixed_files.h).
+  options.avoid_flush_during_shutdown = true;
   // A node stops at two full memtables (Ledger::IsFlushBehind), well before RocksDB delays a commit.
   options.max_write_buffer_number = 5;
   // Both column families are flushed together, so that the head keeps no old log alive.
