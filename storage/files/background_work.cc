@@ -1,5 +1,6 @@
 #include "storage/files/background_work.h"
 
+#include <algorithm>
 #include <atomic>
 
 #include "rocksdb/env.h"
@@ -17,6 +18,7 @@ struct ErrorReporter final : rocksdb::EventListener {
     if (reason == Reason::kWriteCallback || reason == Reason::kMemTable) {
       return;  // The caller of the write reports these.
     }
+    has_failed = true;
     ++count;
     if (const auto write = log.load()) {
       write("a flush or compaction of RocksDB failed: \"" + error->ToString() +
@@ -24,6 +26,7 @@ struct ErrorReporter final : rocksdb::EventListener {
     }
   }
 
+  std::atomic<bool> has_failed = false;
   static inline std::atomic<std::uint64_t> count = 0;
   static inline std::atomic<void (*)(const std::string&)> log = nullptr;
 };
@@ -36,6 +39,13 @@ void SetUpBackgroundWork(rocksdb::DBOptions* options) {
   options->env->IncBackgroundThreadsIfNeeded(background_pool_size, rocksdb::Env::HIGH);
   options->env->IncBackgroundThreadsIfNeeded(background_pool_size, rocksdb::Env::LOW);
   options->listeners.push_back(std::make_shared<ErrorReporter>());
+}
+
+bool HasBackgroundError(const rocksdb::DBOptions& options) {
+  return std::ranges::any_of(options.listeners, [](const auto& listener) {
+    const auto* const reporter = dynamic_cast<const ErrorReporter*>(listener.get());
+    return reporter != nullptr && reporter->has_failed;
+  });
 }
 
 void SetBackgroundErrorLog(void (*log)(const std::string& message)) { ErrorReporter::log = log; }

@@ -16,6 +16,8 @@ void SetBackgroundPoolSize(int threads);
 
 /// Starts those threads, and makes the database count and log its failed flushes and compactions.
 void SetUpBackgroundWork(rocksdb::DBOptions* options);
+/// Whether the database with these options had such an error. RocksDB's own count includes postponed compactions.
+[[nodiscard]] bool HasBackgroundError(const rocksdb::DBOptions& options);
 /// Sets the function that logs each such error, on the thread that met it. Null: none.
 void SetBackgroundErrorLog(void (*log)(const std::string& message));
 [[nodiscard]] std::uint64_t BackgroundErrorCount();

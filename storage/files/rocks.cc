@@ -75,6 +75,10 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   options.max_bgerror_resume_count = 0;
   options.write_buffer_size = sizes.write_buffer_bytes;
   options.max_write_buffer_number = 2;
+  // No write waits for a compaction, which may be postponed until deletes and pruning have freed space
+  // (compaction_space.h).
+  options.level0_slowdown_writes_trigger = options.level0_stop_writes_trigger = 1 << 30;
+  options.soft_pending_compaction_bytes_limit = options.hard_pending_compaction_bytes_limit = 0;
   options.max_open_files = OpenFilesOfOne();
   // RocksDB rounds that limit up for each shard of its cache, and has 64 shards by default.
   options.table_cache_numshardbits = 0;
@@ -109,6 +113,11 @@ rocksdb::Options BaseOptions(const RocksSizes& sizes) {
 void DropCachedBlocks(const rocksdb::DB& db) {
   const auto tables = db.GetOptions().table_factory;
   tables->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache->EraseUnRefEntries();
+}
+
+int LevelZeroTablesOf(rocksdb::DB* db) {
+  std::string count;
+  return db->GetProperty("rocksdb.num-files-at-level0", &count) ? std::stoi(count) : 0;
 }
 
 bool IsDamage(const rocksdb::Status& status, const Refusals& refusals) {

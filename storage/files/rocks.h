@@ -33,6 +33,9 @@ struct RocksSizes {
 /// Drops the cached blocks that no reader holds, so that the next reads go to the files.
 void DropCachedBlocks(const rocksdb::DB& db);
 
+/// Returns the number of tables in level 0 of the default column family.
+[[nodiscard]] int LevelZeroTablesOf(rocksdb::DB* db);
+
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system
 /// refused nothing (refusals.h).
 [[nodiscard]] bool IsDamage(const rocksdb::Status& status, const Refusals& refusals);

@@ -136,6 +136,8 @@ class Ledger {
   Status AwaitReclaim();
   /// Whether AwaitReclaim would wait.
   [[nodiscard]] bool IsReclaiming() const;
+  /// Returns the number of tables of blocks in RocksDB's level 0.
+  [[nodiscard]] int LevelZeroTables() const;
   /// Whether two memtables wait for their flush. The caller should then add no blocks: they would take
   /// more memory, and RocksDB would finally stall a commit.
   [[nodiscard]] bool IsFlushBehind() const;

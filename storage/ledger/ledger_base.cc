@@ -121,6 +121,8 @@ bool Ledger::IsReclaiming() const {
   return impl_->reclaimer != nullptr && impl_->reclaimer->IsBusy();
 }
 
+int Ledger::LevelZeroTables() const { return LevelZeroTablesOf(impl_->db.get()); }
+
 Status Ledger::AwaitReclaim() {
   return impl_->reclaimer == nullptr ? Status::Ok() : impl_->reclaimer->Await();
 }

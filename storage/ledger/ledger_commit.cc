@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "common/fatal.h"
+#include "storage/files/background_work.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
@@ -95,12 +96,9 @@ void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
 Ledger::Impl::~Impl() {
   committer.Await();
   reclaimer.reset();
-  std::uint64_t errors = 0;
   // RocksDB aborts when a database is closed after an I/O error. All committed data is on disk
   // already.
-  if (db != nullptr &&
-      (refusals->any() ||
-       (db->GetIntProperty(rocksdb::DB::Properties::kBackgroundErrors, &errors) && errors > 0))) {
+  if (db != nullptr && (refusals->any() || HasBackgroundError(db->GetDBOptions()))) {
     LeaveOpen(std::move(db), std::move(env));
   }
   refusals->StopAtWrites("could not close " + path + ": ");

@@ -13,6 +13,7 @@
 #include <charconv>
 #include <map>
 
+#include "storage/files/compaction_space.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
@@ -67,7 +68,7 @@ Status Ledger::Impl::MigrateFile(std::uint32_t file, const std::vector<Slot>& sl
     const rocksdb::Slice to(last);
     rocksdb::CompactRangeOptions options;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
-    status = db->CompactRange(options, &from, &to);
+    status = CompactWithCredit(db.get(), options, &from, &to, kUnlimitedCredit);
   }
   if (status.ok()) {
     return Status::Ok();

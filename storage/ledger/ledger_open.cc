@@ -3,6 +3,7 @@
 
 #include "common/roster.h"
 #include "rocksdb/env.h"
+#include "storage/files/compaction_space.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_fragments.h"
@@ -95,6 +96,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   env = rocksdb::NewCompositeEnv(files);
   chosen.env = env.get();
   if (!options.read_only) {
+    env = LimitCompactions(std::move(env), path, options.env == nullptr, &chosen);
     refusals->StopAtWrites("could not open " + path + ": ");
   }
   // Every existing ledger is first opened read-only.

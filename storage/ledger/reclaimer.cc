@@ -1,17 +1,22 @@
 #include "storage/ledger/reclaimer.h"
 
+#include <chrono>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "common/check.h"
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/convenience.h"
+#include "storage/files/compaction_space.h"
 #include "storage/files/unused_files.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {
 namespace {
+
+constexpr int kReclaimAttempts = 5;
 
 class PrunedBlockFilter final : public rocksdb::CompactionFilter {
  public:
@@ -99,21 +104,25 @@ rocksdb::Status Reclaimer::Compact(Slot base) {
   const rocksdb::Slice from(first);
   const rocksdb::Slice to(last);
   rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;  // Commits stall if level 0 must wait.
+  options.exclusive_manual_compaction = false;
   options.canceled = &stop_;
-  // The first pass skips the tables that an automatic compaction writes meanwhile, although that one
-  // has no filter. The second pass takes them.
-  for (const auto tables : {rocksdb::BottommostLevelCompaction::kForceOptimized,
-                            rocksdb::BottommostLevelCompaction::kForce}) {
-    if (!HasBlockBelow(db_, base)) {
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  // An automatic compaction may hold the free space, or copy pruned blocks to tables that this one skips.
+  rocksdb::Status status;
+  for (int attempt = 0; attempt < kReclaimAttempts && HasBlockBelow(db_, base); ++attempt) {
+    const std::string end = BlockKey(base);
+    const rocksdb::Range pruned(from, end);
+    std::uint64_t garbage = 0;
+    db_->GetApproximateSizes(&pruned, 1, &garbage).PermitUncheckedError();
+    status = CompactWithCredit(db_, options, &from, &to, garbage);
+    if (status.IsCompactionTooLarge()) {
+      status = rocksdb::Status::NoSpace("the kept blocks in their tables must be copied");
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+    } else if (!status.ok()) {
       break;
     }
-    options.bottommost_level_compaction = tables;
-    if (rocksdb::Status status = db_->CompactRange(options, &from, &to); !status.ok()) {
-      return status;
-    }
   }
-  return rocksdb::Status::OK();
+  return status;
 }
 
 }  // namespace cairn::storage

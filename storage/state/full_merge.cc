@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "common/limits.h"
+#include "storage/files/compaction_space.h"
 #include "storage/state/state_files.h"
 
 namespace cairn::storage {
@@ -26,7 +27,8 @@ bool HasRoomToMerge(rocksdb::DB* db, bool moves_large_values) {
                            (moves_large_values ? large.all - large.garbage : 0);
 }
 
-rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values, std::atomic<bool>* stop) {
+rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values, std::atomic<bool>* stop,
+                         const std::string& from, const std::string& to) {
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;  // Reads slow down if level 0 must wait.
   options.canceled = stop;
@@ -39,7 +41,9 @@ rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values, std::atomic<b
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kDisable;
   }
-  return db->CompactRange(options, nullptr, nullptr);
+  const rocksdb::Slice first(from);
+  const rocksdb::Slice last(to);
+  return CompactWithCredit(db, options, &first, to.empty() ? nullptr : &last, kUnlimitedCredit);
 }
 
 }  // namespace cairn::storage

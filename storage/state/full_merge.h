@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 
 #include "rocksdb/db.h"
 
@@ -17,8 +18,10 @@ namespace cairn::storage {
 [[nodiscard]] bool HasRoomToMerge(rocksdb::DB* db, bool moves_large_values);
 
 /// Compacts all tables, and blocks until that ends or `stop` is set. `moves_large_values`: it also copies the
-/// live large values to new files.
+/// live large values to new files. If `to` is not empty, it takes only the tables with keys from `from` to `to`.
+/// The caller watches the free space.
 [[nodiscard]] rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values,
-                                       std::atomic<bool>* stop);
+                                       std::atomic<bool>* stop, const std::string& from,
+                                       const std::string& to);
 
 }  // namespace cairn::storage

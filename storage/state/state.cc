@@ -9,6 +9,8 @@
 #include "common/fatal.h"
 #include "kv/record.h"
 #include "rocksdb/env.h"
+#include "storage/files/background_work.h"
+#include "storage/files/compaction_space.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
@@ -32,12 +34,9 @@ std::size_t LimitOf(std::size_t limit, const std::string& path) {
 
 State::Impl::~Impl() {
   writer.reset();
-  std::uint64_t errors = 0;
   // RocksDB aborts when a database is closed after an I/O error. All data that matters is on disk
   // already.
-  if (db != nullptr &&
-      (refusals->any() ||
-       (db->GetIntProperty(rocksdb::DB::Properties::kBackgroundErrors, &errors) && errors > 0))) {
+  if (db != nullptr && (refusals->any() || HasBackgroundError(db->GetDBOptions()))) {
     LeaveOpen(std::move(db), std::move(env));
     if (left_open != nullptr) {
       *left_open = true;
@@ -60,6 +59,7 @@ rocksdb::Status State::Impl::OpenDatabase() {
     db.reset(opened);
     return status;
   }
+  env = LimitCompactions(std::move(env), path, options.env == nullptr, &chosen);
   // Remove what a crash left of the writer's work.
   rocksdb::Status status = RemoveIncoming(chosen.env, path);
   status = status.ok() ? RemoveEmptyLogs(chosen.env, path) : status;
@@ -226,6 +226,8 @@ std::size_t State::SizeOf(std::string_view key) const {
 }
 
 std::uint64_t State::loaded_bytes() const { return impl_->loaded_bytes; }
+
+int State::LevelZeroTables() const { return LevelZeroTablesOf(impl_->db.get()); }
 
 std::uint64_t State::generation() const { return impl_->generation; }
 

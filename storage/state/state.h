@@ -84,6 +84,7 @@ class State final : public kv::Table {
   void BeginBlock() override;
   void EndBlock() override;
   [[nodiscard]] std::uint64_t loaded_bytes() const override;
+  [[nodiscard]] int LevelZeroTables() const;
 
   /// The state as it is now, which can be read while blocks go on. It must be gone before this object
   /// is. It keeps both overlays in memory, and what RocksDB would otherwise delete on the disk.
@@ -128,7 +129,6 @@ class State final : public kv::Table {
 
  private:
   friend class StateEraser;
-  friend class StateShrinker;
   friend class StateWeight;
   struct Impl;
   class Kept;

@@ -20,6 +20,12 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view kErasedMarker = "erased-";
+/// So much garbage is not worth a shrink.
+constexpr std::uint64_t kHarmlessBytes = std::uint64_t{64} << 10;
+constexpr Micros kIdleAfter = 5 * kSecond;
+/// Skipping so many tombstones takes about 15 ms.
+constexpr std::uint64_t kManyTombstones = 65'536;
+constexpr Micros kTombstonePause = 10 * kSecond;
 
 std::vector<std::string> NamesInState(const std::string& path) {
   Result<std::vector<std::string>> names = ListNames(path);
@@ -36,8 +42,17 @@ bool HasSnapshotBefore(rocksdb::DB* db, std::uint64_t sequence) {
 
 }  // namespace
 
-StateEraser::StateEraser(State* state, Slot base)
-    : state_(state), base_(base), generation_(state->GenerationOfPresent()) {}
+StateEraser::StateEraser(State* state, Slot base) : state_(state), base_(base) {}
+
+StateEraser::StateEraser(State* state, Shrink shrink)
+    : state_(state), goal_(Goal::kShrink), live_bytes_(shrink.live_bytes) {
+  rocksdb::DB* const db = state->impl_->db.get();
+  std::uint64_t tables = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
+  if (tables + LargeValuesIn(db).all <= live_bytes_ / 4 * 5 + kHarmlessBytes) {
+    step_ = Step::kDone;
+  }
+}
 
 Slot StateEraser::LastErased(const State& state) {
   Slot last = 0;
@@ -51,16 +66,44 @@ Slot StateEraser::LastErased(const State& state) {
   return last;
 }
 
-bool StateEraser::Poll() {
-  while (RunStep()) {
+bool StateEraser::Poll(Micros now) {
+  if (goal_ == Goal::kTombstones && step_ == Step::kDone) {
+    next_check_ = now + kTombstonePause + 20 * (now - compacts_since_);
+    step_ = Step::kDue;
+  }
+  while (RunStep(now)) {
     step_ = static_cast<Step>(static_cast<int>(step_) + 1);
   }
   return step_ == Step::kDone;
 }
 
-bool StateEraser::RunStep() {
+bool StateEraser::IsDue(Micros now) {
+  if (now < next_check_) {
+    return false;
+  }
+  next_check_ = now + kSecond;
+  const State::Impl& state = *state_->impl_;
+  if (goal_ == Goal::kTombstones) {
+    return state.skipped.count >= kManyTombstones && HasRoomToMerge(state.db.get(), false);
+  }
+  // A checkpoint, the compaction and further garbage may each need the size of the live data.
+  return goal_ == Goal::kErase || state.filled_at == 0 || now >= state.filled_at + kIdleAfter ||
+         FreeSpaceAt(state.db.get()) <= kDiskRoomBytes + 3 * live_bytes_;
+}
+
+void StateEraser::CancelIfDiskIsFull() {
+  // Writes, or a compaction of another database, may take the space that was free at the start.
+  if (compaction_.valid() && FreeSpaceAt(state_->impl_->db.get()) < kDiskFloorBytes) {
+    cancel_ = true;
+  }
+}
+
+bool StateEraser::RunStep(Micros now) {
   rocksdb::DB* const db = state_->impl_->db.get();
   switch (step_) {
+    case Step::kDue:
+      generation_ = state_->GenerationOfPresent();
+      return IsDue(now);
     case Step::kWrite:
       if (!state_->WriteUpTo(generation_)) {
         return false;
@@ -69,18 +112,23 @@ bool StateEraser::RunStep() {
       old_files_ = LiveFiles(db);
       return true;
     case Step::kSnapshots:
-      return !HasSnapshotBefore(db, sequence_);
+      compacts_since_ = now;
+      return goal_ == Goal::kShrink || !HasSnapshotBefore(db, sequence_);
     case Step::kTables:
       return Compact(false);
-    case Step::kLargeValues:
+    case Step::kLargeValues: {
       // Only the compaction of the tables has found out what is garbage.
-      if ((compaction_.valid() || LargeValuesIn(db).garbage > 0) && !Compact(true)) {
+      const LargeValueBytes large = LargeValuesIn(db);
+      const bool collects =
+          goal_ != Goal::kTombstones && large.garbage > (goal_ == Goal::kErase ? 0 : large.all / 4);
+      if ((compaction_.valid() || collects) && !Compact(true)) {
         return false;
       }
       old_files_ = UnusedFiles(db);
       return true;
+    }
     case Step::kOldFiles:
-      return DeleteOldFiles();
+      return goal_ != Goal::kErase || DeleteOldFiles();
     case Step::kDone:
     case Step::kFailed:
       break;
@@ -90,26 +138,33 @@ bool StateEraser::RunStep() {
 
 bool StateEraser::Compact(bool moves_large_values) {
   rocksdb::DB* const db = state_->impl_->db.get();
+  const bool is_optional = goal_ != Goal::kErase;
   if (compaction_.valid()) {
     if (compaction_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
-      cancel_ = cancel_ || FreeSpaceAt(db) < kDiskFloorBytes;
+      CancelIfDiskIsFull();
       return false;
     }
     obstacle_ = compaction_.get();
     if (!cancel_.exchange(false)) {  // A cancelled compaction starts again below.
-      step_ = obstacle_.empty() ? step_ : Step::kFailed;
+      step_ = obstacle_.empty() ? step_ : is_optional ? Step::kDone : Step::kFailed;
       return obstacle_.empty();
     }
   }
   if (!HasRoomToMerge(db, moves_large_values)) {
     obstacle_ = "it needs more free space to rewrite them";
+    step_ = is_optional ? Step::kDone : step_;
     return false;
   }
   obstacle_.clear();
   old_files_ = LiveFiles(db);
-  compaction_ = std::async(std::launch::async, [this, db, moves_large_values] {
-    const rocksdb::Status status = MergeAll(db, moves_large_values, &cancel_);
-    if (cancel_) {  // RocksDB keeps the output of a cancelled compaction for hours.
+  const SkippedTombstones range =
+      goal_ == Goal::kTombstones ? std::exchange(state_->impl_->skipped, {}) : SkippedTombstones();
+  compaction_ = std::async(std::launch::async, [=, this] {
+    const rocksdb::Status status = MergeAll(db, moves_large_values, &cancel_, range.from, range.to);
+    if (status.IsCompactionTooLarge()) {  // Another database has just set the shared limit.
+      cancel_ = true;
+    }
+    if (cancel_ || is_optional) {  // RocksDB keeps the output of a cancelled compaction for hours.
       DeleteUnusedFiles(db, stop_).PermitUncheckedError();
     }
     return status.ok() ? std::string()

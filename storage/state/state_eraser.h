@@ -1,6 +1,8 @@
 #pragma once
-// Removes all deleted and replaced values from the files of a state. Unlike state_shrinker.h, it does so
-// however few they are, and skips no step.
+// Starts all manual compactions of a state. RocksDB drops deleted and replaced rows only when further writes
+// make it compact, and a node may get none. The loop polls this object and never waits for it.
+//
+// An erasure removes all such values from the files, however few they are:
 //
 //   1 write the overlays, which hold the deletions
 //   2 wait for older snapshots, for which RocksDB would keep the values
@@ -10,6 +12,10 @@
 //
 // An empty file `erased-SLOT` in the state's folder then records the base, so that a start does not repeat
 // the work. The file is not synced: if it is lost, the node erases again.
+//
+// A shrink only frees space. It runs steps 1 and 3, and step 4 if a quarter of the large values is garbage.
+// A removal of tombstones runs steps 1 to 3 for the range in which scans have skipped many. Both give up if
+// space is short. The state reports their errors, as it does for automatic compactions.
 
 #include <atomic>
 #include <cstdint>
@@ -19,6 +25,7 @@
 #include "common/types.h"
 #include "storage/files/unused_files.h"
 #include "storage/state/state.h"
+#include "system/clock.h"
 #include "system/worker.h"
 
 namespace cairn::storage {
@@ -27,6 +34,14 @@ class StateEraser {
  public:
   /// The state must outlive this object. `base` is the slot that the last step records.
   StateEraser(State* state, Slot base);
+  struct Shrink {
+    std::uint64_t live_bytes = 0;  ///< Files that are hardly larger are left alone.
+  };
+  /// Begins when writes no longer fill overlays, or space is short: overwrites would replace what it copies.
+  StateEraser(State* state, Shrink shrink);
+  struct Tombstones {};
+  /// Begins again whenever it is needed, but compacts for at most a twentieth of the time.
+  StateEraser(State* state, Tombstones /*goal*/) : state_(state), goal_(Goal::kTombstones) {}
   /// Cancels the compaction, and waits for the thread.
   ~StateEraser() { cancel_ = stop_ = true; }
   StateEraser(const StateEraser&) = delete;
@@ -35,8 +50,12 @@ class StateEraser {
   /// The base of the last complete erasure, or 0.
   [[nodiscard]] static Slot LastErased(const State& state);
 
-  /// Continues without waiting. Returns true when the erasure is complete.
-  [[nodiscard]] bool Poll();
+  /// Continues without waiting. Returns true when the work is complete.
+  bool Poll(Micros now = system::MonotonicNow());
+  /// Poll includes this check. Call it regularly while Poll is not called.
+  void CancelIfDiskIsFull();
+  /// Whether a poll has put off the beginning.
+  [[nodiscard]] bool is_deferred() const { return step_ == Step::kDue && next_check_ != 0; }
   [[nodiscard]] Slot base() const { return base_; }
   /// Why the erasure can't continue now; empty if it can. Poll retries a step that lacks free space.
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
@@ -44,7 +63,9 @@ class StateEraser {
   [[nodiscard]] std::string Files() const;
 
  private:
+  enum class Goal : std::uint8_t { kErase, kShrink, kTombstones };
   enum class Step : std::uint8_t {
+    kDue,
     kWrite,
     kSnapshots,
     kTables,
@@ -55,17 +76,22 @@ class StateEraser {
   };
 
   /// Returns true if the current step has ended.
-  bool RunStep();
-  /// Starts or polls a compaction of all tables, and returns true when it has succeeded.
+  bool RunStep(Micros now);
+  bool IsDue(Micros now);
+  /// Starts or polls a compaction, and returns true when it has succeeded.
   bool Compact(bool moves_large_values);
   /// Starts or polls step 5, and returns true when it has ended.
   bool DeleteOldFiles();
   void Record() const;
 
   State* const state_;
-  const Slot base_;
-  const std::uint64_t generation_;
-  Step step_ = Step::kWrite;
+  const Goal goal_ = Goal::kErase;
+  const Slot base_ = 0;
+  const std::uint64_t live_bytes_ = 0;
+  std::uint64_t generation_ = 0;
+  Step step_ = Step::kDue;
+  Micros next_check_ = 0;  // Of IsDue.
+  Micros compacts_since_ = 0;
   std::uint64_t sequence_ = 0;  // RocksDB's, after step 1.
   FileNames old_files_;         // The files that the current step is to remove.
   std::string obstacle_;

@@ -100,10 +100,6 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   // other data is small, it is one sorted run, and a merge reads and writes all of it. So it
   // pays to wait for a few overlays, and only the waiting files waste space.
   options.level0_file_num_compaction_trigger = kFilesToMerge;
-  // A flush waits for a compaction when level 0 nears these limits. Flushed tables are small, but a
-  // scan opens all of them.
-  options.level0_slowdown_writes_trigger = std::max(20, options.max_open_files - 16);
-  options.level0_stop_writes_trigger = options.level0_slowdown_writes_trigger + 16;
   options.level_compaction_dynamic_level_bytes = true;
   options.max_bytes_for_level_base = std::uint64_t{256} << 20;
   options.target_file_size_base = std::uint64_t{16} << 20;

@@ -15,6 +15,13 @@
 
 namespace cairn::storage {
 
+/// The tombstones among which scans have given up, and a range of keys that contains them (state_eraser.h).
+struct SkippedTombstones {
+  std::uint64_t count = 0;
+  std::string from;
+  std::string to;
+};
+
 struct State::Impl {
   std::string path;  // Absolute.
   Options options;
@@ -31,6 +38,7 @@ struct State::Impl {
   std::string encoded;  // The last record that was merged; the next one reuses its memory.
   Tallies tallies;
   std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
+  mutable SkippedTombstones skipped;
   std::uint64_t generation = 0;
   Micros filled_at = 0;  // When an overlay was last full, outside a rebuild; monotonic, or 0.
   bool rebuilding = false;

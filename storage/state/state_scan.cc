@@ -1,5 +1,6 @@
 // Scans of the state (state.h), and of its snapshots.
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -76,6 +77,13 @@ std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, 
   const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, how, &rest);
   if (!status.ok()) {
     Fail("read", status);
+  }
+  if (!rest.empty()) {
+    if (skipped.count == 0 || from < skipped.from) {
+      skipped.from = from;
+    }
+    skipped.to = std::max(skipped.to, rest);
+    skipped.count += how.most_erased;
   }
   return rest;
 }

@@ -46,7 +46,7 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
 /// Writes the overlay by a flush, which puts large values into files of their own. A merge of files
 /// leaves such a value where it is, so each large record is complete from the beginning.
 rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
-  // One batch, because a compaction on another thread may flush at any moment (state_shrinker.h).
+  // One batch, because a compaction on another thread may flush at any moment (state_eraser.h).
   rocksdb::WriteBatch batch(overlay.held_bytes());
   const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
     if (!merges || value->size() < kLargeRecord) {

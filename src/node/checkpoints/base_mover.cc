@@ -159,6 +159,7 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
   if (const Status deleted = store_->PollDeletion(durable_->ledger->base()); !deleted.ok()) {
     spdlog::warn("an old checkpoint stays until the base moves again: {}", deleted.message());
   }
+  tombstones_.Poll(now);
   erasure_.Poll(now, !sweeps() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
   // An erasure leaves nothing to shrink.
   if (erasure_.busy()) {
@@ -177,8 +178,9 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
     return;
   }
   if (std::exchange(shrunk_, base) != base) {
-    shrinker_ = std::make_unique<storage::StateShrinker>(
-        durable_->state.get(), durable_->base->get()->index()->file_bytes());
+    shrinker_ = std::make_unique<storage::StateEraser>(
+        durable_->state.get(),
+        storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
   } else if (!index_shrinks && !store_->is_deleting()) {
     freed_ = base;
     // The ledger has logged its failure.

@@ -7,7 +7,7 @@
 //   3 move the base: first for the readers, then by one commit of the ledger
 //   4 delete the older files; the ledger gives back the space of its blocks by itself
 //   5 erase the effects of those blocks, some rows in each turn, and wait for the ledger's space
-//   6 shrink the state's files (storage/state/state_shrinker.h), or rewrite them after `cairn prune` (erasure.h)
+//   6 shrink the state's files (storage/state/state_eraser.h), or rewrite them after `cairn prune` (erasure.h)
 //
 // A crash before the commit changes nothing. After it, the next start repeats steps 4 to 6.
 // The index of versions frees its own space (service/past.h).
@@ -23,7 +23,7 @@
 #include "node/checkpoints/erasure.h"
 #include "node/durable_state.h"
 #include "replica/transfer/state_transfer.h"
-#include "storage/state/state_shrinker.h"
+#include "storage/state/state_eraser.h"
 #include "system/worker.h"
 
 namespace cairn::node {
@@ -46,7 +46,7 @@ class BaseMover {
   /// Erases some rows of step 5. Call it once a turn.
   void Work();
   // Call the next three once a tick, in this order, between two turns. `now` is monotonic.
-  /// Advances steps 4 to 6. `index_shrinks`: Past::shrinks.
+  /// Advances steps 4 to 6, and the removal of tombstones. `index_shrinks`: Past::shrinks.
   void FreeSpace(Micros now, bool index_shrinks);
   /// Advances steps 1 to 3. `highest`: Past::HighestBase.
   void Poll(Micros now, Slot highest);
@@ -99,7 +99,8 @@ class BaseMover {
   kv::EffectsSweep sweep_;
   Slot shrunk_ = 0;  // The base for which the last shrinker was made.
   Slot freed_;       // The last base whose space was logged as free.
-  std::unique_ptr<storage::StateShrinker> shrinker_;
+  std::unique_ptr<storage::StateEraser> shrinker_;
+  storage::StateEraser tombstones_{durable_->state.get(), storage::StateEraser::Tombstones{}};
 
   std::atomic<bool> stop_ = false;
   system::Worker preparer_;  // Declared last: it uses the other members.

@@ -193,8 +193,8 @@ void Past::PruneIndex(const TimeIsUp& time_is_up) {
   }
   if (ShrinkerIsDue()) {
     shrunk_ = index_->floor();
-    shrinker_ = std::make_unique<storage::StateShrinker>(
-        table_.get(), durable_->base->get()->index()->file_bytes());
+    shrinker_ = std::make_unique<storage::StateEraser>(
+        table_.get(), storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
   }
 }
 

@@ -24,7 +24,7 @@
 #include "node/durable_state.h"
 #include "node/service/range_counts.h"
 #include "node/service/waiting_watches.h"
-#include "storage/state/state_shrinker.h"
+#include "storage/state/state_eraser.h"
 #include "system/worker.h"
 
 namespace cairn::node {
@@ -67,6 +67,7 @@ class Past {
   [[nodiscard]] bool seeds() const;
   /// Whether the index still has space to give back.
   [[nodiscard]] bool shrinks() const;
+  [[nodiscard]] int LevelZeroTables() const { return table_ ? table_->LevelZeroTables() : 0; }
   [[nodiscard]] std::size_t watches() const { return watches_.size(); }
   /// Blocks that were applied, and whose changes the watches have not yet been told.
   [[nodiscard]] Slot behind() const;
@@ -123,7 +124,7 @@ class Past {
   std::unique_ptr<kv::VersionIndex> index_;
   std::unique_ptr<kv::History> history_;
   RangeCounts counts_;
-  std::unique_ptr<storage::StateShrinker> shrinker_;
+  std::unique_ptr<storage::StateEraser> shrinker_;
   Slot shrunk_;                 // the base for which the index was last shrunk or deleted
   Revision swept_up_to_ = 0;    // the sweep has kept pace with the index up to this revision
   system::Worker deleter_;      // Deletes the unused index.

@@ -5,40 +5,14 @@
 #include <thread>
 
 #include "common/limits.h"
-#include "rocksdb/file_system.h"
 #include "storage/files/files.h"
 #include "storage/state/state_eraser.h"
-#include "storage/state/state_shrinker.h"
 #include "tests/storage/await_rocksdb.h"
+#include "tests/storage/filling_disk.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
 namespace {
-
-/// Reports a given free space, and can hold a compaction when it creates its output.
-struct FillingDisk final : rocksdb::FileSystemWrapper {
-  FillingDisk() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
-  const char* Name() const override { return "FillingDisk"; }
-  rocksdb::IOStatus GetFreeSpace(const std::string& /*path*/, const rocksdb::IOOptions& /*options*/,
-                                 std::uint64_t* bytes,
-                                 rocksdb::IODebugContext* /*context*/) override {
-    *bytes = free_bytes;
-    return rocksdb::IOStatus::OK();
-  }
-  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
-                                    std::unique_ptr<rocksdb::FSWritableFile>* result,
-                                    rocksdb::IODebugContext* context) override {
-    while (holds) {
-      has_held = true;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return target()->NewWritableFile(path, options, result, context);
-  }
-
-  std::atomic<std::uint64_t> free_bytes = 10 * kDiskRoomBytes;
-  std::atomic<bool> holds = false;
-  std::atomic<bool> has_held = false;
-};
 
 class FullMergeTest : public ::testing::Test {
  protected:
@@ -93,7 +67,7 @@ TEST_F(FullMergeTest, LevelZeroAndItsBaseLevelNeedSpaceAtOnce) {
 
 TEST_F(FullMergeTest, AShrinkIsCancelledWhenTheDiskFills) {
   WriteTables(false);
-  StateShrinker shrinker(state_.get(), 0);
+  StateEraser shrinker(state_.get(), StateEraser::Shrink{0});
   FillDiskDuring(&shrinker);
   Await([&] { return shrinker.Poll(); });
   EXPECT_EQ(Tables(), 2U);
@@ -113,7 +87,7 @@ TEST_F(FullMergeTest, AnErasureIsCancelledWhenTheDiskFillsAndEndsWhenSpaceIsFree
 TEST_F(FullMergeTest, AShrinkWaitsUntilTheStateIsIdle) {
   const Micros under_load = system::MonotonicNow();
   WriteTables(true);
-  StateShrinker shrinker(state_.get(), 0);
+  StateEraser shrinker(state_.get(), StateEraser::Shrink{0});
   EXPECT_FALSE(shrinker.Poll(under_load));
   EXPECT_TRUE(shrinker.is_deferred());
   EXPECT_EQ(Tables(), 2U);
@@ -125,7 +99,7 @@ TEST_F(FullMergeTest, ABusyStateShrinksIfSpaceIsShort) {
   const Micros under_load = system::MonotonicNow();
   WriteTables(true);
   disk_->free_bytes = kDiskRoomBytes;
-  StateShrinker shrinker(state_.get(), 0);
+  StateEraser shrinker(state_.get(), StateEraser::Shrink{0});
   Await([&] { return shrinker.Poll(under_load) || shrinker.is_deferred(); });
   EXPECT_EQ(Tables(), 1U);
 }

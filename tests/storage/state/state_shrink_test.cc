@@ -1,5 +1,3 @@
-#include "storage/state/state_shrinker.h"
-
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -8,6 +6,7 @@
 #include <thread>
 
 #include "storage/files/files.h"
+#include "storage/state/state_eraser.h"
 #include "tests/storage/await_rocksdb.h"
 #include "tests/storage/temp_directory.h"
 
@@ -15,11 +14,11 @@ namespace cairn::storage {
 namespace {
 
 /// The parameter is the size of a value. Large ones lie in files of their own.
-class StateShrinkerTest : public ::testing::TestWithParam<std::size_t> {
+class StateShrinkTest : public ::testing::TestWithParam<std::size_t> {
  protected:
   static constexpr std::size_t kBytes = std::size_t{4} << 20;
 
-  StateShrinkerTest() {
+  StateShrinkTest() {
     for (std::size_t number = 0; number < count_; ++number) {
       state_->Put(KeyOf(number), ValueOf(number));
     }
@@ -41,7 +40,7 @@ class StateShrinkerTest : public ::testing::TestWithParam<std::size_t> {
     return value;
   }
   void Shrink(std::uint64_t live_bytes) {
-    for (StateShrinker shrinker(state_.get(), live_bytes); !shrinker.Poll();) {
+    for (StateEraser shrinker(state_.get(), StateEraser::Shrink{live_bytes}); !shrinker.Poll();) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
   }
@@ -60,7 +59,7 @@ class StateShrinkerTest : public ::testing::TestWithParam<std::size_t> {
   std::unique_ptr<State> state_ = State::Open(path_, {}).value();
 };
 
-TEST_P(StateShrinkerTest, ErasedRowsGiveTheirSpaceBackWithoutFurtherWrites) {
+TEST_P(StateShrinkTest, ErasedRowsGiveTheirSpaceBackWithoutFurtherWrites) {
   Shrink(GetParam());
   EXPECT_LT(Space(), kBytes / 8);
   Reopen();
@@ -68,14 +67,14 @@ TEST_P(StateShrinkerTest, ErasedRowsGiveTheirSpaceBackWithoutFurtherWrites) {
   EXPECT_EQ(state_->Get(KeyOf(1)), std::nullopt);
 }
 
-TEST_P(StateShrinkerTest, FilesThatAreNoLargerThanTheLiveDataAreLeftAlone) {
+TEST_P(StateShrinkTest, FilesThatAreNoLargerThanTheLiveDataAreLeftAlone) {
   Shrink(kBytes);
   EXPECT_GE(Space(), count_ * GetParam());
 }
 
-TEST_P(StateShrinkerTest, TheStateIsWrittenMeanwhileAndItMayBeCancelled) {
+TEST_P(StateShrinkTest, TheStateIsWrittenMeanwhileAndItMayBeCancelled) {
   for (std::size_t number = 1; number < 20; ++number) {
-    StateShrinker shrinker(state_.get(), 0);
+    StateEraser shrinker(state_.get(), StateEraser::Shrink{0});
     ASSERT_TRUE(state_->Flush().ok());
     (void)shrinker.Poll();
     state_->Put(KeyOf(number), ValueOf(number));
@@ -87,7 +86,7 @@ TEST_P(StateShrinkerTest, TheStateIsWrittenMeanwhileAndItMayBeCancelled) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Values, StateShrinkerTest, ::testing::Values(1000, 100'000));
+INSTANTIATE_TEST_SUITE_P(Values, StateShrinkTest, ::testing::Values(1000, 100'000));
 
 }  // namespace
 }  // namespace cairn::storage
