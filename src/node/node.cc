@@ -563,6 +563,9 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kUnsentToPeers, peers_->unsent());
   set(Figure::kUnsentToClients, door_->unsent());
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
+  set(Figure::kLedgerLevelZero, memory_->ledger->LevelZeroTables());
+  set(Figure::kStateLevelZero, memory_->state->LevelZeroTables());
+  set(Figure::kVersionsLevelZero, service_.past().LevelZeroTables());
   set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
   set(Figure::kBackpressure, static_cast<double>(replica_.backpressure().total_wait()) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());
