@@ -1,6 +1,7 @@
 """A cluster of the release 62662c85, and one of bab981bf, with keys and large values, is upgraded
 node by node under load, taken back, and upgraded again. In between it prunes and replaces members.
-The client of 62662c85 also runs its commands against today's nodes.
+Then `cairn upgrade` runs under load, after which the old release must refuse the directories.
+The client of 62662c85 also runs its commands against today's nodes, at cluster versions 4 and 5.
 
 A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
 keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
@@ -16,6 +17,7 @@ packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-
 
 import argparse
 import copy
+import hashlib
 import itertools
 import os
 import pathlib
@@ -37,7 +39,7 @@ from old_client import ClientOfRelease04, OldClient  # noqa: E402
 from oldest_client import serves_the_oldest_client  # noqa: E402
 from readmission_test import incarnation  # noqa: E402
 
-NEWEST = 4  # cluster version
+NEWEST = 5  # cluster version
 # For each client: the bytes of its values, and the seconds that it rests after a put. Releases
 # up to 0.3 store the largest values in block files.
 LOADS = ((20, 0.01), (5_000, 0.02), (200_000, 0.1))
@@ -236,14 +238,23 @@ class Story:
         cluster.start(node_id)
         assert node.wait_exit() == 2, f"the old program ended with {node.process.returncode}"
         refusal = node.log().splitlines()[-1]
-        verified = cluster.cairn("verify", node.data)
-        assert verified.code == 2, verified
+        assert "version" in refusal, refusal
+        for words in (("verify",), ("recover", "--cluster-name", cluster.name)):
+            done = cluster.cairn(*words, node.data)
+            assert done.code == 2 and "version" in done.text + done.err, done
         assert files_of(node.data) == before, f"changed: {files_of(node.data) ^ before}"
         cluster.kinds[node_id] = "new"
         cluster.start(node_id)
         self.await_caught_up(node_id)
         self.await_puts()
         self.say(f"refused: {refusal}")
+
+    def raise_version(self):
+        self.say(self.cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
+        wait_until(f"all nodes are at version {NEWEST}", lambda: self.versions() == {NEWEST})
+        self.await_puts()
+        for node_id, end in zip(self.cluster.nodes, (Node.kill, Node.stop)):
+            self.try_to_go_back(node_id, end)
 
     def pass_the_gate(self, backup):
         """Returns the puts that were acknowledged before the backup."""
@@ -255,11 +266,7 @@ class Story:
         saved = {client: list(client.acknowledged) for client in self.clients}
         cluster.ok("backup", backup, "--timeout", "30", kind="new")
         self.say("all nodes run the new program and serve the old client; a backup is made")
-        self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
-        wait_until(f"all nodes are at version {NEWEST}", lambda: self.versions() == {NEWEST})
-        self.await_puts()
-        self.try_to_go_back(1, Node.kill)
-        self.try_to_go_back(2, Node.stop)
+        self.raise_version()
         OldClient(cluster, version=NEWEST).try_all()
         self.say(f"the old client is served at cluster version {NEWEST}")
         return saved
@@ -352,7 +359,7 @@ class Growth(Story):
         for node_id in cluster.nodes:
             self.restart(node_id, "new")
         refused = cluster.cairn("member", "remove", "3", "--timeout", "30")
-        assert refused.code == 2 and f"cluster version {NEWEST}" in refused.err, refused
+        assert refused.code == 2 and "cluster version 4" in refused.err, refused
         self.say(cluster.ok("upgrade", "--timeout", "30", kind="new").text.splitlines()[-1])
 
     def visit(self, first, cluster_key):
@@ -403,7 +410,7 @@ class Growth(Story):
 
 
 class RoundTrip(Story):
-    """Upgrades a cluster of the newest cluster version, takes it back, and upgrades it again."""
+    """Upgrades a cluster of version 4, takes it back, upgrades it again, and raises its version."""
 
     # All values are read back ten times, so a lighter load shortens the run on a slow machine.
     loads = ((20, 0.02), (5_000, 0.1), (70_000, 0.3))
@@ -458,6 +465,22 @@ class RoundTrip(Story):
         self.read_back()
         self.verify(receipts, cluster_key, readers=("new", "old"))
 
+        cluster.start()
+        steady_leader(cluster)
+        earlier = self.clients
+        self.begin_load("for-good")
+        self.restart(3, "old")
+        refused = cluster.cairn("upgrade", "--timeout", "30", kind="new")
+        assert refused.code == 2 and self.versions() == {4}, refused
+        self.restart(3, "new")
+        self.raise_version()
+        self.prune_all()
+        self.try_to_go_back(5, Node.kill)
+        self.clients += earlier
+        self.read_back()
+        self.read_at_each_node()
+        self.verify(receipts, cluster_key, readers=("new",))
+
 
 class Migration(RoundTrip):
     """The old release has block files, and a state without large values. Each start of the new
@@ -482,15 +505,16 @@ class Migration(RoundTrip):
 
 
 def files_of(directory):
-    """Paths and sizes, without RocksDB's logs and the lock, which every start writes anew."""
-    return {(str(path), path.stat().st_size) for path in directory.rglob("*")
+    """Paths and digests, without RocksDB's logs and the lock, which every start writes anew."""
+    return {(str(path), hashlib.sha256(path.read_bytes()).hexdigest())
+            for path in directory.rglob("*")
             if path.is_file() and not path.name.startswith(("LOG", "LOCK"))}
 
 
 def a_new_cluster(cluster):
     cluster.kinds = dict.fromkeys(cluster.nodes, "new")
     steady_leader(cluster.form())
-    OldClient(cluster, version=NEWEST).try_all()
+    OldClient(cluster, version=4).try_all()
     print("the old client is served", flush=True)
 
 
@@ -522,7 +546,38 @@ def round_trip_with_keys(cluster):
     RoundTrip(cluster).play()
 
 
+def its_client_across_the_upgrade(cluster):
+    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
+    steady_leader(cluster.form())
+    ClientOfRelease04(cluster, version=4).try_all()
+    cluster.ok("upgrade", "--timeout", "30", kind="new")
+    ClientOfRelease04(cluster, version=NEWEST).try_all()
+    print("the old client is served", flush=True)
+
+
+def its_nodes_on_new_directories(cluster):
+    """The old release runs on what today's restore, recover and import make of its data."""
+    value = b"large" * 20_000
+    cluster.form().ok("put", "k", "-", stdin=value)
+    backup, export = cluster.ok("backup", "-").out, cluster.ok("export").out
+    out = cluster.directory / "out"
+    for words, stdin in ((("restore", "-", "--bump-revision", "1000"), backup),
+                         (("recover", cluster[1].data, "--cluster-name", cluster.name), b""),
+                         (("import", "-"), export)):
+        cluster.kill()
+        cluster.ok(*words, "--out", out, stdin=stdin, kind="new")
+        for node in cluster.nodes.values():
+            cluster.ok("verify", out / node.data.name)
+            shutil.rmtree(node.data)
+        cluster.take_directories(out)
+        cluster.start()
+        steady_leader(cluster)
+        assert cluster.get("k") == value
+        print(f"the old nodes run after today's {words[0]}", flush=True)
+
+
 def its_client_with_new_nodes(cluster):
+    cluster.server_words = ("--cluster-version", str(NEWEST))
     cluster.kinds = dict.fromkeys(cluster.nodes, "new")
     steady_leader(cluster.form())
     ClientOfRelease04(cluster, version=NEWEST).try_all()
@@ -530,7 +585,8 @@ def its_client_with_new_nodes(cluster):
 
 
 PARTS = {
-    "62662c85": (its_client_with_new_nodes, round_trip_with_keys),
+    "62662c85": (its_client_with_new_nodes, its_client_across_the_upgrade,
+                 its_nodes_on_new_directories, round_trip_with_keys),
     "bab981bf": (migration_with_keys,),
     "3b89c5c": (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys),
 }

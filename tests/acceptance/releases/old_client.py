@@ -145,7 +145,12 @@ class ClientOfRelease04(OldClient):
 
     def try_all(self):
         super().try_all()
-        self.backups()
+        if self.version == 4:
+            self.backups()
+        else:
+            self.refused_backups()
+            self.version_record()
+        assert self.old("export").out == self.new("export").out
         members = self.old("member", "list", "--json", kind="old").json["members"]
         assert {each["id"]: each["role"] for each in members} == self.cluster.members(), members
 
@@ -170,6 +175,25 @@ class ClientOfRelease04(OldClient):
                                                     "--cluster-key", key, kind=kind).lines
                 assert receipt["outcome"]["changes"][0]["key"] == self.name, receipt
                 assert value["entries"]["items"][0]["key"] == self.name, value
+
+    def version_record(self):
+        """It reads and proves the request that sets a version which it does not support."""
+        blocks = self.old("chain", "--json").lines
+        assert all(each["op"] != "hidden" for block in blocks for each in block["requests"])
+        for block in blocks:
+            if [each["op"] for each in block["requests"]] == ["version"]:
+                self.old("receipt", str(block["slot"]))
+
+    def refused_backups(self):
+        """It names the cluster version, and never reports damage."""
+        file = self.cluster.directory / f"{self.name}.cairn"
+        refusals = [self.cluster.cairn("backup", file, "--timeout", "30")]
+        assert not file.exists(), refusals
+        self.new("backup", file)
+        refusals += [self.cluster.cairn(*words, file)
+                     for words in (("verify",), ("restore", "--out", file.with_suffix(".out")))]
+        for done in refusals:
+            assert done.code == 2 and f"version {self.version}" in done.text + done.err, done
 
     def backups(self):
         """Both releases verify a series that the old client begins and the new client ends."""
