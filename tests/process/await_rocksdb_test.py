@@ -1,12 +1,13 @@
 """Node.await_rocksdb waits for the background work of a running node."""
 
 import durability_test
-from case import ProcessTest
+from case import ProcessTest, at_cluster_version
 
 setUpModule = durability_test.setUpModule
 
 
 class AwaitRocksDb(ProcessTest):
+    @at_cluster_version(4)  # Version 5 does not compact these tables.
     def test_it_waits_for_a_compaction_and_the_deletion_of_its_inputs(self):
         cluster = self.make_cluster(1)
         node = cluster[1]

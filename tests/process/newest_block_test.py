@@ -4,7 +4,7 @@ import secrets
 import shutil
 import subprocess
 
-from case import ProcessTest, steady_leader
+from case import ProcessTest, at_cluster_version, steady_leader
 from cluster import wait_until
 
 
@@ -94,3 +94,8 @@ class NewestBlock(ProcessTest):
         new = node.says(r"no other node sends it.*It has the new incarnation (\w+)")[1]
         wait_until("it is readmitted", lambda: new in cluster.cairn("chain").text)
         self.assertEqual(cluster.get("key"), b"decided")
+
+
+@at_cluster_version(5)
+class NewestBlockAtVersion5(NewestBlock):
+    """The ledger has two column families."""

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 import power_loss
-from case import ProcessTest
+from case import ProcessTest, at_cluster_version
 from load import Shell, Writer, unique_puts
 
 _WRITER = """
@@ -172,3 +172,8 @@ class PowerLoss(ProcessTest):
             self.assertFalse(list(node.data.glob("quarantine/*")), "a lost tail is no damage")
         cluster.stop()
         cluster.verify_all()
+
+
+@at_cluster_version(5)
+class PowerLossAtVersion5(PowerLoss):
+    """The ledger has two column families."""

@@ -10,6 +10,11 @@ def table_of(directory):
     return tables[-1]
 
 
+def head_tables(ledger):
+    """Returns the tables whose properties name the column family "head", oldest first."""
+    return [path for path in sorted(ledger.glob("*.sst")) if b"namehead" in path.read_bytes()]
+
+
 def flip(path, part):
     """Flips a bit at this part (0 to 1) of the file; returns where, and the byte before."""
     at = int(path.stat().st_size * part)

@@ -7,10 +7,10 @@ import secrets
 import shutil
 import signal
 
-from case import ProcessTest
+from case import ProcessTest, at_cluster_version
 from cluster import wait_until
 from load import Writer, unique_puts
-from rot import flip, flip_in_index, flip_in_value, table_of
+from rot import flip, flip_in_index, flip_in_value, head_tables, table_of
 
 FLIPPED = 0.4  # of the table: among its blocks, not in its index
 
@@ -50,11 +50,11 @@ class Rot(ProcessTest):
 
     def merge_tables(self):
         """Leaves at most two tables, so that the next start begins no compaction. A start turns the
-        log into a table, and the fourth table begins one."""
+        log into a table, and the fourth table begins one. Version 5 compacts no blocks."""
         def tables():
             return len(list(self.node.data.glob("ledger/*.sst")))
 
-        while tables() > 2:
+        while tables() > 2 and not head_tables(self.node.data / "ledger"):
             self.node.start()
             self.cluster.put("next table", "value")
             self.cluster.settle(*self.cluster.nodes)
@@ -180,6 +180,26 @@ class Rot(ProcessTest):
         self.assertIn(str(guard), done.err)
         self.assert_becomes_somebody_new()
 
+    @at_cluster_version(5)
+    def test_a_node_that_lost_the_table_of_its_head_does_not_use_an_older_head(self):
+        self.form()
+        head_tables(self.node.data / "ledger")[-1].unlink()
+        for log in self.node.data.glob("ledger/*.log"):
+            log.unlink()
+        self.assertEqual(self.verify().code, 6)
+        self.assert_becomes_somebody_new()
+
+    @at_cluster_version(5)
+    def test_a_node_that_lost_all_blocks_but_not_its_head_keeps_its_incarnation(self):
+        self.form()
+        table_of(self.node.data / "ledger").unlink()
+        self.assertEqual(self.verify().code, 6)
+        self.node.start()
+        self.node.says("leads")
+        self.assert_whole()
+        self.assert_same_life()
+
+    @at_cluster_version(4)
     def test_a_node_that_lost_its_newest_table_becomes_somebody_new_and_is_readmitted(self):
         self.form()
         table_of(self.node.data / "ledger").unlink()
@@ -227,6 +247,7 @@ class Rot(ProcessTest):
 
         self.assert_scrub_finds(damage)
 
+    @at_cluster_version(4)  # Version 5 does not compact these tables.
     def test_damage_that_a_compaction_meets_within_a_commit_is_salvaged_by_the_next_start(self):
         self.form(large_puts, each=60)
         ledger = self.node.data / "ledger"

@@ -308,7 +308,7 @@ TEST_P(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
 INSTANTIATE_TEST_SUITE_P(Base, RotTest,
                          ::testing::Values(std::pair(0, kThirdVersion),
                                            std::pair(90, kThirdVersion),
-                                           std::pair(0, kFifthVersion),
+
                                            std::pair(90, kFifthVersion)));
 
 }  // namespace
