@@ -126,7 +126,6 @@ def fill(cluster):
     cluster.put("color", "red")
     cluster.put("deleted", "soon")
     ok(cluster, "put", "pruned/large", "-", stdin=LARGE)
-    ok(cluster, "upgrade")
     cluster.put("account/a", "100")
     accepted = restore(cluster)
     lease_with("other")
@@ -163,6 +162,7 @@ def fill(cluster):
         r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
     steady_leader(cluster)
     ok(cluster, "backup", cluster.directory / "backup.cairn", *accepted)
+    ok(cluster, "upgrade")  # The large value below the base keeps the form of version 4.
     write_across_restarts(cluster)
     fill_index(cluster)
     ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
@@ -194,7 +194,7 @@ def files_of(root, paths):
 def sample_of_cluster(cluster):
     """Returns the content of each file by its name."""
     root = cluster.directory
-    cluster.server_words = ("--cluster-version", "1")
+    cluster.server_words = ("--cluster-version", "4")
     ok(cluster, "keys", "init")
     table = ok(cluster, "keys", "new", "billing", "--out", root / "keys/billing.key").text
     with cluster.config.open("a") as file:
