@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <future>
 
+#include "api/operation.h"
 #include "chain/closing.h"
 #include "chain/head.h"
 #include "chain/recovery.h"
@@ -211,7 +212,8 @@ class ChainCopy {
   void NoteWrites(const BlockPtr& block) {
     for (std::size_t index = 0; index < block->requests.size(); ++index) {
       const Op op = block->requests[index].op;
-      if (op != Op::kPut && op != Op::kDel && op != Op::kTxn && op != Op::kRevoke) {
+      const api::OperationRow* const row = api::FindOperation(op);
+      if (row == nullptr || !(row->has_key || api::IsTransaction(op) || op == Op::kRevoke)) {
         continue;
       }
       if (block->slot() <= kept_->slot()) {
