@@ -252,6 +252,9 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
     return;
   }
   const paxos::Log& log = core_.log();
+  if (behind.decided == log.tip() && log.tip_block().encoded.size() > kSmallBlockBytes) {
+    return BringUp(from, log.tip());  // The follower has fetched the tip, so the hash is enough.
+  }
   // Send at least the tip: a follower that has learned the tip as decided needs this Accept to know
   // that the leader's log has it, too.
   const Slot next = std::min(std::max(behind.matched, behind.decided) + 1, log.tip());

@@ -91,13 +91,19 @@ std::vector<Token> Waiting::Overdue(Micros now, Micros park, Micros expire, std:
   while (!arrivals_.empty() && Find(arrivals_.front()) == nullptr) {
     arrivals_.pop_front();
   }
+  // A large write gets the time to cross a slow line, or its client would send it again.
+  const auto has_expired = [&](const WaitingRequest& waiting) {
+    constexpr std::size_t kBytesASecond = std::size_t{64} * 1024;
+    return now - waiting.since >=
+           std::max(expire, waiting.request.value.size() / kBytesASecond * kSecond);
+  };
   std::vector<Token> tokens;
   for (const Token token : arrivals_) {
     const WaitingRequest* request = Find(token);
     if (tokens.size() == most || (request != nullptr && now - request->since < expire)) {
       break;
     }
-    if (request != nullptr) {
+    if (request != nullptr && has_expired(*request)) {
       tokens.push_back(token);
     }
   }
@@ -105,7 +111,7 @@ std::vector<Token> Waiting::Overdue(Micros now, Micros park, Micros expire, std:
     if (tokens.size() == most || now - since < park) {
       break;
     }
-    if (now - Find(token)->since < expire) {  // otherwise it is in the list already
+    if (!has_expired(*Find(token))) {  // otherwise it is in the list already
       tokens.push_back(token);
     }
   }

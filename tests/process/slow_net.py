@@ -29,6 +29,32 @@ LEAST_RETRY = 0.2
 MOST_RETRY = 5
 
 
+class Proxy:
+    """A process that forwards each port of `ways` to its target, and ends with the cluster."""
+
+    def __init__(self, cluster, ways, **network):
+        self.process = cluster.adopt(
+            subprocess.Popen(
+                [sys.executable, "-B", str(pathlib.Path(__file__).resolve())],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                env=clean_environment(),
+                preexec_fn=die_with_the_tests,
+            )
+        )
+        self._ask({"delay": 0, "jitter": 0, "loss": 0, "bandwidth": 0, "chunk": CHUNK,
+                   "ways": ways, **network})
+
+    def _ask(self, line):
+        self.process.stdin.write(json.dumps(line).encode() + b"\n")
+        self.process.stdin.flush()
+        return int(self.process.stdout.readline())
+
+    def carried(self):
+        """Returns the bytes that the proxy has read so far, in both directions."""
+        return self._ask({})
+
+
 class SlowNet:
     """The proxies of a cluster, in a process of their own. They end with the cluster."""
 
@@ -49,19 +75,7 @@ class SlowNet:
             self._files[node_id] = cluster.directory / f"slow{node_id}.toml"
             self._files[node_id].write_text(text, encoding="utf-8")
         ways = {port_of[a, b]: cluster.peer_port(b) for a, b in pairs}
-        spec = {"delay": delay, "jitter": jitter, "loss": loss, "bandwidth": bandwidth}
-        self._proxy = cluster.adopt(
-            subprocess.Popen(
-                [sys.executable, "-B", str(pathlib.Path(__file__).resolve())],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                env=clean_environment(),
-                preexec_fn=die_with_the_tests,
-            )
-        )
-        self._proxy.stdin.write(json.dumps({**spec, "ways": ways}).encode() + b"\n")
-        self._proxy.stdin.flush()
-        assert self._proxy.stdout.readline() == b"ready\n"
+        Proxy(cluster, ways, delay=delay, jitter=jitter, loss=loss, bandwidth=bandwidth)
 
     def close(self):
         self._ports.release()
@@ -112,7 +126,8 @@ class Way:
     async def _take_in(self):
         clock = asyncio.get_running_loop().time
         free_at = due = 0.0
-        while data := await self._reader.read(CHUNK):
+        while data := await self._reader.read(self._net["chunk"]):
+            self._net["carried"] += len(data)
             free_at = max(free_at, clock())
             if self._net["bandwidth"]:
                 free_at += len(data) / self._net["bandwidth"]
@@ -174,10 +189,12 @@ async def _serve(net):
 
         await asyncio.start_server(on_connect, "127.0.0.1", port, limit=CHUNK)
 
+    net["carried"] = 0
     for port, target in net["ways"].items():
         await listen(int(port), target)
-    print("ready", flush=True)
-    await asyncio.Event().wait()
+    print(0, flush=True)
+    while await asyncio.to_thread(sys.stdin.readline):
+        print(net["carried"], flush=True)
 
 
 if __name__ == "__main__":

@@ -61,6 +61,18 @@ TEST(WaitingTest, WhenTheLeaderIsGoneAllAreParkedAgain) {
   EXPECT_EQ(waiting.Find(1)->parked_at, 0U);  // it was parked earlier
 }
 
+TEST(WaitingTest, ALargeWriteGetsTheTimeToCrossASlowLine) {
+  Waiting waiting;
+  for (const Token token : {1U, 2U}) {
+    Request request;
+    request.value.resize(token == 1 ? 1024 * 1024 : 1);
+    waiting.Add(token, {true, request, 0, 0, 0, 0});
+    waiting.HandTo(token, 2);
+  }
+  EXPECT_EQ(waiting.Overdue(15 * kSecond, kSecond, 10 * kSecond, 9), std::vector<Token>{2});
+  EXPECT_EQ(waiting.Overdue(16 * kSecond, kSecond, 10 * kSecond, 9), (std::vector<Token>{1, 2}));
+}
+
 // Compares with a plain implementation that walks the whole map.
 TEST(WaitingTest, WhoIsParkedOrOverdueIsRightAfterWhateverHappened) {
   constexpr Micros kPark = 30;

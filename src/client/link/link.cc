@@ -171,7 +171,8 @@ Micros Link::RetryAt(Micros since, Micros timeout, std::size_t bytes) {
       (void)Send(api::Hello{});
     }
   }
-  return alive_at + timeout + round_trip_.value_or(0);
+  // TCP pauses for longer on a congested line, and more is lost by a retry after a long transfer.
+  return alive_at + timeout + std::min((alive_at - since) / 4, timeout) + round_trip_.value_or(0);
 }
 
 bool Link::IsBroken() { return was_greeted_ && !Connected(); }

@@ -64,5 +64,18 @@ TEST(ArrivalsTest, ALostBlockThatIsArrivingIsRequestedOnce) {
   EXPECT_EQ(node.Said<paxos::Fetch>().size(), 1U);
 }
 
+TEST(ArrivalsTest, ALargeTipThatTheFollowerHasFetchedIsNotSentAgain) {
+  OneNode node({.chain = paxos::Grow(paxos::Chain(2), 1, std::string(100'000, 'x')), .decided = 3});
+  const Ballot ballot = node.Lead();
+  node.Forget();
+  node.Hear(3, paxos::Behind{ballot, ballot, 2, 3});
+  node.Turns();
+  EXPECT_TRUE(node.Said<paxos::Accept>(3).empty());
+  const auto syncs = node.Said<paxos::AcceptSync>(3);
+  ASSERT_EQ(syncs.size(), 1U);
+  EXPECT_EQ(syncs[0].tip, 3U);
+  EXPECT_TRUE(syncs[0].blocks.empty());
+}
+
 }  // namespace
 }  // namespace cairn::replica
