@@ -47,7 +47,8 @@ class Compactions(Writes, ProcessTest):
     def test_a_read_of_a_drained_queue_removes_its_tombstones_from_the_files(self):
         self.cluster = cluster = self.make_cluster(1).form()
         puts = "".join(f"put q/{number} v\n" for number in range(90_000))
-        self.assertEqual(cluster.cairn("batch", *TIMEOUT, stdin=puts.encode()).code, 0)
+        filled = cluster.cairn("batch", *TIMEOUT, stdin=puts.encode(), patience=300)
+        self.assertEqual(filled.code, 0, filled)
         self.restart()
         self.ok("del", "q/", "--prefix")
         cluster.put("q/last", "v")

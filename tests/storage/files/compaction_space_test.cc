@@ -68,12 +68,14 @@ TEST_F(CompactionSpaceTest, AStateIsWrittenWhileItsCompactionWaitsForSpace) {
 }
 
 TEST_F(CompactionSpaceTest, ALedgerCommitsAndPrunesWhileItsCompactionWaitsForSpace) {
-  const auto ledger = FilledLedger(1200);
+  const auto ledger = FilledLedger(400);
   EXPECT_GT(ledger->LevelZeroTables(), 36) << "RocksDB's default stops writes there";
-  ledger->MoveBase(1200, Genesis()->hash);
+  // This allows 1 MB. The pruned blocks have 4 MB, but their estimate omits the last one of each table.
+  disk_->free_bytes = 16'000'000;
+  ledger->MoveBase(400, Genesis()->hash);
   EXPECT_TRUE(ledger->AwaitReclaim().ok());
   EXPECT_LE(ListFiles(dir_.Sub("ledger"), ".sst")->size(), 3U);
-  EXPECT_TRUE(ledger->Read(1200).ok());
+  EXPECT_TRUE(ledger->Read(400).ok());
 }
 
 TEST_F(CompactionSpaceTest, APruneDoesNotCopyKeptBlocksThatDoNotFit) {

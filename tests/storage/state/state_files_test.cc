@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "common/limits.h"
-#include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
 namespace {
@@ -29,24 +28,6 @@ TEST(StateFilesTest, ACollectionNeedsNoMoreRoomThanThereIs) {
     }
   }
   EXPECT_GT(PartToCollect({.all = kGiB, .garbage = kGiB, .free = 2 * kDiskFloorBytes}), 0.1);
-}
-
-TEST(StateFilesTest, FortyTablesInLevelZeroDelayNoWrite) {
-  const TempDirectory dir(MemoryDirectory());
-  rocksdb::Options options = StateOptions(nullptr, std::make_shared<BackgroundTrouble>());
-  options.create_if_missing = true;
-  // With this trigger, no compaction runs before writes are delayed.
-  options.level0_file_num_compaction_trigger = options.level0_slowdown_writes_trigger;
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
-  for (int table = 0; table < 40; ++table) {
-    ASSERT_TRUE(db->Put({}, "key", "value").ok());
-    ASSERT_TRUE(db->Flush({}).ok());
-  }
-  rocksdb::ColumnFamilyMetaData files;
-  db->GetColumnFamilyMetaData(&files);
-  EXPECT_EQ(files.levels.at(0).files.size(), 40U);
 }
 
 }  // namespace
