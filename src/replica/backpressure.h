@@ -37,6 +37,7 @@ class Backpressure {
   }
   /// R8: a hung node must not lead, because the others could go on without it.
   [[nodiscard]] bool IsHung() const { return current_wait_ >= kHungAfter; }
+  [[nodiscard]] Micros current_wait() const { return current_wait_; }
   [[nodiscard]] Micros total_wait() const { return total_wait_; }
 
   [[nodiscard]] bool MaySeal() const {

@@ -67,8 +67,9 @@ void Replica::Tick(Micros now, Micros wall) {
   } else {
     ConsiderElection();
   }
-  // Backpressure delays the answers to keep-alives, so leases must not age meanwhile.
-  requests_.lease_times().Tick(core_.leader && IsSatisfied() && !backpressure().IsActive());
+  // A long wait delays the answers to keep-alives, so leases must not age meanwhile.
+  requests_.lease_times().Tick(core_.leader && IsSatisfied() &&
+                               backpressure().current_wait() < core_.options.timing.silence);
   requests_.LookAtLeases();
   if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
     SendPrepares();

@@ -57,6 +57,15 @@ TEST(LeaseTimesTest, ALeaseEndsInTimeHoweverLeadersFall) {
   }
 }
 
+TEST(LeaseTimesTest, ALeaseDoesNotAgeWhileTheLeaderWaitsForItsWriter) {
+  Let s(3, 1, 3);
+  s.world.DelayStateWriter(s.leader, 6 * kSecond);
+  ASSERT_TRUE(s.Writes(s.leader, kSecond));
+  ASSERT_TRUE(s.Writes(s.leader, 7 * kSecond));
+  EXPECT_GT(s.tenant.TimeToLive(kSecond).value_or(0), kSecond);
+  s.ExpectNoEarlyEnd();
+}
+
 // L5: the majority of each leader needs the one before the last, which knows nothing or is behind.
 TEST(LeaseTimesTest, ALeaseEndsInTimeIfEachLeaderReturnsOnlyWhenTheNextOneFalls) {
   ExpectEndsInTime({.falls = {Fall::kKill, Fall::kCut}, .returns_late = true});

@@ -100,25 +100,20 @@ TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
   EXPECT_FALSE(db_->GetOptions().enable_blob_garbage_collection);
 }
 
-/// Makes a write fail: there is a directory where the overlay's file belongs.
-void WriteInVain(const std::string& path, bool again) {
-  std::filesystem::remove_all(path);
-  const std::unique_ptr<rocksdb::DB> db = OpenDatabase(path);
-  std::filesystem::create_directory(IncomingFile(path));
-  StateWriter writer(db.get(), path);
-  writer.Start(Changes("key"));
-  writer.Wait();
-  EXPECT_FALSE(writer.last().ok());
-  if (again) {
-    writer.Start(Changes("key"));
-  }
-}
-
-TEST(StateWriterDeathTest, AfterAnErrorNothingMoreIsWritten) {
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
+TEST(StateWriterErrorTest, AfterAnErrorNothingMoreIsWritten) {
   const TempDirectory dir{MemoryDirectory()};
-  WriteInVain(dir.Sub("once"), false);
-  EXPECT_DEATH(WriteInVain(dir.Sub("twice"), true), "one overlay is written at a time");
+  const std::string path = dir.Sub("state");
+  const std::unique_ptr<rocksdb::DB> db = OpenDatabase(path);
+  std::filesystem::create_directory(IncomingFile(path));  // The first write fails.
+  StateWriter writer(db.get(), path);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    writer.Start(Changes("key"));
+    writer.Wait();
+    EXPECT_FALSE(writer.last().ok());
+    std::filesystem::remove(IncomingFile(path));
+  }
+  std::string value;
+  EXPECT_TRUE(db->Get({}, "key", &value).IsNotFound());
 }
 
 }  // namespace
