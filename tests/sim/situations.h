@@ -203,7 +203,7 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "cluster formed above version 1",
         "upgrade refused",
         "cluster version raised from 1",
-        "cluster version raised from 2 or 3",
+        "cluster version raised from above 1",
         "upgrade without a node",
         "limit of version 1 exceeded before and after an upgrade",
         "block applied in several turns",
