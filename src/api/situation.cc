@@ -151,6 +151,8 @@ std::string Describe(const Situation& situation) {
              "if a majority is affected, stop all nodes and run `cairn recover`";
     case Kind::kLeaderOutOfReach:
       return node + " does not hear the leader, but its neighbours do: ask one of them";
+    case Kind::kHung:
+      return node + " waits for RocksDB to write a table file: check its disk";
     case Kind::kNoLeader:
       return "no leader at the moment: " + node + " hears none, and an election needs a majority" +
              AndFull(situation);

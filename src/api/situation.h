@@ -42,6 +42,7 @@ struct Situation {
     kMajorityForgot,    ///< Too few of the connected nodes still know the chain.
     kNoBallotLeft,      ///< It promised the last ballot that there can be.
     kLeaderOutOfReach,  ///< Its neighbours hear a leader.
+    kHung,              ///< Its disk does not finish a table file (replica/backpressure.h).
     kNoLeader,
     kLed,  ///< By `other`, which may be the node itself.
   };

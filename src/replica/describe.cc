@@ -53,6 +53,7 @@ api::Situation Replica::Assess() const {
   const bool joins = own == nullptr || own->role == MemberRole::kJoining ||
                      (core_.options.joins && core_.MustNotForm());
   there.kind = there.removed != 0                                  ? Kind::kRemoved
+               : backpressure().IsHung()                           ? Kind::kHung
                : there.needed != 0                                 ? Kind::kTooOld
                : transfer_.install().replaces_log()                ? Kind::kInstalling
                : joins                                             ? Kind::kJoining
@@ -114,7 +115,7 @@ api::ReplicaStatus Replica::Report() const {
   status.applied = core_.machine->applied();
   status.tip = core_.log().tip();
   status.tip_hash = core_.log().tip_hash();
-  status.quorum = leader != 0 && IsSatisfied();
+  status.quorum = leader != 0 && IsSatisfied() && !backpressure().IsHung();
   status.heard = core_.election.LinkedCount(core_.now);
   status.missing = core_.Missing();
   status.goal = std::max(status.decided, core_.GoalSlot());
@@ -138,12 +139,6 @@ api::ReplicaStatus Replica::Report() const {
   status.leaving = handover_.leaving();
   status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
                                 : api::Describe(Assess());
-  if (backpressure().IsHung()) {
-    status.quorum = false;
-    status.words =
-        "node " + std::to_string(status.node) +
-        " waits for RocksDB to write a table file, and does not lead meanwhile: check its disk";
-  }
   return status;
 }
 

@@ -18,12 +18,12 @@ struct ErrorReporter final : rocksdb::EventListener {
     if (reason == Reason::kWriteCallback || reason == Reason::kMemTable) {
       return;  // The caller of the write reports these.
     }
-    has_failed = true;
     ++count;
     if (const auto write = log.load()) {
       write("a flush or compaction of RocksDB failed: \"" + error->ToString() +
             "\". Check the disk (space, permissions, errors in the kernel log).");
     }
+    has_failed = true;
   }
 
   std::atomic<bool> has_failed = false;

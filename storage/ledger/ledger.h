@@ -139,7 +139,7 @@ class Ledger {
   /// Returns the number of tables of blocks in RocksDB's level 0.
   [[nodiscard]] int LevelZeroTables() const;
   /// Whether two memtables wait for their flush. The caller should then add no blocks: they would take
-  /// more memory, and RocksDB would finally stall a commit.
+  /// more memory, and RocksDB would finally stall a commit. Stops the process if that flush has failed.
   [[nodiscard]] bool IsFlushBehind() const;
 
   /// Gives this ledger a new incarnation (R7): the blocks stay where they are, and all promises and

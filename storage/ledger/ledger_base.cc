@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/files/background_work.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
@@ -113,8 +114,14 @@ void Ledger::SetKeptBlocks(KeptBlocks kept) {
 
 bool Ledger::IsFlushBehind() const {
   std::uint64_t memtables = 0;
-  return impl_->db->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &memtables) &&
-         memtables >= 2;
+  impl_->db->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &memtables);
+  const bool is_behind = memtables >= 2;
+  // No commit would come that could report the error.
+  if (is_behind && HasBackgroundError(impl_->db->GetDBOptions())) {
+    impl_->Stop("could not flush the ledger " + impl_->path + ": see RocksDB's error above.",
+                false);
+  }
+  return is_behind;
 }
 
 bool Ledger::IsReclaiming() const {

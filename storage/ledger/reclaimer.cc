@@ -115,6 +115,7 @@ rocksdb::Status Reclaimer::Compact(Slot base) {
     std::uint64_t garbage = 0;
     db_->GetApproximateSizes(&pruned, 1, &garbage).PermitUncheckedError();
     status = CompactWithCredit(db_, options, &from, &to, garbage);
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
     if (status.IsCompactionTooLarge()) {
       status = rocksdb::Status::NoSpace("the kept blocks in their tables must be copied");
       std::this_thread::sleep_for(std::chrono::seconds(1));

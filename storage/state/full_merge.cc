@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <vector>
 
 #include "common/limits.h"
 #include "storage/files/compaction_space.h"
+#include "storage/files/rocks.h"
 #include "storage/state/state_files.h"
 
 namespace cairn::storage {
@@ -44,6 +46,32 @@ rocksdb::Status MergeAll(rocksdb::DB* db, bool moves_large_values, std::atomic<b
   const rocksdb::Slice first(from);
   const rocksdb::Slice last(to);
   return CompactWithCredit(db, options, &first, to.empty() ? nullptr : &last, kUnlimitedCredit);
+}
+
+void LimitLevelZero(rocksdb::DB* db) {
+  if (LevelZeroTablesOf(db) < db->GetDBOptions().max_open_files / 2) {
+    return;
+  }
+  rocksdb::ColumnFamilyMetaData files;
+  db->GetColumnFamilyMetaData(&files);
+  constexpr std::uint64_t kMaxBytes = std::uint64_t{64} << 20;  // The next overlay waits meanwhile.
+  const std::uint64_t space = std::min(kMaxBytes, SpaceForCompactions(FreeSpaceAt(db)) / 2);
+  std::uint64_t bytes = 0;
+  std::vector<std::string> newest;
+  for (const rocksdb::SstFileMetaData& table : files.levels.at(0).files) {
+    if (table.being_compacted) {
+      return;
+    }
+    if (bytes += table.size; bytes <= space) {
+      newest.push_back(table.name);
+    }
+  }
+  if (newest.size() > 1) {
+    rocksdb::CompactionOptions options;
+    options.compression = rocksdb::kDisableCompressionOption;  // This means: as configured.
+    // A refused merge is repeated after the next overlay. RocksDB reports I/O errors to its listeners.
+    db->CompactFiles(options, newest, /*output_level=*/0).PermitUncheckedError();
+  }
 }
 
 }  // namespace cairn::storage

@@ -24,4 +24,8 @@ namespace cairn::storage {
                                        std::atomic<bool>* stop, const std::string& from,
                                        const std::string& to);
 
+/// Merges the newest tables of level 0 into one if they are many and no compaction takes them, as on a full
+/// disk. A scan opens all tables of that level. Requires: the memtable is empty, and no write is running.
+void LimitLevelZero(rocksdb::DB* db);
+
 }  // namespace cairn::storage

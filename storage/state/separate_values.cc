@@ -81,7 +81,8 @@ rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const Row
   std::string separate;
   for (const Overlay::Entry* const entry : entries) {
     std::optional<std::string_view> row = entry->value();
-    if (change != changes.end() && change->entry == entry && (change++)->value) {
+    const bool is_changed = change != changes.end() && change->entry == entry;
+    if (is_changed && (change++)->value) {
       std::string_view value;
       kv::RecordHead head = kv::DecodeRecord(*row, &value);
       head.separate = true;

@@ -8,6 +8,7 @@
 #include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"
 #include "rocksdb/write_batch.h"
+#include "storage/state/full_merge.h"
 #include "storage/state/separate_values.h"
 #include "storage/state/state_files.h"
 
@@ -79,6 +80,9 @@ rocksdb::Status IngestOut(rocksdb::DB* db, const std::string& path, const Overla
 rocksdb::Status WriteOut(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
   const bool large = overlay.held_bytes() >= overlay.size() * kLargeValue;
   const rocksdb::Status status = large ? FlushOut(db, overlay) : IngestOut(db, path, overlay);
+  if (status.ok()) {
+    LimitLevelZero(db);
+  }
   return status.ok() ? SetCollecting(db) : status;
 }
 

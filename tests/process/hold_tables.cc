@@ -1,9 +1,10 @@
 // A preloaded library that holds RocksDB's flushes and compactions: the sync of a table file waits for as
-// long as its directory has a file named "hold". See backpressure_test.py.
+// long as its directory has a file named "hold", and fails if it has one named "fail". See backpressure_test.py.
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <string>
 
@@ -16,6 +17,10 @@ int SyncWhenReleased(int call, int descriptor) {
   while (file.extension() == ".sst" &&
          std::filesystem::exists(file.parent_path() / "hold", ignored)) {
     ::usleep(10'000);
+  }
+  if (file.extension() == ".sst" && std::filesystem::exists(file.parent_path() / "fail", ignored)) {
+    errno = EIO;
+    return -1;
   }
   return static_cast<int>(::syscall(call, descriptor));
 }

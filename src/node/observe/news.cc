@@ -77,7 +77,8 @@ void News::LookAtLead(const Facts& facts) {
             ? fmt::format(
                   "it has lost its majority: it is connected with {} of {} nodes (itself included)",
                   facts.status.heard, nodes)
-            : "a majority no longer follows it, or is better connected without it"));
+            : "a majority no longer follows it, or is better connected without it, or its disk "
+              "takes no writes"));
   }
   if (lead.ballot != led_) {
     led_ = lead.ballot;

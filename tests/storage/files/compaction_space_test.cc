@@ -67,6 +67,24 @@ TEST_F(CompactionSpaceTest, AStateIsWrittenWhileItsCompactionWaitsForSpace) {
   EXPECT_TRUE(State::Close(std::move(state)));
 }
 
+TEST_F(CompactionSpaceTest, SmallTablesDoNotPileUpWhileTheCompactionWaitsForSpace) {
+  disk_->free_bytes = 8'000'000;
+  auto state = State::Open(dir_.path(), {.env = env_.get()}).value();
+  for (int row = 0; row < 1000; ++row) {
+    state->Put("row" + std::to_string(row), RandomBytes(1000));
+  }
+  for (int row = 0; row < 150; ++row) {
+    state->Erase("row" + std::to_string(row));
+    state->Put("position", std::to_string(row));
+    ASSERT_TRUE(state->Flush().ok());
+    ASSERT_LE(state->LevelZeroTables(), 100);
+  }
+  EXPECT_EQ(state->Get("position"), "149");
+  EXPECT_EQ(state->Get("row7"), std::nullopt);
+  EXPECT_TRUE(state->Get("row150").has_value());
+  EXPECT_TRUE(State::Close(std::move(state)));
+}
+
 TEST_F(CompactionSpaceTest, ALedgerCommitsAndPrunesWhileItsCompactionWaitsForSpace) {
   const auto ledger = FilledLedger(400);
   EXPECT_GT(ledger->LevelZeroTables(), 36) << "RocksDB's default stops writes there";
