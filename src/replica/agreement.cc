@@ -247,11 +247,20 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
   if (!core_.leader || behind.ballot != core_.leader->ballot()) {
     return;
   }
+  const paxos::Log& log = core_.log();
   if (behind.accepted != behind.ballot) {
-    BringUp(from, behind.decided);
+    // An early Behind may have crossed the AcceptSync that answers a late promise. The follower
+    // repeats it if not.
+    const bool is_early = core_.now < leads_since_ + core_.ElectionTime();
+    std::size_t missing_bytes = 0;
+    for (Slot slot = log.tip(); is_early && slot > behind.decided && slot >= log.first(); --slot) {
+      missing_bytes += log.At(slot)->encoded.size();
+    }
+    if (missing_bytes <= kSmallBlockBytes) {
+      BringUp(from, behind.decided);
+    }
     return;
   }
-  const paxos::Log& log = core_.log();
   if (behind.decided == log.tip() && log.tip_block().encoded.size() > kSmallBlockBytes) {
     return BringUp(from, log.tip());  // The follower has fetched the tip, so the hash is enough.
   }

@@ -70,7 +70,10 @@ void Learner::AskForMore(bool goes_on) {
   const bool stalled = core_.now - since > core_.AtLeast(2 * core_.options.timing.heartbeat);
   const NodeId leader =
       core_.LeaderHint() != 0 ? core_.LeaderHint() : core_.acceptor.promised().node;
-  const bool is_under_way = in_step_ && IsArrivingAfter(leader, since);
+  // While the previous leader's blocks still arrive, the new leader is about to send its log.
+  const bool is_handover =
+      !goes_on && !catch_up_.busy() && IsArrivingAfter(core_.acceptor.accepted().node, since);
+  const bool is_under_way = in_step_ && (is_handover || IsArrivingAfter(leader, since));
   if (!sources.empty() && !is_under_way && (goes_on || far || stalled || catch_up_.busy())) {
     catch_up_.BePatient(core_.ElectionTime());
     for (const CatchUp::Question& question :

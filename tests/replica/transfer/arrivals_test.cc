@@ -77,5 +77,16 @@ TEST(ArrivalsTest, ALargeTipThatTheFollowerHasFetchedIsNotSentAgain) {
   EXPECT_TRUE(syncs[0].blocks.empty());
 }
 
+TEST(ArrivalsTest, ABehindThatMayHaveCrossedALargeSyncIsAnsweredWhenRepeated) {
+  OneNode node({.chain = paxos::Grow(paxos::Chain(2), 1, std::string(100'000, 'x')), .decided = 3});
+  const Ballot ballot = node.Lead();
+  for (const std::size_t syncs : {0U, 1U}) {
+    node.Forget();
+    node.Hear(3, paxos::Behind{ballot, {}, 2, 2});
+    node.Pass(paxos::Timing().election);
+    EXPECT_EQ(node.Said<paxos::AcceptSync>(3).size(), syncs);
+  }
+}
+
 }  // namespace
 }  // namespace cairn::replica
