@@ -33,7 +33,7 @@ class BatchFormats(ProcessTest):
     def test_each_unambiguous_form_gives_the_same_keys(self):
         for objects in (KVS, [ETCD], [KVS], CONSUL, [CONSUL]):
             for indent in (None, "\t"):
-                self.check(lines(objects, indent=indent), KEYS)
+                self.check(lines(objects, indent=indent), KEYS, message="decoded from base64")
         self.check(lines([ETCD], sort_keys=True), KEYS)
         self.check(self.cluster.cairn("get", "app/", "--prefix", "--json").text, KEYS)
         self.check("".join(self.cluster.cairn("get", key, "--json").text for key in KEYS), KEYS)
@@ -47,6 +47,7 @@ class BatchFormats(ProcessTest):
         kvs = [KVS[0] | {"lease": lease}, KVS[1] | {"lease": lease + 1}]
         city = {"app/city": "New York"}
         self.check(lines([ETCD | {"kvs": kvs}]), city, 0, "element 2 of the JSON at line 1 is skip")
+        self.check(lines(kvs), city, 0, "del(.lease)")
         self.check(lines(port.call("kv/range", {"key": KVS[0]["key"]})["kvs"]), city)
         (entry,) = self.check(self.cluster.cairn("get", "app/city", "--json").text, city)
         self.assertEqual(int(entry["lease"], 16), lease)
@@ -60,13 +61,25 @@ class BatchFormats(ProcessTest):
         self.check(lines([{"key": "app/city", "value": "Rome", **REVISIONS}], sort_keys=True),
                    {"app/city": "Rome"})
 
+    def test_words_stay_text_in_any_order_of_fields(self):
+        for key, value in (("bill", "paid"), ("bill", ""), ("user", "test"), ("app/city", "Rome")):
+            for sort in (False, True):
+                self.check(lines([{"key": key, **REVISIONS, "value": value}], sort_keys=sort),
+                           {key: value})
+
+    def test_keys_without_values_are_stored_only_if_a_value_follows(self):
+        self.check(lines(reversed(KVS)), KEYS)
+        self.check("put a 1\n" + lines(KVS[2:]) + "put b 2\n", {"a": "1"}, 2, "line 2: etcd's keys")
+
+    def test_truncated_output_is_reported(self):
+        self.check(lines([ETCD | {"more": True}]), KEYS, message="truncated")
+
     def test_ambiguous_or_broken_json_is_refused_with_a_next_step(self):
         consul = lines([CONSUL], indent=1)
         large = ETCD | {"kvs": [KVS[0] | {"value": "A" * 2**20}] * 9}
         for text, message in (
             (lines(KVS, sort_keys=True), "{base64: .key}"),
-            (lines([{"key": "app/city", **REVISIONS, "value": "Rome"}]), '"lease":null'),
-            (lines([dict(reversed(KVS[0].items()))]), "{base64: .key}"),
+            (lines([dict(reversed(KVS[0].items()))]), '"lease":null'),
             (lines(KVS[2:]), "--keys-only"),
             (lines([ETCD | {"kvs": KVS[2:]}]), "--keys-only"),
             (lines([[{"Key": "a", "Value": None, "ModifyIndex": 1}]]), "{key: .Key"),

@@ -30,6 +30,9 @@ constexpr std::size_t kMostBytes = std::size_t{8} << 20;
 constexpr Micros kSayEvery = kSecond / 2;
 constexpr char kSplitAdvice[] =
     "split the JSON of etcdctl with jq -c '.kvs[]', and a list with jq -c '.[]'";
+constexpr char kForeignLease[] =
+    "this cluster has no such lease (etcd's leases are not copied, and jq may round their IDs); "
+    "to store the key without expiry, use jq -c '.kvs[] | del(.lease)'";
 
 struct BatchLine {
   client::Operation operation;
@@ -44,6 +47,7 @@ struct Sent {
   std::size_t element;
   bool is_delete;
   bool is_exported;
+  bool awaits_value;  // See ExportReader::CheckValues.
 };
 
 /// `element` counts from 1 in a JSON list, and is 0 outside a list.
@@ -171,7 +175,8 @@ class BatchRun {
         }
       }
       // The input has ended, or its next line may come much later.
-      if (Status status = Flush(); !status.ok()) {
+      const bool awaits_value = !reader_.ended() && !export_.CheckValues().ok();
+      if (Status status = awaits_value ? Status::Ok() : Flush(); !status.ok()) {
         return status;
       }
       streams_.out->flush();
@@ -216,7 +221,9 @@ class BatchRun {
                           ? ", " + text::CountText(condition_failed_) + " whose condition failed"
                           : "")
                   << (lease_ended_ > 0
-                          ? ", " + text::CountText(lease_ended_) + " skipped for an ended lease"
+                          ? ", " + text::CountText(lease_ended_) +
+                                (export_.has_etcd_keys() ? " skipped for an unknown lease"
+                                                         : " skipped for an ended lease")
                           : "")
                   << "\n";
   }
@@ -320,7 +327,8 @@ class BatchRun {
         return status;
       }
     }
-    sent_.push_back({given.number, element_, line.is_delete, is_exported});
+    sent_.push_back(
+        {given.number, element_, line.is_delete, is_exported, !export_.CheckValues().ok()});
     bytes_ += line.operation.key.size() + line.operation.value.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
@@ -329,8 +337,11 @@ class BatchRun {
 
   /// Executes the lines that were taken.
   Status Flush() {
-    const std::vector<client::Operation> operations = std::exchange(operations_, {});
+    std::vector<client::Operation> operations = std::exchange(operations_, {});
     const std::vector<Sent> sent = std::exchange(sent_, {});
+    const Status values = export_.CheckValues();
+    const auto held = values.ok() ? sent.end() : std::ranges::find_if(sent, &Sent::awaits_value);
+    operations.erase(operations.begin() + (held - sent.begin()), operations.end());
     const std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
@@ -339,8 +350,10 @@ class BatchRun {
       const auto position = [&] { return BatchPosition(sent[i].number, sent[i].element); };
       if (sent[i].is_exported && result.code == Code::kNoLease) {
         ++lease_ended_;  // Without its lease, the key would never expire.
-        *streams_.err << "cairn batch: " << position()
-                      << " is skipped, because the lease of its key has ended\n";
+        *streams_.err << "cairn batch: " << position() << " is skipped, because "
+                      << (export_.has_etcd_keys() ? kForeignLease
+                                                  : "the lease of its key has ended")
+                      << "\n";
         continue;
       }
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
@@ -363,7 +376,9 @@ class BatchRun {
       said_ = now;
       *streams_.err << "\r\x1b[K" << text::CountText(done_) << " lines" << std::flush;
     }
-    return Status::Ok();
+    return held == sent.end() ? Status::Ok()
+                              : Status::Usage(BatchPosition(held->number, held->element) + ": " +
+                                              values.message());
   }
 
   /// Prints what the line has read, and counts what its transaction has deleted.

@@ -46,14 +46,20 @@ void RewriteAsPut(text::Json* line) {
 
 }  // namespace
 
-Status ExportReader::RewriteEtcdKey(text::Json* line) {
+Status ExportReader::CheckValues() const {
   // etcd omits an empty value, and with --keys-only it omits all values.
-  has_etcd_values_ = has_etcd_values_ || line->contains("value");
-  if (!has_etcd_values_ || !line->contains("key")) {
+  if (has_etcd_keys_ && !has_etcd_values_) {
     return Status::Usage(
-        std::string("this key of etcd has no value, as with --keys-only; to store empty values, ") +
+        std::string("etcd's keys have no values, as with --keys-only; to store empty values, ") +
         kEtcdConversion);
   }
+  return Status::Ok();
+}
+
+void ExportReader::RewriteEtcdKey(text::Json* line) {
+  warnings_.insert("keys and values in etcd's form were decoded from base64");
+  has_etcd_keys_ = true;
+  has_etcd_values_ = has_etcd_values_ || line->contains("value");
   for (const char* name : {"key", "value"}) {
     (*line)[name] = {{"base64", line->value(name, text::Json(""))}};
   }
@@ -62,7 +68,6 @@ Status ExportReader::RewriteEtcdKey(text::Json* line) {
     const std::uint64_t id = std::strtoull(decimal.c_str(), nullptr, 10);
     *lease = id == 0 ? text::Json() : text::Json(text::ClientText(id));
   }
-  return Status::Ok();
 }
 
 Status ExportReader::RewriteForeignKey(text::Json* line) {
@@ -70,6 +75,7 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
     if (line->at("flags") != 0) {
       warnings_.insert("cairn does not store the flags of Consul's keys");
     }
+    warnings_.insert("values in Consul's form were decoded from base64");
     line->erase("flags");
     line->at("value") = {{"base64", line->at("value")}};
     return Status::Ok();
@@ -78,7 +84,8 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
   const bool has_etcd_types = line->value("lease", text::Json()).is_number() ||
                               line->value("mod_revision", text::Json()).is_string();
   const std::optional<std::string> key = DecodedField(*line, "key");
-  if ((line->contains("lease") && !has_etcd_types) || !key || !DecodedField(*line, "value")) {
+  const std::optional<std::string> value = DecodedField(*line, "value");
+  if ((line->contains("lease") && !has_etcd_types) || !key || !value) {
     return Status::Ok();
   }
   // An export has the value before the revisions, and etcd has it after the version.
@@ -88,21 +95,25 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
   };
   const bool has_etcd_order = line->contains("mod_revision") && value_follows("version");
   // Text such as "app/city" is valid base64 too, but seldom decodes to text.
-  const bool is_likely_encoded = has_etcd_values_ || text::IsUtf8(*key);
+  constexpr std::size_t kMinSuspectBytes = 4;  // Shorter words often decode to text by chance.
+  const bool is_suspect_key =
+      key->size() >= kMinSuspectBytes &&
+      std::ranges::all_of(*key, [](char c) { return c >= ' ' && c <= '~'; });
+  const bool decodes_to_text = text::IsUtf8(*key) && !value->empty() && text::IsUtf8(*value);
+  const bool is_likely_encoded =
+      has_etcd_keys_ || is_suspect_key || decodes_to_text || !line->contains("value");
   if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded)) {
-    return RewriteEtcdKey(line);
+    RewriteEtcdKey(line);
+    return Status::Ok();
   }
   const bool has_export_order = value_follows("key") && !value_follows("mod_revision");
-  if (has_etcd_order ||
-      (line->contains("mod_revision") && !has_export_order && is_likely_encoded)) {
+  if (line->contains("mod_revision") && !has_export_order && decodes_to_text) {
     return Status::Usage(
         std::string(
             R"(this key may be text or etcd's base64; for text, add "lease":null; for base64, )") +
         kEtcdConversion);
   }
-  constexpr std::size_t kMinSuspectBytes = 4;  // Shorter words often decode to text by chance.
-  if (key->size() >= kMinSuspectBytes &&
-      std::ranges::all_of(*key, [](char c) { return c >= ' ' && c <= '~'; })) {
+  if (is_suspect_key || has_etcd_order) {
     warnings_.insert(std::string("keys that look like base64 were read as text; to decode them, ") +
                      kEtcdConversion);
   }
@@ -115,15 +126,18 @@ Status ExportReader::Unwrap(text::Json* json) {
       (json->contains("kvs") ? !json->at("kvs").is_array() : json->size() > 1)) {
     return Status::Ok();
   }
-  *json = json->value("kvs", text::Json::array());
-  has_etcd_values_ = std::any_of(json->begin(), json->end(),
-                                 [](const text::Json& kv) { return kv.contains("value"); });
-  for (text::Json& kv : *json) {
-    if (Status status = RewriteEtcdKey(&kv); !status.ok()) {
-      return status;
-    }
+  if (json->value("more", text::Json()) == true) {
+    warnings_.insert(R"(etcd's output is truncated ("more":true); get it again without --limit)");
   }
-  return Status::Ok();
+  *json = json->value("kvs", text::Json::array());
+  has_etcd_values_ = has_etcd_values_ && json->empty();
+  for (text::Json& kv : *json) {
+    if (!kv.contains("key")) {
+      return Status::Usage(R"(each element of "kvs" needs a "key")");
+    }
+    RewriteEtcdKey(&kv);
+  }
+  return CheckValues();
 }
 
 Result<ExportReader::Kind> ExportReader::Translate(text::Json* line) {

@@ -26,14 +26,18 @@ class ExportReader {
   [[nodiscard]] Result<Kind> Translate(text::Json* line);
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
+  /// Returns kUsage while etcd's keys have come without any value. They must not be stored yet.
+  [[nodiscard]] Status CheckValues() const;
+  [[nodiscard]] bool has_etcd_keys() const { return has_etcd_keys_; }
   [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
   /// Rewrites a key of etcd or Consul as a key of an export.
   Status RewriteForeignKey(text::Json* line);
-  Status RewriteEtcdKey(text::Json* line);
+  void RewriteEtcdKey(text::Json* line);
 
   std::set<std::string> warnings_;
+  bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
   bool is_open_ = false;
 };
