@@ -27,8 +27,7 @@ constexpr Micros kStatusConnectTime = 400'000;
 constexpr Micros kStatusSlice = 2'000;
 /// How many timeouts a node gets to build its index of versions.
 constexpr Micros kTimeoutsForThePast = 12;
-/// How long a node may wait for changes. A client asks another node when one says nothing for about a
-/// second.
+/// How long a node may wait for changes. A client leaves a node after about a second of silence.
 constexpr Micros kWaitForChanges = 600'000;
 
 void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report,
@@ -382,8 +381,9 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
   std::set<NodeId> answered;
   std::map<NodeId, bool> heard;  // by any node that has answered
   bool has_report = false;
-  bool worth_waiting = true;
-  while (worth_waiting && environment_.now() < deadline) {
+  // A long timeout allows for a long round trip, up to the silence that ends a connection.
+  const Micros step_timeout = std::clamp(options_.timeout / 5, kStatusTime, 3 * kStatusTime);
+  for (bool worth_waiting = true; worth_waiting && environment_.now() < deadline;) {
     worth_waiting = false;
     for (NodeReport& report : reports) {
       Link& link = links_.at(report.node);
@@ -409,10 +409,10 @@ std::vector<NodeReport> Client::CollectStatus(const std::vector<NodeId>& ids, bo
       } else if (awaits_others || !has_report || !view_.members ||
                  view_.members->table.Find(report.node) != nullptr) {
         const std::optional<Micros> progress_at = link.ProgressAt();
-        const bool may_run = link.Connected() || progress_at > Micros{0} ||
-                             (progress_at && (!has_report || heard[report.node]));
-        worth_waiting |= environment_.now() <
-                         (may_run ? link.RetryAt(began, kStatusTime) : began + kStatusConnectTime);
+        const bool likely = !has_report || heard[report.node];
+        const bool may_run = link.Connected() || progress_at > Micros{0} || (progress_at && likely);
+        const Micros retry_at = link.RetryAt(began, likely ? step_timeout : kStatusTime);
+        worth_waiting |= environment_.now() < (may_run ? retry_at : began + kStatusConnectTime);
       }
     }
   }

@@ -106,6 +106,17 @@ class DistantClientLine(_Lines):
         cluster[3].signal(signal.SIGSTOP)
         self.assertEqual(self.answering(cluster, file), [1, 2])
 
+    def test_a_long_timeout_allows_for_a_long_round_trip(self):
+        cluster = self.with_keys(1).form()
+        _, file = self.client_line(cluster, {"delay": 0.6})
+        self.assertEqual(self.answering(cluster, file), [1])
+
+    def test_wait_does_not_outlast_its_timeout_for_a_late_answer(self):
+        cluster = self.with_keys(1).form()
+        _, file = self.client_line(cluster, DISTANT)
+        done = cluster.cairn("wait", "--leader", "--timeout", "0.3", "--config", file)
+        self.assertEqual(done.code, 4, done)
+
     def test_commands_that_poll_all_nodes(self):
         cluster = self.with_keys(3).form()
         _, file = self.client_line(cluster, DISTANT)
@@ -136,6 +147,16 @@ class NarrowPeerLine(_Lines):
             self.ok(cluster, "put", key, "-", "--node", "1", stdin=VALUE)
         cluster.settle()
         self.assert_copies(carried() - before, 2)
+
+    def test_after_a_handover_each_leader_has_sent_the_blocks_once(self):
+        cluster, carried = self.form(3)
+        before = carried()
+        self.ok(cluster, "put", "k", "-", "--node", "1", stdin=VALUE)
+        cluster.lead(2)
+        cluster.settle()
+        cluster[1].kill()
+        self.ok(cluster, "put", "voted", "behind all copies", "--node", "2")
+        self.assertLess((carried() - before) / len(VALUE), 2.4)
 
     def test_a_write_that_replicates_slowly_is_sent_once(self):
         cluster, _ = self.form(2, 3)

@@ -11,7 +11,6 @@ namespace cairn::cli {
 namespace {
 
 constexpr Micros kPauseBetweenRounds = 50'000;
-constexpr Micros kTimeForOneRound = 5 * kSecond;  // Only a slow line needs more than a second.
 
 std::string NodeWords(NodeId node, const std::string& words) {
   return "node " + std::to_string(node) + " " + words;
@@ -198,6 +197,8 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
   const Micros deadline = environment.now() + timeout;
   std::optional<api::ReplicaStatus> first;  // the present leader, when it was first seen
   for (;;) {
+    // With less than a second for its answer, a node that is up would count as down.
+    client->SetTimeout(std::max(deadline - std::min(deadline, environment.now()), kSecond));
     const WaitRound round(client::SurveyNodes(*client));
     WaitOutcome outcome;
     if (round.leader() != nullptr) {
@@ -228,9 +229,7 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
 
 WaitOutcome Await(client::Client* client, const WaitConditions& conditions, Micros timeout,
                   const std::function<Status()>& goes_on) {
-  // With less time for its answer, a node that is up would count as down.
   const Micros before = client->timeout();
-  client->SetTimeout(kTimeForOneRound);
   WaitOutcome outcome = AskInRounds(client, conditions, timeout, goes_on);
   client->SetTimeout(before);
   return outcome;
