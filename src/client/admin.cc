@@ -11,7 +11,11 @@ namespace cairn::client {
 namespace {
 
 /// Checks that the part continues the chain after `previous`, from slot `next` on.
-Status CheckPart(const api::ChainPart& part, const BlockPtr& previous, Slot next) {
+Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previous, Slot next) {
+  if (part.blocks.empty()) {
+    return Status::Other("node " + std::to_string(node) + " gave no block at slot " +
+                         std::to_string(next) + "; its chain may have changed meanwhile");
+  }
   BlockPtr before = previous;
   for (const BlockPtr& block : part.blocks) {
     if (block->slot() != next) {
@@ -88,15 +92,11 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block&, Slot)>& visit) {
   const bool any_node = node == 0;
-  if (any_node) {
-    const Result<NodeId> first = FirstThatAnswers(client);
-    if (!first.ok()) {
-      return first.status();
-    }
-    node = first.value();
-  } else if (Status known = client.FindNode(node); !known.ok()) {
+  const Result<NodeId> chosen = any_node ? FirstThatAnswers(client) : Result<NodeId>(node);
+  if (Status known = any_node ? chosen.status() : client.FindNode(node); !known.ok()) {
     return known;
   }
+  node = chosen.value();
   Slot first = from.value_or(0);
   if (to && *to < first) {
     return Status::Usage("--from " + std::to_string(first) + " is after --to " +
@@ -147,12 +147,8 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                                 std::to_string(part->tip));
       }
     }
-    if (Status status = CheckPart(part.value(), previous, next); !status.ok()) {
+    if (Status status = CheckPart(node, part.value(), previous, next); !status.ok()) {
       return status;
-    }
-    if (part->blocks.empty()) {
-      return Status::Other("node " + std::to_string(node) + " gave no block at slot " +
-                           std::to_string(next) + "; its chain may have changed meanwhile");
     }
     for (const BlockPtr& block : part->blocks) {
       visit(*block, part->decided);

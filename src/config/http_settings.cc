@@ -105,9 +105,9 @@ Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const Ta
 }
 
 std::string UnprotectedPortText(NodeId node, bool is_http_port) {
-  return "HTTP is served beyond loopback addresses only with keys and a certificate; run `cairn "
-         "keys "
-         "init` and write http_cert and http_key (`cairn keys certs` does that), or take " +
+  return "HTTP is served beyond loopback addresses only with keys and a certificate; run "
+         "`cairn keys init` and write http_cert and http_key (`cairn keys certs` does that), "
+         "or take " +
          std::string(is_http_port ? "http_port" : "etcd_port") + " out of node " +
          std::to_string(node) +
          (is_http_port ? "" : ", or write insecure = true in [cluster] if the network is trusted");

@@ -26,8 +26,7 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
       if (token.empty() && net::grpc::IsCall(request)) {
         why = request.path.ends_with("/MemberList")
                   ? "the member list needs credentials, and none were sent. Older releases of "
-                    "etcdctl "
-                    "ignore --user for --cluster: list the nodes in --endpoints instead"
+                    "etcdctl ignore --user for --cluster: list the nodes in --endpoints instead"
                   : "user name is empty";
       }
       return Refuse(GrpcCode::kUnauthenticated, why);
