@@ -6,7 +6,7 @@
 //     if (client == nullptr) { … error is a sentence … }
 //     if (const auto put = client->Put("key", "value"); !put.ok()) { … put.message … }
 //
-// A client may be used by many threads at once. It has one thread and one set of connections of its
+// A client may be used by many threads at once. It has two threads and one set of connections of its
 // own. Every write is applied at most once, however often it is sent. A write whose outcome can't
 // be known is always reported as kUnknown.
 //
