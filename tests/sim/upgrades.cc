@@ -124,7 +124,14 @@ std::optional<std::string> FinishUpgrade(World* world) {
     }
   }
   const auto ask = [world](NodeId node, World::OnAnswer take) {
-    return world->Upgrade(node, kNewestVersion, 0, std::move(take));
+    // The operator leaves out a new member whose machine was never switched on.
+    std::uint32_t without = 0;
+    for (NodeId id = 1; id <= kMaxNodes; ++id) {
+      if (world->roll().Find(id) != nullptr && std::ranges::count(world->ids(), id) == 0) {
+        without |= 1U << id;
+      }
+    }
+    return world->Upgrade(node, kNewestVersion, without, std::move(take));
   };
   if (Insist(world, ask, [](Code code) { return code == Code::kOk; })) {
     return std::nullopt;

@@ -8,7 +8,8 @@ namespace cairn::sim {
 namespace {
 
 constexpr double kStatementsInATick = 0.004;
-constexpr std::string_view kStrayKey = "stray";
+/// It is put directly into the table, so it must sort before all gaps that a store may skip (kv/gaps.h).
+constexpr std::string_view kStrayKey = "!stray";
 
 /// Mostly a recent slot or revision, up to `last`.
 std::uint64_t DrawRecent(std::uint64_t last, Random& random) {
