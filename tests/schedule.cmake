@@ -85,6 +85,7 @@ endforeach()
 schedule_seeds(67536 1)
 schedule_seeds(37199 1)  # A wiped node abandons a checkpoint that was agreed before a restore.
 schedule_seeds(98690 1)  # Four empty nodes delay a client that must find the only member.
+schedule_seeds(304267 1)  # A node gives up its ledger before the replay.
 schedule(check.situations full COMMAND ${python} tests/sim/check_situations.py ${seed_reports}
          PROPERTIES FIXTURES_REQUIRED seed_reports)
 schedule(sim.seeds/401 quick COMMAND cairn-sim --from 401 --count 50)
