@@ -16,7 +16,8 @@ class Backpressure(ProcessTest):
     def setUp(self):
         super().setUp()
         self.cluster = self.make_cluster(1, http=True)
-        self.cluster.form(lambda _: preloading(pathlib.Path(PROGRAM).parent / "libcairn-hold-tables.so"))
+        library = pathlib.Path(PROGRAM).parent / "libcairn-hold-tables.so"
+        self.cluster.form(lambda _: preloading(library))
         self.cluster.put("before", "value")
 
     def hold_and_fill(self, database):
@@ -25,7 +26,8 @@ class Backpressure(ProcessTest):
         hold.touch()
         for number in itertools.count():
             self.assertLess(number, 100, "the node buffers writes without a bound")
-            if self.cluster.cairn("put", f"key{number}", "-", "--timeout", "2", stdin=VALUE).code == 0:
+            put = self.cluster.cairn("put", f"key{number}", "-", "--timeout", "2", stdin=VALUE)
+            if put.code == 0:
                 self.last_acknowledged = f"key{number}"
                 continue
             self.assertEqual(self.cluster.get("before", "--stale", "--node", "1"), b"value")
