@@ -49,12 +49,13 @@ class Rot(ProcessTest):
         self.node.stop()
 
     def merge_tables(self):
-        """Leaves at most two tables, so that the next start begins no compaction. A start turns the
+        """Empties level 0 if the next start could begin a compaction. A start turns the
         log into a table, and the fourth table begins one. Version 5 compacts no blocks."""
         def tables():
-            return len(list(self.node.data.glob("ledger/*.sst")))
+            return set(self.node.data.glob("ledger/*.sst"))
 
-        while tables() > 2 and not head_tables(self.node.data / "ledger"):
+        before = tables()
+        while len(before) > 2 and before <= tables() and not head_tables(self.node.data / "ledger"):
             self.node.start()
             self.cluster.put("next table", "value")
             self.cluster.settle(*self.cluster.nodes)
