@@ -86,6 +86,7 @@ struct AskStatement {
   Slot size = 0;
   Hash root = {};
   chain::Question question = {};
+  bool is_disputed = false;  ///< The receiver's answer differed from a majority's. Needs no reply.
 };
 
 /// The digest and the signature of that answer, or the reason why the node has none.

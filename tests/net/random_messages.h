@@ -141,7 +141,8 @@ class RandomMessages {
             Wide(),
             AnySlot(),
             AnyHash(),
-            {chain::Question::Kind::kEntries, AnySlot(), 7, Bytes(40), Bytes(40), Wide(), true}},
+            {chain::Question::Kind::kEntries, AnySlot(), 7, Bytes(40), Bytes(40), Wide(), true},
+            true},
         replica::StatementReply{Wide(), AnyHash(), {1, 2, 3}, Bytes(40)},
         paxos::TakeOver{Ballot(), AnySlot()},
         replica::Base{AnySlot(), AnyHash(), AnyHash(), 2},
@@ -423,7 +424,7 @@ inline auto Fields(const replica::Cosigned& m) {
   return std::tie(m.size, m.root, m.cosignature.seconds, m.cosignature.signature);
 }
 inline auto Fields(const replica::AskStatement& m) {
-  return std::tie(m.id, m.size, m.root, m.question);
+  return std::tie(m.id, m.size, m.root, m.question, m.is_disputed);
 }
 inline auto Fields(const replica::StatementReply& m) {
   return std::tie(m.id, m.digest, m.signature, m.refusal);

@@ -154,6 +154,7 @@ class Liar {
     Low(&m.question.slot);
     Any(&m.question.revision);
     ways_.emplace_back([&m] { m.question.index = ~0U; });
+    ways_.emplace_back([&m] { m.is_disputed = true; });
   }
   void operator()(replica::StatementReply& m) {
     Any(&m.id);

@@ -217,7 +217,8 @@ replica::AskStatement Take(wire::AskStatement* from, FieldCheck& check) {
                        .from = CheckedBound(from->mutable_from(), check),
                        .to = CheckedBound(from->mutable_to(), check),
                        .revision = from->revision(),
-                       .hash_only = from->hash_only()}};
+                       .hash_only = from->hash_only()},
+          .is_disputed = from->is_disputed()};
 }
 
 replica::StatementReply Take(wire::StatementReply* from, FieldCheck& check) {

@@ -234,6 +234,7 @@ void Put(const replica::AskStatement& from, PeerMessage& message, BlockLoan& /*l
   wire::AskStatement* to = message.mutable_ask_statement();
   const chain::Question& question = from.question;
   to->set_id(from.id);
+  to->set_is_disputed(from.is_disputed);
   to->set_size(from.size);
   to->set_root(ToBytes(from.root));
   to->set_of_entries(question.kind == chain::Question::Kind::kEntries);
