@@ -59,7 +59,7 @@ std::size_t LoadOf(const Request& request) {
   if (!IsTransaction(request.op)) {
     return 0;
   }
-  const Result<Transaction> transaction = DecodeTransaction(request.value);
+  const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
   return transaction.ok() ? LoadOf(transaction.value()) : 0;
 }
 
@@ -74,7 +74,7 @@ Status CheckKey(std::string_view key) {
 
 Status CheckBody(Op op, std::string_view value) {
   if (IsTransaction(op)) {
-    return DecodeTransaction(value).status();
+    return DecodeTransaction(value, OmitValue).status();
   }
   if (op == Op::kLease && !DecodeGrant(value)) {
     return Status::Usage("a lease lives for 1 second to 365 days, and has an id above 0");

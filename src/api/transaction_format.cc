@@ -21,6 +21,14 @@ constexpr std::uint8_t kThirdFlag = 4;
 /// Comparisons and operations in all three lists, those of transactions within included.
 constexpr std::size_t kMostElements = 3 * kMaxTxnOperations;
 
+struct Parser : Reader {
+  std::size_t room = 0;  // How many more elements all lists together may have.
+  ValueForm form = nullptr;
+  bool wrong = false;
+
+  std::string Value() { return form != nullptr ? form(String()) : std::string(String()); }
+};
+
 Status Malformed() { return Status::Usage("the bytes of a transaction are malformed"); }
 
 std::uint8_t VersionOf(const Transaction& transaction) {
@@ -45,43 +53,43 @@ void Put(const KeySpan& keys, Writer& w) {
   }
 }
 
-KeySpan TakeSpan(Reader& r, bool* wrong) {
+KeySpan TakeSpan(Parser& r) {
   const std::uint8_t kind = r.U8();
   KeySpan keys{std::string(r.String()), {}};
   if (kind == 1) {
     keys.to = r.String();
   }
-  *wrong = *wrong || kind > 1;
+  r.wrong = r.wrong || kind > 1;
   return keys;
 }
 
-std::uint8_t TakeFlags(Reader& r, std::uint8_t known, bool* wrong) {
+std::uint8_t TakeFlags(Parser& r, std::uint8_t known) {
   const std::uint8_t flags = r.U8();
-  *wrong = *wrong || (flags & ~known) != 0;
+  r.wrong = r.wrong || (flags & ~known) != 0;
   return flags;
 }
 
-void Put(const Compare& compare, const ValueForm& form, Writer& w) {
+void Put(const Compare& compare, Writer& w) {
   Put(compare.keys, w);
   w.U8(static_cast<std::uint8_t>(compare.field)).U8(static_cast<std::uint8_t>(compare.relation));
   if (compare.field == Compare::Field::kValue) {
-    w.String(form ? form(compare.value) : compare.value);
+    w.String(compare.value);
   } else {
     w.U64(compare.number);
   }
 }
 
-Compare TakeCompare(Reader& r, bool* wrong) {
+Compare TakeCompare(Parser& r) {
   Compare compare;
-  compare.keys = TakeSpan(r, wrong);
+  compare.keys = TakeSpan(r);
   const std::uint8_t field = r.U8();
   const std::uint8_t relation = r.U8();
-  *wrong = *wrong || field < 1 || field > static_cast<std::uint8_t>(Compare::Field::kLease) ||
-           relation < 1 || relation > static_cast<std::uint8_t>(Compare::Relation::kGreater);
+  r.wrong = r.wrong || field < 1 || field > static_cast<std::uint8_t>(Compare::Field::kLease) ||
+            relation < 1 || relation > static_cast<std::uint8_t>(Compare::Relation::kGreater);
   compare.field = static_cast<Compare::Field>(field);
   compare.relation = static_cast<Compare::Relation>(relation);
   if (compare.field == Compare::Field::kValue) {
-    compare.value = r.String();
+    compare.value = r.Value();
   } else {
     compare.number = r.U64();
   }
@@ -93,11 +101,10 @@ std::uint8_t Flags(bool first, bool second = false, bool third = false) {
                                    (third ? kThirdFlag : 0));
 }
 
-void PutLists(const Transaction& transaction, const ValueForm& form, Writer& w);
+void PutLists(const Transaction& transaction, Writer& w);
 
 struct PutOperation {
   Writer& w;
-  const ValueForm& form;
 
   void operator()(const TxnGet& get) const {
     w.U8(kGet);
@@ -111,7 +118,7 @@ struct PutOperation {
     w.U8(kPut).String(put.key).U64(put.lease);
     w.U8(Flags(put.previous, put.keep_value, put.keep_lease));
     if (!put.keep_value) {
-      w.String(form ? form(put.value) : put.value);
+      w.String(put.value);
     }
   }
   void operator()(const TxnDelete& del) const {
@@ -121,84 +128,76 @@ struct PutOperation {
   }
   void operator()(const Transaction& within) const {
     w.U8(kWithin);
-    PutLists(within, form, w);
+    PutLists(within, w);
   }
 };
 
-void PutLists(const Transaction& transaction, const ValueForm& form, Writer& w) {
+void PutLists(const Transaction& transaction, Writer& w) {
   w.U32(static_cast<std::uint32_t>(transaction.compares.size()));
   for (const Compare& compare : transaction.compares) {
-    Put(compare, form, w);
+    Put(compare, w);
   }
   for (const auto* branch : {&transaction.then, &transaction.otherwise}) {
     w.U32(static_cast<std::uint32_t>(branch->size()));
     for (const TxnOperation& operation : *branch) {
-      std::visit(PutOperation{w, form}, operation);
+      std::visit(PutOperation{w}, operation);
     }
   }
 }
 
-/// `room`: how many more elements all lists together may have.
-Transaction TakeLists(Reader& r, std::size_t* room, bool* wrong);
+Transaction TakeLists(Parser& r);
 
-TxnOperation TakeOperation(Reader& r, std::size_t* room, bool* wrong) {
+TxnOperation TakeOperation(Parser& r) {
   switch (r.U8()) {
     case kGet: {
-      TxnGet get{.keys = TakeSpan(r, wrong), .limit = r.U64()};
-      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag, wrong);
+      TxnGet get{.keys = TakeSpan(r), .limit = r.U64()};
+      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
       get.keys_only = (flags & kFirstFlag) != 0;
       get.count_only = (flags & kSecondFlag) != 0;
       if ((flags & kThirdFlag) != 0) {
         get.revision = r.U64();
-        *wrong = *wrong || get.revision == 0;
+        r.wrong = r.wrong || get.revision == 0;
       }
       return get;
     }
     case kPut: {
       TxnPut put{.key = std::string(r.String()), .lease = r.U64()};
-      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag, wrong);
+      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
       put.previous = (flags & kFirstFlag) != 0;
       put.keep_value = (flags & kSecondFlag) != 0;
       put.keep_lease = (flags & kThirdFlag) != 0;
-      put.value = put.keep_value ? std::string_view() : r.String();
-      *wrong = *wrong || (put.keep_lease && put.lease != 0);
+      put.value = put.keep_value ? std::string() : r.Value();
+      r.wrong = r.wrong || (put.keep_lease && put.lease != 0);
       return put;
     }
     case kDelete: {
-      TxnDelete del{.keys = TakeSpan(r, wrong)};
-      del.previous = TakeFlags(r, kFirstFlag, wrong) != 0;
+      TxnDelete del{.keys = TakeSpan(r)};
+      del.previous = TakeFlags(r, kFirstFlag) != 0;
       return del;
     }
     case kWithin:
-      return TakeLists(r, room, wrong);
+      return TakeLists(r);
     default:
-      *wrong = true;
+      r.wrong = true;
       return TxnGet{};
   }
 }
 
 /// Takes a list whose elements `take` reads. The count may be false, so the bytes are checked first.
-template <typename Element, typename Take>
-std::vector<Element> TakeList(Reader& r, std::size_t* room, bool* wrong, const Take& take) {
+template <typename Element>
+std::vector<Element> TakeList(Parser& r, Element (*take)(Parser&)) {
   std::vector<Element> list;
   const std::uint32_t count = r.U32();
-  *wrong = *wrong || count > *room;
-  *room -= std::min<std::size_t>(count, *room);
-  for (std::uint32_t i = 0; i < count && r.ok() && !*wrong; ++i) {
-    list.push_back(take(r, wrong));
+  r.wrong = r.wrong || count > r.room;
+  r.room -= std::min<std::size_t>(count, r.room);
+  for (std::uint32_t i = 0; i < count && r.ok() && !r.wrong; ++i) {
+    list.push_back(take(r));
   }
   return list;
 }
 
-Transaction TakeLists(Reader& r, std::size_t* room, bool* wrong) {
-  const auto take = [room](Reader& from, bool* problem) {
-    return TakeOperation(from, room, problem);
-  };
-  Transaction transaction;
-  transaction.compares = TakeList<Compare>(r, room, wrong, TakeCompare);
-  transaction.then = TakeList<TxnOperation>(r, room, wrong, take);
-  transaction.otherwise = TakeList<TxnOperation>(r, room, wrong, take);
-  return transaction;
+Transaction TakeLists(Parser& r) {
+  return {TakeList(r, TakeCompare), TakeList(r, TakeOperation), TakeList(r, TakeOperation)};
 }
 
 void Put(const Entry& entry, Writer& w) {
@@ -206,7 +205,7 @@ void Put(const Entry& entry, Writer& w) {
   w.U64(entry.version).U64(entry.lease);
 }
 
-Entry TakeEntry(Reader& r, bool* /*wrong*/) {
+Entry TakeEntry(Parser& r) {
   Entry entry;
   entry.key = r.String();
   entry.value = r.String();
@@ -218,36 +217,34 @@ Entry TakeEntry(Reader& r, bool* /*wrong*/) {
   return entry;
 }
 
-TxnPart TakePart(Reader& r, bool* wrong) {
+TxnPart TakePart(Parser& r) {
   TxnPart part;
   part.count = r.U64();
   part.more = r.U8() != 0;
-  std::size_t room = r.left();
-  part.entries = TakeList<Entry>(r, &room, wrong, TakeEntry);
+  r.room = r.left();  // Only the bytes limit the number of entries.
+  part.entries = TakeList(r, TakeEntry);
   return part;
 }
 
 }  // namespace
 
-std::string EncodeTransaction(const Transaction& transaction, const ValueForm& form) {
+std::string EncodeTransaction(const Transaction& transaction) {
   Writer w;
   w.U8(transaction.cuts_deletes ? kFirstVersion : VersionOf(transaction));
-  PutLists(transaction, form, w);
+  PutLists(transaction, w);
   return w.Take();
 }
 
-Result<Transaction> DecodeTransaction(std::string_view bytes) {
-  Reader r(bytes);
+Result<Transaction> DecodeTransaction(std::string_view bytes, ValueForm form) {
+  Parser r{Reader(bytes), kMostElements, form};
   const std::uint8_t version = r.U8();
   if (r.ok() && (version < kFirstVersion || version > kVersion)) {
     return Status::Usage("a transaction has format version " + std::to_string(version) +
                          ", and this program reads up to version " + std::to_string(kVersion));
   }
-  bool wrong = false;
-  std::size_t room = kMostElements;
-  Transaction transaction = TakeLists(r, &room, &wrong);
+  Transaction transaction = TakeLists(r);
   const std::uint8_t present = VersionOf(transaction);
-  if (wrong || !r.AtEnd() || version > present) {
+  if (r.wrong || !r.AtEnd() || version > present) {
     return Malformed();
   }
   transaction.cuts_deletes = version < present;
@@ -268,13 +265,11 @@ std::string EncodeResult(const TxnResult& result) {
 }
 
 Result<TxnResult> DecodeResult(std::string_view bytes) {
-  Reader r(bytes);
-  bool wrong = false;
+  Parser r{Reader(bytes), kMaxTxnOperations};
   TxnResult result;
   result.succeeded = r.U8() != 0;
-  std::size_t room = kMaxTxnOperations;
-  result.parts = TakeList<TxnPart>(r, &room, &wrong, TakePart);
-  if (wrong || !r.AtEnd()) {
+  result.parts = TakeList(r, TakePart);
+  if (r.wrong || !r.AtEnd()) {
     return Malformed();
   }
   return result;

@@ -23,7 +23,6 @@
 // digest of each value in them, not to the values themselves (chain/merkle.h), so that a value can
 // be redacted later.
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -32,14 +31,14 @@
 
 namespace cairn::api {
 
-/// Replaces a value in the encoded bytes.
-using ValueForm = std::function<std::string(const std::string& value)>;
+/// Returns what a decoded transaction holds instead of the value of a put or a comparison.
+using ValueForm = std::string (*)(std::string_view value);
+inline std::string OmitValue(std::string_view /*value*/) { return {}; }
 
-/// `form`: replaces each value; null: the values are as they are.
-[[nodiscard]] std::string EncodeTransaction(const Transaction& transaction,
-                                            const ValueForm& form = nullptr);
+[[nodiscard]] std::string EncodeTransaction(const Transaction& transaction);
 /// Usage, with a sentence, if the bytes are not exactly one transaction that CheckTransaction allows.
-[[nodiscard]] Result<Transaction> DecodeTransaction(std::string_view bytes);
+[[nodiscard]] Result<Transaction> DecodeTransaction(std::string_view bytes,
+                                                    ValueForm form = nullptr);
 
 /// The value of an answer to a transaction.
 [[nodiscard]] std::string EncodeResult(const TxnResult& result);

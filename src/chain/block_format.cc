@@ -100,8 +100,9 @@ Result<Hash> DecodeRequests(const BlockHeader& header, std::string_view bytes, b
 }
 
 /// Returns room for a header, followed by the requests.
-std::string EncodeRequests(const std::vector<Request>& requests) {
+std::string EncodeRequests(const std::vector<Request>& requests, std::size_t size) {
   Writer w;
+  w.Reserve(size);
   w.Raw(std::string(kHeaderBytes, '\0'));
   for (const Request& request : requests) {
     w.U32(static_cast<std::uint32_t>(EncodedSize(request) - kLengthBytes));
@@ -228,7 +229,7 @@ BlockPtr Seal(Slot slot, const Hash& parent, Micros time, std::vector<Request> r
   CAIRN_CHECK(size <= kMaxEncodedBlockBytes, "a block is no longer than allowed");
 
   auto block = std::make_shared<Block>();
-  block->encoded = EncodeRequests(requests);
+  block->encoded = EncodeRequests(requests, size);
   CAIRN_CHECK(block->encoded.size() == size, "a block is as long as its parts");
   block->header.version = kBlockVersion;
   block->header.slot = slot;
@@ -277,7 +278,9 @@ Result<BlockPtr> Decode(std::string_view bytes, bool masked, std::shared_ptr<Blo
   }
   block->header = header.value();
   block->hash = found.hash;
-  block->encoded = bytes;
+  if (block->encoded.data() != bytes.data()) {
+    block->encoded = bytes;
+  }
   return BlockPtr(block);
 }
 

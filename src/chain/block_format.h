@@ -54,7 +54,7 @@ struct GenesisParameters {
 /// unknown newer version is refused with a message that names both versions. Never throws, whatever
 /// the bytes are.
 /// `spare`, if given, is a block that is no longer needed: its memory is reused, which saves two
-/// allocations for each request.
+/// allocations for each request. `bytes` may be all of its `encoded`, and is then not copied.
 [[nodiscard]] Result<BlockPtr> DecodeBlock(std::string_view bytes,
                                            std::shared_ptr<Block> spare = nullptr);
 

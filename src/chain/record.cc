@@ -31,11 +31,9 @@ Status DecodeAuthor(Reader& r, Request* request) {
                                   : Status::Ok();
 }
 
-std::string WithDigests(const api::Transaction& transaction) {
-  return api::EncodeTransaction(transaction, [](const std::string& value) {
-    const Hash digest = Sha256(value);
-    return std::string(digest.bytes.begin(), digest.bytes.end());
-  });
+std::string ValueDigest(std::string_view value) {
+  const Hash digest = Sha256(value);
+  return {digest.bytes.begin(), digest.bytes.end()};
 }
 
 }  // namespace
@@ -129,11 +127,11 @@ Status CheckRequest(const Request& request, Slot slot, std::string* committed) {
     return TooLong("value", request.value.size(), kMaxValueBytes);
   }
   if (committed != nullptr && api::IsTransaction(request.op)) {
-    const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+    const Result<api::Transaction> transaction = api::DecodeTransaction(request.value, ValueDigest);
     if (!transaction.ok()) {
       return Status::Integrity(transaction.status().message());
     }
-    *committed = WithDigests(transaction.value());
+    *committed = api::EncodeTransaction(transaction.value());
     return Status::Ok();
   }
   const Status body =
@@ -145,9 +143,9 @@ std::string CommittedForm(const Request& request) {
   if (!api::IsTransaction(request.op)) {
     return {};
   }
-  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value, ValueDigest);
   CAIRN_CHECK(transaction.ok(), "a block holds checked requests only");
-  return WithDigests(transaction.value());
+  return api::EncodeTransaction(transaction.value());
 }
 
 Hash DigestOf(const Request& request) {

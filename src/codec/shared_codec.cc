@@ -98,8 +98,7 @@ Status NoMemory(std::size_t size) {
   return Status::Other("no memory for a message of " + std::to_string(size) + " bytes");
 }
 
-BlockPtr CheckedBlock(const std::string& bytes, FieldCheck& check, bool masked = false) {
-  Result<BlockPtr> block = masked ? chain::DecodeMasked(bytes) : chain::DecodeBlock(bytes);
+BlockPtr CheckedBlock(Result<BlockPtr> block, FieldCheck& check) {
   if (!block.ok()) {
     check.Fail(block.status().message());
     return nullptr;
@@ -444,16 +443,22 @@ api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
   return answer;
 }
 
-BlockPtr CheckedOneBlock(const BlockLoan::Field& field, FieldCheck& check) {
-  check.Require(field.size() == 1, "it does not hold exactly one block");
-  return check.ok() ? CheckedBlock(field.Get(0), check) : nullptr;
+BlockPtr CheckedOneBlock(BlockLoan::Field* field, FieldCheck& check) {
+  check.Require(field->size() == 1, "it does not hold exactly one block");
+  if (!check.ok()) {
+    return nullptr;
+  }
+  const auto block = std::make_shared<Block>();
+  block->encoded = std::move(*field->Mutable(0));
+  return CheckedBlock(chain::DecodeBlock(block->encoded, block), check);
 }
 
 std::vector<BlockPtr> CheckedBlocks(const BlockLoan::Field& field, FieldCheck& check, bool masked) {
   std::vector<BlockPtr> blocks;
   blocks.reserve(static_cast<std::size_t>(field.size()));
   for (const std::string& bytes : field) {
-    BlockPtr block = CheckedBlock(bytes, check, masked);
+    BlockPtr block =
+        CheckedBlock(masked ? chain::DecodeMasked(bytes) : chain::DecodeBlock(bytes), check);
     if (check.ok() && !blocks.empty()) {
       if (Status link = chain::VerifyLink(*blocks.back(), *block); !link.ok()) {
         check.Fail(link.message());

@@ -206,8 +206,8 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to);
 [[nodiscard]] MemberAddress CheckedAddress(const wire::MemberAddress& from, FieldCheck& check);
 [[nodiscard]] api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check);
 [[nodiscard]] RetentionPolicy CheckedPolicy(const wire::RetentionPolicy& from, FieldCheck& check);
-/// As CheckedBlocks, for a field that must hold exactly one block. Null if it is refused.
-[[nodiscard]] BlockPtr CheckedOneBlock(const BlockLoan::Field& field, FieldCheck& check);
+/// Moves the only block out of the field, and verifies it. Null if it is refused.
+[[nodiscard]] BlockPtr CheckedOneBlock(BlockLoan::Field* field, FieldCheck& check);
 /// Decodes and verifies blocks, each of which must follow the one before. Empty if one is refused.
 /// `masked`: some of their requests may be hidden (chain::Mask).
 [[nodiscard]] std::vector<BlockPtr> CheckedBlocks(const BlockLoan::Field& field, FieldCheck& check,

@@ -62,6 +62,7 @@ class Writer {
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   /// Discards the content but keeps the memory for later use.
   void Clear() { bytes_.clear(); }
+  void Reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   [[nodiscard]] std::string Take() { return std::move(bytes_); }
 
  private:

@@ -23,7 +23,7 @@ class Attachments {
     if (!api::IsTransaction(request.op)) {
       return;
     }
-    const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+    const auto transaction = api::DecodeTransaction(request.value, api::OmitValue);
     const auto note = [&](const api::TxnOperation& operation) {
       if (const auto* put = std::get_if<api::TxnPut>(&operation);
           put != nullptr && put->lease != 0) {

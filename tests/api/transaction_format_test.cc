@@ -34,6 +34,22 @@ TEST(TransactionFormatTest, ChangedBytesAreRefusedOrAnotherTransaction) {
   }
 }
 
+TEST(TransactionFormatTest, AFormReplacesEachValueAndNothingElse) {
+  const auto with = [](const std::string& value) {
+    return Transaction{
+        .compares = {ValueIs("a", value), RevisionIs("b", 7)},
+        .then = {TxnPut{.key = "a", .value = value}, TxnPut{.key = "b", .keep_value = true}},
+        .otherwise = {Transaction{.then = {TxnPut{.key = "c", .value = value}}}}};
+  };
+  const ValueForm length = [](std::string_view value) { return std::to_string(value.size()); };
+  const std::string bytes = EncodeTransaction(with("value"));
+  EXPECT_EQ(DecodeTransaction(bytes, length).value(), with("5"));
+  EXPECT_EQ(DecodeTransaction(bytes, OmitValue).value(), with(""));
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(DecodeTransaction(bytes.substr(0, size), OmitValue).ok());
+  }
+}
+
 TEST(TransactionFormatTest, ANewerVersionIsRefusedWithBothVersions) {
   std::string bytes = EncodeTransaction({});
   bytes[0] = 7;

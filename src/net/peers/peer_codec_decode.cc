@@ -88,10 +88,10 @@ paxos::AcceptSync Take(const wire::AcceptSync& from, FieldCheck& check) {
           .blocks = CheckedBlocks(from.blocks(), check)};
 }
 
-paxos::Accept Take(const wire::Accept& from, FieldCheck& check) {
+paxos::Accept Take(wire::Accept& from, FieldCheck& check) {
   return {.ballot = CheckedBallotNotNone(from.ballot(), check),
           .decided = CheckedSlot(from.decided(), check),
-          .block = CheckedOneBlock(from.blocks(), check)};
+          .block = CheckedOneBlock(from.mutable_blocks(), check)};
 }
 
 paxos::Accepted Take(const wire::Accepted& from, FieldCheck& check) {
@@ -314,7 +314,7 @@ PeerBody TakeBody(PeerMessage& message, FieldCheck& check) {
     case PeerMessage::kAcceptSync:
       return Message(Take(message.accept_sync(), check));
     case PeerMessage::kAccept:
-      return Message(Take(message.accept(), check));
+      return Message(Take(*message.mutable_accept(), check));
     case PeerMessage::kAccepted:
       return Message(Take(message.accepted(), check));
     case PeerMessage::kBehind:
