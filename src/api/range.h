@@ -65,8 +65,6 @@ struct RangeCall {
   /// The caller continues from a part that it has. What was compacted since then does not end it. With
   /// kPresent: it will continue from this part, even if the limit ends it.
   bool goes_on = false;
-  /// kChanges: the caller will read what the changes replace, so the node keeps its index of versions current.
-  bool reads_previous = false;
   /// kChanges: RangePart::previous is wanted.
   bool with_previous = false;
   /// kPresent and kAt: other keys are counted, but not returned, and `limit` does not count them.

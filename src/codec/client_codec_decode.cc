@@ -140,7 +140,6 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
           .place = from->place(),
           .wait_ms = from->wait_ms(),
           .goes_on = from->goes_on(),
-          .reads_previous = from->reads_previous(),
           .with_previous = from->with_previous(),
           .filter = {from->least_revision(), from->most_revision(), from->least_created(),
                      from->most_created()},

@@ -55,7 +55,6 @@ void Put(const api::RangeCall& from, wire::Call& call) {
   to->set_place(from.place);
   to->set_wait_ms(from.wait_ms);
   to->set_goes_on(from.goes_on);
-  to->set_reads_previous(from.reads_previous);
   to->set_with_previous(from.with_previous);
   to->set_least_revision(from.filter.least);
   to->set_most_revision(from.filter.most);

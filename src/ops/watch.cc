@@ -84,7 +84,6 @@ void Watch::AskChanges() {
                         .place = position_.place,
                         .wait_ms = hurries_ ? 0 : query_.wait_ms,
                         .goes_on = query_.goes_on,
-                        .reads_previous = reads_previous_,
                         .with_previous = query_.previous});
 }
 

@@ -297,8 +297,7 @@ std::size_t Past::Serve(door::InboundCall& call, Micros now, const TimeIsUp& tim
                         const api::RangeCall& one) { return history_->Read(one, limits); };
   Result<api::RangePart> part = counts_.Read(visible.range(), range.revision, read);
   // Previous values that have needed the index once will probably need it again.
-  if (range.reads_previous ||
-      (range.with_previous && (Lags(part.status()) || now < indexes_until_))) {
+  if (range.with_previous && (Lags(part.status()) || now < indexes_until_)) {
     indexes_until_ = now + kFollowFor;
   }
   if (Lags(part.status())) {

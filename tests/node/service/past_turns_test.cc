@@ -113,12 +113,15 @@ TEST_F(PastTurnsTest, AWatchThatWaitsForTheIndexIsServedWhenItsBlocksAreLoaded) 
 
 TEST_F(PastTurnsTest, OnlyAWatchOfPreviousValuesKeepsTheIndexUpToDate) {
   for (const bool previous : {false, true}) {
+    for (int i = 0; i < 1'000; ++i) {
+      Apply(testing::PutRequest(0, "other", "value"));
+    }
     for (int i = 0; i < 20; ++i) {
       Put(1);
-      ASSERT_EQ(TurnsFor({.view = api::View::kChanges,
-                          .revision = model_.revision() - 1,
-                          .reads_previous = previous}),
-                1);
+      const int turns = TurnsFor({.view = api::View::kChanges,
+                                  .revision = model_.revision() - 1,
+                                  .with_previous = previous});
+      ASSERT_EQ(turns > 1, previous && i == 0) << "only the first previous value is old";
     }
     EXPECT_EQ(TurnsFor({.view = api::View::kAt, .revision = model_.revision() - 1}) == 1, previous);
   }
