@@ -10,6 +10,8 @@ namespace cairn::chain {
 namespace {
 
 constexpr std::uint8_t kStatementVersion = 1;
+constexpr std::uint8_t kPutEvent = 1;
+constexpr std::uint8_t kDeleteEvent = 2;
 
 void WriteOutcome(const Statement& statement, Writer& w) {
   w.U64(statement.question.slot).U32(statement.question.index).U64(statement.revision);
@@ -31,6 +33,21 @@ void WriteEntries(const Statement& statement, Writer& w) {
   for (const StatedEntry& entry : statement.entries) {
     w.String(entry.key).Digest(entry.digest);
     w.U64(entry.created).U64(entry.revision).U64(entry.version).U64(entry.lease);
+  }
+}
+
+void WriteChanges(const Statement& statement, Writer& w) {
+  const Question& question = statement.question;
+  w.String(question.from).String(question.to).U64(question.revision).U64(statement.revision);
+  w.U64(question.begin.revision).U64(question.begin.offset);
+  w.U64(statement.next_position.revision).U64(statement.next_position.offset);
+  w.U64(statement.skipped_after).U32(static_cast<std::uint32_t>(statement.events.size()));
+  for (const StatedEvent& event : statement.events) {
+    w.U8(event.is_delete ? kDeleteEvent : kPutEvent).String(event.key).U64(event.revision);
+    w.U64(static_cast<std::uint64_t>(event.time)).Raw(ViewOf(event.author.bytes));
+    if (!event.is_delete) {
+      w.Digest(event.digest);
+    }
   }
 }
 
@@ -69,6 +86,47 @@ bool ReadEntries(Reader& r, Statement* statement) {
   return count <= kMaxStatedItems;
 }
 
+bool ReadChanges(Reader& r, Statement* statement) {
+  Question& question = statement->question;
+  question.from = r.String();
+  question.to = r.String();
+  question.revision = r.U64();
+  statement->revision = r.U64();
+  const SpanPosition begin = question.begin = {r.U64(), r.U64()};
+  const SpanPosition next = statement->next_position = {r.U64(), r.U64()};
+  statement->skipped_after = r.U64();
+  const std::uint32_t count = r.U32();
+  const bool is_last = next == SpanPosition{};
+  bool is_valid = count <= kMaxStatedItems && begin.revision != 0 &&
+                  begin.revision - 1 <= question.revision &&
+                  question.revision <= statement->revision &&
+                  (is_last || (begin < next && next.revision <= question.revision));
+  Revision previous = begin.revision;
+  for (std::uint32_t i = 0; i < count && is_valid; ++i) {
+    const std::uint8_t kind = r.U8();
+    statement->events.push_back({kind == kDeleteEvent, std::string(r.String()), r.U64(),
+                                 static_cast<Micros>(r.U64()), r.Who(),
+                                 kind == kPutEvent ? r.Digest() : Hash{}});
+    const StatedEvent& event = statement->events.back();
+    is_valid = (kind == kPutEvent || kind == kDeleteEvent) && question.Covers(event.key) &&
+               event.revision >= previous &&
+               event.revision <= (is_last ? question.revision : next.revision);
+    previous = event.revision;
+  }
+  return is_valid;
+}
+
+bool HasValues(const Statement& statement, const std::vector<std::string>& values) {
+  const auto is_of_entry = [](const std::string& value, const StatedEntry& entry) {
+    return Sha256(value) == entry.digest;
+  };
+  const auto is_of_event = [](const std::string& value, const StatedEvent& event) {
+    return event.is_delete ? value.empty() : Sha256(value) == event.digest;
+  };
+  return statement.is_changes() ? std::ranges::equal(values, statement.events, is_of_event)
+                                : std::ranges::equal(values, statement.entries, is_of_entry);
+}
+
 Result<std::optional<Hash>> FindChange(const Statement& statement, std::string_view key) {
   if (statement.changes.empty()) {
     return Status::NotFound("the receipt is genuine, but its request changed no key");
@@ -91,7 +149,9 @@ Result<std::optional<Hash>> FindChange(const Statement& statement, std::string_v
 std::string EncodeStatement(const Statement& statement) {
   Writer w;
   w.U8(kStatementVersion).U8(static_cast<std::uint8_t>(statement.question.kind));
-  statement.is_outcome() ? WriteOutcome(statement, w) : WriteEntries(statement, w);
+  statement.is_outcome()   ? WriteOutcome(statement, w)
+  : statement.is_changes() ? WriteChanges(statement, w)
+                           : WriteEntries(statement, w);
   return w.Take();
 }
 
@@ -100,10 +160,10 @@ Result<Statement> DecodeStatement(std::string_view body) {
   Statement statement;
   const bool is_known = r.U8() == kStatementVersion;
   statement.question.kind = static_cast<Question::Kind>(r.U8());
-  const bool is_read =
-      statement.is_outcome()
-          ? ReadOutcome(r, &statement)
-          : statement.question.kind == Question::Kind::kEntries && ReadEntries(r, &statement);
+  const bool is_read = statement.is_outcome() ? ReadOutcome(r, &statement)
+                       : statement.is_changes()
+                           ? ReadChanges(r, &statement)
+                           : statement.is_entries() && ReadEntries(r, &statement);
   if (!is_known || !is_read || !r.AtEnd()) {
     return Status::Integrity("the statement is malformed, or newer than this release");
   }
@@ -130,11 +190,7 @@ Result<Statement> OpenStatement(const SignedStatement& stated, const Head& head,
                              " members signed the statement, which is no majority");
   }
   Result<Statement> statement = DecodeStatement(stated.body);
-  const auto matches = [](const std::string& value, const StatedEntry& entry) {
-    return Sha256(value) == entry.digest;
-  };
-  if (statement.ok() && stated.values &&
-      !std::ranges::equal(*stated.values, statement->entries, matches)) {
+  if (statement.ok() && stated.values && !HasValues(statement.value(), *stated.values)) {
     return Status::Integrity("a value in the proof differs from the signed one");
   }
   return statement;
@@ -143,6 +199,9 @@ Result<Statement> OpenStatement(const SignedStatement& stated, const Head& head,
 Result<std::optional<Hash>> FindKey(const Statement& statement, std::string_view key) {
   if (statement.is_outcome()) {
     return FindChange(statement, key);
+  }
+  if (statement.is_changes()) {
+    return Status::Usage("a proof of changes does not show one value of a key");
   }
   const std::string& end = statement.next.empty() ? statement.question.to : statement.next;
   if (key < statement.question.from || (!end.empty() && key >= end)) {
