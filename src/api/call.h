@@ -79,9 +79,12 @@ struct ReloadCall {};
 /// The keys from `from` on and before `to`, for a proof of their entries (chain/statement.h).
 struct EntriesQuery {
   std::string from = {};
-  std::string to = {};     ///< Empty: there is no end.
-  Revision revision = 0;   ///< 0: the newest.
-  bool hash_only = false;  ///< Leave the values out.
+  std::string to = {};      ///< Empty: there is no end.
+  Revision revision = 0;    ///< 0: the newest.
+  bool hash_only = false;   ///< Leave the values out.
+  bool of_changes = false;  ///< Asks for all their changes up to `revision` instead.
+  Revision first = 0;  ///< The first revision of the changes. 0: the oldest that is not pruned.
+  std::uint64_t offset = 0;  ///< How many changes of that revision the earlier parts have.
 
   friend bool operator==(const EntriesQuery&, const EntriesQuery&) = default;
 };

@@ -44,7 +44,7 @@ void WriteChanges(const Statement& statement, Writer& w) {
   w.U64(statement.skipped_after).U32(static_cast<std::uint32_t>(statement.events.size()));
   for (const StatedEvent& event : statement.events) {
     w.U8(event.is_delete ? kDeleteEvent : kPutEvent).String(event.key).U64(event.revision);
-    w.U64(static_cast<std::uint64_t>(event.time)).Raw(ViewOf(event.author.bytes));
+    w.U64(event.time).Raw(ViewOf(event.author.bytes));
     if (!event.is_delete) {
       w.Digest(event.digest);
     }
@@ -104,9 +104,8 @@ bool ReadChanges(Reader& r, Statement* statement) {
   Revision previous = begin.revision;
   for (std::uint32_t i = 0; i < count && is_valid; ++i) {
     const std::uint8_t kind = r.U8();
-    statement->events.push_back({kind == kDeleteEvent, std::string(r.String()), r.U64(),
-                                 static_cast<Micros>(r.U64()), r.Who(),
-                                 kind == kPutEvent ? r.Digest() : Hash{}});
+    statement->events.push_back({kind == kDeleteEvent, std::string(r.String()), r.U64(), r.U64(),
+                                 r.Who(), kind == kPutEvent ? r.Digest() : Hash{}});
     const StatedEvent& event = statement->events.back();
     is_valid = (kind == kPutEvent || kind == kDeleteEvent) && question.Covers(event.key) &&
                event.revision >= previous &&

@@ -94,12 +94,18 @@ api::ReceiptCall Take(wire::ReceiptCall* from, FieldCheck& check) {
 api::HeadCall Take(wire::HeadCall* from, FieldCheck& check) {
   api::HeadCall head{CheckedSlot(from->slot(), check), CheckedSlot(from->older(), check),
                      from->recover()};
-  if (from->has_entries()) {
-    check.Require(head.older == 0 && !head.recover, "it asks for entries and for something else");
-    wire::EntriesQuery* entries = from->mutable_entries();
+  if (from->has_entries() || from->has_changes()) {
+    check.Require(head.older == 0 && !head.recover && from->has_entries() != from->has_changes(),
+                  "it asks for entries and for something else");
+    wire::EntriesQuery* entries =
+        from->has_changes() ? from->mutable_changes() : from->mutable_entries();
     head.entries = {CheckedBound(entries->mutable_from(), check),
-                    CheckedBound(entries->mutable_to(), check), entries->revision(),
-                    entries->hash_only()};
+                    CheckedBound(entries->mutable_to(), check),
+                    entries->revision(),
+                    entries->hash_only(),
+                    from->has_changes(),
+                    entries->first(),
+                    entries->offset()};
   }
   return head;
 }

@@ -98,11 +98,14 @@ void Put(const api::HeadCall& from, wire::Call& call) {
   call.mutable_head()->set_older(from.older);
   call.mutable_head()->set_recover(from.recover);
   if (from.entries) {
-    wire::EntriesQuery* to = call.mutable_head()->mutable_entries();
+    wire::EntriesQuery* to = from.entries->of_changes ? call.mutable_head()->mutable_changes()
+                                                      : call.mutable_head()->mutable_entries();
     to->set_from(from.entries->from);
     to->set_to(from.entries->to);
     to->set_revision(from.entries->revision);
     to->set_hash_only(from.entries->hash_only);
+    to->set_first(from.entries->first);
+    to->set_offset(from.entries->offset);
   }
 }
 

@@ -58,6 +58,7 @@ struct Heartbeat {
   Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
   Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
   bool signs_statements = false;  ///< False: an older release, which must not get AskStatement.
+  bool signs_changes = false;     ///< False: an older release, which must not be asked for changes.
 };
 
 struct Prepare {

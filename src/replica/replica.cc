@@ -502,7 +502,8 @@ paxos::Heartbeat Replica::Beat() const {
                         .reserve = !disks_.HasRoom() && !disks_.HasNone(),
                         .kept = heads_.stored(),
                         .wall = core_.wall,
-                        .signs_statements = true};
+                        .signs_statements = true,
+                        .signs_changes = true};
   transfer_.pruning().Tell(&beat);
   return beat;
 }

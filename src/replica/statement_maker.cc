@@ -14,7 +14,7 @@ namespace {
 
 using chain::StatedChange;
 
-/// The bytes of an entry in a proof file, without its key and value.
+/// The bytes of an entry in a proof file, without its key and value. An event has at most one more.
 constexpr std::size_t kBytesBesideEntry = 72;
 
 /// Lists the changes of one request.
@@ -126,7 +126,10 @@ Result<StatementMaker::Progress> StatementMaker::Step(const kv::StateMachine& ma
       return status;
     }
   }
-  if (!statement_.is_outcome()) {
+  if (statement_.is_changes()) {
+    return ReadChanges(machine, sources);
+  }
+  if (statement_.is_entries()) {
     return ReadEntries(machine, sources);
   }
   const Status status = ReadOutcome(machine, sources);
@@ -230,12 +233,7 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
 }
 
 bool StatementMaker::Add(api::Entry entry) {
-  stated_bytes_ += kBytesBesideEntry + entry.key.size() +
-                   (statement_.question.hash_only ? 0 : entry.value.size());
-  hashed_bytes_ += entry.value.size();
-  const std::size_t count = statement_.entries.size();
-  if (count == chain::kMaxStatedItems ||
-      (count > 0 && (stated_bytes_ > kMaxStatedBytes || hashed_bytes_ > kMaxHashedBytes))) {
+  if (statement_.entries.size() == chain::kMaxStatedItems || !Fits(entry.key, entry.value)) {
     statement_.next = std::move(entry.key);
     return false;
   }
@@ -245,6 +243,47 @@ bool StatementMaker::Add(api::Entry entry) {
     values_->push_back(std::move(entry.value));
   }
   return true;
+}
+
+Result<StatementMaker::Progress> StatementMaker::ReadChanges(const kv::StateMachine& machine,
+                                                             const StatementSources& sources) {
+  const chain::Question& question = statement_.question;
+  if (!scan_) {
+    scan_.emplace(question, sources.max_scanned_bytes);
+    for (const kv::Skip& skip : machine.skips().all()) {
+      if (skip.from < question.revision && skip.to >= question.begin.revision) {
+        statement_.skipped_after = skip.from;
+      }
+    }
+  }
+  const auto add = [&](const kv::Change& change, Micros time) {
+    const std::string_view value = change.is_delete ? std::string_view() : change.value;
+    if (statement_.events.size() == sources.max_events || !Fits(change.key, value)) {
+      return false;
+    }
+    statement_.events.push_back({change.is_delete, std::string(change.key), change.revision, time,
+                                 change.author, change.is_delete ? Hash{} : chain::Sha256(value)});
+    if (values_) {
+      values_->emplace_back(value);
+    }
+    return true;
+  };
+  if (Status status = scan_->Step(machine, sources.base, sources.block, add); !status.ok()) {
+    return status;
+  }
+  if (!scan_->is_done()) {
+    return Progress::kMore;
+  }
+  statement_.next_position = scan_->next();
+  return Progress::kDone;
+}
+
+bool StatementMaker::Fits(std::string_view key, std::string_view value) {
+  const bool is_first = stated_bytes_ == 0;
+  stated_bytes_ +=
+      kBytesBesideEntry + key.size() + (statement_.question.hash_only ? 0 : value.size());
+  hashed_bytes_ += value.size();
+  return is_first || (stated_bytes_ <= kMaxStatedBytes && hashed_bytes_ <= kMaxHashedBytes);
 }
 
 chain::SignedStatement StatementMaker::Take() {

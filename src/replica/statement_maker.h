@@ -17,12 +17,13 @@
 #include "common/block.h"
 #include "kv/base.h"
 #include "kv/state_machine.h"
+#include "replica/change_scan.h"
 
 namespace cairn::replica {
 
 /// An outcome names each deleted key if there are at most this many.
 inline constexpr std::size_t kMaxListedDeletes = 64;
-/// A statement of entries ends before the entry that would exceed one of these, unless that is its first.
+/// A statement ends before the entry or event that would exceed one of these, unless that is its first.
 inline constexpr std::size_t kMaxStatedBytes = std::size_t{1536} << 10;  ///< In the proof file.
 inline constexpr std::size_t kMaxHashedBytes = std::size_t{64} << 20;    ///< Of values.
 
@@ -36,6 +37,9 @@ struct StatementSources {
   /// Reads a part of a range at an earlier revision. Returns kUnavailable while the index lags.
   std::function<Result<api::RangePart>(const api::RangeCall& call)> past;
   std::function<chain::Signature(const std::string& text)> sign;
+  /// The limits of one statement of changes, equal on all nodes. The simulator lowers them.
+  std::size_t max_events = chain::kMaxStatedItems;
+  std::size_t max_scanned_bytes = std::size_t{16} << 20;
 };
 
 class StatementMaker {
@@ -64,6 +68,10 @@ class StatementMaker {
                                              const StatementSources& sources);
   /// Returns false if the statement is full.
   bool Add(api::Entry entry);
+  [[nodiscard]] Result<Progress> ReadChanges(const kv::StateMachine& machine,
+                                             const StatementSources& sources);
+  /// Counts the bytes of an entry or event, and returns whether they are within the limits.
+  bool Fits(std::string_view key, std::string_view value);
 
   chain::Head head_;
   chain::Statement statement_;
@@ -77,6 +85,7 @@ class StatementMaker {
   std::string from_;          // of the keys that are still to be read
   std::size_t stated_bytes_ = 0;
   std::size_t hashed_bytes_ = 0;
+  std::optional<ChangeScan> scan_;
 };
 
 }  // namespace cairn::replica

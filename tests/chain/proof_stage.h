@@ -106,6 +106,22 @@ class ProofStage {
     proof.statement->values = std::vector<std::string>{"value"};
     return proof;
   }
+  /// One of two parts: the first has a put under "key", and the second its delete.
+  [[nodiscard]] Proof ProofOfChanges(bool is_second) const {
+    const SpanPosition middle{5, 1};
+    const Statement changes{.question = {.kind = Question::Kind::kChanges,
+                                         .from = "key",
+                                         .to = "kez",
+                                         .revision = 9,
+                                         .begin = is_second ? middle : SpanPosition{1}},
+                            .revision = 9,
+                            .events = {{is_second, "key 0", 5, 1000, Author{{7}},
+                                        is_second ? Hash{} : Sha256("value")}},
+                            .next_position = is_second ? SpanPosition{} : middle};
+    Proof proof = WithSigned(ProofOfEntries("", ""), changes, {1, 2, 3});
+    proof.statement->values = std::vector<std::string>{is_second ? "" : "value"};
+    return proof;
+  }
 
  private:
   static inline const std::map<Slot, std::map<NodeId, std::string>> kChanges{

@@ -253,6 +253,8 @@ std::vector<std::string> ProofSamples(std::uint64_t seed) {
           FormatProof(stage.ProofOfEntries("k", "l")),
           stage.ReceiptWithOutcome().statement->body,
           stage.ProofOfEntries("k", "l").statement->body,
+          FormatProof(stage.ProofOfChanges(seed % 2 == 0)),
+          stage.ProofOfChanges(seed % 2 == 0).statement->body,
           FormatFork(chain::Fork{receipt, newest}),
           head,
           chain::VerifierOf("cairn", 1, signers.at(1).key).Text(),

@@ -87,6 +87,12 @@ class RandomMessages {
     return blocks;
   }
 
+  chain::Question AnyQuestion() {
+    const auto kind = static_cast<chain::Question::Kind>(Number(1, 3));
+    const Revision first = kind == chain::Question::Kind::kChanges ? Number(1, 1000) : 0;
+    return {kind, AnySlot(), 7, Bytes(40), Bytes(40), Wide(), true, {first, Wide()}};
+  }
+
   /// One message of every type between nodes.
   std::vector<replica::Message> EveryPeerMessage() {
     return {
@@ -115,6 +121,7 @@ class RandomMessages {
                          true,
                          900,
                          Wide(),
+                         true,
                          true},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
@@ -137,12 +144,7 @@ class RandomMessages {
         replica::AskHead{AnySlot(), AnySlot()},
         replica::Cosigned{AnySlot(), AnyHash(), {Wide(), {1, 2, 3}}},
         replica::KeptHead{Bytes(300)},
-        replica::AskStatement{
-            Wide(),
-            AnySlot(),
-            AnyHash(),
-            {chain::Question::Kind::kEntries, AnySlot(), 7, Bytes(40), Bytes(40), Wide(), true},
-            true},
+        replica::AskStatement{Wide(), AnySlot(), AnyHash(), AnyQuestion(), true},
         replica::StatementReply{Wide(), AnyHash(), {1, 2, 3}, Bytes(40)},
         paxos::TakeOver{Ballot(), AnySlot()},
         replica::Base{AnySlot(), AnyHash(), AnyHash(), 2},
@@ -200,7 +202,8 @@ class RandomMessages {
                             true,
                             true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
-            api::HeadCall{.entries = api::EntriesQuery{Bytes(40), Bytes(40), Wide(), true}},
+            api::HeadCall{.entries = api::EntriesQuery{Bytes(40), Bytes(40), Wide(), true,
+                                                       Number(0, 1) == 1, Wide(), Wide()}},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h'),
                              Wide(), true}};
   }
@@ -375,7 +378,7 @@ inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
                   m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
-                  m.signs_statements);
+                  m.signs_statements, m.signs_changes);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);

@@ -153,6 +153,8 @@ class Liar {
     Number(&m.question.slot);
     Low(&m.question.slot);
     Any(&m.question.revision);
+    Any(&m.question.begin.revision);
+    Any(&m.question.begin.offset);
     ways_.emplace_back([&m] { m.question.index = ~0U; });
     ways_.emplace_back([&m] { m.is_disputed = true; });
   }

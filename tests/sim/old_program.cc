@@ -89,7 +89,7 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
   }
   if (auto* beat = std::get_if<paxos::Heartbeat>(message); beat && speaks < kFourthVersion) {
     beat->kept = beat->wall = 0;
-    beat->signs_statements = false;
+    beat->signs_statements = beat->signs_changes = false;
   }
   const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
   const auto has_known_blocks = [&is_read](const auto& body) {

@@ -51,6 +51,7 @@ class Replay {
 
   [[nodiscard]] const kv::MemoryTable& table() const { return table_; }
   [[nodiscard]] const kv::StoreModel& model() const { return model_; }
+  [[nodiscard]] const std::vector<kv::Skip>& skips() const { return skips_; }
   /// Null if the chain has not applied the request.
   [[nodiscard]] const Applied* Find(const Name& name) const;
   /// What the request at this place has changed.

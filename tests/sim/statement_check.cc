@@ -59,6 +59,43 @@ bool AreEntries(const StatementSeen& seen, const Replay& replay) {
          question.revision <= stated.revision && replay.Had(question.revision);
 }
 
+bool AreChanges(const StatementSeen& seen, const Era& era, const Replay& replay) {
+  const chain::Statement& stated = seen.statement;
+  const chain::Question& question = stated.question;
+  const chain::SpanPosition end = stated.next_position.revision != 0
+                                      ? stated.next_position
+                                      : chain::SpanPosition{question.revision + 1};
+  std::vector<chain::StatedEvent> due;
+  Revision skipped_after = 0;
+  for (const kv::Skip& skip : replay.skips()) {
+    if (std::max(skip.from + 1, question.begin.revision) <= std::min(skip.to, question.revision)) {
+      skipped_after = skip.from;
+    }
+  }
+  for (Slot slot = 1; slot <= seen.head && replay.RevisionAt(slot - 1) < end.revision; ++slot) {
+    if (replay.RevisionAt(slot) < question.begin.revision) {
+      continue;
+    }
+    const Block& block = *era.chain.at(slot - 1);
+    for (std::size_t index = 0; index < block.requests.size(); ++index) {
+      std::uint64_t offset = 0;
+      for (const api::Entry& change : replay.ChangesBy({slot, index})) {
+        if (change.key < question.from || (!question.to.empty() && change.key >= question.to)) {
+          continue;
+        }
+        const chain::SpanPosition position{change.revision, offset++};
+        if (position >= question.begin && position < end) {
+          due.push_back({change.deleted(), change.key, change.revision, block.header.time,
+                         block.requests[index].author,
+                         change.deleted() ? Hash{} : chain::Sha256(change.value)});
+        }
+      }
+    }
+  }
+  return stated.events == due && stated.skipped_after == skipped_after &&
+         stated.revision == replay.RevisionAt(seen.head) && replay.Had(question.revision);
+}
+
 }  // namespace
 
 std::optional<std::string> FirstFalseStatement(const Era& era, const Replay& replay) {
@@ -68,7 +105,11 @@ std::optional<std::string> FirstFalseStatement(const Era& era, const Replay& rep
       return "S1: a majority has signed a false outcome of request " +
              std::to_string(question.slot) + ":" + std::to_string(question.index);
     }
-    if (!seen.statement.is_outcome() && !AreEntries(seen, replay)) {
+    if (seen.statement.is_changes() && !AreChanges(seen, era, replay)) {
+      return "S1: a majority has signed false changes from revision " +
+             std::to_string(question.begin.revision) + " to " + std::to_string(question.revision);
+    }
+    if (seen.statement.is_entries() && !AreEntries(seen, replay)) {
       return "S1: a majority has signed false entries at revision " +
              std::to_string(question.revision) + ", under the head at slot " +
              std::to_string(seen.head);

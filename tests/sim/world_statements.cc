@@ -7,7 +7,7 @@
 namespace cairn::sim {
 namespace {
 
-constexpr double kStatementsInATick = 0.004;
+constexpr double kStatementsInATick = 0.005;
 /// It is put directly into the table, so it must sort before all gaps that a store may skip (kv/gaps.h).
 constexpr std::string_view kStrayKey = "!stray";
 
@@ -16,20 +16,36 @@ std::uint64_t DrawRecent(std::uint64_t last, Random& random) {
   return last - random.Below(random.Chance(0.5) ? last : std::min<std::uint64_t>(last, 8));
 }
 
-chain::Question DrawQuestion(const Disk& disk, Slot last, Revision revision, Random& random) {
+/// Returns the first revision that the block can have made. For a pruned block, returns the first kept one.
+Revision FirstRevisionOf(Slot slot, const Disk& disk, const kv::StateMachine& machine) {
+  if (disk.base() && slot <= disk.base()->base.slot) {
+    return disk.base()->revision + 1;
+  }
+  return slot > machine.applied() ? 1 : Reader(machine.EffectsOf(slot)).Varint() + 1;
+}
+
+chain::Question DrawQuestion(const Disk& disk, Slot last, const kv::StateMachine& machine,
+                             Random& random) {
   const Block& block = *disk.Read(DrawRecent(last, random));
   const auto index = static_cast<std::uint32_t>(random.Below(block.requests.size()));
-  if (random.Chance(0.6)) {
+  if (random.Chance(0.48)) {
     return {.slot = block.slot(), .index = index};
   }
   const std::string key = block.requests.empty() ? "" : block.requests[index].key;
   const std::string prefix = key.substr(0, random.Below(2));
   const bool is_one_key = random.Chance(0.3);
-  return {.kind = chain::Question::Kind::kEntries,
-          .from = is_one_key ? key : prefix,
-          .to = is_one_key ? api::KeyAfter(key) : api::EndOfPrefix(prefix),
-          .revision = random.Chance(0.2) ? DrawRecent(revision, random) : 0,
-          .hash_only = random.Chance(0.5)};
+  chain::Question question{
+      .kind = chain::Question::Kind::kEntries,
+      .from = is_one_key ? key : prefix,
+      .to = is_one_key ? api::KeyAfter(key) : api::EndOfPrefix(prefix),
+      .revision = random.Chance(0.2) ? DrawRecent(machine.revision(), random) : 0,
+      .hash_only = random.Chance(0.5)};
+  if (random.Chance(0.4)) {
+    question.kind = chain::Question::Kind::kChanges;
+    question.begin.revision = random.Chance(0.2) ? 1 : FirstRevisionOf(block.slot(), disk, machine);
+    question.begin.offset = random.Chance(0.5) ? 0 : random.Below(8);
+  }
+  return question;
 }
 
 }  // namespace
@@ -45,7 +61,7 @@ OpenStatements& World::StatementsOf(NodeId id) {
 void World::WantStatements(NodeId id) {
   const Slot size = replica(id).heads().newest().size;
   if (size > 1 && !IsCopy(id) && statement_random_.Chance(kStatementsInATick)) {
-    WantStatement(id, DrawQuestion(disk(id), size - 1, machine(id).revision(), statement_random_),
+    WantStatement(id, DrawQuestion(disk(id), size - 1, machine(id), statement_random_),
                   [](const Result<chain::SignedStatement>&) {});
   }
 }
@@ -80,7 +96,9 @@ void World::ComputeStatements(NodeId id) {
       .root = [&](Slot size) { return invariants_.RootOf(size, node.disk.Read(size - 1)); },
       .block = [&](Slot slot) { return Result<BlockPtr>(node.disk.Read(slot)); },
       .past = read_past,
-      .sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); }};
+      .sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); },
+      .max_events = 8,
+      .max_scanned_bytes = std::size_t{32} << 10};
   const std::string stray_row = kv::kEntryPrefix + std::string(kStrayKey);
   if (id == stray_) {
     node.table->Merge(stray_row, {.slot = 1, .revision = 1, .created = 1, .version = 1}, "stray");
@@ -122,7 +140,12 @@ void World::CheckStatement(const OpenStatements::Open& open, const chain::Signed
   if (!statement.ok()) {
     return Fail("S2: a collected statement does not verify: " + statement.status().message());
   }
-  Note(statement->is_outcome() ? Situation::kOutcomeSigned : Situation::kEntriesSigned);
+  Note(statement->is_outcome()   ? Situation::kOutcomeSigned
+       : statement->is_entries() ? Situation::kEntriesSigned
+                                 : Situation::kChangesSigned);
+  if (statement->next_position.offset != 0) {
+    Note(Situation::kChangesCutInARevision);
+  }
   eras_.back().statements.push_back({open.head.size - 1, std::move(statement).value()});
 }
 

@@ -55,7 +55,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .reserve = from.reserve(),
           .kept = CheckedSlot(from.kept(), check),
           .wall = from.wall(),
-          .signs_statements = from.signs_statements()};
+          .signs_statements = from.signs_statements(),
+          .signs_changes = from.signs_changes()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
@@ -211,13 +212,16 @@ replica::AskStatement Take(wire::AskStatement* from, FieldCheck& check) {
   return {.id = from->id(),
           .size = CheckedSlot(from->size(), check),
           .root = CheckedHash(from->root(), check),
-          .question = {.kind = from->of_entries() ? Kind::kEntries : Kind::kOutcome,
+          .question = {.kind = from->begin_revision() != 0 ? Kind::kChanges
+                               : from->of_entries()        ? Kind::kEntries
+                                                           : Kind::kOutcome,
                        .slot = CheckedSlot(from->slot(), check),
                        .index = from->index(),
                        .from = CheckedBound(from->mutable_from(), check),
                        .to = CheckedBound(from->mutable_to(), check),
                        .revision = from->revision(),
-                       .hash_only = from->hash_only()},
+                       .hash_only = from->hash_only(),
+                       .begin = {from->begin_revision(), from->begin_offset()}},
           .is_disputed = from->is_disputed()};
 }
 

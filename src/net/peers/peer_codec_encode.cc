@@ -59,6 +59,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_kept(from.kept);
   to->set_wall(from.wall);
   to->set_signs_statements(from.signs_statements);
+  to->set_signs_changes(from.signs_changes);
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -244,6 +245,8 @@ void Put(const replica::AskStatement& from, PeerMessage& message, BlockLoan& /*l
   to->set_to(question.to);
   to->set_revision(question.revision);
   to->set_hash_only(question.hash_only);
+  to->set_begin_revision(question.begin.revision);
+  to->set_begin_offset(question.begin.offset);
 }
 
 void Put(const replica::StatementReply& from, PeerMessage& message, BlockLoan& /*loan*/) {
