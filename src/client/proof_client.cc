@@ -152,21 +152,27 @@ Status ProofClient::Entries(api::EntriesQuery query,
     const std::optional<chain::Statement>& part = met->proven.statement;
     if (!part) {
       return Status::Usage(
-          "the node runs an older release, which can't prove entries: upgrade it, or ask another "
+          "the node runs an older release, which can't make this proof: upgrade it, or ask another "
           "node with --node");
     }
+    const chain::SpanPosition begin = part->question.begin;
     const bool is_answer =
-        !part->is_outcome() && part->question.from == query.from && part->question.to == query.to &&
+        (query.of_changes ? part->is_changes() : part->is_entries()) &&
+        (query.first == 0 || begin.revision == query.first) && begin.offset == query.offset &&
+        part->question.from == query.from && part->question.to == query.to &&
         part->question.revision == (query.revision == 0 ? part->revision : query.revision) &&
         met->proof.statement->values.has_value() != query.hash_only &&
         (part->next.empty() || part->next > query.from);
     if (!is_answer) {
       return Status::Integrity("the node has sent the proof of other keys or another revision");
     }
-    if (Status taken = take(met.value()); !taken.ok() || part->next.empty()) {
+    const bool is_last = part->next.empty() && part->next_position.revision == 0;
+    if (Status taken = take(met.value()); !taken.ok() || is_last) {
       return taken;
     }
-    query.from = part->next;
+    query.from = query.of_changes ? query.from : part->next;
+    query.first = part->next_position.revision;
+    query.offset = part->next_position.offset;
     query.revision = part->question.revision;
   }
 }

@@ -34,8 +34,8 @@ class ProofClient {
   /// The receipt under the newest head. The node needs only its history for that, not the block. If the
   /// receipt has an outcome, so has the new one, unless its block is pruned.
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
-  /// Passes the proof of each part of the range to `take`, in order, until that returns an error. All parts
-  /// have one revision.
+  /// Passes the proof of each part of the entries or changes to `take`, in order, until that returns an error.
+  /// All parts have one revision.
   [[nodiscard]] Status Entries(api::EntriesQuery query,
                                const std::function<Status(const HeadMemory::Met&)>& take);
 

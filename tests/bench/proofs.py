@@ -18,6 +18,7 @@ from cluster import PROGRAM, Cluster, clean_environment  # noqa: E402
 SIZE = 5
 BLOCKS = 1_000_000
 RUNS = 50
+CHANGES = 100_000
 
 
 def values(*words):
@@ -58,6 +59,20 @@ def measure_sizes(workhorse):
     row("receipt, 7 requests in its block", f"{sizes['receipt_bytes']} B", "3.3 kB")
 
 
+def measure_changes(environment, cluster, key):
+    """Proves and verifies a span of changes, and then one that is ten times as long."""
+    first = cluster.put("k", "v")["revision"] + 1
+    lines = "".join(f"put log/{n} {'v' * 100}\n" for n in range(CHANGES))
+    assert cluster.cairn("batch", stdin=lines.encode()).code == 0
+    for count, wanted in ((CHANGES // 10, ""), (CHANGES, "≤ 10 times the row above")):
+        file = cluster.directory / f"{count}.proof"
+        prove, _ = run(environment, "history", "log/", "--prefix", "--proof", file,
+                       "--from", str(first), "--at", str(first + count - 1))
+        verify, _ = run(environment, "prove", "verify", *file.parent.glob(file.name + "*"),
+                        "--prefix", "log/", "--cluster-key", key)
+        row(f"{count:,} changes: prove, verify", f"{prove:.0f} ms, {verify:.0f} ms", wanted)
+
+
 def measure_cluster(workhorse, cluster):
     environment = clean_environment(CAIRN_CONFIG=cluster.config,
                                     XDG_STATE_HOME=cluster.directory / "state")
@@ -74,6 +89,7 @@ def measure_cluster(workhorse, cluster):
         assert made["failed"] == 0, made
         row(f"{what} a second, one node", f"{made['per_second']:,}", "≥ 2,000")
     key = cluster.cairn("key").text.strip()
+    measure_changes(environment, cluster, key)
     cluster.stop()
     took, cpu = medians(clean_environment(), "prove", "verify", str(receipt), "--cluster-key", key)
     row("`prove verify`, the whole process", f"{took:.1f} ms, {cpu:.1f} ms of a processor", "< 10 ms")

@@ -160,6 +160,9 @@ def entries(proofs):
     assert (proofs.folder / "parts.proof.part2").exists()
     ok(cluster, "del", "parts/", "--prefix")
     ok(cluster, "compact", past)
+    proofs.save("changes", "history", "admins/", "--prefix", "--proof")
+    proofs.save("changes-hash-only", "history", "parts/", "--prefix", "--hash-only", "--proof")
+    proofs.save("changes-parts", "history", "parts/", "--prefix", "--from", past, "--proof")
 
 
 def heads(proofs):

@@ -18,6 +18,23 @@ namespace {
 constexpr char kDashes[] =
     "Write -- before a KEY or VALUE that begins with a dash: cairn put -- -key -value";
 
+Status CheckNoTrustOptions(const Words& words) {
+  const char* const usual_key = std::getenv("CAIRN_CLUSTER_KEY");
+  return words.trust.recoveries.empty() &&
+                 words.trust.cluster_key == (usual_key == nullptr ? "" : usual_key)
+             ? Status::Ok()
+             : Status::Usage("--cluster-key and --accept-recovery check a proof: add --proof FILE");
+}
+
+int PrintHistory(const Invocation& verb, const Words& words) {
+  if (!words.file.empty()) {
+    return GetWithProof(verb, words, /*of_changes=*/true);
+  }
+  const Status status = CheckNoTrustOptions(words);
+  return status.ok() ? RunHistory(verb, words.key, words.range.limit)
+                     : Reject(verb, "history", status);
+}
+
 int Get(const Invocation& verb, const Words& words) {
   const NodeId node = words.stale ? words.node : 0;
   const api::RangeCall& wanted = words.range;
@@ -32,14 +49,10 @@ int Get(const Invocation& verb, const Words& words) {
                   Status::Usage("--raw prints one value, and a range has many: leave it out"));
   }
   if (!words.file.empty()) {
-    return GetWithProof(verb, words);
+    return GetWithProof(verb, words, /*of_changes=*/false);
   }
-  const char* const usual_key = std::getenv("CAIRN_CLUSTER_KEY");
-  if (!words.trust.recoveries.empty() ||
-      words.trust.cluster_key != (usual_key == nullptr ? "" : usual_key)) {
-    return Reject(
-        verb, "get",
-        Status::Usage("--cluster-key and --accept-recovery check a proof: add --proof FILE"));
+  if (const Status status = CheckNoTrustOptions(words); !status.ok()) {
+    return Reject(verb, "get", status);
   }
   if (!words.is_range() && !words.at) {
     return RunGet(verb, words.key, words.raw, node);
@@ -228,14 +241,28 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
 void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* history = AddVerb(app, context, "history", "Print the versions of KEY, newest first",
-                              words, [](const Invocation& verb, const Words& given) {
-                                return RunHistory(verb, given.key, given.range.limit);
-                              });
+                              words, PrintHistory);
   AddBytes(history, "KEY", &words->key, "the key; exit code 3 if it has no versions");
   history->add_option("--limit", words->range.limit, "print at most N versions")
       ->check(NotNegative())
       ->type_name("N");
   AddNode(history, "--node", &words->node, "ask this node first");
+  CLI::Option* proof =
+      history
+          ->add_option("--proof", words->file, "save a proof of all puts and deletes, oldest first")
+          ->check(NotEmpty("name the file for the proof"))
+          ->excludes("--limit")
+          ->type_name("FILE");
+  history->add_flag("--prefix", words->prefix, "prove all keys that begin with KEY")->needs(proof);
+  history
+      ->add_option("--from", words->from, "the proof's first revision (default: the oldest kept)")
+      ->check(NotNegative())
+      ->needs(proof)
+      ->type_name("REVISION");
+  AddAt(history, words, "--at", "the proof's last revision (default: the newest)")->needs(proof);
+  history->add_flag("--hash-only", words->hash_only, "leave the values out of the proof")
+      ->needs(proof);
+  AddTrust(history, &words->trust);
   history->footer(kDashes);
 
   auto compacted = std::make_shared<Words>();

@@ -399,6 +399,20 @@ void PrintProvenEntries(const Invocation& verb, const Words& words,
   }
 }
 
+void PrintProvenChanges(const Invocation& verb, const client::HeadMemory::Met& part) {
+  const auto& values = part.proof.statement->values;
+  const std::vector<chain::StatedEvent>& events = part.proven.statement->events;
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const chain::StatedEvent& event = events[i];
+    const std::string author = config::AuthorText(verb.client->cluster(), event.author);
+    *verb.streams.out << "revision " << event.revision << "  " << text::TimeText(event.time)
+                      << (author.empty() ? "" : "  " + author)
+                      << (event.is_delete ? "  del " : "  put ")
+                      << EntryText({event.key, values ? (*values)[i] : ""},
+                                   values && !event.is_delete);
+  }
+}
+
 Status CheckGetWithProof(const Words& words) {
   if (words.at == Revision{0}) {
     return Status::Usage("revisions begin at 1; omit --at for the newest one");
@@ -417,14 +431,16 @@ Status CheckGetWithProof(const Words& words) {
 
 }  // namespace
 
-int GetWithProof(const Invocation& verb, const Words& words) {
+int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
+  const char* const op = of_changes ? "history" : "get";
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
   if (const Status usable = trusted.ok() ? CheckGetWithProof(words) : trusted.status();
       !usable.ok()) {
-    return Reject(verb, "get", usable);
+    return Reject(verb, op, usable);
   }
   std::vector<std::string> files;
   std::size_t count = 0;
+  Revision first = 0;
   Revision revision = 0;
   std::string cluster_key;
   const auto next_file = [&] {
@@ -437,22 +453,24 @@ int GetWithProof(const Invocation& verb, const Words& words) {
                 ? config::SaveText(storage::AbsolutePath(file), chain::FormatProof(part.proof))
                 : saved;
     if (saved.ok()) {
+      first = files.empty() ? part.proven.statement->question.begin.revision : first;
       files.push_back(file);
-      count += part.proven.statement->entries.size();
+      count += part.proven.statement->entries.size() + part.proven.statement->events.size();
       revision = part.proven.statement->question.revision;
       cluster_key = part.proven.head.head.origin;
       PrintNews(verb, part);
     }
     if (saved.ok() && !verb.json) {
-      PrintProvenEntries(verb, words, part);
+      of_changes ? PrintProvenChanges(verb, part) : PrintProvenEntries(verb, words, part);
     }
     return saved;
   };
-  const Status status =
-      client::ProofClient(verb.client, trusted.value())
-          .Entries({words.key, words.span_end(), words.at.value_or(0), words.hash_only}, save);
+  const Status status = client::ProofClient(verb.client, trusted.value())
+                            .Entries({words.key, words.span_end(), words.at.value_or(0),
+                                      words.hash_only, of_changes, words.from},
+                                     save);
   if (!status.ok()) {
-    return Reject(verb, "get",
+    return Reject(verb, op,
                   files.empty()
                       ? status
                       : Status(status.code(),
@@ -464,18 +482,24 @@ int GetWithProof(const Invocation& verb, const Words& words) {
   }
   const bool is_absent = count == 0 && !words.is_range();
   if (verb.json) {
-    *verb.streams.out << text::Dump({{"op", "get"},
-                                     {"ok", !is_absent},
-                                     {"error", is_absent ? text::Json(CodeName(Code::kNotFound))
-                                                         : text::Json()},
-                                     {"cluster_key", cluster_key},
-                                     {"files", files},
-                                     {"revision", revision},
-                                     {"count", count}})
-                      << "\n";
+    text::Json json{{"op", op},
+                    {"ok", !is_absent},
+                    {"error", is_absent ? text::Json(CodeName(Code::kNotFound)) : text::Json()},
+                    {"cluster_key", cluster_key},
+                    {"files", files},
+                    {"revision", revision},
+                    {"count", count}};
+    if (of_changes) {
+      json["from_revision"] = first;
+    }
+    *verb.streams.out << text::Dump(json) << "\n";
   } else {
-    *verb.streams.err << (is_absent ? "there is no such key; " : "") << "the proof for revision "
-                      << revision << " is in " << files.front()
+    *verb.streams.err << (!is_absent   ? ""
+                          : of_changes ? "the key has no changes; "
+                                       : "there is no such key; ")
+                      << "the proof for revision"
+                      << (of_changes ? "s " + std::to_string(first) + " to " : " ") << revision
+                      << " is in " << files.front()
                       << (files.size() == 1 ? "" : " and its further parts up to " + files.back())
                       << "; to verify it, you need the cluster key " << cluster_key << "\n";
   }

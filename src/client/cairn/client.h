@@ -225,6 +225,29 @@ class Client {
     std::vector<Item> items;
   };
 
+  /// Every put and delete of a range of keys in a span of revisions, oldest first.
+  struct ProvenChanges {
+    struct Item {
+      std::string key;
+      std::string value;       ///< Empty if the proof has only the hash.
+      std::string value_hash;  ///< Empty for a delete.
+      std::uint64_t revision = 0;
+      std::uint64_t time = 0;  ///< As in Proven.
+      std::string author;      ///< The first 20 characters of the client's public key, or empty.
+    };
+    std::string from;  ///< The range, as in ProvenEntries.
+    std::string to;
+    std::uint64_t first_revision = 0;
+    std::uint64_t last_revision = 0;
+    /// The last revision at which the cluster was restored or imported, if that is in the span, or 0.
+    std::uint64_t skipped_after = 0;
+    bool is_newest = false;
+    /// The span begins with the empty store, and no key was overwritten or deleted.
+    bool is_append_only = false;
+    std::uint64_t signed_at = 0;  ///< Of the oldest part.
+    std::vector<Item> items;
+  };
+
   /// Reads the cluster file. The first operation connects. Returns null, with a sentence in
   /// `error`, if the file can't be used.
   static std::unique_ptr<Client> Open(const Options& options, std::string* error);
@@ -297,6 +320,13 @@ class Client {
   /// Checks such a proof without a cluster, like CheckReceipt. Compare its range with the one you expect.
   static Reply CheckEntries(const std::string& proof, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenEntries* entries);
+  /// Gets a proof of all puts and deletes under the prefix, from revision `first` (0: the oldest that is not
+  /// pruned) to `last` (0: the newest).
+  Reply ProveChanges(const std::string& prefix, std::uint64_t first, std::uint64_t last,
+                     std::vector<std::string>* parts);
+  /// Checks all parts of such a proof without a cluster. Compare its range and span with those you expect.
+  static Reply CheckChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries, ProvenChanges* changes);
 
   struct LeaseOptions {
     /// For so long the cluster waits for a program that no longer keeps its lease alive: 1 s to a year.

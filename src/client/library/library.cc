@@ -488,6 +488,26 @@ Client::Reply Client::ProvePrefix(const std::string& prefix, std::uint64_t revis
   return reply;
 }
 
+Client::Reply Client::ProveChanges(const std::string& prefix, std::uint64_t first,
+                                   std::uint64_t last, std::vector<std::string>* parts) {
+  parts->clear();
+  if (prefix.size() > kMaxKeyBytes) {
+    return ReplyOf(api::CheckKey(prefix));
+  }
+  const api::EntriesQuery query{
+      prefix, api::EndOfPrefix(prefix), last, /*hash_only=*/false, /*of_changes=*/true, first};
+  Reply reply = Closed();
+  impl_->Do([&](client::Client& client) { reply = ProveEntries(&client, query, parts); });
+  return reply;
+}
+
+Client::Reply Client::CheckChanges(const std::vector<std::string>& parts,
+                                   const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries,
+                                   ProvenChanges* changes) {
+  return ReadChanges(parts, cluster_key, recoveries, changes);
+}
+
 Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                                    Proven* proven) {
   return CheckReceipt(receipt, cluster_key, {}, proven);

@@ -1,9 +1,11 @@
 #include "client/library/proofs.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "chain/demands.h"
 #include "chain/head.h"
 #include "chain/proof_check.h"
 #include "chain/recovery.h"
@@ -11,6 +13,7 @@
 #include "client/proof_client.h"
 #include "keys/key.h"
 #include "text/lines.h"
+#include "text/text.h"
 
 namespace cairn {
 namespace {
@@ -68,9 +71,9 @@ Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster
     return ReplyOf(checked.status());
   }
   if (!checked->request) {
-    return ReplyOf(Status::Usage(checked->statement
-                                     ? "this is a proof of entries: use CheckEntries"
-                                     : "this is the proof of a head, not a receipt"));
+    return ReplyOf(Status::Usage(
+        checked->statement ? "this is a proof of a range: use CheckEntries or CheckChanges"
+                           : "this is the proof of a head, not a receipt"));
   }
   *proven = {.request = RequestOf(checked->request->request),
              .value_hash = checked->request->digest.Hex(),
@@ -112,8 +115,9 @@ Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_k
   if (!checked.ok()) {
     return ReplyOf(checked.status());
   }
-  if (checked->request || !checked->statement) {
-    return ReplyOf(Status::Usage("this is a receipt or a head, not a proof of entries"));
+  if (!checked->statement || !checked->statement->is_entries()) {
+    return ReplyOf(
+        Status::Usage("this is a receipt, a head or a proof of changes, not a proof of entries"));
   }
   const chain::Statement& statement = *checked->statement;
   const auto& values = parsed.statement->values;
@@ -128,6 +132,48 @@ Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_k
     entries->items.push_back({entry.key, values ? (*values)[entries->items.size()] : "",
                               entry.digest.Hex(), entry.created, entry.revision, entry.version,
                               entry.lease});
+  }
+  return {};
+}
+
+Client::Reply ReadChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
+                          const std::vector<std::string>& recoveries,
+                          Client::ProvenChanges* changes) {
+  std::vector<chain::Proof> parsed(parts.size());
+  std::vector<chain::Proven> proven(parts.size());
+  std::vector<const chain::Proven*> all;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    Result<chain::Proven> checked = CheckProofFile(parts[i], cluster_key, recoveries, &parsed[i]);
+    if (!checked.ok() || !checked->statement || !checked->statement->is_changes()) {
+      return ReplyOf(checked.ok() ? Status::Usage("this is not a proof of changes")
+                                  : checked.status());
+    }
+    proven[i] = std::move(checked).value();
+    all.push_back(&proven[i]);
+  }
+  const std::vector<chain::ProofGroup> groups = chain::GroupParts(all);
+  if (groups.size() != 1 || !groups[0].status.ok() || groups[0].IsPartial()) {
+    return ReplyOf(Status::Integrity("a part is missing, repeated, or of another proof"));
+  }
+  const chain::Question& question = groups[0].parts.front()->statement->question;
+  *changes = {.from = question.from,
+              .to = question.to,
+              .first_revision = question.begin.revision,
+              .last_revision = question.revision,
+              .is_newest = chain::CheckDemands({.newest = true}, groups[0]).ok(),
+              .is_append_only = chain::CheckDemands({.append_only = true}, groups[0]).ok(),
+              .signed_at = UINT64_MAX,
+              .items = {}};
+  for (const chain::Proven* part : groups[0].parts) {
+    const auto& values = parsed[static_cast<std::size_t>(part - proven.data())].statement->values;
+    changes->skipped_after = std::max(changes->skipped_after, part->statement->skipped_after);
+    changes->signed_at = std::min(changes->signed_at, part->head.Time() * kSecond);
+    for (std::size_t i = 0; const chain::StatedEvent& event : part->statement->events) {
+      changes->items.push_back(
+          {event.key, values ? (*values)[i++] : "", event.is_delete ? "" : event.digest.Hex(),
+           event.revision, event.time,
+           event.author.IsNone() ? "" : text::Base64(ViewOf(event.author.bytes).substr(0, 15))});
+    }
   }
   return {};
 }

@@ -14,7 +14,7 @@ namespace cairn {
 [[nodiscard]] Client::Reply ProveEntries(client::Client* client, const api::EntriesQuery& query,
                                          std::vector<std::string>* parts);
 
-/// These implement Client::CheckReceipt, CheckOutcome and CheckEntries.
+/// These implement Client::CheckReceipt, CheckOutcome, CheckEntries and CheckChanges.
 [[nodiscard]] Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster_key,
                                         const std::vector<std::string>& recoveries,
                                         Client::Proven* proven);
@@ -24,5 +24,9 @@ namespace cairn {
 [[nodiscard]] Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_key,
                                         const std::vector<std::string>& recoveries,
                                         Client::ProvenEntries* entries);
+[[nodiscard]] Client::Reply ReadChanges(const std::vector<std::string>& parts,
+                                        const std::string& cluster_key,
+                                        const std::vector<std::string>& recoveries,
+                                        Client::ProvenChanges* changes);
 
 }  // namespace cairn

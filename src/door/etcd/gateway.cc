@@ -142,7 +142,7 @@ void ServeJson(Port* port, const ExchangePtr& exchange) {
   } else if (path == "/metrics") {
     exchange->Send({.type = "text/plain; version=0.0.4; charset=utf-8",
                     .body = port->facts.metrics() + port->calls.Text() + PortMetrics(*port)});
-  } else if (path == "/receipt" || path == "/proof") {
+  } else if (path == "/receipt" || path == "/proof" || path == "/head") {
     ServeProofs(port, exchange, context.caller);
   } else if (!procedure.empty() && request.method != "POST") {
     exchange->Send({.status = 405,

@@ -27,8 +27,11 @@ class ReceiptTest : public ::testing::Test {
       if (std::holds_alternative<api::RangeCall>(call)) {
         return api::RangePart{.entries = {{.key = "key 0", .slot = kWritten}}, .count = 1};
       }
-      if (std::holds_alternative<api::HeadCall>(call)) {
-        return api::ProofFile{FormatProof(Stage().ProofOfEntries("key", "kez"))};
+      if (const auto* const asked = std::get_if<api::HeadCall>(&call)) {
+        const api::EntriesQuery query = asked->entries.value_or(api::EntriesQuery{});
+        return api::ProofFile{FormatProof(query.of_changes
+                                              ? Stage().ProofOfChanges(query.offset != 0)
+                                              : Stage().ProofOfEntries("key", "kez"))};
       }
       if (!std::holds_alternative<api::ReceiptCall>(call)) {
         return client::FakeCluster::Ok(kWritten);
@@ -114,6 +117,26 @@ TEST_F(ReceiptTest, AProofOfEntriesMustAnswerTheQuestion) {
   EXPECT_TRUE(parts.empty());
   std::string proof;
   EXPECT_EQ(client_.ProveKey("key", 0, &proof).outcome, Outcome::kIntegrity);
+}
+
+TEST_F(ReceiptTest, AProofOfChangesNeedsAllItsParts) {
+  const std::string key = Stage().trusted().cluster_key;
+  std::vector<std::string> parts;
+  EXPECT_EQ(client_.ProveChanges("key", 3, 0, &parts).outcome, Outcome::kIntegrity);
+  ASSERT_EQ(client_.ProveChanges("key", 0, 0, &parts).revision, 9U);
+  Client::ProvenChanges changes;
+  ASSERT_TRUE(Client::CheckChanges({parts.at(1), parts.at(0)}, key, {}, &changes).ok());
+  EXPECT_EQ(changes.first_revision, 1U);
+  EXPECT_TRUE(changes.is_newest);
+  EXPECT_FALSE(changes.is_append_only);
+  EXPECT_EQ(changes.items.at(0).value, "value");
+  EXPECT_EQ(changes.items.at(1).value_hash, "");
+  for (const auto& some : std::vector<std::vector<std::string>>{
+           {}, {parts[0]}, {parts[1]}, {parts[0], parts[1], parts[1]}}) {
+    EXPECT_EQ(Client::CheckChanges(some, key, {}, &changes).outcome, Outcome::kIntegrity);
+  }
+  Client::ProvenEntries entries;
+  EXPECT_EQ(Client::CheckEntries(parts[0], key, {}, &entries).outcome, Outcome::kUsage);
 }
 
 // Rule: what is said about a write does not depend on its receipt.
