@@ -90,6 +90,7 @@ class Walk {
       status = Change(leg.steps[given++], SignersAfterRecovery);
       next = nullptr;
     }
+    confirming_ = lists_.size() - 1;
     if (status.ok()) {
       status = Continue(leg, note, next);
     }
@@ -101,6 +102,7 @@ class Walk {
             CheckBlock(Sha256(step.header), DecodeHeader(step.header)->slot, step.path, head_.head);
       }
     }
+    ++leg_;
     return status;
   }
 
@@ -109,6 +111,7 @@ class Walk {
 
   [[nodiscard]] const SignedHead& head() const { return head_; }
   [[nodiscard]] const Signers& signers() const { return signers_.signers; }
+  [[nodiscard]] std::vector<ProvenList> TakeLists() { return std::move(lists_); }
 
  private:
   [[nodiscard]] bool IsAccepted(const ProofStep& step) const {
@@ -145,6 +148,10 @@ class Walk {
       return after.status();
     }
     signers_ = std::move(after).value();
+    lists_.push_back({block->slot, Sha256(step.header), block->time,
+                      DecodeSigners(request->request.value)->last, signers_.signers,
+                      signers_after == SignersAfterRecovery, IsClosing(block.value()), leg_,
+                      confirming_});
     return Status::Ok();
   }
 
@@ -198,7 +205,23 @@ class Walk {
   const Trusted& trusted_;
   SignerList signers_;
   SignedHead head_;
+  std::vector<ProvenList> lists_;
+  std::size_t leg_ = 0;
+  std::size_t confirming_ = 0;
 };
+
+void CompareWithRecoveries(const Trusted& trusted, Proven* proven) {
+  for (const auto& [slot, hash] : trusted.recoveries) {
+    // Earlier keys never confirm a closing block, unless they copy it into an invented history.
+    const auto own = std::ranges::find(proven->lists, hash, &ProvenList::hash);
+    const bool is_copied = own != proven->lists.end() && own->shares_block && !own->accepted;
+    if (proven->abandoned == 0 && (is_copied || proven->Lacks(slot, hash))) {
+      proven->abandoned = slot;
+    } else if (proven->superseded == 0 && slot >= proven->head.head.size) {
+      proven->superseded = slot;
+    }
+  }
+}
 
 Status CheckOlder(const OlderRoot& older, const Head& head) {
   const bool ok = older.size == 0
@@ -231,6 +254,12 @@ Result<Proven> WithStatement(const Proof& proof, Proven proven) {
 }
 
 }  // namespace
+
+bool Proven::Lacks(Slot list_slot, const Hash& list_hash) const {
+  const auto next = std::ranges::lower_bound(lists, list_slot, {}, &ProvenList::slot);
+  return list_slot < head.head.size &&
+         (next == lists.end() || (next->hash != list_hash && list_slot > next->previous));
+}
 
 Trusted ClaimedBy(const Proof& proof) {
   if (proof.legs.empty() || proof.legs.front().steps.empty()) {
@@ -319,6 +348,8 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
   }
   Proven proven{walk.head(), walk.signers(), std::move(block).value(), Sha256(proof.header),
                 {},          proof.older};
+  proven.lists = walk.TakeLists();
+  CompareWithRecoveries(trusted, &proven);
   Status status = CheckBlock(proven.hash, proof.slot, proof.path, proven.head.head);
   if (status.ok() && !proof.request) {
     status = CheckOlder(proof.older, proven.head.head);

@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "chain/head.h"
 #include "chain/proof.h"
@@ -37,6 +38,19 @@ struct ProvenRequest {
   Hash digest;  ///< SHA-256 of the value; of a transaction: of its committed form (chain/record.h).
 };
 
+/// A list of signers on the way from the cluster key to a proof's head.
+struct ProvenList {
+  Slot slot = 0;
+  Hash hash;
+  Micros time = 0;
+  Slot previous = 0;  ///< The slot of the list before it, which a recovery may leave out.
+  Signers signers;
+  bool accepted = false;      ///< The user has named its block, so no signature confirms it.
+  bool shares_block = false;  ///< If it is also accepted, it is in a closing block.
+  std::size_t leg = 0;
+  std::size_t confirmed_by = 0;  ///< The index of the list that signed the head of its leg.
+};
+
 struct Proven {
   SignedHead head;
   Signers signers;  ///< All who could have signed it, as far as the proof says.
@@ -45,6 +59,15 @@ struct Proven {
   std::optional<ProvenRequest> request;
   OlderRoot older;  ///< The proof of a head may show one.
   std::optional<Statement> statement = {};
+  std::vector<ProvenList> lists = {};
+  // These slots are 0 if there is no such block. CheckAgainstKnownHead (chain/known_head.h) updates them.
+  Slot abandoned = 0;   ///< A recovery that this history lacks, although it is longer.
+  Slot superseded = 0;  ///< An accepted recovery after the head.
+  Slot retired = 0;     ///< A change of keys after the head, and the time of its block.
+  Micros retired_time = 0;
+
+  /// Returns true if the history has this slot, and the proof shows that this list is not there.
+  [[nodiscard]] bool Lacks(Slot list_slot, const Hash& list_hash) const;
 };
 
 /// The key that the proof itself names, and all recoveries in it: what a person compares with the

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "chain/head.h"
+#include "chain/known_head.h"
 #include "system/clock.h"
 #include "system/file.h"
 
@@ -55,15 +56,6 @@ std::error_code Write(const std::string& path, std::string_view bytes) {
   }
   return failed;
 }
-
-}  // namespace
-
-struct HeadMemory::Known {
-  chain::Proof proof;
-  chain::Proven proven;
-};
-
-namespace {
 
 std::string SizesText(const HeadMemory::Comparison& known, const chain::Proven& proven) {
   return "the cluster shows a history of " + std::to_string(proven.head.head.size) +
@@ -185,6 +177,13 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
     return ForkStatus(compared.value(), proven.value());
   }
   Met met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
+  const bool is_remembered = known.value() && news->empty();  // A restore may have set it aside.
+  const Status keys =
+      is_remembered ? chain::CheckAgainstKnownHead(known.value()->proven, met.proof, &met.proven)
+                    : Status::Ok();
+  if (!keys.ok()) {
+    return Status::Integrity(keys.message() + "; that head is in " + PathOf(trusted.cluster_key));
+  }
   if (first_use && formed) {
     met.AddNews(Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,
                       "the next command will accept any cluster key"));

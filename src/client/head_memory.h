@@ -88,10 +88,14 @@ class HeadMemory {
   [[nodiscard]] Status Take(const chain::Proof& proof, const chain::Proven& proven,
                             std::string* warning = nullptr) const;
 
- private:
-  /// Nothing if there is none. Other if it can't be read, or does not verify.
-  struct Known;
+  struct Known {
+    chain::Proof proof;
+    chain::Proven proven;
+  };
+  /// Returns the remembered head, if there is one, or kOther if it is unreadable or invalid.
   [[nodiscard]] Result<std::optional<Known>> Recall(const std::string& cluster_key) const;
+
+ private:
   /// Sets aside each remembered head that a restore in the proof has cut. Returns the news of Met.
   [[nodiscard]] Result<std::string> SetAsideWhatIsCut(const chain::Proof& proof,
                                                       const chain::Trusted& trusted,

@@ -17,6 +17,17 @@ constexpr std::array<std::string_view, 12> kCurlyQuotes = {
 /// Two spaces that do not break, and three characters without width.
 constexpr std::array<std::string_view, 5> kUnseen = {"\u00a0", "\u202f", "\u200b", "\u2060",
                                                      "\ufeff"};
+/// The first and last character of each range. UTF-8 sorts as code points do.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 22> kInvisible = {{
+    {"\u00a0", "\u00a0"},         {"\u00ad", "\u00ad"},         {"\u034f", "\u034f"},
+    {"\u061c", "\u061c"},         {"\u115f", "\u1160"},         {"\u1680", "\u1680"},
+    {"\u17b4", "\u17b5"},         {"\u180b", "\u180f"},         {"\u2000", "\u200f"},
+    {"\u2028", "\u202f"},         {"\u205f", "\u206f"},         {"\u2800", "\u2800"},
+    {"\u3000", "\u3000"},         {"\u3164", "\u3164"},         {"\ufe00", "\ufe0f"},
+    {"\ufeff", "\ufeff"},         {"\uffa0", "\uffa0"},         {"\ufff0", "\ufffc"},
+    {"\U00013430", "\U0001343f"}, {"\U0001bca0", "\U0001bca3"}, {"\U0001d173", "\U0001d17a"},
+    {"\U000e0000", "\U000e0fff"},
+}};
 
 bool Continues(char byte) { return (static_cast<unsigned char>(byte) & 0xC0) == 0x80; }
 
@@ -38,6 +49,23 @@ std::string Escaped(std::string_view bytes) {
 
 }  // namespace
 
+std::string EscapeInvisible(std::string_view text) {
+  std::string shown;
+  while (!text.empty()) {
+    const auto begins_with = [text](const auto& range) {
+      const std::string_view one = text.substr(0, range.first.size());
+      return range.first <= one && one <= range.second;
+    };
+    const auto* range =
+        (text[0] & 0x80) == 0 ? kInvisible.end() : std::ranges::find_if(kInvisible, begins_with);
+    const std::string_view one =
+        text.substr(0, range == kInvisible.end() ? 1 : range->first.size());
+    shown += range == kInvisible.end() ? std::string(one) : Escaped(one);
+    text.remove_prefix(one.size());
+  }
+  return shown;
+}
+
 std::string Printable(std::string_view text) {
   std::string shown;
   while (!text.empty()) {
@@ -47,7 +75,7 @@ std::string Printable(std::string_view text) {
     }
     const std::string_view one = text.substr(0, length);
     const bool is_plain = one == "\"" || one == "\\" ||
-                          (Quote(one).size() == length + 2 && FirstOf(one, kUnseen).empty());
+                          (Quote(one).size() == length + 2 && EscapeInvisible(one) == one);
     shown += one == "\t" ? " " : is_plain ? std::string(one) : Escaped(one);
     text.remove_prefix(length);
   }

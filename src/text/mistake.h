@@ -16,6 +16,9 @@ namespace cairn::text {
 
 /// The text without quotes around it, with escapes for what a terminal would obey or hide.
 [[nodiscard]] std::string Printable(std::string_view text);
+/// Writes invisible characters, unusual spaces and changes of direction as \xNN. Quote keeps them, because
+/// listings use it for values, and Persian text or emoji need some of them.
+[[nodiscard]] std::string EscapeInvisible(std::string_view text);
 
 /// `at` is a place in the line, in bytes from 0. Columns count characters, from 1.
 [[nodiscard]] std::size_t ColumnOf(std::string_view line, std::size_t at);

@@ -289,7 +289,7 @@ Result<std::string> ReadSmallFile(const std::string& path, std::size_t max_bytes
     }
     content.append(buffer.data(), static_cast<std::size_t>(got));
     if (content.size() > max_bytes) {
-      return SystemError("read", path, EFBIG);
+      return Status::Other(path + " has more than " + std::to_string(max_bytes) + " bytes.");
     }
   }
 }

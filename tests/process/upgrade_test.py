@@ -88,9 +88,9 @@ class Upgrade(ProcessTest):
         self.assertEqual(done.code, 0, done)
         return done
 
-    def assert_proves(self, receipt, recorded):
+    def assert_proves(self, receipt, recorded, *words):
         done = run_cairn("prove", "verify", receipt, "--cluster-key", recorded["cluster_key"],
-                         "--key", "contract", *recorded.get("accepted", ()))
+                         "--key", "contract", *recorded.get("accepted", ()), *words)
         self.assertEqual(done.code, 0, done)
 
     def check_answers(self, cluster, recorded):
@@ -139,6 +139,7 @@ class Upgrade(ProcessTest):
         steady_leader(cluster)
         self.assertEqual(self.ok(cluster, "get", "", "--prefix", "--json").lines, entries)
         receipt = cluster.directory / "contract.proof"
+        shutil.copy(receipt, cluster.directory / "released.proof")
         self.ok(cluster, "receipt", "refresh", receipt, *recorded.get("accepted", ()))
         self.assert_proves(receipt, recorded)
 
@@ -152,6 +153,7 @@ class Upgrade(ProcessTest):
         self.ok(cluster, "put", "contract", "renewed", "--receipt", receipt,
                 *recorded.get("accepted", ()))
         self.assert_proves(receipt, recorded)
+        self.assert_proves(cluster.directory / "released.proof", recorded, "--head", receipt)
 
     def check_members(self, cluster, recorded):
         """Node 3 votes and signs as who it was readmitted, and no node has forgotten since."""

@@ -8,7 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "chain/demands.h"
 #include "chain/fork.h"
+#include "chain/known_head.h"
 #include "chain/note.h"
 #include "cli/proofs/proof_file.h"
 #include "common/coding.h"
@@ -106,12 +108,15 @@ Answer CheckHeads(const HeadWords& words) {
   }
   const text::Json sizes = {{"older", older->proven.head.head.size},
                             {"newer", newer->proven.head.head.size}};
+  chain::Proven later = newer->proven;
+  Status keys = chain::CheckAgainstKnownHead(older->proven, newer->proof, &later);
+  keys = keys.ok() && later.abandoned != 0 ? chain::CheckNotRecovered(later) : keys;
   switch (chain::Compare(older->proven, newer->proven)) {
     case chain::Kinship::kSame:
-      return {Status::Ok(), "both are the head of " + Blocks(older->proven), sizes};
+      return {keys, "both are the head of " + Blocks(older->proven), sizes};
     case chain::Kinship::kContinues:
       return {
-          Status::Ok(),
+          keys,
           "the history of " + Blocks(newer->proven) + " continues that of " + Blocks(older->proven),
           sizes};
     case chain::Kinship::kForked:

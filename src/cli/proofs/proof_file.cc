@@ -1,5 +1,6 @@
 #include "cli/proofs/proof_file.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "chain/recovery.h"
@@ -74,6 +75,9 @@ Result<chain::Trusted> TrustedOf(const TrustWords& words) {
 
 Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
   // UTF-16 takes two bytes for one.
+  if (std::error_code failed; std::filesystem::file_size(path, failed) > 2 * most && !failed) {
+    return Status::Integrity("the file is larger than any proof");
+  }
   const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
   if (!bytes.ok()) {
     return Status::Usage("can't read it: " + bytes.status().message());

@@ -1,6 +1,8 @@
 #include "cli/proofs/prove.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <ostream>
@@ -10,7 +12,9 @@
 
 #include "api/operation.h"
 #include "api/range.h"
+#include "chain/demands.h"
 #include "chain/head.h"
+#include "chain/known_head.h"
 #include "chain/sha256.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
@@ -23,6 +27,7 @@
 #include "render/render.h"
 #include "storage/files/files.h"
 #include "system/clock.h"
+#include "text/mistake.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -32,7 +37,9 @@ struct ProveWords {
   std::vector<std::string> files;
   TrustWords trust;
   bool json = false;
+  std::string head_file;
   // What must hold besides.
+  chain::Demands demands;
   std::optional<std::string> key;
   std::string value_file;
   std::optional<Slot> slot;
@@ -100,13 +107,24 @@ Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
                                  (key ? "" : "; if that client has a key, give the key instead"));
 }
 
-Status CheckDemands(const ProveWords& words, const ProofFile& file) {
+Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
   if (words.slot && *words.slot != file.proof.slot) {
     return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
   }
   const std::uint64_t now = system::WallNow() / kSecond;
   const std::uint64_t signed_at = file.proven.head.Time();
-  if (words.max_age && signed_at + *words.max_age < now) {
+  const auto is_too_old = [&](std::uint64_t time) {
+    return words.max_age && time < now && now - time > *words.max_age;
+  };
+  if (Status status = chain::CheckNotRecovered(file.proven); words.max_age && !status.ok()) {
+    return status;
+  }
+  // Retired keys can sign any date.
+  if (file.proven.retired != 0 && is_too_old(file.proven.retired_time / kSecond)) {
+    return Status::Integrity("its keys were retired " + text::TimeText(file.proven.retired_time) +
+                             ", which is too long ago; get a new proof");
+  }
+  if (is_too_old(signed_at)) {
     return Status::Integrity(
         "its head was signed " + text::TimeText(signed_at * kSecond) + ", which is too long ago; " +
         (file.proven.request ? "`cairn receipt refresh` gets a newer head" : "get a new proof"));
@@ -120,12 +138,7 @@ Status CheckDemands(const ProveWords& words, const ProofFile& file) {
       return Status::Integrity("the witness " + witness->name + " did not sign its head");
     }
   }
-  if (words.author) {
-    if (Status status = CheckAuthor(*words.author, file.proven); !status.ok()) {
-      return status;
-    }
-  }
-  return CheckRequest(words, file.proven);
+  return words.author ? CheckAuthor(*words.author, file.proven) : Status::Ok();
 }
 
 std::string AuthorOf(const ProofFile& file) {
@@ -166,17 +179,34 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
   return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
 }
 
-const char* VerdictOf(const chain::Proven& proven) {
-  if (proven.statement && proven.request && proven.statement->changes.empty()) {
-    return "holds: the request changed no key";
+std::string VerdictOf(const chain::ProofGroup& group) {
+  const chain::Proven& first = *group.parts.front();
+  std::string text = "holds";
+  if (const Slot slot = std::ranges::max(group.parts, {}, &chain::Proven::abandoned)->abandoned) {
+    text += " only in a history that was abandoned at slot " + std::to_string(slot);
+  } else if (group.IsPartial()) {
+    text += " for a part of its range";
   }
-  return proven.statement && !proven.statement->next.empty() ? "holds for a part of its range"
-                                                             : "holds";
+  if (first.statement && first.request && first.statement->changes.empty()) {
+    text += ": the request changed no key";
+  } else if (group.IsOfThePast()) {
+    text += ", as of the past revision " + std::to_string(first.statement->question.revision);
+  }
+  return text +
+         (group.parts.size() == 1 ? "" : ", in " + std::to_string(group.parts.size()) + " parts");
 }
 
-std::string ProvenText(const std::string& path, const ProofFile& file) {
+Slot RetiredAt(const chain::Proven& proven) {
+  return proven.retired != 0 ? proven.retired : proven.superseded;
+}
+
+std::string ProvenText(const ProofFile& file) {
   const chain::Proven& proven = file.proven;
-  std::string text = path + " " + VerdictOf(proven) + "\n";
+  std::string text;
+  if (const Slot slot = RetiredAt(proven)) {
+    text =
+        "  keys     retired at slot " + std::to_string(slot) + "; a refreshed proof is stronger\n";
+  }
   if (proven.request) {
     text += "  request  " + WhatText(file) + "\n";
   }
@@ -190,13 +220,13 @@ std::string ProvenText(const std::string& path, const ProofFile& file) {
          HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  memory   " + file.memory + "\n");
 }
 
-/// Fields: file ok error slot index block time request outcome entries size signers members cluster_key memory; also
-/// message if it does not hold. What is not known is null.
-text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
-  text::Json json{{"file", path}, {"ok", file.ok()}};
-  if (!file.ok()) {
-    json["error"] = CodeName(file.status().code());
-    json["message"] = file.status().message();
+/// Returns a file's line of output. A field that does not apply is null.
+text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
+                      const chain::ProofGroup& group) {
+  text::Json json{{"file", path}, {"ok", group.status.ok()}};
+  if (!group.status.ok()) {
+    json["error"] = CodeName(group.status.code());
+    json["message"] = group.status.message();
     return json;
   }
   const chain::Proven& proven = file->proven;
@@ -214,8 +244,16 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
     request["value_sha256"] = proven.request->digest.Hex();
     json["request"] = std::move(request);
   }
-  json["outcome"] = proven.statement && proven.request ? StatementJson(file.value()) : nullptr;
-  json["entries"] = proven.statement && !proven.request ? StatementJson(file.value()) : nullptr;
+  for (const char* name : {"outcome", "entries", "changes"}) {
+    json[name] = nullptr;
+  }
+  if (proven.statement) {
+    const char* const range = proven.statement->is_changes() ? "changes" : "entries";
+    json[proven.request ? "outcome" : range] = StatementJson(file.value());
+  }
+  json["parts"] = group.parts.size();
+  json["abandoned"] = proven.abandoned == 0 ? text::Json() : text::Json(proven.abandoned);
+  json["retired"] = RetiredAt(proven) == 0 ? text::Json() : text::Json(RetiredAt(proven));
   json["size"] = proven.head.head.size;
   json["signers"] = text::Json::array();
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -227,28 +265,56 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file) {
   return json;
 }
 
-/// Prints one verdict, and returns its code.
-Code Say(const Streams& streams, const char* verb, const ProveWords& words, const std::string& path,
-         const Result<ProofFile>& file) {
-  if (words.json) {
-    *streams.out << text::Dump(ProvenJson(path, file)) << "\n";
-  } else if (file.ok()) {
-    *streams.out << ProvenText(path, file.value());
-  } else {
-    *streams.err << "cairn prove " << verb << ": " << path << ": " << file.status().message()
-                 << "\n";
+/// Checks the demands, prints one verdict for each group of files, and returns the first error code.
+Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords& words,
+                   const std::vector<Result<ProofFile>>& files) {
+  std::vector<const chain::Proven*> valid;
+  std::map<const chain::Proven*, std::size_t> index;
+  std::vector<chain::ProofGroup> group_of(files.size());
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    group_of[i].status = files[i].status();
+    if (files[i].ok()) {
+      index[valid.emplace_back(&files[i]->proven)] = i;
+    }
   }
-  return file.status().code();
+  for (chain::ProofGroup& group : chain::GroupParts(valid)) {
+    Status& status = group.status;
+    for (const chain::Proven* part : group.parts) {
+      status = status.ok() ? CheckFileDemands(words, files[index[part]].value()) : status;
+    }
+    status = status.ok() ? chain::CheckDemands(words.demands, group) : status;
+    status = status.ok() ? CheckRequest(words, PartWithKey(group, words.key.value_or(""))) : status;
+    for (const chain::Proven* part : group.parts) {
+      group_of[index[part]] = group;
+    }
+  }
+  Code code = Code::kOk;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const chain::ProofGroup& group = group_of[i];
+    const bool is_first = group.parts.empty() || index[group.parts.front()] == i;
+    code = code == Code::kOk ? group.status.code() : code;
+    if (words.json) {
+      *streams.out << text::Dump(ProvenJson(words.files[i], files[i], group)) << "\n";
+    } else if (is_first && !group.status.ok()) {
+      *streams.err << "cairn prove " << command << ": " << text::Printable(words.files[i]) << ": "
+                   << text::EscapeInvisible(group.status.message()) << "\n";
+    } else if (is_first) {
+      *streams.out << text::Printable(words.files[i]) << " " << VerdictOf(group) << "\n";
+      for (const chain::Proven* part : group.parts) {
+        const std::string title = "  part     " + text::Printable(words.files[index[part]]) + "\n";
+        *streams.out << (group.parts.size() > 1 ? title : "")
+                     << text::EscapeInvisible(ProvenText(files[index[part]].value()));
+      }
+    }
+  }
+  return code;
 }
 
 Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
-                        const std::string& path) {
+                        const std::vector<chain::Proven>& known_heads, const std::string& path) {
   Result<ProofFile> file = OpenProof(path, trusted);
   if (!file.ok()) {
     return file;
-  }
-  if (Status status = CheckDemands(words, file.value()); !status.ok()) {
-    return status;
   }
   Result<std::string> memory = CompareWithMemory(file.value(), trusted);
   if (!memory.ok()) {
@@ -257,6 +323,14 @@ Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
   ProofFile judged = std::move(file).value();
   judged.memory = std::move(memory).value();
   judged.author = words.author.value_or("");
+  for (const chain::Proven& known : known_heads) {
+    if (Status status = CheckAgainstKnownHead(known, judged.proof, &judged.proven); !status.ok()) {
+      return status;
+    }
+  }
+  // All files stay in memory until their parts are joined, and these two can take megabytes each.
+  judged.proof.legs.clear();
+  judged.proven.lists.clear();
   return judged;
 }
 
@@ -265,12 +339,28 @@ int Verify(const ProveWords& words, const Streams& streams) {
   if (!trusted.ok()) {
     return Refuse(streams, words.json, "prove verify", trusted.status());
   }
-  Code first = Code::kOk;
-  for (const std::string& path : words.files) {
-    const Code code = Say(streams, "verify", words, path, Judge(words, trusted.value(), path));
-    first = first == Code::kOk ? code : first;
+  std::vector<chain::Proven> known_heads;
+  if (!words.head_file.empty()) {
+    const Result<ProofFile> head = OpenProof(words.head_file, trusted.value());
+    if (!head.ok()) {
+      return Refuse(
+          streams, words.json, "prove verify",
+          {head.status().code(), "--head " + words.head_file + ": " + head.status().message()});
+    }
+    known_heads.push_back(head->proven);
   }
-  return Written(streams, first);
+  // CompareWithMemory reports a remembered head that can't be read.
+  const auto remembered =
+      client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
+  if (remembered.ok() && remembered.value()) {
+    known_heads.push_back(remembered.value()->proven);
+  }
+  std::vector<Result<ProofFile>> files;
+  files.reserve(words.files.size());
+  for (const std::string& path : words.files) {
+    files.push_back(Judge(words, trusted.value(), known_heads, path));
+  }
+  return Written(streams, PrintVerdicts(streams, "verify", words, files));
 }
 
 /// Checks the file against the keys in it, so these are what is left for the user to compare.
@@ -280,7 +370,7 @@ int Show(const ProveWords& words, const Streams& streams) {
   const chain::Trusted claimed = proof.ok() ? chain::ClaimedBy(proof.value()) : chain::Trusted{};
   const Result<ProofFile> file =
       proof.ok() ? OpenProof(path, claimed) : Result<ProofFile>(proof.status());
-  const Code code = Say(streams, "show", words, path, file);
+  const Code code = PrintVerdicts(streams, "show", words, {file});
   if (file.ok() && !words.json) {
     *streams.out << "  if this is the key of your cluster:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
@@ -309,6 +399,23 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
           "--witness", [words](const std::string& key) { words->witness = key; },
           "this witness (a C2SP verifier key) must also have signed the head")
       ->type_name("VKEY");
+  verb->add_option("--head", words->head_file, "a recent head that you trust; exposes retired keys")
+      ->type_name("FILE");
+  verb->add_flag("--newest", words->demands.newest, "the proof must be for its head's revision");
+  verb->add_option_function<std::string>(
+          "--prefix", [words](const std::string& prefix) { words->demands.prefix = prefix; },
+          "the proof, with its parts, must cover all keys with this prefix")
+      ->type_name("PREFIX");
+  verb->add_option("--absent", words->demands.absent, "the proof must show that this key is absent")
+      ->type_name("KEY")
+      ->allow_extra_args(false);
+  verb->add_flag("--append-only", words->demands.append_only,
+                 "the proof must show that no key was ever overwritten or deleted");
+  // An unset variable in a script must not switch a check off.
+  for (const char* name : {"--value", "--slot", "--head", "--absent"}) {
+    verb->get_option(name)->check(
+        [](const std::string& word) { return word.empty() ? "the value is empty" : ""; });
+  }
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "cli/proofs/statement_text.h"
 
 #include "api/range.h"
+#include "config/cluster.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -8,18 +9,23 @@ namespace {
 
 using chain::StatedChange;
 
-/// Quotes as many bytes as the standalone verifiers do.
-std::string QuoteLong(std::string_view bytes) { return text::Quote(bytes, 200); }
+std::string QuoteKey(std::string_view key) { return text::Quote(key, key.size()); }
+
+/// Quotes as many bytes of a value as the standalone verifiers do.
+std::string StatedValueText(const ProofFile& file, std::size_t index, const Hash& digest) {
+  const auto& values = file.proof.statement->values;
+  return values ? " = " + text::Quote((*values)[index], 200) : ", SHA-256 " + digest.Hex();
+}
 
 std::string StatedText(const StatedChange& change) {
-  const std::string key = QuoteLong(change.key);
+  const std::string key = QuoteKey(change.key);
   if (change.kind == StatedChange::Kind::kPut) {
     return "put " + key + ", SHA-256 " + change.digest.Hex();
   }
   return change.kind == StatedChange::Kind::kDelete
              ? "del " + key
              : "del " + std::to_string(change.count) + " keys, the first " + key +
-                   " and the last " + QuoteLong(change.last);
+                   " and the last " + QuoteKey(change.last);
 }
 
 text::Json StatedJson(const StatedChange& change) {
@@ -46,7 +52,7 @@ std::string OutcomeText(const chain::Statement& outcome) {
 }
 
 std::string StatedRangeText(const chain::Question& question) {
-  const std::string from = QuoteLong(question.from);
+  const std::string from = QuoteKey(question.from);
   if (question.to == api::KeyAfter(question.from)) {
     return "the key " + from;
   }
@@ -54,7 +60,31 @@ std::string StatedRangeText(const chain::Question& question) {
     return "all keys that begin with " + from;
   }
   return "all keys from " + from +
-         (question.to.empty() ? " on" : " up to, but without, " + QuoteLong(question.to));
+         (question.to.empty() ? " on" : " up to, but without, " + QuoteKey(question.to));
+}
+
+std::string StatedEventsText(const ProofFile& file) {
+  const chain::Statement& statement = *file.proven.statement;
+  std::string lines;
+  if (statement.skipped_after != 0) {
+    lines = "  note     the cluster was restored or imported at revision " +
+            std::to_string(statement.skipped_after) +
+            "; writes that a restore lost are not listed\n";
+  }
+  for (std::size_t i = 0; i < statement.events.size(); ++i) {
+    const chain::StatedEvent& event = statement.events[i];
+    lines += "  change   revision " + std::to_string(event.revision) + ", " +
+             text::TimeText(event.time) +
+             (event.author.IsNone() ? "" : ", by " + config::AuthorText({}, event.author)) +
+             (event.is_delete ? ", del " : ", put ") + QuoteKey(event.key) +
+             (event.is_delete ? "" : StatedValueText(file, i, event.digest)) + "\n";
+  }
+  return lines + (statement.events.empty() ? "  change   none\n" : "");
+}
+
+text::Json PositionJson(const chain::SpanPosition& at) {
+  return at.revision == 0 ? text::Json()
+                          : text::Json{{"revision", at.revision}, {"offset", at.offset}};
 }
 
 }  // namespace
@@ -64,20 +94,25 @@ std::string StatementText(const ProofFile& file) {
   if (statement.is_outcome()) {
     return OutcomeText(statement);
   }
-  const auto& values = file.proof.statement->values;
   const Revision revision = statement.question.revision;
   std::string lines = "  range    " + StatedRangeText(statement.question) + "\n";
   if (!statement.next.empty()) {
-    lines += "           this part ends before " + QuoteLong(statement.next) + "\n";
+    lines += "           this part ends before " + QuoteKey(statement.next) + "\n";
+  }
+  if (const Revision end = statement.next_position.revision; statement.is_changes()) {
+    lines += "  span     from revision " + std::to_string(statement.question.begin.revision) +
+             (end == 0 ? "" : "; this part ends in revision " + std::to_string(end)) + "\n";
   }
   lines += "  revision " + std::to_string(revision) +
            (revision == statement.revision
                 ? ", the newest when the head was signed\n"
                 : "; the head has revision " + std::to_string(statement.revision) + "\n");
+  if (statement.is_changes()) {
+    return lines + StatedEventsText(file);
+  }
   for (std::size_t i = 0; i < statement.entries.size(); ++i) {
     const chain::StatedEntry& entry = statement.entries[i];
-    lines += "  entry    " + QuoteLong(entry.key) +
-             (values ? " = " + QuoteLong((*values)[i]) : ", SHA-256 " + entry.digest.Hex()) +
+    lines += "  entry    " + QuoteKey(entry.key) + StatedValueText(file, i, entry.digest) +
              ", written at revision " + std::to_string(entry.revision) + "\n";
   }
   return lines + (statement.entries.empty() ? "  absent   no such key existed\n" : "");
@@ -104,15 +139,34 @@ text::Json StatementJson(const ProofFile& file) {
          {"version", entry.version},
          {"lease", entry.lease == 0 ? text::Json() : text::Json(text::ClientText(entry.lease))}});
   }
+  for (const chain::StatedEvent& event : statement.events) {
+    const bool is_put = !event.is_delete;
+    const std::string author = config::AuthorText({}, event.author);
+    items.push_back(
+        {{"op", is_put ? "put" : "del"},
+         {"key", text::BytesJson(event.key)},
+         {"value", values && is_put ? text::BytesJson((*values)[items.size()]) : text::Json()},
+         {"value_sha256", is_put ? text::Json(event.digest.Hex()) : text::Json()},
+         {"revision", event.revision},
+         {"time", event.time},
+         {"author", author.empty() ? text::Json() : text::Json(author)}});
+  }
   const auto bound = [](const std::string& key) {
     return key.empty() ? text::Json() : text::BytesJson(key);
   };
-  return {{"from", text::BytesJson(statement.question.from)},
-          {"to", bound(statement.question.to)},
-          {"next", bound(statement.next)},
-          {"revision", statement.question.revision},
-          {"newest", statement.question.revision == statement.revision},
-          {"items", std::move(items)}};
+  text::Json json{{"from", text::BytesJson(statement.question.from)},
+                  {"to", bound(statement.question.to)},
+                  {"next", bound(statement.next)},
+                  {"revision", statement.question.revision},
+                  {"newest", statement.question.revision == statement.revision},
+                  {"items", std::move(items)}};
+  if (statement.is_changes()) {
+    json["begin"] = PositionJson(statement.question.begin);
+    json["next"] = PositionJson(statement.next_position);
+    json["skipped_after"] =
+        statement.skipped_after == 0 ? text::Json() : text::Json(statement.skipped_after);
+  }
+  return json;
 }
 
 }  // namespace cairn::cli

@@ -10,7 +10,7 @@ namespace cairn::cli {
 
 /// Returns labelled lines. Requires: the proof has a statement.
 [[nodiscard]] std::string StatementText(const ProofFile& file);
-/// Returns the value of the field `outcome` or `entries`. Requires: the proof has a statement.
+/// Returns the value of the field `outcome`, `entries` or `changes`. Requires: the proof has a statement.
 [[nodiscard]] text::Json StatementJson(const ProofFile& file);
 
 }  // namespace cairn::cli

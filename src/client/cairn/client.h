@@ -328,6 +328,18 @@ class Client {
   static Reply CheckChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenChanges* changes);
 
+  /// The options of `cairn prove verify` with the same names.
+  struct Demands {
+    std::optional<std::string> head = {};  ///< The content of any recent proof that you trust.
+    bool newest = false;
+    std::optional<std::string> prefix = {};
+    std::vector<std::string> absent = {};
+  };
+  /// Checks one proof of any kind, with all its parts. Returns kIntegrity if it fails a demand, lacks a part
+  /// or belongs to a history that a restore abandoned. Only this check, with a head, notices retired keys.
+  static Reply CheckDemands(const std::vector<std::string>& parts, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries, const Demands& demands);
+
   struct LeaseOptions {
     /// For so long the cluster waits for a program that no longer keeps its lease alive: 1 s to a year.
     std::chrono::seconds life = std::chrono::seconds(10);

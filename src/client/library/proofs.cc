@@ -7,6 +7,7 @@
 
 #include "chain/demands.h"
 #include "chain/head.h"
+#include "chain/known_head.h"
 #include "chain/proof_check.h"
 #include "chain/recovery.h"
 #include "client/library/types.h"
@@ -43,6 +44,29 @@ Result<chain::Proven> CheckProofFile(const std::string& file, const std::string&
   }
   *proof = std::move(parsed).value();
   return chain::CheckProof(*proof, trusted);
+}
+
+/// Checks that the files are one whole proof. The result points into `proven`.
+Result<chain::ProofGroup> CheckParts(const std::vector<std::string>& parts,
+                                     const std::string& cluster_key,
+                                     const std::vector<std::string>& recoveries,
+                                     std::vector<chain::Proof>* parsed,
+                                     std::vector<chain::Proven>* proven) {
+  proven->reserve(parts.size());
+  std::vector<const chain::Proven*> all;
+  for (const std::string& part : parts) {
+    Result<chain::Proven> checked =
+        CheckProofFile(part, cluster_key, recoveries, &parsed->emplace_back());
+    if (!checked.ok()) {
+      return checked.status();
+    }
+    all.push_back(&proven->emplace_back(std::move(checked).value()));
+  }
+  const std::vector<chain::ProofGroup> groups = chain::GroupParts(all);
+  if (groups.size() != 1 || !groups[0].status.ok() || groups[0].IsPartial()) {
+    return Status::Integrity("a part is missing, repeated, or of another proof");
+  }
+  return groups[0];
 }
 
 }  // namespace
@@ -121,13 +145,14 @@ Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_k
   }
   const chain::Statement& statement = *checked->statement;
   const auto& values = parsed.statement->values;
-  *entries = {.from = statement.question.from,
-              .to = statement.question.to,
-              .next = statement.next,
-              .revision = statement.question.revision,
-              .is_newest = statement.question.revision == statement.revision,
-              .signed_at = checked->head.Time() * kSecond,
-              .items = {}};
+  *entries = {
+      .from = statement.question.from,
+      .to = statement.question.to,
+      .next = statement.next,
+      .revision = statement.question.revision,
+      .is_newest = statement.question.revision == statement.revision && checked->abandoned == 0,
+      .signed_at = checked->head.Time() * kSecond,
+      .items = {}};
   for (const chain::StatedEntry& entry : statement.entries) {
     entries->items.push_back({entry.key, values ? (*values)[entries->items.size()] : "",
                               entry.digest.Hex(), entry.created, entry.revision, entry.version,
@@ -139,32 +164,23 @@ Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_k
 Client::Reply ReadChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
                           const std::vector<std::string>& recoveries,
                           Client::ProvenChanges* changes) {
-  std::vector<chain::Proof> parsed(parts.size());
-  std::vector<chain::Proven> proven(parts.size());
-  std::vector<const chain::Proven*> all;
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    Result<chain::Proven> checked = CheckProofFile(parts[i], cluster_key, recoveries, &parsed[i]);
-    if (!checked.ok() || !checked->statement || !checked->statement->is_changes()) {
-      return ReplyOf(checked.ok() ? Status::Usage("this is not a proof of changes")
-                                  : checked.status());
-    }
-    proven[i] = std::move(checked).value();
-    all.push_back(&proven[i]);
+  std::vector<chain::Proof> parsed;
+  std::vector<chain::Proven> proven;
+  const Result<chain::ProofGroup> group =
+      CheckParts(parts, cluster_key, recoveries, &parsed, &proven);
+  if (!group.ok() || !proven[0].statement || !proven[0].statement->is_changes()) {
+    return ReplyOf(group.ok() ? Status::Usage("this is not a proof of changes") : group.status());
   }
-  const std::vector<chain::ProofGroup> groups = chain::GroupParts(all);
-  if (groups.size() != 1 || !groups[0].status.ok() || groups[0].IsPartial()) {
-    return ReplyOf(Status::Integrity("a part is missing, repeated, or of another proof"));
-  }
-  const chain::Question& question = groups[0].parts.front()->statement->question;
+  const chain::Question& question = group->parts.front()->statement->question;
   *changes = {.from = question.from,
               .to = question.to,
               .first_revision = question.begin.revision,
               .last_revision = question.revision,
-              .is_newest = chain::CheckDemands({.newest = true}, groups[0]).ok(),
-              .is_append_only = chain::CheckDemands({.append_only = true}, groups[0]).ok(),
+              .is_newest = chain::CheckDemands({.newest = true}, group.value()).ok(),
+              .is_append_only = chain::CheckDemands({.append_only = true}, group.value()).ok(),
               .signed_at = UINT64_MAX,
               .items = {}};
-  for (const chain::Proven* part : groups[0].parts) {
+  for (const chain::Proven* part : group->parts) {
     const auto& values = parsed[static_cast<std::size_t>(part - proven.data())].statement->values;
     changes->skipped_after = std::max(changes->skipped_after, part->statement->skipped_after);
     changes->signed_at = std::min(changes->signed_at, part->head.Time() * kSecond);
@@ -176,6 +192,28 @@ Client::Reply ReadChanges(const std::vector<std::string>& parts, const std::stri
     }
   }
   return {};
+}
+
+Client::Reply Client::CheckDemands(const std::vector<std::string>& parts,
+                                   const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries,
+                                   const Demands& demands) {
+  chain::Proof head;
+  const Result<chain::Proven> known =
+      demands.head ? CheckProofFile(*demands.head, cluster_key, recoveries, &head)
+                   : chain::Proven();
+  std::vector<chain::Proof> parsed;
+  std::vector<chain::Proven> proven;
+  const auto group = known.ok() ? CheckParts(parts, cluster_key, recoveries, &parsed, &proven)
+                                : cairn::Status(known.status().code(),
+                                                "the known head: " + known.status().message());
+  cairn::Status status = group.status();
+  for (std::size_t i = 0; status.ok() && i < proven.size(); ++i) {
+    status = demands.head ? CheckAgainstKnownHead(known.value(), parsed[i], &proven[i]) : status;
+    status = status.ok() && proven[i].abandoned != 0 ? CheckNotRecovered(proven[i]) : status;
+  }
+  const chain::Demands wanted{demands.newest, demands.prefix, demands.absent};
+  return ReplyOf(status.ok() ? chain::CheckDemands(wanted, group.value()) : status);
 }
 
 }  // namespace cairn

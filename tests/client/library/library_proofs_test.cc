@@ -139,6 +139,21 @@ TEST_F(ReceiptTest, AProofOfChangesNeedsAllItsParts) {
   EXPECT_EQ(Client::CheckEntries(parts[0], key, {}, &entries).outcome, Outcome::kUsage);
 }
 
+TEST_F(ReceiptTest, DemandsAreCheckedAgainstAKnownHead) {
+  const auto check = [](const Client::Demands& demands) {
+    return Client::CheckDemands({FormatProof(Stage().ProofOfEntries("key", "kez"))},
+                                Stage().trusted().cluster_key, {}, demands);
+  };
+  const std::string head = FormatProof(
+      ProveHead(Stage().archive(), Stage().At(49), 0, Stage().HeadOf(50, {1, 4, 5})).value());
+  EXPECT_TRUE(check({.newest = true, .prefix = "key", .absent = {"key 1"}}).ok());
+  EXPECT_TRUE(check({.head = head}).ok());
+  EXPECT_EQ(check({.head = head, .newest = true}).outcome, Outcome::kIntegrity);
+  EXPECT_EQ(check({.head = ""}).outcome, Outcome::kIntegrity);
+  EXPECT_EQ(check({.prefix = "k"}).outcome, Outcome::kIntegrity);
+  EXPECT_EQ(check({.absent = {"key 0"}}).outcome, Outcome::kIntegrity);
+}
+
 // Rule: what is said about a write does not depend on its receipt.
 TEST_F(ReceiptTest, APutWithoutAReceiptIsStillAPut) {
   majority_ = false;
