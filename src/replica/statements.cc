@@ -85,8 +85,18 @@ void Statements::OnAsk(NodeId from, const AskStatement& ask) {
     return;
   }
   const chain::Head head{heads_.origin(), ask.size, ask.root};
+  if (ask.is_disputed) {
+    return Recheck(head, ask.question);
+  }
   jobs_.push_back({from, ask.id, Deadline(), {head, ask.question, /*keeps_values=*/false}});
   can_progress_ = true;
+}
+
+void Statements::Recheck(const chain::Head& head, const chain::Question& question) {
+  if (!recheck_ && !heads_.lists().empty() && head.size > heads_.lists().front().last &&
+      head.size <= core_.machine->applied() + 1) {
+    recheck_ = Begin(head, question);
+  }
 }
 
 void Statements::Work(const StatementSources& sources, const std::function<bool()>& time_is_up) {
@@ -184,6 +194,7 @@ void Statements::Evaluate(Collection* collection) {
   for (const auto& [node, answer] : collection->answers) {
     if (majority != by_digest.end() && answer.digest != majority->first) {
       Report(node, /*is_outvoted=*/true, collection);
+      is_state_wrong_ = is_state_wrong_ || (node == self && majority->second.size() > 1);
     }
   }
   const auto own = collection->answers.find(self);
@@ -242,10 +253,14 @@ void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
   }
   if (node == self) {
     std::erase_if(mismatches_, [](const auto& each) { return !each.second.is_outvoted; });
+  } else if (is_outvoted && core_.IsPeer(node)) {
+    core_.SendEarly(node, AskStatement{0, collection->head.size, collection->head.root,
+                                       collection->question, /*is_disputed=*/true});
   }
   const std::string than = is_outvoted ? "the majority" : "node " + std::to_string(self);
   const std::string advice =
-      is_outvoted ? ": stop it, and run `cairn verify` on its directory"
+      is_outvoted ? ": check its memory and disk. Unless its log shows that it has rebuilt its "
+                    "state, stop it, and run `cairn verify` on its directory"
                   : ", and either may be wrong: start the other nodes, and ask for the proof again";
   mismatches_[node] = {"node " + std::to_string(node) + " has computed another answer than " +
                            than + " for a proof at slot " +
@@ -254,6 +269,12 @@ void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
 }
 
 void Statements::Tick() {
+  if (is_state_wrong_ && !core_.exit_reason) {
+    return core_.Exit({ExitReason::Kind::kWrongState});
+  }
+  if (recheck_ && Take(*recheck_)) {
+    recheck_.reset();
+  }
   std::erase_if(jobs_, [this](const Job& job) {
     if (core_.now < job.deadline) {
       return false;

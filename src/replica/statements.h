@@ -6,6 +6,8 @@
 // its own applied blocks (statement_maker.h).
 // S2: peers get the question, and return a digest and a signature. A digest that differs from the majority's
 // shows a wrong state. It is reported and never collected, also if it arrives after the proof is complete.
+// The outvoted node is notified, and asks the others the same question. It stops and rebuilds its state only
+// when it has itself verified the signatures of a majority, and of at least two peers, under another answer.
 // S3: a node works on a bounded number of statements, each for a bounded time.
 
 #include <cstdint>
@@ -86,6 +88,8 @@ class Statements {
   /// Returns the signers that have not replied, but can be expected to.
   [[nodiscard]] std::vector<NodeId> Awaited(const Collection& collection) const;
   void Ask(Id id, Collection* collection);
+  /// Collects the answers to a disputed question, only to compare them with this node's.
+  void Recheck(const chain::Head& head, const chain::Question& question);
   void Finish(Job* job, const Status& status, const StatementSources& sources);
   /// Compares the answers, and sets the verdict if it is known.
   void Evaluate(Collection* collection);
@@ -100,6 +104,8 @@ class Statements {
   std::size_t open_ = 0;  // collections that are not taken
   std::map<NodeId, Mismatch> mismatches_;
   std::uint64_t mismatch_count_ = 0;
+  std::optional<Id> recheck_;
+  bool is_state_wrong_ = false;
 };
 
 }  // namespace cairn::replica

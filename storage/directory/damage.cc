@@ -47,14 +47,16 @@ Status DeleteHistoryTree(const std::string& directory) {
 }
 
 Status SetAsideWrongState(const std::string& directory, Slot slot) {
-  Status status = ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n");
+  Status status = slot == 0 ? Status::Ok()
+                            : ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n");
   status = status.ok() ? QuarantineIfThere(directory, "versions") : status;
   status = status.ok() ? QuarantineIfThere(directory, "state") : status;
   status = status.ok() ? DeleteHistoryTree(directory) : status;
-  return status.ok() ? MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
-                                        std::string(kWrongCheckpoint) + std::to_string(slot))
-                           .status()
-                     : status;
+  return status.ok() && slot != 0
+             ? MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
+                                std::string(kWrongCheckpoint) + std::to_string(slot))
+                   .status()
+             : status;
 }
 
 }  // namespace

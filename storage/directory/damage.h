@@ -10,6 +10,7 @@
 //   5 the start after that deletes the replayed state, so that it is loaded from that file, and then the mark
 //
 // A crash before the end of step 3 leaves the checkpoint, and the node finds the difference again.
+// If a proof has shown the difference (S2), there is no checkpoint: the slot is 0, and step 2 is the only one.
 
 #include <string>
 

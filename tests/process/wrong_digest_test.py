@@ -1,4 +1,4 @@
-"""P2: a node whose state is wrong, although its checksums hold, finds that out and rebuilds."""
+"""P2, S2: a node whose state is wrong, although its checksums hold, finds that out and rebuilds."""
 
 from case import ProcessTest, report_of
 from cluster import run_cairn, wait_until
@@ -43,6 +43,24 @@ class WrongDigest(ProcessTest):
         self.assertEqual(other.stop(), 0)
         self.past.put("after", b"the repair")
         self.assertEqual(cluster.stop(), [0, 0])
+        cluster.verify_all()
+
+    def test_a_proof_repairs_the_wrong_node_whichever_node_is_asked(self):
+        cluster = self.cluster
+        for wrong in (1, 2):
+            self.falsify(wrong)
+
+            def has_stopped(node=cluster[wrong]):
+                cluster.cairn("get", "last", "--node", "1", "--proof", cluster.directory / "proof")
+                return any(node.data.glob("quarantine/state*"))
+
+            wait_until("the state is in quarantine", has_stopped)
+            cluster[wrong].says("ITS STATE DIFFERS")
+            served = cluster.get("last", "--stale", "--node", str(wrong), "--timeout", "60")
+            self.assertEqual(served, b"below the base")
+        rebuilds = [len(list(cluster[each].data.glob("quarantine/state*"))) for each in (1, 2, 3)]
+        self.assertEqual(rebuilds, [1, 1, 0])
+        self.assertEqual(cluster.stop(), [0, 0, 0])
         cluster.verify_all()
 
     def test_a_follower_that_has_never_pruned(self):

@@ -62,19 +62,33 @@ TEST_F(StatementsTest, ADifferingAnswerIsReportedEvenAfterTheProofIsComplete) {
   EXPECT_EQ(node_->statements().mismatch_count(), 1U);
 }
 
-TEST_F(StatementsTest, ANodeThatTheMajorityContradictsReportsItself) {
-  const auto differ_without_majority = [this] {
-    Reply(2, Begin(), 7);
-    node_.Pass(3 * kSecond);
-  };
-  differ_without_majority();
+TEST_F(StatementsTest, ANodeStopsOnlyIfTheMajorityContradictsIt) {
+  Reply(2, Begin(), 7);
+  node_.Pass(3 * kSecond);
+  EXPECT_FALSE(node_->exit_reason());
   const Statements::Id id = Begin();
   Reply(2, id, 7);
   Reply(3, id, 7);
   EXPECT_EQ(VerdictOf(id).code(), Code::kIntegrity);
-  differ_without_majority();
   EXPECT_EQ(node_->statements().mismatches().size(), 1U);
   EXPECT_TRUE(node_->statements().mismatches().contains(1));
+  node_.Pass(10'000);
+  EXPECT_TRUE(node_.Exited(ExitReason::Kind::kWrongState));
+}
+
+TEST_F(StatementsTest, ADisputeIsCheckedWithTheOtherNodes) {
+  for (const Slot size : {Slot{0}, Slot{99}, head_.size, head_.size}) {
+    node_.Hear(2, AskStatement{0, size, head_.root, all_, /*is_disputed=*/true});
+  }
+  Work();
+  const auto asked = node_.Said<AskStatement>(3);
+  ASSERT_EQ(asked.size(), 1U);
+  EXPECT_EQ(asked[0].size, head_.size);
+  Reply(2, asked[0].id, 7);
+  Reply(3, asked[0].id, 1);
+  node_.Pass(3 * kSecond);
+  EXPECT_FALSE(node_->exit_reason());
+  EXPECT_TRUE(node_->statements().IsIdle());
 }
 
 TEST_F(StatementsTest, OnlyAMajoritySaysWhichNodeToStop) {

@@ -143,23 +143,24 @@ std::optional<std::string> Prover::ProvesEntries() {
     return std::nullopt;
   }
   world.SetStrayNode(stray);
-  const auto is_reported = [&] {
-    return world.Up(node) && world.replica(node).statements().mismatches().contains(stray);
-  };
+  const auto has_stopped = [&] { return world.stray_node() == 0; };
   bool has_signed = false;
-  for (int tries = 0; tries < 5 && !is_reported() && !world.failure(); ++tries) {
+  for (int tries = 0; tries < 5 && !has_stopped() && !world.failure(); ++tries) {
     proof = ProveEntries(node);
     // If a lease has ended since the head, the node reads its index, which has no stray key.
-    has_signed = has_signed ||
-                 (proof.ok() && proof->statement->signatures.contains(stray) && world.Up(stray) &&
-                  chain::DecodeStatement(proof->statement->body)->revision ==
-                      world.machine(stray).revision());
-    world.RunUntil(is_reported, kSecond);
+    has_signed = has_signed || (proof.ok() && proof->statement->signatures.contains(stray) &&
+                                !has_stopped() && world.Up(stray) &&
+                                chain::DecodeStatement(proof->statement->body)->revision ==
+                                    world.machine(stray).revision());
+    world.RunUntil(has_stopped, 3 * kSecond);
   }
-  world.SetStrayNode(0);
-  if (has_signed || !is_reported()) {
+  if (has_signed || !has_stopped()) {
     return world.failure().value_or("S2: node " + std::to_string(stray) + " has a stray key, and " +
-                                    (has_signed ? "has signed a proof" : "is not reported"));
+                                    (has_signed ? "has signed a proof" : "keeps serving"));
+  }
+  if (!AwaitCatchingUp(
+          &world, [&] { return world.Up(stray) && world.Converged(); }, 20 * kSecond)) {
+    return world.failure().value_or("S2: a wrong state is not rebuilt within 20 s");
   }
   world.Note(Situation::kStrayKeyReported);
   return std::nullopt;

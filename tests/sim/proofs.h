@@ -23,8 +23,8 @@ class Prover {
   /// Each node that is up gives a receipt that verifies. Returns nothing, or a sentence about the
   /// first one that does not.
   [[nodiscard]] std::optional<std::string> AllProve();
-  /// One node proves all entries. Then another node has a stray key: it must be reported, and its signature
-  /// must be in no proof. Requires: no fault is under way, and no client writes.
+  /// One node proves all entries. Then another node has a stray key: it must rebuild its state, and its
+  /// signature must be in no proof. Requires: no fault is under way, and no client writes.
   [[nodiscard]] std::optional<std::string> ProvesEntries();
   /// Like AllProve after a node has lost its disk, without any write since. With `twice`, as many other
   /// disks as the cluster can bear die as soon as that node is readmitted. Requires: no fault is

@@ -98,6 +98,17 @@ TEST(ProvingTest, ANodeThatStartsWithItsListOfSignersInAHoleProves) {
   EXPECT_EQ(cluster.prover.AllProve(), std::nullopt);
 }
 
+TEST(ProvingTest, OnlyTheNodeWithAStrayKeyRebuildsItsState) {
+  for (std::uint64_t seed = 1; seed <= kSeedsToProve; ++seed) {
+    Proving cluster(seed % 2 == 0 ? 3 : 5, seed);
+    EXPECT_EQ(cluster.prover.ProvesEntries(), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(
+        cluster.world.situations().count(static_cast<std::size_t>(Situation::kWrongStateFound)),
+        1U);
+    EXPECT_TRUE(cluster.Writes(1, kSecond));
+  }
+}
+
 TEST(ProvingTest, KeysThatAreLostOneByOneNeedNoRecovery) {
   Proving cluster(3, 1);
   for (const NodeId node : cluster.world.ids()) {

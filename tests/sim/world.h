@@ -220,6 +220,8 @@ class World {
     stray_ = node;
     suspects_.set(node);
   }
+  /// Becomes 0 when that node rebuilds its state.
+  [[nodiscard]] NodeId stray_node() const { return stray_; }
   /// Sends `times` requests for all blocks at once.
   void AskForChain(NodeId node, std::size_t times);
   /// The number of these requests that are not yet answered.

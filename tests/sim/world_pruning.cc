@@ -223,7 +223,12 @@ void World::Quarantine(NodeId id, Slot slot) {
   if (IsCopy(id)) {
     return;
   }
-  if (pruning_.spoiled != id || (file != nullptr && !file->table.Get(kStrayRow))) {
+  if (slot == 0) {
+    // A node whose own questions are falsified gets the answers to other questions.
+    if (std::exchange(stray_, 0) != id && !suspects_.all()) {
+      return Fail("S2: " + NodeInWords(id) + " rebuilds a state that is right");
+    }
+  } else if (pruning_.spoiled != id || (file != nullptr && !file->table.Get(kStrayRow))) {
     return Fail("P2: " + NodeInWords(id) + " has another digest of slot " + std::to_string(slot) +
                 " than the quorum, and nothing has spoiled its state");
   }

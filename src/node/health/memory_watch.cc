@@ -83,16 +83,15 @@ void MemoryWatch::OnWrongState(Slot slot) {
   // A file whose index has rotted since an earlier life has another digest, too.
   const auto file = storage::CheckpointFile::Open(path, slot, {});
   if (const Status read = file.ok() ? file.value()->Verify() : file.status();
-      read.code() == Code::kIntegrity) {
+      slot != 0 && read.code() == Code::kIntegrity) {
     OnDamage(DamagedPart::kCheckpoint, read.message(), slot);
     return;
   }
   spdlog::error(
-      "ITS STATE DIFFERS: its checkpoint of slot {} has another digest than that of a quorum, so "
-      "its "
-      "earlier answers may have been wrong. It keeps state and checkpoint in {}/quarantine, and "
-      "rebuilds. Check this machine's memory and disk",
-      slot, path);
+      "ITS STATE DIFFERS: its {} has another digest than that of a quorum, so its earlier answers "
+      "may have been wrong. It keeps the state in {}/quarantine, and rebuilds. Check this "
+      "machine's memory and disk",
+      slot == 0 ? "answer for a proof" : "checkpoint of slot " + std::to_string(slot), path);
   OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
            slot);
 }
