@@ -3,8 +3,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "chain/head.h"
+#include "storage/directory/signing_seed.h"
 #include "storage/files/quarantine.h"
 #include "system/clock.h"
 
@@ -105,6 +107,13 @@ Status HeadSigner::RepairStoredHead(Slot size) {
 
 void HeadSigner::SayWhoIsTheCluster() {
   StoreAgain();
+  if (replica_->IsRemovalDone() && !std::exchange(is_key_retired_, true)) {
+    if (const Status deleted = storage::DeleteSigningSeed(memory_->directory); deleted.ok()) {
+      spdlog::info("has deleted its signing key, because its removal is done");
+    } else {
+      spdlog::warn("is removed, so delete `key` and `key.copy` by hand: {}", deleted.message());
+    }
+  }
   replica::Heads& heads = replica_->heads();
   storage::Ledger& ledger = *memory_->ledger;
   if (heads.missing() != 0 && storage::HoleAt(ledger.holes(), heads.missing()) == nullptr) {

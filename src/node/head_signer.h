@@ -22,7 +22,8 @@ class HeadSigner {
   /// Adds the blocks that were applied, keeps and signs heads; returns the signatures for others.
   std::vector<replica::Outbound> Work(const replica::Effects& effects);
   /// Logs the cluster key once it is known, and each fork of the history. Call it in each tick: it also
-  /// makes up for blocks that could not be read, and heads that could not be written or are damaged.
+  /// makes up for blocks that could not be read, and heads that could not be written or are damaged, and
+  /// deletes the signing key of a removed node.
   void SayWhoIsTheCluster();
   /// Adds what `cairn status` must show about proofs.
   void ListNotes(std::vector<std::string>* notes) const;
@@ -44,6 +45,7 @@ class HeadSigner {
   std::optional<std::deque<Slot>> unchecked_;     // sizes of stored heads; nothing: not listed yet
   std::vector<replica::HeadToKeep> unstored_;
   Micros store_at_ = 0;
+  bool is_key_retired_ = false;
 };
 
 }  // namespace cairn::node

@@ -141,6 +141,12 @@ void Core::NoteRemoved(Slot slot) {
   told_removed_until_ = now + kToldRemoved;
 }
 
+bool Core::IsRemovalDone() const {
+  // Members send their notice only once the change is done, and then no longer send blocks.
+  const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation);
+  return removal != nullptr && (removal != members().Leaving() || told_removed_ == removal->until);
+}
+
 Slot Core::RemovedAt() const {
   // A table that lacks this node, or has removed its id, may be one of the past. One that has removed
   // this incarnation is final.

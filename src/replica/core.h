@@ -27,6 +27,7 @@ struct ExitReason {
     kInstalled,
     /// P2: this node's digest at `slot` is not the quorum's. The driver moves the state, all else that is
     /// derived, and then that file to quarantine/. The next run replays, and fetches the agreed file.
+    /// S2, with `slot` 0: a majority has signed another answer. There is no file to replace then.
     kWrongState,
     /// R7: the data directory is an older copy, as a peer has confirmed on request. The node must begin
     /// anew as another incarnation.
@@ -89,6 +90,8 @@ struct Core {
   /// Lets contacts() and the election's peers follow the log. No loop over those may be under way.
   void FollowMembers();
   void NoteRemoved(Slot slot);
+  /// M3: whether this node's own chain has removed it, and the change needs its signature no longer.
+  [[nodiscard]] bool IsRemovalDone() const;
   /// See Replica::removed.
   [[nodiscard]] Slot RemovedAt() const;
 

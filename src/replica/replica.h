@@ -121,6 +121,7 @@ class Replica {
   void NoteRemoved(Slot slot) { core_.NoteRemoved(slot); }
   /// The slot at which this node was removed, by its chain or by such advice; 0: it was not.
   [[nodiscard]] Slot removed() const { return core_.RemovedAt(); }
+  [[nodiscard]] bool IsRemovalDone() const { return core_.IsRemovalDone(); }
   /// The members, and whom to dial. Compare the number before the first turn, and before messages are sent.
   /// A message may be for a node that is no peer any more: drop it.
   [[nodiscard]] const Contacts& contacts() const { return core_.contacts(); }

@@ -103,6 +103,11 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
   return seed;
 }
 
+Status DeleteSigningSeed(const DataDirectory& directory) {
+  const Status first = DeleteDurably(directory.Sub(kKeyFiles[0]));
+  return first.ok() ? DeleteDurably(directory.Sub(kKeyFiles[1])) : first;
+}
+
 Status CheckSigningSeed(const DataDirectory& directory) {
   for (const char* name : kKeyFiles) {
     const Result<KeyFile> file = ReadKeyFile(directory, name);

@@ -23,6 +23,9 @@ namespace cairn::storage {
 Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
                                         const std::function<void(const std::string&)>& say = {});
 
+/// Deletes both files durably. A later start makes a new key, which no list of signers names.
+[[nodiscard]] Status DeleteSigningSeed(const DataDirectory& directory);
+
 /// Integrity if one of the two files is damaged. Changes nothing.
 [[nodiscard]] Status CheckSigningSeed(const DataDirectory& directory);
 

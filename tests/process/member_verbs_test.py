@@ -35,6 +35,22 @@ def refusal(cluster, code, *words, config=None):
     return done.err
 
 
+class RemovedKey(ProcessTest):
+    def test_a_removed_node_deletes_its_signing_key(self):
+        cluster = self.make_cluster(3).form()
+        node = cluster[cluster.leader()]
+        cluster.member("remove", node.id)
+        wait_until("the key is deleted", lambda: not any(node.data.glob("key*")))
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual(run_cairn("verify", node.data).code, 0)
+        node.start()
+        node.says("has deleted its signing key")  # It has made a new one at its start.
+        self.assertEqual(list(node.data.glob("key*")), [])
+        kept = [(cluster[each].data / "key").exists() for each in (1, 2, 3) if each != node.id]
+        self.assertEqual(kept, [True, True])
+        cairn(cluster, "put", "k", "v", "--receipt", cluster.directory / "receipt")
+
+
 class MemberProcedures(ProcessTest):
     def test_one_node_with_keys_grows_to_three_and_leaves(self):
         cluster = self.make_cluster(1)

@@ -96,6 +96,17 @@ TEST(ContactsTest, ARemovedNodeSaysSoSendsClientsOnAndNeverStands) {
   EXPECT_EQ(node->Report().role, "removed");
 }
 
+TEST(ContactsTest, ARemovalIsDoneOnlyAfterItsLastRecordOrItsNotice) {
+  const auto open = paxos::Regroup(paxos::ChainWithTable(), paxos::VotersAs({2, 3}));
+  for (const Slot decided : {1U, 2U, 3U}) {
+    OneNode node({.chain = paxos::Regroup(open, paxos::VotersAs({2, 3})), .decided = decided});
+    node->NoteRemoved(9);
+    EXPECT_EQ(node->IsRemovalDone(), decided == 3);
+    node->NoteRemoved(2);
+    EXPECT_EQ(node->IsRemovalDone(), decided >= 2);
+  }
+}
+
 TEST(ContactsTest, TheNoticeOfARemovalIsOnlyAdvice) {
   OneNode node({.chain = paxos::ChainWithTable()});
   node->NoteRemoved(9);
