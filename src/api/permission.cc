@@ -5,6 +5,7 @@
 #include "api/operation.h"
 #include "api/transaction_format.h"
 #include "common/printable.h"
+#include "common/return_if_error.h"
 
 namespace cairn::api {
 namespace {
@@ -14,14 +15,32 @@ std::string Shown(std::string_view key) {
   return "\"" + Printable(key, kShown) + (key.size() > kShown ? "…\"" : "\"");
 }
 
+bool AnyCovers(const std::vector<std::string>& prefixes, const std::string& from,
+               const std::string& to) {
+  return std::ranges::any_of(prefixes, [&](const std::string& prefix) {
+    const std::string end = EndOfPrefix(prefix);
+    return from.starts_with(prefix) && (end.empty() || (!to.empty() && to <= end));
+  });
+}
+
+bool MayOnlyAppend(const Caller& caller, const std::string& key) {
+  return AnyCovers(caller.append_prefixes, key, KeyAfter(key)) &&
+         !MayChange(caller, key, KeyAfter(key));
+}
+
 std::string WhatIsAllowed(const Caller& caller) {
   std::string text = "the key \"" + caller.name + "\" is a " + std::string(NameOf(caller.role));
   if (caller.role == Role::kAdmin) {
     text.replace(text.size() - 7, 1, "an");
   }
-  for (std::size_t i = 0; i < caller.prefixes.size(); ++i) {
-    text += (i == 0 ? " of the keys that begin with " : " or ") + Shown(caller.prefixes[i]);
-  }
+  const auto add = [&text](const std::string& lead, const std::vector<std::string>& prefixes) {
+    for (std::size_t i = 0; i < prefixes.size(); ++i) {
+      text += (i == 0 ? lead + " the keys that begin with " : " or ") + Shown(prefixes[i]);
+    }
+  };
+  add(" of", caller.prefixes);
+  add(", and may only read", caller.read_prefixes);
+  add(", and may only read and create", caller.append_prefixes);
   return text;
 }
 
@@ -63,6 +82,60 @@ Status CheckParts(const Caller& caller, const Transaction& transaction) {
           operation);
       if (!status.ok()) {
         return status;
+      }
+    }
+  }
+  return Status::Ok();
+}
+
+/// Whether this result of the comparison implies that its key is absent.
+bool ImpliesAbsence(const Compare& compare, bool holds) {
+  using enum Compare::Relation;
+  if (compare.keys.to || compare.field == Compare::Field::kValue ||
+      compare.field == Compare::Field::kLease) {
+    return false;
+  }
+  return compare.relation == kLess ? holds && compare.number == 1
+                                   : compare.number == 0 && holds == (compare.relation == kEqual);
+}
+
+Status CheckChange(const Caller& caller, const std::string& what, const KeySpan& keys) {
+  return MayChange(caller, keys.from, keys.to.value_or(KeyAfter(keys.from)))
+             ? Status::Ok()
+             : Deny(caller, what + " " + Shown(keys.from) + (keys.to ? " and on" : ""));
+}
+
+Status CheckPut(const Caller& caller, const TxnPut& put, bool is_absent) {
+  if (!MayOnlyAppend(caller, put.key)) {
+    return CheckChange(caller, "put", {put.key});
+  }
+  return is_absent && put.lease == 0
+             ? Status::Ok()
+             : Deny(caller, "put " + Shown(put.key) +
+                                (put.lease != 0 ? " with a lease"
+                                                : " without the condition that it is absent"));
+}
+
+/// Checks the puts and deletes. `absent` has the keys that the enclosing transactions have found absent.
+/// Comparisons see the store before the first operation, which suffices because no run puts a key twice.
+Status CheckWrites(const Caller& caller, const Transaction& transaction,
+                   std::vector<std::string_view> absent = {}) {
+  const std::size_t inherited = absent.size();
+  for (const bool holds : {true, false}) {
+    absent.resize(inherited);
+    for (const Compare& compare : transaction.compares) {
+      // Of several comparisons, any one may have failed.
+      if ((holds || transaction.compares.size() == 1) && ImpliesAbsence(compare, holds)) {
+        absent.emplace_back(compare.keys.from);
+      }
+    }
+    for (const TxnOperation& operation : holds ? transaction.then : transaction.otherwise) {
+      if (const auto* const put = std::get_if<TxnPut>(&operation)) {
+        CAIRN_RETURN_IF_ERROR(CheckPut(caller, *put, std::ranges::count(absent, put->key) > 0));
+      } else if (const auto* const del = std::get_if<TxnDelete>(&operation)) {
+        CAIRN_RETURN_IF_ERROR(CheckChange(caller, "del", del->keys));
+      } else if (const auto* const nested = std::get_if<Transaction>(&operation)) {
+        CAIRN_RETURN_IF_ERROR(CheckWrites(caller, *nested, absent));
       }
     }
   }
@@ -121,19 +194,24 @@ class Judge {
       return NeedAllKeys(name);
     }
     const OperationRow* row = FindOperation(request.op);
-    return row != nullptr && row->has_key ? CheckKey(name, request.key) : Status::Ok();
+    return row != nullptr && row->has_key ? CheckChange(caller_, name, {request.key})
+                                          : Status::Ok();
   }
 
  private:
   [[nodiscard]] Status CheckEncoded(std::string_view bytes) const {
     const Result<Transaction> transaction = DecodeTransaction(bytes);
-    return transaction.ok() ? CheckParts(caller_, transaction.value()) : transaction.status();
+    if (!transaction.ok() || !caller_.is_limited()) {
+      return transaction.status();
+    }
+    CAIRN_RETURN_IF_ERROR(CheckParts(caller_, transaction.value()));
+    return CheckWrites(caller_, transaction.value());
   }
   [[nodiscard]] Status CheckKey(const std::string& what, const std::string& key) const {
     return CheckKeys(caller_, what, key, KeyAfter(key));
   }
   [[nodiscard]] Status NeedAllKeys(const std::string& what) const {
-    return caller_.prefixes.empty() ? Status::Ok() : Deny(caller_, what);
+    return caller_.is_limited() ? Deny(caller_, what) : Status::Ok();
   }
   [[nodiscard]] Status NeedAdmin(const std::string& what) const {
     return caller_.role == Role::kAdmin ? Status::Ok() : Deny(caller_, what);
@@ -159,12 +237,47 @@ std::string_view NameOf(Role role) {
   return "";
 }
 
+std::vector<std::string> Caller::ReadablePrefixes() const {
+  std::vector<std::string> all = prefixes;
+  all.insert(all.end(), read_prefixes.begin(), read_prefixes.end());
+  all.insert(all.end(), append_prefixes.begin(), append_prefixes.end());
+  std::ranges::sort(all);
+  return all;
+}
+
 bool Covers(const Caller& caller, const std::string& from, const std::string& to) {
-  return caller.prefixes.empty() ||
-         std::ranges::any_of(caller.prefixes, [&](const std::string& prefix) {
-           const std::string end = EndOfPrefix(prefix);
-           return from.starts_with(prefix) && (end.empty() || (!to.empty() && to <= end));
-         });
+  return MayChange(caller, from, to) || AnyCovers(caller.read_prefixes, from, to) ||
+         AnyCovers(caller.append_prefixes, from, to);
+}
+
+bool MayChange(const Caller& caller, const std::string& from, const std::string& to) {
+  return !caller.is_limited() || AnyCovers(caller.prefixes, from, to);
+}
+
+bool AddAppendConditions(const Caller& caller, Request* request) {
+  if (caller.append_prefixes.empty() || (request->op != Op::kPut && !IsTransaction(request->op))) {
+    return false;
+  }
+  Result<Transaction> sent = IsTransaction(request->op)
+                                 ? DecodeTransaction(request->value)
+                                 : Transaction{.then = {TxnPut{request->key, request->value}}};
+  if (!sent.ok() || !sent->compares.empty() || !sent->otherwise.empty()) {
+    return false;
+  }
+  Transaction guarded = std::move(sent).value();
+  for (const TxnOperation& operation : guarded.then) {
+    if (const auto* put = std::get_if<TxnPut>(&operation);
+        put != nullptr && MayOnlyAppend(caller, put->key)) {
+      guarded.compares.push_back(RevisionIs(put->key, 0));
+    }
+  }
+  if (guarded.compares.empty()) {
+    return false;
+  }
+  request->op = Op::kTxn;
+  request->key.clear();
+  request->value = EncodeTransaction(guarded);
+  return true;
 }
 
 Status CheckPermission(const Caller& caller, const CallBody& call) {
@@ -185,7 +298,7 @@ bool NamesLease(const Request& request) {
 
 bool MaySee(const Caller& caller, const Request& request) {
   const OperationRow* row = FindOperation(request.op);
-  if (caller.prefixes.empty() || (row != nullptr && !row->of_clients)) {
+  if (!caller.is_limited() || (row != nullptr && !row->of_clients)) {
     return true;
   }
   if (IsTransaction(request.op)) {

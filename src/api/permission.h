@@ -24,19 +24,35 @@ enum class Role : std::uint8_t {
 struct Caller {
   std::string name;
   Role role = Role::kReader;
-  /// Readers and writers have access to the keys that begin with one of these. Empty: to all.
+  /// Readers and writers have access to the keys that begin with one of these; see is_limited().
   std::vector<std::string> prefixes = {};
   Author author = {};
   Hash token = {};  ///< SHA-256 of what proves over HTTP who it is; zero: it has no access there.
+  std::vector<std::string> read_prefixes = {};    ///< It may also read these keys.
+  std::vector<std::string> append_prefixes = {};  ///< It may also read these, and create them.
+
+  /// A caller without any list of prefixes has access to all keys.
+  [[nodiscard]] bool is_limited() const {
+    return !prefixes.empty() || !read_prefixes.empty() || !append_prefixes.empty();
+  }
+  /// Returns the prefixes of all three lists, sorted.
+  [[nodiscard]] std::vector<std::string> ReadablePrefixes() const;
 
   friend bool operator==(const Caller&, const Caller&) = default;
 };
 
-/// Whether the caller has access to the keys from `from` on and before `to` (empty: to the end).
+/// Whether the caller may read the keys from `from` on and before `to` (empty: to the end).
 /// That takes one prefix that covers them all.
 [[nodiscard]] bool Covers(const Caller& caller, const std::string& from, const std::string& to);
+/// Like Covers, for overwriting and deleting. It does not check the role.
+[[nodiscard]] bool MayChange(const Caller& caller, const std::string& from, const std::string& to);
 
-/// Denied, with a sentence that names the caller, what was asked, and what he may do.
+/// Turns an unconditional write that puts keys under the caller's `append_prefixes` into a transaction on
+/// the condition that these keys are absent. Returns whether it has changed the request.
+bool AddAppendConditions(const Caller& caller, Request* request);
+
+/// Denied, with a sentence that names the caller, what was asked, and what he may do. A put under
+/// `append_prefixes` is allowed only if it is conditional on the absence of its key.
 [[nodiscard]] Status CheckPermission(const Caller& caller, const CallBody& call);
 
 /// Whether the request uses a lease that exists: who has prefixes has only his own ones.

@@ -7,6 +7,7 @@
 #include <set>
 #include <system_error>
 
+#include "common/return_if_error.h"
 #include "config/clients.h"
 #include "config/cluster_editor.h"
 #include "config/give_keys.h"
@@ -36,21 +37,19 @@ Result<std::string> PlanNodeKey(const Cluster& file, const std::string& name,
 }
 
 Result<std::string> PlanClientCredential(const Cluster& file, const std::string& name,
-                                         const std::string& role, const std::string& setting,
-                                         const std::string& value, ClusterEditor* editor) {
+                                         const std::string& role, const std::string& prefix_lines,
+                                         const std::string& setting, const std::string& value,
+                                         ClusterEditor* editor) {
   const auto client =
       std::ranges::find(file.clients, name, [](const Client& each) { return each.caller.name; });
   if (client == file.clients.end()) {
     const std::string given = role.empty() ? "writer" : role;
     editor->Append("\n[[client]]\n" + TextLine("name", name) + TextLine("role", given) +
-                   TextLine(setting, value));
+                   prefix_lines + TextLine(setting, value));
     return "Added the new " + given + " " + Quoted(name);
   }
   const std::string has_role(api::NameOf(client->caller.role));
-  if (!role.empty() && role != has_role) {
-    return Status::Usage("client " + Quoted(name) + " has the role " + has_role + " in " +
-                         file.path + "; change it there, or leave --role out");
-  }
+  CAIRN_RETURN_IF_ERROR(CheckSameRights(file, client->caller, role, prefix_lines));
   if (setting == "key" && client->key != KeyOfName(name)) {
     return Status::Usage("client " + Quoted(name) + " already has a key in " + file.path +
                          "; choose another name, or delete its table first");
@@ -105,8 +104,8 @@ Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
 }  // namespace
 
 Result<std::string> WriteCredential(const std::string& cluster_file, const std::string& name,
-                                    const std::string& role, const std::string& setting,
-                                    const std::string& value) {
+                                    const std::string& role, const std::string& prefix_lines,
+                                    const std::string& setting, const std::string& value) {
   const system::FileDescriptor lock = LockClusterFile(cluster_file);
   const Result<Cluster> file = LoadClusterWithKeys(cluster_file);
   ClusterEditor editor;
@@ -116,7 +115,7 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
   const Result<std::string> change =
       keys::IsNameOfANode(name)
           ? PlanNodeKey(file.value(), name, setting, value, &editor)
-          : PlanClientCredential(file.value(), name, role, setting, value, &editor);
+          : PlanClientCredential(file.value(), name, role, prefix_lines, setting, value, &editor);
   const Status status = change.ok() ? editor.Save() : change.status();
   return status.ok() ? Result<std::string>(change.value() + " in " + file->path + ".") : status;
 }

@@ -11,9 +11,10 @@ namespace cairn::config {
 
 /// Sets `key` or `token_sha256` for the client `name`, or `key` for the node of that name ("node2"). A new
 /// client gets `role`, or is a writer if that is empty. Returns a sentence about the change. Returns kUsage
-/// if the client has another role, or if a client would lose the key that it has.
+/// if the client has other rights, or if a client would lose the key that it has.
 [[nodiscard]] Result<std::string> WriteCredential(const std::string& cluster_file,
                                                   const std::string& name, const std::string& role,
+                                                  const std::string& prefix_lines,
                                                   const std::string& setting,
                                                   const std::string& value);
 

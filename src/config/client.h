@@ -1,6 +1,9 @@
 #pragma once
 // A client that may connect: a [[client]] table of the cluster file.
 
+#include <array>
+#include <utility>
+
 #include "api/permission.h"
 #include "keys/key.h"
 
@@ -10,5 +13,11 @@ struct Client {
   keys::PublicKey key;
   api::Caller caller;
 };
+
+/// The lists of prefixes, by their names in the table.
+inline constexpr std::array kPrefixLists = {
+    std::pair("prefixes", &api::Caller::prefixes),
+    std::pair("read_prefixes", &api::Caller::read_prefixes),
+    std::pair("append_prefixes", &api::Caller::append_prefixes)};
 
 }  // namespace cairn::config

@@ -31,17 +31,21 @@ Result<api::Role> ReadRole(const toml::table& table, const TableReader& reader) 
                       "there is no role " + Quoted(name.value()) + "; write role = " + expected);
 }
 
-Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, api::Role role,
+Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const std::string& name,
+                                              const api::Caller& caller,
                                               const TableReader& reader) {
   std::vector<std::string> prefixes;
-  const toml::node* node = table.get("prefixes");
+  const toml::node* node = table.get(name);
   if (node == nullptr) {
     return prefixes;
   }
-  if (role == api::Role::kAdmin) {
+  if (caller.role == api::Role::kAdmin) {
     return reader.Wrong(*node,
                         "an admin may do everything; remove the prefixes, or write role = "
                         "\"writer\"");
+  }
+  if (caller.role == api::Role::kReader && name == "append_prefixes") {
+    return reader.Wrong(*node, "a reader can't append; write role = \"writer\"");
   }
   const toml::array* list = node->as_array();
   for (std::size_t i = 0; list != nullptr && i < list->size() && i <= kMaxPrefixes; ++i) {
@@ -53,9 +57,20 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, api::Rol
   // An empty list would mean "all keys", which nobody means who writes one.
   if (list == nullptr || list->empty() || prefixes.size() != list->size() ||
       prefixes.size() > kMaxPrefixes) {
-    return reader.Wrong(*node, "prefixes must be a list of 1 to " + std::to_string(kMaxPrefixes) +
-                                   " strings; write prefixes = [\"billing/\"], or remove the line "
-                                   "if this client may use all keys");
+    return reader.Wrong(
+        *node,
+        name + " must be a list of 1 to " + std::to_string(kMaxPrefixes) + " strings; write " +
+            name +
+            " = [\"billing/\"], or remove the line. A client without any list may use all keys");
+  }
+  // Rights add up, so such a prefix would only seem to protect its keys.
+  for (const std::string& prefix : prefixes) {
+    if (caller.role == api::Role::kWriter && !caller.prefixes.empty() &&
+        api::MayChange(caller, prefix, api::EndOfPrefix(prefix))) {
+      return reader.Wrong(*node, Quoted(prefix) +
+                                     " lies within `prefixes`, so the client could still overwrite "
+                                     "and delete its keys; narrow `prefixes`");
+    }
   }
   return prefixes;
 }
@@ -76,8 +91,9 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
 }
 
 Result<Client> ReadClient(const toml::table& table, const TableReader& reader, bool has_authority) {
-  if (Status status =
-          reader.CheckKeys(table, kTable, {"name", "key", "role", "prefixes", "token_sha256"});
+  if (Status status = reader.CheckKeys(
+          table, kTable,
+          {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes", "token_sha256"});
       !status.ok()) {
     return status;
   }
@@ -103,18 +119,20 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader, b
   if (!role.ok()) {
     return role.status();
   }
-  Result<std::vector<std::string>> prefixes = ReadPrefixes(table, role.value(), reader);
-  if (!prefixes.ok()) {
-    return prefixes.status();
-  }
   const Result<Hash> token = ReadToken(table, reader);
   if (!token.ok()) {
     return token.status();
   }
   const keys::PublicKey own = key.value().value_or(KeyOfName(name.value()));
-  return Client{own,
-                {name.value(), role.value(), std::move(prefixes).value(), keys::AuthorOf(own),
-                 token.value()}};
+  api::Caller caller{name.value(), role.value(), {}, keys::AuthorOf(own), token.value()};
+  for (const auto& [setting, list] : kPrefixLists) {
+    Result<std::vector<std::string>> prefixes = ReadPrefixes(table, setting, caller, reader);
+    if (!prefixes.ok()) {
+      return prefixes.status();
+    }
+    caller.*list = std::move(prefixes).value();
+  }
+  return Client{own, std::move(caller)};
 }
 
 }  // namespace

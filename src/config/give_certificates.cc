@@ -203,19 +203,20 @@ class Certifier {
     std::set<std::string> without_table = names;
     for (const Client& client : cluster_.clients) {
       const std::string& name = client.caller.name;
-      const std::string role(api::NameOf(client.caller.role));
       if (without_table.erase(name) == 0) {
         if (!keys::IsNameOfANode(name) && Issued(name)) {
           names.insert(name);
         }
-      } else if (!order_.role.empty() && order_.role != role) {
-        return Status::Usage("client " + Quoted(name) + " has the role " + role + " in " +
-                             cluster_.path + "; change it there, or leave --role out");
+      } else if (Status same = CheckSameRights(cluster_, client.caller, order_.role,
+                                               PrefixLines(order_.limits));
+                 !same.ok()) {
+        return same;
       }
     }
     for (const std::string& name : without_table) {
       editor_.Append("\n[[client]]\n" + TextLine("name", name) +
-                     TextLine("role", order_.role.empty() ? "writer" : order_.role));
+                     TextLine("role", order_.role.empty() ? "writer" : order_.role) +
+                     PrefixLines(order_.limits));
     }
     for (const std::string& name : names) {
       const Result<GivenCertificate> given = PlanCertificate(name, {});

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/permission.h"
 #include "common/status.h"
 #include "common/types.h"
 
@@ -20,6 +21,7 @@ struct CertificateOrder {
   std::vector<std::string> hosts = {};  ///< More names and addresses of all nodes.
   int days = kUsualCertificateDays;     ///< 1 to kAuthorityDays.
   bool renew = false;                   ///< Also the certificates that have time left.
+  api::Caller limits = {};              ///< Holds the lists of prefixes of those clients.
 };
 
 /// Paths are absolute.

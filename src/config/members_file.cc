@@ -75,7 +75,7 @@ std::string ClientSection(const Client& client) {
   const api::Caller& caller = client.caller;
   return "\n[[client]]\n" + TextLine("name", caller.name) +
          (client.key == KeyOfName(caller.name) ? "" : TextLine("key", client.key.Text())) +
-         TextLine("role", api::NameOf(caller.role)) + ListLine("prefixes", caller.prefixes) +
+         TextLine("role", api::NameOf(caller.role)) + PrefixLines(caller) +
          (caller.token.IsZero() ? "" : TextLine("token_sha256", caller.token.Hex()));
 }
 
@@ -104,6 +104,28 @@ std::string TextLine(const std::string& name, std::string_view text) {
   return name + " = " + TomlString(text) + "\n";
 }
 
+std::string PrefixLines(api::Caller caller) {
+  std::string lines;
+  for (const auto& [name, list] : kPrefixLists) {
+    std::ranges::sort(caller.*list);
+    lines += ListLine(name, caller.*list);
+  }
+  return lines;
+}
+
+Status CheckSameRights(const Cluster& file, const api::Caller& caller, const std::string& role,
+                       const std::string& prefix_lines) {
+  const std::string has = "client " + TomlString(caller.name) + " has ";
+  const std::string advice = " in " + file.path + "; change it there, or leave ";
+  if (!role.empty() && role != api::NameOf(caller.role)) {
+    return Status::Usage(has + "the role " + std::string(api::NameOf(caller.role)) + advice +
+                         "--role out");
+  }
+  return prefix_lines.empty() || prefix_lines == PrefixLines(caller)
+             ? Status::Ok()
+             : Status::Usage(has + "access to other keys" + advice + "the prefixes out");
+}
+
 bool MayServeHttp(const NodeAddress& node, const Cluster& file) {
   const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
   return !needs_tls || (node.key && (SharedTls(file).any() || node.tls.any()));
@@ -123,8 +145,7 @@ std::string FormatNode(const NodeAddress& node, const Cluster& file) {
 
 Hash DigestOfClients(const Cluster& file) {
   std::set<std::string> tables;
-  for (Client client : file.clients) {
-    std::ranges::sort(client.caller.prefixes);
+  for (const Client& client : file.clients) {
     tables.insert(ClientSection(client));
   }
   std::string text;
@@ -136,8 +157,7 @@ Hash DigestOfClients(const Cluster& file) {
 
 api::AccessRules AccessRulesOf(const Cluster& file) {
   api::AccessRules rules;
-  for (Client client : file.clients) {
-    std::ranges::sort(client.caller.prefixes);
+  for (const Client& client : file.clients) {
     rules["client \"" + client.caller.name + "\""] = chain::Sha256(ClientSection(client));
   }
   if (file.plain_links) {
@@ -221,7 +241,7 @@ std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file) {
 
 std::string WildcardWarning(const std::vector<Client>& clients) {
   for (const Client& client : clients) {
-    for (const std::string& prefix : client.caller.prefixes) {
+    for (const std::string& prefix : client.caller.ReadablePrefixes()) {
       if (const std::size_t star = prefix.find('*'); star != std::string::npos) {
         return "the prefix " + TomlString(prefix) + " of client " + client.caller.name +
                " matches only keys with a literal *, because prefixes have no wildcards: " +

@@ -35,6 +35,11 @@ namespace cairn::config {
 [[nodiscard]] std::string TomlString(std::string_view text);
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TextLine(const std::string& name, std::string_view text);
+/// Returns a line for each of the caller's lists of prefixes. They are sorted, so equal rights give equal text.
+[[nodiscard]] std::string PrefixLines(api::Caller caller);
+/// Returns kUsage if a command names another role or other prefixes than the client has. Empty: not named.
+[[nodiscard]] Status CheckSameRights(const Cluster& file, const api::Caller& caller,
+                                     const std::string& role, const std::string& prefix_lines);
 /// Returns false if LoadCluster would refuse the node's http_port, for lack of a key or a certificate.
 [[nodiscard]] bool MayServeHttp(const NodeAddress& node, const Cluster& file);
 /// Like MayServeHttp for etcd_port, but also true if the file already has an unprotected etcd_port. `insecure`

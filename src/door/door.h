@@ -38,6 +38,8 @@ struct ReturnAddress {
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that the client reads.
   /// Set for the transaction of an older client: whether its branches `then` and `otherwise` write.
   std::optional<std::pair<bool, bool>> txn_writes = {};
+  /// The operation that the client has sent, if a failed condition means that its append is refused.
+  std::optional<Op> unconditional_op = {};
 };
 
 struct InboundCall {

@@ -61,7 +61,7 @@ Status MayDelete(const api::Caller* caller, const std::vector<std::string>& keys
                      "cluster file, and run `cairn keys reload`");
   }
   const auto covered = [caller](const std::string& key) {
-    return api::Covers(*caller, key, api::KeyAfter(key));
+    return api::MayChange(*caller, key, api::KeyAfter(key));
   };
   return std::ranges::all_of(keys, covered)
              ? Status::Ok()
@@ -102,7 +102,7 @@ std::vector<LeaseRights::Refused> LeaseRights::Sift(std::vector<Request>* batch,
     const auto known = callers_.find(end.author);
     const api::Caller* const caller = known == callers_.end() ? nullptr : &known->second;
     std::vector<std::string> keys;
-    if (machine.leases().IsFor(end, id) && (caller == nullptr || !caller->prefixes.empty())) {
+    if (machine.leases().IsFor(end, id) && (caller == nullptr || caller->is_limited())) {
       if (auto key = machine.leases().KeyOutside(
               id, caller == nullptr ? std::vector<std::string>() : caller->prefixes,
               machine.store())) {

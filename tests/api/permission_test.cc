@@ -43,6 +43,55 @@ TEST(PermissionTest, AReaderWritesNothing) {
             "cluster file says so");
 }
 
+const Caller kAppender{
+    .name = "app", .role = Role::kWriter, .read_prefixes = {"conf/"}, .append_prefixes = {"log/"}};
+
+TEST(PermissionTest, ReadAndAppendPrefixesGrantNothingElse) {
+  for (const std::string key : {"conf/1", "log/1", "other"}) {
+    EXPECT_EQ(May(kAppender, Read{key}), key != "other");
+    EXPECT_EQ(MaySee(kAppender, Put(key).request), key != "other");
+    EXPECT_FALSE(May(kAppender, Put(key)));
+    EXPECT_FALSE(May(kAppender, Write{{.op = Op::kDel, .key = key}}));
+    EXPECT_FALSE(May(kAppender, Txn({.otherwise = {Transaction{.then = {TxnDelete{{key}}}}}})));
+    Write put = Put(key);
+    EXPECT_EQ(AddAppendConditions(kAppender, &put.request), key == "log/1");
+    EXPECT_EQ(May(kAppender, put), key == "log/1");
+  }
+  EXPECT_FALSE(May(kAppender, BackupCall{}));
+  EXPECT_FALSE(May(kAppender, Write{{.op = Op::kCompact, .value = EncodeCompaction(1)}}));
+}
+
+TEST(PermissionTest, AnAppendNeedsAConditionThatImpliesAbsence) {
+  using enum Compare::Field;
+  using enum Compare::Relation;
+  const TxnPut put{"log/1"};
+  for (const auto field : {kValue, kVersion, kCreated, kRevision, kLease}) {
+    for (const auto relation : {kEqual, kNotEqual, kLess, kGreater}) {
+      for (const std::uint64_t number : {0U, 1U, 2U}) {
+        const Compare compare{{put.key}, field, relation, "", number};
+        const bool is_counter = field != kValue && field != kLease;
+        EXPECT_EQ(May(kAppender, Txn({{compare}, {put}})),
+                  is_counter &&
+                      ((relation == kEqual && number == 0) || (relation == kLess && number == 1)));
+        EXPECT_EQ(May(kAppender, Txn({{compare}, {}, {put}})),
+                  is_counter && (relation == kNotEqual || relation == kGreater) && number == 0);
+        EXPECT_FALSE(May(kAppender, Txn({{compare, RevisionIs("log/2", 0)}, {}, {put}})));
+      }
+    }
+  }
+  const Compare absent = RevisionIs(put.key, 0);
+  const Transaction guarded{{absent}, {put}};
+  const Transaction bare{.then = {put}};
+  EXPECT_TRUE(May(kAppender, Txn({{absent}, {bare}})));
+  EXPECT_TRUE(May(kAppender, Txn({.otherwise = {guarded}})));
+  EXPECT_FALSE(May(kAppender, Txn({{absent}, {}, {bare}})));
+  EXPECT_FALSE(May(kAppender, Txn({.then = {Transaction{{absent}}, bare}})));
+  EXPECT_FALSE(May(kAppender, Txn({.then = {guarded, guarded}})));
+  EXPECT_FALSE(May(kAppender, Txn({{RevisionIs("log/2", 0)}, {put}})));
+  EXPECT_FALSE(May(kAppender, Txn({{Compare{{put.key, put.key}, kVersion}}, {put}})));
+  EXPECT_FALSE(May(kAppender, Txn({{absent}, {TxnPut{.key = put.key, .lease = 7}}})));
+}
+
 // Attack 13.
 TEST(PermissionTest, NobodyReachesOverHisPrefixes) {
   EXPECT_TRUE(May(kWriter, Put("billing/1")));

@@ -98,8 +98,12 @@ TEST_F(CertificatesTest, AnotherRunAddsWhatIsMissingAndTouchesNothingElse) {
 
   Put("cluster.toml", Get("cluster.toml") + NodeTable(3) + "key = \"" +
                           keys::NewLinkKeys().public_key.Text() + "\"");
-  const auto given = GiveCertificates(path_, {.clients = {"ann"}, .role = "reader"});
+  const auto given = GiveCertificates(
+      path_,
+      {.clients = {"ann"}, .role = "reader", .limits = {.name = "", .read_prefixes = {"a/"}}});
   ASSERT_TRUE(given.ok()) << given.status().message();
+  EXPECT_EQ(LoadCluster(path_)->clients.back().caller.read_prefixes,
+            std::vector<std::string>{"a/"});
   EXPECT_EQ(given->nodes.at(3).state, CertificateState::kNew);
   EXPECT_EQ(LoadCluster(path_)->clients.back().caller.role, api::Role::kReader);
   for (const auto& [file, text] : before) {

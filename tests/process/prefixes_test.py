@@ -7,14 +7,16 @@ import urllib.error
 import urllib.request
 
 from case import ProcessTest
-from cluster import PATIENCE, Cluster
+from cluster import PATIENCE, Cluster, wait_until
 
 
-class Prefixes(ProcessTest):
+class _LimitedClient(ProcessTest):
+    RIGHTS = ""
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.cluster = cluster = Cluster(3, etcd=True)
+        cls.cluster = cluster = Cluster(3, etcd=True, http=True)
         cls.addClassCleanup(cluster.close)
         cls._clusters.append(cluster)
         cluster.cairn("keys", "init")
@@ -23,8 +25,7 @@ class Prefixes(ProcessTest):
         token = cluster.cairn("keys", "token", "--json").json
         cls.token = token["token"]
         with cluster.config.open("a") as config:
-            config.write(f'\n{table}prefixes = ["web/", "app/x", "app/"]\n'
-                         f'token_sha256 = "{token["token_sha256"]}"\n')
+            config.write(f'\n{table}{cls.RIGHTS}\ntoken_sha256 = "{token["token_sha256"]}"\n')
         cluster.form()
 
     def app(self, *words, code=0, **options):
@@ -49,6 +50,26 @@ class Prefixes(ProcessTest):
             self.app("put", key, "v", "--lease", lease)
         self.cluster.put(foreign, "v", "--lease", lease)
         return lease
+
+
+class Prefixes(_LimitedClient):
+    RIGHTS = 'prefixes = ["web/", "app/x", "app/"]'
+
+    def test_it_gets_the_receipt_of_the_expiry_of_its_own_keys_only(self):
+        def expire(run, key):
+            def attach():
+                lease = run("lease", "grant", "1", "--json").json["id"]
+                return self.cluster.cairn("put", key, "v", "--lease", lease).code == 0
+
+            wait_until("the key is attached", attach)
+            wait_until("the lease expires", lambda: self.cluster.get(key) is None)
+            return self.cluster.put("after", "it")
+
+        path = self.cluster.directory / "expiry"
+        after = expire(self.app, "app/brief")
+        self.app("receipt", "--of", "app/brief", "--at", str(after["revision"]), "-o", path)
+        self.app("receipt", "refresh", path)
+        self.app("receipt", str(expire(self.cluster.cairn, "brief")["slot"] - 1), code=7)
 
     def test_its_lease_does_not_end_with_a_key_of_others(self):
         lease = self.lease_with(["app/own"], "other")
@@ -84,3 +105,88 @@ class Prefixes(ProcessTest):
                                              stdout=subprocess.PIPE)
         self.addCleanup(observer.kill)
         self.assertEqual(observer.stdout.readline(), b"nobody leads\n")
+
+
+class AppendPrefixes(_LimitedClient):
+    RIGHTS = 'read_prefixes = ["conf/"]\nappend_prefixes = ["log/"]'
+
+    def http(self, node_id, path, data=None):
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.cluster.http_port(node_id)}{path}", data,
+            {"Authorization": f"Bearer {self.token}"})
+        try:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
+                return reply.status
+        except urllib.error.HTTPError as error:
+            with error:
+                return error.code
+
+    def test_a_put_creates_its_key_once_at_every_port_of_every_node(self):
+        denied = "etcdserver: permission denied"
+        for node_id in self.cluster.nodes:
+            keys = [f"log/{node_id}/{number}" for number in range(4)]
+            at = ("--node", str(node_id))
+            self.app("put", keys[0], "one", *at)
+            self.assertIn("already exists", self.app("put", keys[0], "two", *at, code=7).err)
+            self.app("put", keys[0], "two", "--if-absent", *at, code=3)
+            self.app("del", keys[0], *at, code=7)
+            self.assertEqual(self.http(node_id, f"/put?key={keys[1]}", b"one"), 200)
+            self.assertEqual(self.http(node_id, f"/put?key={keys[1]}", b"two"), 403)
+            for key, previous in ((keys[2], False), (keys[3], True)):
+                key = base64.b64encode(key.encode()).decode()
+                for value, error in (("b25l", None), ("dHdv", denied)):
+                    reply = self.etcd(node_id, "kv/put", key=key, value=value, prev_kv=previous)
+                    self.assertEqual(reply.get("error"), error)
+                self.assertEqual(self.etcd(node_id, "kv/deleterange", key=key)["error"], denied)
+            self.assertEqual([self.cluster.get(key) for key in keys], [b"one"] * 4)
+
+    def test_a_transaction_appends_all_of_its_keys_or_none(self):
+        self.app("txn", stdin=b"\nput log/a 1\nput log/b 1\n\n")
+        self.app("txn", stdin=b"\nput log/c 2\nput log/b 2\n\n", code=7)
+        self.assertEqual((self.cluster.get("log/b"), self.cluster.get("log/c")), (b"1", None))
+
+    def test_no_lease_lock_or_compaction_removes_a_record(self):
+        for key in ("log/attached", "conf/attached"):
+            lease = self.lease_with([], key)
+            self.app("lease", "revoke", lease, code=7)
+        self.assertIn("with a lease", self.app("put", "log/x", "v", "--lease", lease, code=7).err)
+        self.app("lock", "log/lock", "true", code=7)
+        self.app("del", "log/", "--prefix", code=7)
+        self.assertEqual(self.etcd(1, "kv/compaction", revision=1)["code"], 7)
+
+    def test_it_reads_and_proves_both_lists_and_nothing_else(self):
+        path = self.cluster.directory / "proof"
+        self.app("put", "log/proven", "v", "--receipt", path)
+        for key, code in (("conf/seen", 0), ("log/seen", 0), ("unseen", 7)):
+            revision = self.cluster.put(key, "v")["revision"]
+            self.app("get", key, "--proof", path, code=code)
+            watch = self.cluster.start_client("watch", key, "--from", str(revision), "--key",
+                                              self.key, stdout=subprocess.PIPE)
+            self.addCleanup(watch.kill)
+            self.assertEqual(key.encode() in watch.stdout.readline(), code == 0)
+            self.app("put", key, "w", code=7)
+            self.assertEqual(key in self.app("chain").text, code == 0)
+        self.assertEqual(self.http(1, "/log"), 403)
+        self.assertIn("members", self.etcd(1, "cluster/member/list", linearizable=True))
+
+    def test_a_client_is_added_by_a_command_and_limited_by_a_reload(self):
+        cluster = self.cluster
+        self.key = str(cluster.directory / "new.key")
+        add = ("keys", "new", "new", "--add", "--out", self.key, "--append-prefix", "new/")
+        for words, reason in ((("--role", "reader"), "can't append"),
+                              (("--role", "admin"), "may do everything"),
+                              (("--prefix", "n"), "could still overwrite")):
+            self.assertIn(reason, cluster.cairn(*add, *words).err)
+        self.assertEqual(cluster.cairn(*add, "--prefix", "new/tmp/").code, 0)
+        other = cluster.cairn("keys", "token", "--add", "new", "--read-prefix", "new/")
+        self.assertIn("has access to other keys", other.err)
+        self.assertEqual(cluster.cairn("keys", "reload").code, 0)
+        for key, code in (("new/1", 0), ("new/1", 7), ("new/tmp/1", 0), ("new/tmp/1", 0)):
+            self.app("put", key, "v", code=code)
+        line = 'append_prefixes = ["new/"]'
+        self.assertIn(line, cluster.member("list", "--toml").text)
+        cluster.config.write_text(
+            cluster.config.read_text().replace(line, 'read_prefixes = ["new/"]'))
+        self.assertEqual(cluster.cairn("keys", "reload").code, 0)
+        self.app("put", "new/2", "v", code=7)
+        self.app("get", "new/1")

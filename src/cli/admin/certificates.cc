@@ -170,15 +170,32 @@ Status MakeCertificates(const CertificateWords& words, const Streams& streams) {
 
 }  // namespace
 
+void AddPrefixOptions(CLI::App* command, api::Caller* limits, CLI::Option* client) {
+  const auto add = [&](const char* name, std::vector<std::string>& list, const std::string& right) {
+    command
+        ->add_option(name, list,
+                     "a new client may " + right + " keys under this prefix; repeatable")
+        ->type_name("PREFIX")
+        ->check(NotEmpty("name a prefix"))
+        ->allow_extra_args(false)
+        ->needs(client);
+  };
+  add("--prefix", limits->prefixes, "use");
+  add("--read-prefix", limits->read_prefixes, "only read");
+  add("--append-prefix", limits->append_prefixes, "only read and create");
+}
+
 void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<CertificateWords>();
   CLI::App* verb = keys->add_subcommand(
       "certs", "Make an authority, and the TLS certificates of the nodes and of clients");
-  verb->add_option("CLIENT", words->order.clients, "the clients that need a certificate");
+  CLI::Option* clients =
+      verb->add_option("CLIENT", words->order.clients, "the clients that need a certificate");
   verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
   verb->add_option("--role", words->order.role, "the role of new clients (default: writer)")
       ->type_name("ROLE")
       ->check(CLI::IsMember({"reader", "writer", "admin"}));
+  AddPrefixOptions(verb, &words->order.limits, clients);
   verb->add_option("--host", words->order.hosts,
                    "another name or address of all nodes, such as that of a load balancer")
       ->type_name("HOST")

@@ -13,6 +13,7 @@
 #include "config/add_entry.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
+#include "config/members_file.h"
 #include "keys/key_file.h"
 #include "keys/node_name.h"
 #include "text/json.h"
@@ -24,6 +25,7 @@ struct KeyWords {
   std::string config;
   std::string name;
   std::string role;  // Empty: a new client is a writer.
+  api::Caller limits;
   std::string file;
   bool add = false;
   bool json = false;
@@ -69,7 +71,8 @@ Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& s
                                      const std::string& value) {
   const Result<std::string> file = config::FindClusterFile(words.config);
   const Result<std::string> change =
-      file.ok() ? config::WriteCredential(file.value(), words.name, words.role, setting, value)
+      file.ok() ? config::WriteCredential(file.value(), words.name, words.role,
+                                          config::PrefixLines(words.limits), setting, value)
                 : file;
   return change.ok()
              ? change.value() + " Copy that file to every node, and run `cairn keys reload`.\n"
@@ -117,7 +120,8 @@ Status New(const KeyWords& words, const Streams& streams) {
         << "Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
   }
   *streams.out << config::ClientTable(keys.name, keys.link.public_key,
-                                      words.role.empty() ? "writer" : words.role);
+                                      words.role.empty() ? "writer" : words.role)
+               << config::PrefixLines(words.limits);
   return Status::Ok();
 }
 
@@ -189,7 +193,8 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
       ->type_name("FILE");
   CLI::App* make =
       add("new", "Create the key of another client, and print its [[client]] table", New);
-  make->add_option("NAME", words->name, "the client's name")->required();
+  AddPrefixOptions(make, &words->limits,
+                   make->add_option("NAME", words->name, "the client's name")->required());
   const auto add_entry_options = [&words](CLI::App* one, CLI::Option* writes) {
     one->add_option("--config", words->config, "the cluster file to write to")
         ->type_name("FILE")
@@ -210,6 +215,7 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
           ->check(NotEmpty("name a client"))
           ->type_name("NAME");
   add_entry_options(token, owner)->needs(owner);
+  AddPrefixOptions(token, &words->limits, owner);
   AddCertificates(verb, exit_code, streams);
   add("show", "Print the public half of a key file", Show)
       ->add_option("FILE", words->file, "the key file")

@@ -76,9 +76,9 @@ Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
   // After a linearizable read, the node's table has every change that was done before.
   return AskForMembers(job, [=](const api::StatusReport& /*of a member*/) {
     const CallerPtr& caller = job->caller();
-    const bool reads_all = caller == nullptr || caller->prefixes.empty();
+    const bool reads_all = caller == nullptr || !caller->is_limited();
     return job->Ask<api::RangePart>(
-        ops::RevisionCall(reads_all ? "" : caller->prefixes.front()),
+        ops::RevisionCall(reads_all ? "" : caller->ReadablePrefixes().front()),
         [=](const api::RangePart& /*part*/) { return AskForMembers(job, list); });
   });
 }

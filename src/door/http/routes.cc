@@ -180,7 +180,7 @@ void ServeCluster(Errand& errand) { errand.Send(JsonReply(ClusterJson(errand.fac
 
 /// Log lines and events name keys, whoever they belong to.
 Status MaySeeAll(const CallerPtr& caller) {
-  return caller == nullptr || caller->prefixes.empty()
+  return caller == nullptr || !caller->is_limited()
              ? Status::Ok()
              : Status::Denied("log and events are not for the key \"" + caller->name +
                               "\", because it has prefixes");

@@ -22,6 +22,13 @@ Status Access::Admit(door::InboundCall* call) {
   }
   const api::Caller& caller = *call->caller;
   const auto who = [&] { return "\"" + caller.name + "\" at " + call->remote; };
+  if (write != nullptr) {
+    // Any put may be the retry of one that was made conditional before a reload, or at another node.
+    const Op sent = write->request.op;
+    if (api::AddAppendConditions(caller, &write->request) || sent == Op::kPut) {
+      call->address.unconditional_op = sent;
+    }
+  }
   Status allowed = api::CheckPermission(caller, call->body);
   if (!allowed.ok()) {
     ++denied_;
@@ -37,11 +44,24 @@ Status Access::Admit(door::InboundCall* call) {
   } else if (write != nullptr) {
     write->request.author = caller.author;
     write->request.client = SessionOf(caller.author, write->request.client);
-    write->request.own_leases = !caller.prefixes.empty() && api::NamesLease(write->request);
-  } else if (lease != nullptr && !caller.prefixes.empty()) {
+    write->request.own_leases = caller.is_limited() && api::NamesLease(write->request);
+  } else if (lease != nullptr && caller.is_limited()) {
     lease->owner = caller.author;
   }
   return allowed;
+}
+
+void Access::TranslateAnswer(const door::ReturnAddress& to, api::Answer* answer) {
+  if (to.unconditional_op && answer->code == Code::kConditionFailed) {
+    ++denied_;
+    answer->code = Code::kDenied;
+    answer->message =
+        "the key already exists, and this client may only create keys under its append_prefixes; "
+        "nothing was written: use a new key";
+    answer->value.clear();
+  } else if (to.unconditional_op == Op::kPut) {
+    answer->value.clear();
+  }
 }
 
 ClientId SessionOf(const Author& author, ClientId client) {
@@ -61,13 +81,11 @@ VisibleRange::VisibleRange(const door::InboundCall& call)
       api::Covers(*call.caller, whole_.from, whole_.to)) {
     return;
   }
-  std::vector<std::string> prefixes = call.caller->prefixes;
-  std::ranges::sort(prefixes);
   piece_ = whole_;
   piece_->from = piece_->to = "-";  // An empty range, unless a prefix meets the whole one.
   std::string from = whole_.from;
   bool found = false;
-  for (const std::string& prefix : prefixes) {
+  for (const std::string& prefix : call.caller->ReadablePrefixes()) {
     std::string begin = std::max(from, prefix);
     if (!begin.starts_with(prefix) || (!whole_.to.empty() && begin >= whole_.to)) {
       continue;

@@ -106,6 +106,22 @@ std::optional<chain::Question> QuestionOf(const std::variant<api::HeadCall, api:
   return chain::Question{.slot = proof.slot, .index = proof.request->index};
 }
 
+/// Whether the request has ended a lease, and so deleted a key that the caller may read. Requires: the state
+/// has the block's effects.
+bool EndsLeaseOfReadableKey(const api::Caller& caller, const Block& block, std::uint32_t place,
+                            const kv::StateMachine& machine) {
+  const auto is_readable = [&](const kv::Change& change) {
+    const std::string key(change.key);
+    return change.place == place && api::Covers(caller, key, api::KeyAfter(key));
+  };
+  const kv::Changes changes(block, machine.EffectsOf(block.slot()));
+  return block.requests[place].op == Op::kRevoke &&
+         (std::ranges::any_of(changes.all(), is_readable) ||
+          std::ranges::any_of(changes.pieces(), [&](const kv::PieceSpan& piece) {
+            return is_readable(piece.Of(piece.first)) || is_readable(piece.Of(piece.last));
+          }));
+}
+
 /// The end of a lease may delete keys that its request does not name.
 bool MaySeeOutcome(const api::Caller& caller, const chain::SignedStatement& stated) {
   const Result<chain::Statement> outcome = chain::DecodeStatement(stated.body);
@@ -365,7 +381,9 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
   }
   const std::vector<Request>& requests = block.value()->requests;
   if (caller != nullptr && place.value() < requests.size() &&
-      !api::MaySee(*caller, requests[place.value()])) {
+      !api::MaySee(*caller, requests[place.value()]) &&
+      (call.slot <= durable_->ledger->base() ||
+       !EndsLeaseOfReadableKey(*caller, *block.value(), place.value(), *durable_->machine))) {
     return Status::Denied("this request is not within the prefixes of \"" + caller->name +
                           "\": a receipt needs permission to read all of its keys");
   }

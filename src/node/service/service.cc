@@ -407,6 +407,7 @@ void Service::Answer(replica::LocalAnswer answer) {
     return;
   }
   const Open& open = call->second;
+  access_.TranslateAnswer(open.from, &answer.answer);
   hooks_.answered(open.what, answer.answer.code, now - open.since);
   if (open.awaits_apply && answer.answer.slot > machine().applied()) {
     held_.Hold(open.from, std::move(answer.answer), now);
