@@ -16,6 +16,11 @@ constexpr std::size_t kMaxRefusalBytes = 256;
 /// Complete collections wait for late answers only while there are fewer collections than this.
 constexpr std::size_t kMaxCollections = 1024;
 
+bool CanAnswer(const paxos::Heartbeat& peer, const chain::Question& question) {
+  return question.kind == chain::Question::Kind::kChanges ? peer.signs_changes
+                                                          : peer.signs_statements;
+}
+
 }  // namespace
 
 Micros Statements::Deadline() const { return core_.now + 2 * core_.AtLeast(kStatementTimeout / 2); }
@@ -57,8 +62,9 @@ std::vector<NodeId> Statements::Awaited(const Collection& collection) const {
   std::vector<NodeId> nodes;
   for (const auto& [node, signer] : collection.signers) {
     const paxos::Heartbeat* const last = core_.IsPeer(node) ? core_.election.Last(node) : nullptr;
-    if (last != nullptr && last->signs_statements && core_.election.Heard(node, core_.now) &&
-        !collection.answers.contains(node) && !collection.refusals.contains(node)) {
+    if (last != nullptr && CanAnswer(*last, collection.question) &&
+        core_.election.Heard(node, core_.now) && !collection.answers.contains(node) &&
+        !collection.refusals.contains(node)) {
       nodes.push_back(node);
     }
   }
@@ -226,7 +232,7 @@ Status Statements::ExplainFailure(const Collection& collection) const {
       reasons += name + ": " + collection.refusals.at(node);
     } else if (collection.reported.contains(node)) {
       reasons += name + " has computed another answer";
-    } else if (last != nullptr && !last->signs_statements) {
+    } else if (last != nullptr && !CanAnswer(*last, collection.question)) {
       reasons += name + " runs an older release, so upgrade it";
       ++old;
     } else if (!collection.answers.contains(node)) {

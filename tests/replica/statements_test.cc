@@ -119,6 +119,16 @@ TEST_F(StatementsTest, OlderReleasesAreNotAsked) {
   EXPECT_NE(verdict.message().find("node 3 runs an older release"), std::string::npos);
 }
 
+TEST_F(StatementsTest, AReleaseThatSignsOnlyEntriesIsNotAskedForChanges) {
+  const Statements::Id id =
+      node_->statements()
+          .Begin(head_, {.kind = chain::Question::Kind::kChanges, .begin = {1}})
+          .value();
+  Work();
+  EXPECT_NE(VerdictOf(id).message().find("node 3 runs an older release"), std::string::npos);
+  EXPECT_TRUE(node_.Said<AskStatement>().empty());
+}
+
 TEST_F(StatementsTest, SilentPeersAreAskedAgainUntilTheTimeout) {
   const Statements::Id id = Begin();
   node_.Pass(3 * kSecond);
