@@ -360,15 +360,34 @@ void ServeProof(Errand& errand) {
   }
   const Result<std::uint64_t> revision = NumberIn(errand.request(), "revision", 0);
   const Result<std::uint64_t> hash_only = NumberIn(errand.request(), "hash_only", 0);
-  if (Refuses(errand,
-              {key ? api::CheckKey(*key) : Status::Ok(), revision.status(), hash_only.status()})) {
+  const Result<std::uint64_t> changes = NumberIn(errand.request(), "changes", 0);
+  const Result<std::uint64_t> first = NumberIn(errand.request(), "from_revision", 0);
+  const Result<std::uint64_t> offset = NumberIn(errand.request(), "offset", 0);
+  if (Refuses(errand, {key ? api::CheckKey(*key) : Status::Ok(), revision.status(),
+                       hash_only.status(), changes.status(), first.status(), offset.status()})) {
     return;
+  }
+  const bool of_changes = changes.value() != 0;
+  if ((of_changes ? from.has_value() : first.value() != 0) ||
+      (offset.value() != 0 && first.value() == 0)) {
+    return Refuse(errand, Status::Usage("entries begin at from=KEY; with changes=1, write "
+                                        "from_revision=R and an optional offset=N"));
   }
   api::EntriesQuery query{.from = key ? *key : from.value_or(*prefix),
                           .to = key ? api::KeyAfter(*key) : api::EndOfPrefix(*prefix),
                           .revision = revision.value(),
-                          .hash_only = hash_only.value() != 0};
-  SendProof(errand, api::HeadCall{.entries = std::move(query)}, "entries");
+                          .hash_only = hash_only.value() != 0,
+                          .of_changes = of_changes,
+                          .first = first.value(),
+                          .offset = offset.value()};
+  SendProof(errand, api::HeadCall{.entries = std::move(query)}, of_changes ? "changes" : "entries");
+}
+
+void ServeHead(Errand& errand) {
+  const Result<std::uint64_t> since = NumberIn(errand.request(), "since", 0);
+  if (!Refuses(errand, {since.status()})) {
+    SendProof(errand, api::HeadCall{.older = since.value()}, "head");
+  }
 }
 
 void ServeReceipt(Errand& errand) {
@@ -477,7 +496,11 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
       {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only", "no_outcome"}},
-      {"GET", "/proof", ServeProof, {"key", "prefix", "from", "revision", "hash_only"}},
+      {"GET",
+       "/proof",
+       ServeProof,
+       {"key", "prefix", "from", "revision", "hash_only", "changes", "from_revision", "offset"}},
+      {"GET", "/head", ServeHead, {"since"}},
       {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
       {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},

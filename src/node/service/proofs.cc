@@ -89,16 +89,23 @@ Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
 
 /// Returns the question whose answer the proof must state, if the call asks for a statement.
 std::optional<chain::Question> QuestionOf(const std::variant<api::HeadCall, api::ReceiptCall>& call,
-                                          const chain::Proof& proof) {
+                                          const chain::Proof& proof, const DurableState& durable) {
   if (const auto* const head = std::get_if<api::HeadCall>(&call)) {
     if (!head->entries) {
       return std::nullopt;
     }
-    return chain::Question{.kind = chain::Question::Kind::kEntries,
-                           .from = head->entries->from,
-                           .to = head->entries->to,
-                           .revision = head->entries->revision,
-                           .hash_only = head->entries->hash_only};
+    const api::EntriesQuery& query = *head->entries;
+    chain::Question question{.kind = chain::Question::Kind::kEntries,
+                             .from = query.from,
+                             .to = query.to,
+                             .revision = query.revision,
+                             .hash_only = query.hash_only};
+    if (query.of_changes) {
+      const Revision kept = replica::FirstKeptRevision(*durable.machine, durable.base->past());
+      question.kind = chain::Question::Kind::kChanges;
+      question.begin = {query.first == 0 ? kept : query.first, query.offset};
+    }
+    return question;
   }
   if (!std::get<api::ReceiptCall>(call).with_outcome || !proof.request) {
     return std::nullopt;
@@ -195,7 +202,7 @@ void Proofs::ComputeStatements(Micros now, const std::function<bool()>& time_is_
 
 bool Proofs::AddStatement(Waiting& waiting, Micros now) {
   chain::Proof& proof = *waiting.proof;
-  const std::optional<chain::Question> question = QuestionOf(waiting.call, proof);
+  const std::optional<chain::Question> question = QuestionOf(waiting.call, proof, *durable_);
   if (!question) {
     ReplyWith(waiting, std::move(proof));
     return true;
