@@ -200,7 +200,7 @@ class Judge {
 
  private:
   [[nodiscard]] Status CheckEncoded(std::string_view bytes) const {
-    const Result<Transaction> transaction = DecodeTransaction(bytes);
+    const Result<Transaction> transaction = DecodeTransaction(bytes, OmitValue);
     if (!transaction.ok() || !caller_.is_limited()) {
       return transaction.status();
     }
@@ -288,7 +288,7 @@ bool NamesLease(const Request& request) {
   if (!IsTransaction(request.op)) {
     return request.op == Op::kRevoke;
   }
-  const Result<Transaction> transaction = DecodeTransaction(request.value);
+  const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
   const auto names_one = [](const TxnOperation& operation) {
     const auto* put = std::get_if<TxnPut>(&operation);
     return put != nullptr && put->lease != 0;
@@ -302,7 +302,7 @@ bool MaySee(const Caller& caller, const Request& request) {
     return true;
   }
   if (IsTransaction(request.op)) {
-    const Result<Transaction> transaction = DecodeTransaction(request.value);
+    const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
     return transaction.ok() && CheckParts(caller, transaction.value()).ok();
   }
   return row != nullptr && row->has_key ? Covers(caller, request.key, KeyAfter(request.key))
