@@ -5,6 +5,7 @@
 
     import cairn_verify
     proven = cairn_verify.verify(data, "cairn/...")    # raises ProofError
+    cairn_verify.demand([proven], prefix=b"audit/", append_only=True)
 
 The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
 It is 3 if --key asks for a write that did not happen, or for a key that is proven absent.
@@ -15,7 +16,9 @@ import argparse
 import base64
 import binascii
 import codecs
+import contextlib
 import datetime
+import functools
 import hashlib
 import io
 import json
@@ -23,9 +26,10 @@ import os
 import re
 import sys
 import time
-from collections.abc import Iterable
-from dataclasses import dataclass, replace
-from typing import Any, Optional
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import groupby
+from typing import Any, Optional, Union
 
 try:
     from cryptography.exceptions import InvalidSignature
@@ -47,6 +51,9 @@ MAX_TXN_DEPTH = 128
 MAX_NODES = 9
 MAX_STATED_ITEMS = 10_000
 QUOTED_BYTES = 200
+# Unicode classes these characters as printable, but they are blank.
+INVISIBLE = re.compile("[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0"
+                       "\ufffc\U000e0100-\U000e01ef]")
 CAVEAT = "this receipt shows that the request was decided, not that it took effect"
 
 RECEIPT, HEAD, OUTCOME, ENTRIES = 1, 3, 4, 5
@@ -151,12 +158,41 @@ class Entries:
 
 
 @dataclass(frozen=True)
+class Event:
+    key: bytes
+    revision: int
+    time: int
+    author: bytes  # Empty if the request has no author.
+    digest: Optional[bytes]  # None for a delete.
+    value: Optional[bytes] = None
+
+
+@dataclass(frozen=True)
+class Changes:
+    """All puts and deletes in a range of keys, from `begin` up to and including `revision`."""
+    start: bytes
+    end: bytes
+    revision: int
+    head_revision: int
+    begin: tuple[int, int]  # A revision, and the number of its events in earlier parts.
+    next: Optional[tuple[int, int]]  # If set, the next part begins there.
+    skipped_after: int  # If not 0, the cluster was restored or imported at this revision.
+    items: list[Event]
+
+
+@dataclass(frozen=True)
 class Proven:
     block: Block
     request: Optional[Request]  # Only a receipt has one.
     head: Head
     outcome: Optional[Outcome] = None  # None if the receipt does not show what the request did.
     entries: Optional[Entries] = None
+    changes: Optional[Changes] = None
+    older: Optional[tuple[int, bytes]] = None  # The size and root of a head that this one extends.
+    abandoned: Optional[int] = None  # The slot at which a recovery left this history.
+    retired: Optional[int] = None  # The slot at which the signing keys were replaced.
+    retired_time: Optional[int] = None  # In seconds. None if a recovery replaced the keys.
+    signers: "_Signers" = field(default_factory=lambda: _Signers(), repr=False, compare=False)
 
     def digest_of(self, key: bytes) -> Optional[bytes]:
         """Returns the SHA-256 of the value that the request gave the key, or that the key had.
@@ -166,11 +202,11 @@ class Proven:
         if self.entries:
             end = self.entries.next or self.entries.end
             _need(self.entries.start <= key and (not end or key < end),
-                  f"the proof does not cover the key {quote(key)}")
+                  f"the proof does not cover the key {_key(key)}")
             for entry in self.entries.items:
                 if entry.key == key:
                     return entry.digest
-            raise NotFound(f"the proof is genuine, and shows that the key {quote(key)} did not"
+            raise NotFound(f"the proof is genuine, and shows that the key {_key(key)} did not"
                            f" exist at revision {self.entries.revision}")
         if not self.outcome:
             raise ProofError("the proof shows neither an outcome nor entries")
@@ -181,12 +217,17 @@ class Proven:
                 return change.digest
             _need(not change.key < key < (change.last or b""),
                   "the request deleted too many keys for its receipt to name each")
-        raise ProofError(f"the request did not change the key {quote(key)}")
+        raise ProofError(f"the request did not change the key {_key(key)}")
 
 
 def _need(condition: object, message: str) -> None:
     if not condition:
         raise ProofError(message)
+
+
+def _applies(condition: object, option: str, kind: str) -> None:
+    if not condition:
+        raise UsageError(f"{option} applies only to {kind}")
 
 
 def _sha(*parts: bytes) -> bytes:
@@ -215,16 +256,25 @@ def _decode(data: bytes, encoding: str = "utf-8") -> str:
         raise ProofError("this is not a proof file: it is not text") from None
 
 
-def quote(data: bytes) -> str:
-    """Returns untrusted bytes in quotes, shortened and without control characters."""
+def quote(data: bytes, most: int = QUOTED_BYTES) -> str:
+    """Quotes up to `most` untrusted bytes, and escapes control and invisible characters."""
     def safe(char: str) -> str:
         if char in '"\\':
             return "\\" + char
         escaped = (f"\\x{byte:02x}" for byte in char.encode(errors="surrogateescape"))
-        return char if char.isprintable() else "".join(escaped)
+        return char if char.isprintable() and not INVISIBLE.match(char) else "".join(escaped)
 
-    text = "".join(map(safe, data[:QUOTED_BYTES].decode(errors="surrogateescape")))
-    return f'"{text}"' + (f"... ({len(data)} bytes)" if len(data) > QUOTED_BYTES else "")
+    text = "".join(map(safe, data[:most].decode(errors="surrogateescape")))
+    return f'"{text}"' + (f"... ({len(data)} bytes)" if len(data) > most else "")
+
+
+def _key(key: bytes) -> str:
+    return quote(key, MAX_KEY_BYTES + 1)
+
+
+def _end_of(prefix: bytes) -> bytes:
+    stem = prefix.rstrip(b"\xff")
+    return stem and stem[:-1] + bytes([stem[-1] + 1])
 
 
 class _Reader:
@@ -280,18 +330,18 @@ class _Transaction(_Reader):
         return quote(value)
 
     def keys(self) -> str:
-        is_range, first = self.flag(), quote(self.string())
+        is_range, first = self.flag(), _key(self.string())
         if not is_range:
             return first
         end = self.string()
-        return f"from {first} to {quote(end) if end else 'the end'}"
+        return f"from {first} to {_key(end) if end else 'the end'}"
 
     def comparison(self) -> str:
-        keys, field, relation = self.keys(), self.number(1), self.number(1)
-        _need(field in FIELDS and relation in RELATIONS, "the transaction is malformed")
-        operand = self.value() if FIELDS[field] == "value" else self.number(8)
-        operand = f"{operand:016x}" if FIELDS[field] == "lease" else operand
-        return f"{FIELDS[field]}({keys}) {RELATIONS[relation]} {operand}"
+        keys, name, relation = self.keys(), FIELDS.get(self.number(1)), self.number(1)
+        _need(name and relation in RELATIONS, "the transaction is malformed")
+        operand = self.value() if name == "value" else self.number(8)
+        operand = f"{operand:016x}" if name == "lease" else operand
+        return f"{name}({keys}) {RELATIONS[relation]} {operand}"
 
     def operation(self, depth: int) -> str:
         kind = self.number(1)
@@ -299,7 +349,7 @@ class _Transaction(_Reader):
             keys, _, flags = self.keys(), self.number(8), self.number(1)
             return f"get {keys}" + (f" at revision {self.number(8)}" if flags & 4 else "")
         if kind == 2:
-            key, lease, flags = quote(self.string()), self.number(8), self.number(1)
+            key, lease, flags = _key(self.string()), self.number(8), self.number(1)
             value = "its value" if flags & 2 else self.value()
             return f"put {key} = {value}" + (f" with lease {lease:016x}" if lease else "")
         if kind == 3:
@@ -384,7 +434,7 @@ def _read_request(reader: _Reader, block: Block) -> Request:
     before_value, value = record.data[:record.at], record.string()
     record.end()
     _need(len(key) <= MAX_KEY_BYTES and len(value) <= MAX_VALUE_BYTES, "a request is too large")
-    text = OPERATIONS.get(op, f"op {op}") + (f" {quote(key)}" if key else "")
+    text = OPERATIONS.get(op, f"op {op}") + (f" {_key(key)}" if key else "")
     if not shown:
         _need(len(value) == 32, "a hidden value is not given as its digest")
         digest = value
@@ -426,6 +476,10 @@ class _Step:
             _need(max(self.keys, default=0) < node <= MAX_NODES, "a list of signers is malformed")
             self.keys[node] = key
         value.end()
+        # The walk sets the rest. `openers` have signed `note`, the head that covers this step.
+        self.is_accepted, self.is_closing, self.note = False, False, ""
+        self.openers: dict[int, bytes] = {}
+        self.signers: dict[int, bytes] = {}
 
 
 class _Signers:
@@ -434,6 +488,9 @@ class _Signers:
     def __init__(self) -> None:
         self.last, self.regrouped = 0, False
         self.keys: dict[int, bytes] = {}
+        self.steps: dict[str, _Step] = {}
+        self.gaps: list[range] = []  # The proof leaves out the steps in these slots.
+        self.of_statement: dict[int, bytes] = {}
 
     def is_recovery(self, step: _Step) -> bool:
         """Whether the step replaces so many keys that the others can't confirm it."""
@@ -449,7 +506,10 @@ class _Signers:
               f"the list of signers at slot {step.block.slot} does not follow the one before it")
         _need(last > 0 if step.replaces_all else last == 0 or step.keys.keys() <= self.keys.keys(),
               f"the list of signers at slot {step.block.slot} names a node that is no member")
-        self.keys = step.keys if step.replaces_all else self.keys | step.keys
+        step.is_accepted, step.is_closing = accepted, accepted and step.block.count > 1
+        self.steps[step.name] = step
+        self.gaps += [range(self.last + 1, last + 1)] if last > self.last else []
+        self.keys = step.signers = step.keys if step.replaces_all else self.keys | step.keys
         self.last, self.regrouped = step.block.slot, self.regrouped or step.replaces_all
         keys = set(self.keys.values())
         _need(len(keys) == len(self.keys), "two nodes have the same key")
@@ -509,8 +569,7 @@ def _unconfirmed(step: _Step) -> ProofError:
         f" the same value for your operator, add --accept-recovery {step.name}", step.name)
 
 
-def _walk(reader: _Reader, cluster_key: str, last_note: str,
-          accepted: set[str]) -> dict[int, bytes]:
+def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> _Signers:
     """Follows the changes of signers from the cluster key, and returns those of the last head."""
     legs, steps_left = reader.number(4), MAX_LEGS
     _need(0 < legs <= MAX_LEGS, "the proof has no list of signers")
@@ -543,28 +602,30 @@ def _walk(reader: _Reader, cluster_key: str, last_note: str,
         _need(before.size < head.size if before else not path, "the heads are out of order")
         if before:
             _check_continues(before.size, before.root, head, path)
+        for step in steps:
+            step.note, step.openers = head.note, signers.keys
         for step in steps[given:]:
             signers.take(step)
         for step in steps:
             _check_included(step.block, head, step.path)
         before = head
-    return signers.keys
+    return signers
 
 
-def _open_statement(reader: _Reader, head: Head, keys: dict[int, bytes], kind: int) -> _Reader:
-    """Checks that a majority has signed a statement of this kind, and returns its reader."""
-    body, lines = reader.string(), _parse_note(head.note)[0]
+def _open_statement(reader: _Reader, head: Head, signers: _Signers, *kinds: int) -> _Reader:
+    """Checks that a majority has signed a statement of such a kind, and returns its reader."""
+    body, lines, keys = reader.string(), _parse_note(head.note)[0], signers.keys
     text = f"cairn-statement/v1\n{lines}{base64.b64encode(_sha(body)).decode()}\n"
     count, last = reader.number(1), 0
     for _ in range(count):
         node, signature = reader.number(4), reader.raw(64)
         _need(last < node and node in keys and _is_signed(keys[node], text, signature),
               f"the signature of node {node} under the statement is wrong")
-        last = node
+        last, signers.of_statement[node] = node, keys[node]
     _need(count > len(keys) // 2,
           f"{count} of {len(keys)} members signed the statement, which is no majority")
     statement = _Reader(body)
-    _need(statement.raw(2) == bytes([1, kind]),
+    _need(statement.number(1) == 1 and statement.number(1) in kinds,
           "the statement is of another kind, or newer than this verifier")
     return statement
 
@@ -586,6 +647,15 @@ def _read_outcome(statement: _Reader, slot: int, index: int) -> Outcome:
     return Outcome(revision if changes else None, changes)
 
 
+def _with_values(items: list[Any], reader: _Reader) -> list[Any]:
+    if not reader.flag():
+        return items
+    values = [reader.string() for _ in reader.items()]
+    _need([_sha(value) for value in values] == [item.digest or _sha() for item in items],
+          "a value in the proof differs from the signed one")
+    return [replace(item, value=item.digest and value) for item, value in zip(items, values)]
+
+
 def _read_entries(statement: _Reader, reader: _Reader) -> Entries:
     """Reads the entries from the statement, and their values from the rest of the proof."""
     start, end = statement.string(), statement.string()
@@ -593,17 +663,94 @@ def _read_entries(statement: _Reader, reader: _Reader) -> Entries:
     items = [Entry(statement.string(), statement.raw(32), statement.number(8), statement.number(8),
                    statement.number(8), statement.number(8)) for _ in statement.items()]
     statement.end()
-    if reader.flag():
-        values = [reader.string() for _ in reader.items()]
-        _need([_sha(value) for value in values] == [item.digest for item in items],
-              "a value in the proof differs from the signed one")
-        items = [replace(item, value=value) for item, value in zip(items, values)]
-    return Entries(start, end, revision, head_revision, rest, items)
+    return Entries(start, end, revision, head_revision, rest, _with_values(items, reader))
+
+
+def _read_changes(statement: _Reader, reader: _Reader) -> Changes:
+    start, end, number = statement.string(), statement.string(), statement.number
+    last, head_revision = number(8), number(8)
+    begin, rest, skipped = (number(8), number(8)), (number(8), number(8)), number(8)
+    _need(0 <= begin[0] - 1 <= last <= head_revision
+          and (rest == (0, 0) or begin < rest and rest[0] <= last), "the statement is malformed")
+    items: list[Event] = []
+    for _ in statement.items():
+        kind, key, revision, micros = number(1), statement.string(), number(8), number(8)
+        author, digest = statement.raw(16), statement.raw(32) if kind == PUT else None
+        _need(kind in (PUT, DELETE) and start <= key and (not end or key < end)
+              and (items[-1].revision if items else begin[0]) <= revision <= (rest[0] or last),
+              "the statement is malformed")
+        items.append(Event(key, revision, micros, author if any(author) else b"", digest))
+    statement.end()
+    return Changes(start, end, last, head_revision, begin, rest if rest[0] else None, skipped,
+                   _with_values(items, reader))
+
+
+def _slot_of(name: str) -> int:
+    return int("0" + name.partition(":")[0])
+
+
+def _lacks(proven: Proven, name: str) -> bool:
+    """Whether the proof covers the slot of the step SLOT:HASH, and does not have that step."""
+    slot, signers = _slot_of(name), proven.signers
+    return (slot < proven.head.size and name not in signers.steps
+            and not any(slot in gap for gap in signers.gaps))
+
+
+def _continues(one: Proven, other: Proven) -> Optional[bool]:
+    """Whether the larger head continues the smaller one. None if the files do not show that."""
+    old, new = sorted((one, other), key=lambda proven: proven.head.size)
+    roots = dict(filter(None, [new.older, (new.head.size, new.head.root)]))
+    return roots[old.head.size] == old.head.root if old.head.size in roots else None
+
+
+def _is_confirmed(proven: Proven, keys: dict[int, bytes], end: int) -> bool:
+    """Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys."""
+    def signed(note: str, listed: dict[int, bytes]) -> bool:
+        try:
+            head = _open_head(note, note.partition("\n")[0], listed)
+        except ProofError:
+            return False
+        return sum(listed[node] == keys.get(node) for node in head.signed) > len(listed) // 2
+
+    for step in proven.signers.steps.values():
+        if step.block.slot >= end:
+            return signed(step.note, keys) or signed(step.note, step.openers)
+    stated = proven.signers.of_statement or keys
+    return signed(proven.head.note, keys) and len(stated.items() & keys.items()) > len(keys) // 2
+
+
+def _under_head(proven: Proven, known: Proven) -> Proven:
+    """Checks a proof against a trusted head, and notes whether it is abandoned or retired."""
+    own, steps = list(proven.signers.steps.values()), list(known.signers.steps.values())
+    _need(own[0].name == steps[0].name, "the head that you know belongs to another cluster")
+    cut = next((s.block for s in steps if s.is_closing and _lacks(proven, s.name)), None)
+    foreign = [s.block for s in own
+               if s.is_accepted and (s.block.slot >= known.head.size or _lacks(known, s.name))]
+    if cut and not (foreign and foreign[-1].time > cut.time):
+        proven = replace(proven, abandoned=cut.slot)
+    _need(cut or any(s.is_closing and _lacks(known, s.name) for s in own)
+          or _continues(proven, known) is not False,
+          f"its history excludes the head of {known.head.size} blocks that you know: somebody"
+          " rewrote the history")
+    if foreign:
+        return proven
+    end = cut.slot if cut else known.head.size
+    last = [s for s in steps if s.block.slot < min(end, proven.head.size)][-1]
+    is_before_gap = any(gap.start == last.block.slot + 1 for gap in known.signers.gaps)
+    _need(not any(s.block.slot < end and _lacks(known, s.name) for s in own)
+          and (is_before_gap or _is_confirmed(proven, last.signers, end)),
+          f"the head that you know shows that the keys were replaced at slot {last.block.slot}, and"
+          " no majority of the new keys confirms this proof: it may be forged with retired keys")
+    for step in steps:
+        if step.block.slot >= proven.head.size and step.signers != proven.signers.keys:
+            seconds = step.block.time // 10**6 if proven.retired is None else None
+            return replace(proven, retired=step.block.slot, retired_time=seconds)
+    return proven
 
 
 def _bare_text(data: bytes) -> str:
     """Removes what mail programs and editors add around lines, where a proof has nothing."""
-    _need(len(data) <= MAX_FILE_BYTES, "the file is too large for a proof")
+    _need(len(data) <= MAX_FILE_BYTES, "the file is larger than any proof")
     if data.startswith(codecs.BOM_UTF16_BE) or data[:1] == b"\0":
         text = _decode(data, "utf-16-be")
     else:
@@ -613,7 +760,7 @@ def _bare_text(data: bytes) -> str:
     lines = text.removeprefix("\ufeff").strip(" \t\r\n").split(end, MAX_LINES)
     text = "\n".join(line.removeprefix("\ufeff").strip(" \t\r") for line in lines) + "\n"
     _need(len(lines) <= MAX_LINES and len(text.encode()) <= MAX_PROOF_BYTES,
-          "the file is too large for a proof")
+          "the file is larger than any proof")
     return text
 
 
@@ -621,16 +768,18 @@ def _trusted(cluster_key: str, recoveries: Iterable[str]) -> tuple[str, set[str]
     key, *names = (word.strip("\ufeff \t\r\n") for word in (cluster_key, *recoveries))
     if not re.fullmatch("cairn/[0-9a-f]{64}", key):
         raise UsageError("give the cluster key: the line cairn/... that `cairn key` prints")
-    if not all(re.fullmatch("[0-9]+:[0-9a-fA-F]{64}", name) for name in names):
+    if not all(re.fullmatch("[0-9]{1,99}:[0-9a-fA-F]{64}", name) for name in names):
         raise UsageError("a recovery is written SLOT:HASH, as `cairn restore` prints it")
     return key, {name.lower().lstrip("0") for name in names}
 
 
-def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = ()) -> Proven:
+def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = (),
+           known: Optional[Proven] = None) -> Proven:
     """Returns what the bytes of a proof file prove, or raises ProofError.
 
     `cluster_key` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH
-    that `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust."""
+    that `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust.
+    `known` is this function's result for a head that you trust. It exposes retired keys."""
     cluster_key, accepted = _trusted(cluster_key, recoveries)
     top, gap, note = _bare_text(data).partition("\n\n")
     lines = top.split("\n")
@@ -644,23 +793,144 @@ def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = ()) -> Pro
     version, kind = reader.number(1), reader.number(1)
     _need(version == 1 and kind in (RECEIPT, HEAD, OUTCOME, ENTRIES),
           "the proof is newer than this verifier")
-    keys = _walk(reader, cluster_key, note, accepted)
-    head, block = _open_head(note, cluster_key, keys), _read_block(reader)
+    signers = _walk(reader, cluster_key, note, accepted)
+    head, block = _open_head(note, cluster_key, signers.keys), _read_block(reader)
     _need(block.slot == slot, f"the block is at slot {block.slot}, and the proof says {slot}")
     _check_included(block, head, path)
     request = _read_request(reader, block) if kind in (RECEIPT, OUTCOME) else None
-    outcome, entries = None, None
+    outcome, entries, changes, older = None, None, None, None
     if request and kind == OUTCOME:
-        outcome = _read_outcome(_open_statement(reader, head, keys, 1), slot, request.index)
+        outcome = _read_outcome(_open_statement(reader, head, signers, 1), slot, request.index)
     elif kind == ENTRIES:
         _need(slot + 1 == head.size, "the statement belongs to another block")
-        entries = _read_entries(_open_statement(reader, head, keys, 2), reader)
+        statement = _open_statement(reader, head, signers, 2, 3)
+        entries = _read_entries(statement, reader) if statement.data[1] == 2 else None
+        changes = None if entries else _read_changes(statement, reader)
     elif kind == HEAD:
         size, root, path = reader.number(8), reader.raw(32), reader.path()
         if size or any(root) or path:
             _check_continues(size, root, head, path)
+            older = size, root
     reader.end()
-    return Proven(block, request, head, outcome, entries)
+    proven = Proven(block, request, head, outcome, entries, changes, older, signers=signers)
+    # Earlier keys never confirm the block of a restore, unless they copy it into a false history.
+    copied = {s.name for s in signers.steps.values() if s.block.count > 1 and not s.is_accepted}
+    lacked = [_slot_of(name) for name in accepted if name in copied or _lacks(proven, name)]
+    later = [at for at in map(_slot_of, accepted) if at >= head.size]
+    proven = replace(proven, abandoned=min(filter(None, lacked), default=None),
+                     retired=min(later, default=None))
+    return _under_head(proven, known) if known else proven
+
+
+def _check_current(proven: Proven, may_be_retired: bool = False) -> None:
+    _need(proven.abandoned is None,
+          f"its head belongs to a history that was abandoned at slot {proven.abandoned}")
+    _need(may_be_retired or proven.retired is None,
+          f"its keys were retired at slot {proven.retired}; get a new proof")
+
+
+def compare_heads(known: Proven, newer: Proven) -> str:
+    """Returns a sentence if the head of `newer` continues that of `known`, or raises ProofError."""
+    small, large, continues = known.head.size, newer.head.size, _continues(known, newer)
+    _need(small <= large, f"its head of {large} blocks is behind the known head of {small} blocks")
+    if continues is None:
+        raise UsageError(f"the newer file does not show what its history was at {small} blocks;"
+                         f" GET /head?since={small} returns a head that does")
+    _need(continues, f"the head of {small} blocks and that of {large} blocks exclude each other")
+    _check_current(_under_head(newer, known), may_be_retired=True)
+    return (f"both are the head of {small} blocks" if small == large
+            else f"the history of {large} blocks continues that of {small} blocks")
+
+
+def _start(part: Union[Entries, Changes]) -> Any:
+    return part.begin if isinstance(part, Changes) else part.start
+
+
+def _missing(start: Any) -> str:
+    where = _key(start) if isinstance(start, bytes) else f"revision {start[0]}"
+    return f"the part that begins at {where} is missing"
+
+
+def _flaw(parts: Sequence[Any]) -> Optional[str]:
+    """Returns the reason why sorted parts do not add up to their range, if there is one."""
+    low, high = parts[0].revision, parts[-1].revision
+    if low != high:
+        return f"the parts are of different revisions, {low} and {high}"
+    if isinstance(parts[0], Changes) and parts[0].begin[1]:
+        return _missing(parts[0].begin)
+    for before, part in zip(parts, parts[1:]):
+        if not before.next or _start(part) < before.next:
+            return "the parts overlap, or one is given twice"
+        if _start(part) != before.next:
+            return _missing(before.next)
+    return _missing(parts[-1].next) if parts[-1].next else None
+
+
+def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
+    """Returns the indexes of the proofs that get one verdict: the parts of a range in their order,
+    or a proof by itself. Pass each group to demand(), which checks that no part is missing."""
+    stated: list[Any] = [proven.entries or proven.changes for proven in proofs]
+    families: dict[object, list[int]] = {}
+    for i, part in enumerate(stated):
+        if part:
+            families.setdefault((proofs[i].changes and part.start, part.end), []).append(i)
+    groups = []
+    for family in families.values():
+        lowest = min((stated[i].next for i in family if stated[i].next), default=None)
+        parts = [i for i in family if stated[i].next or lowest and _start(stated[i]) >= lowest]
+        parts.sort(key=lambda i: (stated[i].revision, _start(stated[i])))
+        runs = [list(run) for _, run in groupby(parts, lambda i: int(stated[i].revision))]
+        are_whole = all(len(run) > 1 and not _flaw([stated[i] for i in run]) for run in runs)
+        groups += runs if are_whole else [parts]
+    return sorted(groups + [[i] for i in set(range(len(proofs))).difference(*groups)], key=min)
+
+
+def _check_append_only(changes: Changes) -> None:
+    _need(changes.begin == (1, 0),
+          f"the proof begins at revision {changes.begin[0]}, so it does not show earlier changes")
+    written = set()
+    for event in changes.items:
+        if not event.digest or event.key in written:
+            how = "overwritten" if event.digest else "deleted"
+            raise ProofError(f"the key {_key(event.key)} was {how} at revision {event.revision}")
+        written.add(event.key)
+
+
+def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[bytes] = None,
+           absent: Sequence[bytes] = (), append_only: bool = False) -> Proven:
+    """Joins one proof, or all parts of one range in any order, and checks the demands, which are
+    the command's options. Returns the joined proof, or raises ProofError."""
+    groups = group_parts(parts)
+    _need(len(groups) == 1, "the files are not the parts of one proof")
+    stated: list[Any] = [parts[i].entries or parts[i].changes for i in groups[0]]
+    proven, whole = parts[groups[0][0]], stated[0]
+    _applies(proven.entries or not absent, "--absent", "a proof of entries")
+    _applies(proven.changes or not append_only, "--append-only", "a proof of changes")
+    _applies(whole or not newest and prefix is None, "--newest or --prefix", "entries or changes")
+    flaw = whole and _flaw(stated)
+    _need(not flaw or len(parts) == 1 and not append_only, str(flaw))
+    if len(parts) > 1:
+        whole = replace(whole, next=stated[-1].next, items=[x for p in stated for x in p.items],
+                        head_revision=min(part.head_revision for part in stated))
+        proven = replace(proven, entries=proven.entries and whole, changes=proven.changes and whole,
+                         abandoned=min((p.abandoned for p in parts if p.abandoned), default=None),
+                         retired=min((p.retired for p in parts if p.retired), default=None))
+    if newest:
+        _check_current(proven)
+        _need(whole.revision == whole.head_revision, f"the proof is for revision {whole.revision},"
+              f" and its head has revision {whole.head_revision}")
+    if prefix is not None:
+        end = proven.entries and whole.next or whole.end
+        _need(whole.start <= prefix and (not end or b"" < _end_of(prefix) <= end)
+              and not (proven.changes and flaw),
+              f"the proof does not cover all keys that begin with {_key(prefix)}")
+    for key in absent:
+        with contextlib.suppress(NotFound):
+            proven.digest_of(key)
+            raise ProofError(f"the key {_key(key)} exists at revision {whole.revision}")
+    if append_only:
+        _check_append_only(whole)
+    return proven
 
 
 def _time_text(micros: int) -> str:
@@ -673,11 +943,11 @@ def _time_text(micros: int) -> str:
 
 def _change_text(change: Change) -> str:
     if change.digest:
-        return f"put {quote(change.key)}, SHA-256 {change.digest.hex()}"
+        return f"put {_key(change.key)}, SHA-256 {change.digest.hex()}"
     if change.last is None:
-        return f"del {quote(change.key)}"
-    return (f"del {change.count} keys, the first {quote(change.key)} and the last"
-            f" {quote(change.last)}")
+        return f"del {_key(change.key)}"
+    return (f"del {change.count} keys, the first {_key(change.key)} and the last"
+            f" {_key(change.last)}")
 
 
 def _outcome_lines(outcome: Optional[Outcome]) -> list[tuple[str, str]]:
@@ -688,41 +958,78 @@ def _outcome_lines(outcome: Optional[Outcome]) -> list[tuple[str, str]]:
 
 
 def _range_text(start: bytes, end: bytes) -> str:
-    stem = start.rstrip(b"\xff")
     if end == start + b"\0":
-        return f"the key {quote(start)}"
-    if end == (stem and stem[:-1] + bytes([stem[-1] + 1])):
-        return f"all keys that begin with {quote(start)}"
-    return f"all keys from {quote(start)} " + (f"up to, but without, {quote(end)}" if end else "on")
+        return f"the key {_key(start)}"
+    if end == _end_of(start):
+        return f"all keys that begin with {_key(start)}"
+    return f"all keys from {_key(start)} " + (f"up to, but without, {_key(end)}" if end else "on")
+
+
+def _author_text(author: bytes) -> str:
+    """Returns the first characters of the client's public key."""
+    return base64.b64encode(author[:15]).decode() + "\u2026"
+
+
+def _item_text(item: Union[Entry, Event]) -> str:
+    if item.value is not None:
+        return f"{_key(item.key)} = {quote(item.value)}"
+    return _key(item.key) + (f", SHA-256 {item.digest.hex()}" if item.digest else "")
+
+
+def _revision_text(stated: Union[Entries, Changes]) -> str:
+    if stated.revision == stated.head_revision:
+        return f"{stated.revision}, the newest when the head was signed"
+    return f"{stated.revision}; the head has revision {stated.head_revision}"
 
 
 def _entries_lines(entries: Entries) -> list[tuple[str, str]]:
     lines = [("range", _range_text(entries.start, entries.end))]
-    lines += [("", f"this part ends before {quote(entries.next)}")] if entries.next else []
-    lines += [("revision", f"{entries.revision}, the newest when the head was signed"
-               if entries.revision == entries.head_revision
-               else f"{entries.revision}; the head has revision {entries.head_revision}")]
-    for item in entries.items:
-        digest = f", SHA-256 {item.digest.hex()}"
-        value = digest if item.value is None else f" = {quote(item.value)}"
-        lines.append(("entry", f"{quote(item.key)}{value}, written at revision {item.revision}"))
+    lines += [("", f"this part ends before {_key(entries.next)}")] if entries.next else []
+    lines += [("revision", _revision_text(entries))]
+    lines += [("entry", f"{_item_text(item)}, written at revision {item.revision}")
+              for item in entries.items]
     return lines + ([] if entries.items else [("absent", "no such key existed")])
 
 
-def verdict(proven: Proven) -> str:
+def _changes_lines(changes: Changes) -> list[tuple[str, str]]:
+    ends = f"; this part ends in revision {changes.next[0]}" if changes.next else ""
+    lines = [("range", _range_text(changes.start, changes.end)),
+             ("span", f"from revision {changes.begin[0]}{ends}"),
+             ("revision", _revision_text(changes))]
+    if changes.skipped_after:
+        lines.append(("note", "the cluster was restored or imported at revision"
+                      f" {changes.skipped_after}; writes that a restore lost are not listed"))
+    for event in changes.items:
+        by = f"by {_author_text(event.author)}, " if event.author else ""
+        what = f"{'put' if event.digest else 'del'} {_item_text(event)}"
+        lines.append(("change", f"revision {event.revision}, {_time_text(event.time)}, {by}{what}"))
+    return lines + ([] if changes.items else [("change", "none")])
+
+
+def verdict(proven: Proven, parts: int = 1) -> str:
     """Returns the words that follow the name of the file."""
-    if proven.entries and proven.entries.next:
-        return "holds for a part of its range"
-    changed_nothing = proven.outcome and not proven.outcome.changes
-    return "holds: the request changed no key" if changed_nothing else "holds"
+    text, stated = "holds", proven.entries or proven.changes
+    if proven.abandoned is not None:
+        text += f" only in a history that was abandoned at slot {proven.abandoned}"
+    elif stated and _flaw([stated]):
+        text += " for a part of its range"
+    if proven.outcome and not proven.outcome.changes:
+        text += ": the request changed no key"
+    if stated and stated.revision != stated.head_revision:
+        text += f", as of the past revision {stated.revision}"
+    return text + (f", in {parts} parts" if parts > 1 else "")
 
 
 def describe(proven: Proven) -> list[tuple[str, str]]:
     """Returns labels and lines for people."""
-    block, head = proven.block, proven.head
+    block, head, request = proven.block, proven.head, proven.request
     lines = _entries_lines(proven.entries) if proven.entries else []
-    if proven.request:
-        lines = [("request", proven.request.text), *_outcome_lines(proven.outcome)]
+    lines += _changes_lines(proven.changes) if proven.changes else []
+    if request:
+        author = [("author", _author_text(request.author))] if request.author else []
+        lines = [("request", request.text), *author, *_outcome_lines(proven.outcome)]
+    if proven.retired:
+        lines.append(("keys", f"retired at slot {proven.retired}; a refreshed proof is stronger"))
     return lines + [
         ("block", f"slot {block.slot}, {_time_text(block.time)}, {block.hash.hex()}"),
         ("head", f"{head.size} blocks, signed by {len(head.signed)} of {head.members} members,"
@@ -760,6 +1067,7 @@ def _author_of(who: str) -> bytes:
 def _find_write(proven: Proven, key: Optional[bytes]) -> Optional[bytes]:
     """Returns the digest of the value that the proof shows for the key, or None for a delete."""
     request = proven.request
+    _applies(not proven.changes, "--key or --value", "a receipt or a proof of entries")
     if proven.outcome or proven.entries:
         if key is not None:
             return proven.digest_of(key)
@@ -771,28 +1079,40 @@ def _find_write(proven: Proven, key: Optional[bytes]) -> Optional[bytes]:
     if request is None or request.op == TXN:
         raise UsageError("--key and --value apply neither to a head, nor to the receipt of a"
                          " transaction without its outcome")
-    _need(key in (None, request.key), f"the receipt is for the key {quote(request.key)}")
+    _need(key in (None, request.key), f"the receipt is for the key {_key(request.key)}")
     return None if request.op == DELETE else request.digest
 
 
-def _check_demands(options: argparse.Namespace, proven: Proven) -> None:
+def _check_file(options: argparse.Namespace, proven: Proven) -> None:
     _need(options.slot in (None, proven.block.slot), f"the proof is for slot {proven.block.slot}")
-    _need(options.max_age is None or proven.head.time + options.max_age >= int(time.time()),
-          f"its head was signed {_time_text(proven.head.time * 10**6)}, which is too long ago")
+    if options.max_age is not None:
+        _check_current(proven, may_be_retired=proven.retired_time is not None)
+        # Retired keys can sign any date.
+        signed = min(proven.head.time, proven.retired_time or proven.head.time)
+        _need(signed + options.max_age >= int(time.time()),
+              f"its head was signed {_time_text(signed * 10**6)}, which is too long ago")
     if options.witness is not None:
         _check_witness(options.witness, proven.head)
     if options.author is not None:
-        if proven.request is None:
-            raise UsageError("--author applies only to a receipt")
-        _need(proven.request.author == _author_of(options.author),
+        _applies(proven.request, "--author", "a receipt")
+        _need(proven.request and proven.request.author == _author_of(options.author),
               "the request is by another client; if that client has a key, give the key")
+
+
+def _check_demands(options: argparse.Namespace, parts: list[Proven]) -> Proven:
+    demand(parts)  # A missing part is reported before any demand.
+    for part in parts:
+        _check_file(options, part)
+    proven = demand(parts, newest=options.newest, prefix=options.prefix, absent=options.absent,
+                    append_only=options.append_only)
     if (options.key, options.value) == (None, None):
-        return
-    digest = _find_write(proven, None if options.key is None else os.fsencode(options.key))
+        return proven
+    digest = _find_write(proven, options.key)
     if options.value is not None:
         _need(digest, "the receipt is for a delete, which has no value")
         _need(digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
               "the value in the proof differs from the content of the file")
+    return proven
 
 
 def _bytes_json(data: Optional[bytes]) -> Any:
@@ -820,6 +1140,20 @@ def _entries_json(entries: Entries) -> dict[str, Any]:
             "newest": entries.revision == entries.head_revision, "items": items}
 
 
+def _changes_json(changes: Changes) -> dict[str, Any]:
+    items = [{"op": "put" if item.digest else "del", "key": _bytes_json(item.key),
+              "value": _bytes_json(item.value), "value_sha256": item.digest and item.digest.hex(),
+              "revision": item.revision, "time": item.time,
+              "author": _author_text(item.author) if item.author else None}
+             for item in changes.items]
+    begin, rest = (at and {"revision": at[0], "offset": at[1]}
+                   for at in (changes.begin, changes.next))
+    return {"from": _bytes_json(changes.start), "to": _bytes_json(changes.end or None),
+            "begin": begin, "next": rest, "revision": changes.revision,
+            "newest": changes.revision == changes.head_revision,
+            "skipped_after": changes.skipped_after or None, "items": items}
+
+
 def _proven_json(proven: Proven) -> dict[str, Any]:
     block, request, head = proven.block, proven.request, proven.head
     return {
@@ -833,31 +1167,79 @@ def _proven_json(proven: Proven) -> dict[str, Any]:
             "revision": proven.outcome.revision,
             "changes": [_change_json(change) for change in proven.outcome.changes]},
         "entries": proven.entries and _entries_json(proven.entries),
-        "lines": describe(proven),
+        "changes": proven.changes and _changes_json(proven.changes),
+        "abandoned": proven.abandoned, "retired": proven.retired, "lines": describe(proven),
         "size": head.size, "members": head.members,
         "signers": [{"node": node, "time": at * 10**6} for node, at in sorted(head.signed.items())]}
 
 
-def _judge(options: argparse.Namespace, path: str) -> int:
-    """Prints the verdict on one file, and returns its exit code."""
-    name = path if path.isprintable() else quote(os.fsencode(path))
+_FAILURES = {UsageError: (2, "usage"), NotFound: (3, "not_found"), ProofError: (6, "integrity")}
+
+
+def _attempt(function: Any, *arguments: Any) -> Any:
+    """Returns the result, or a copy of the error: its traceback would keep the file in memory."""
     try:
-        proven = verify(_read(path, MAX_FILE_BYTES), options.cluster_key, options.accept_recovery)
-        _check_demands(options, proven)
-    except (ProofError, UsageError, NotFound) as error:
-        codes = {UsageError: (2, "usage"), NotFound: (3, "not_found"), ProofError: (6, "integrity")}
-        code, kind = codes[type(error)]
-        if options.json:
-            print(json.dumps({"file": path, "ok": False, "error": kind, "message": str(error)}))
-        else:
-            print(f"cairn_verify.py: {name}: {error}", file=sys.stderr)
-        return code
+        return function(*arguments)
+    except (UsageError, NotFound, ProofError) as error:
+        return type(error)(str(error))
+
+
+def _name(path: str) -> str:
+    return path if path.isprintable() and not INVISIBLE.search(path) else _key(os.fsencode(path))
+
+
+def _fail(options: argparse.Namespace, path: str, error: Exception, is_first: bool = True) -> int:
+    code, kind = _FAILURES[type(error)]
     if options.json:
-        print(json.dumps({"file": path, "ok": True, "error": None, **_proven_json(proven)}))
-    else:
-        lines = (f"  {label:9}{line}" for label, line in describe(proven))
-        print(f"{name} {verdict(proven)}", *lines, sep="\n")
-    return 0
+        print(json.dumps({"file": path, "ok": False, "error": kind, "message": str(error)}))
+    elif is_first:
+        print(f"cairn_verify.py: {_name(path)}: {error}", file=sys.stderr)
+    return code
+
+
+def _judge(options: argparse.Namespace, opened: list[Any]) -> int:
+    """Prints the verdicts, and returns the exit code. `opened` has each file's proof or error."""
+    valid = [i for i, proven in enumerate(opened) if isinstance(proven, Proven)]
+    results, codes = {}, []
+    for group in group_parts([opened[i] for i in valid]):
+        group = [valid[i] for i in group]
+        result = _attempt(_check_demands, options, [opened[i] for i in group])
+        results.update(dict.fromkeys(group, (group, result)))
+    for i, path in enumerate(options.files):
+        group, result = results.get(i, ([i], opened[i]))
+        if isinstance(result, Exception):
+            codes.append(_fail(options, path, result, i == group[0]))
+        elif options.json:
+            print(json.dumps({"file": path, "ok": True, "error": None, "parts": len(group),
+                              **_proven_json(opened[i])}))
+        elif i == group[0]:
+            print(_name(path), verdict(result, len(group)))
+            for part in group:
+                title = [("part", _name(options.files[part]))] if len(group) > 1 else []
+                for label, line in title + describe(opened[part]):
+                    print(f"  {label:9}{line}")
+    return codes[0] if codes else 0
+
+
+def _run(options: argparse.Namespace) -> int:
+    def load(path: str, known: Optional[Proven] = None) -> Proven:
+        cluster_key, recoveries = options.cluster_key, options.accept_recovery
+        proven = verify(_read(path, MAX_FILE_BYTES), cluster_key, recoveries, known)
+        if known and options.continues:
+            compare_heads(known, proven)
+        return proven
+
+    head = None if options.head is None else _attempt(load, options.head)
+    if isinstance(head, Exception):
+        return _fail(options, f"--head {options.head}", head)
+    return _judge(options, [_attempt(load, path, head) for path in options.files])
+
+
+class _Once(argparse.Action):
+    def __call__(self, parser: Any, options: Any, value: Any, name: Optional[str] = None) -> None:
+        if getattr(options, self.dest) is not None:
+            parser.error(f"{name} is given twice; run the command once for each value")
+        setattr(options, self.dest, value)
 
 
 def _seconds(text: str) -> int:
@@ -875,19 +1257,31 @@ def main() -> int:
         help="the line that `cairn key` prints (default: $CAIRN_CLUSTER_KEY)")
     add("--accept-recovery", metavar="SLOT:HASH", action="append", default=[],
         help="trust the keys that `cairn restore` or `cairn recover` created in this block")
-    add("--key", help="the proof must show this key; exit code 3 if it shows no change, or no key")
-    add("--value", metavar="FILE", help="the key must have the value in this file")
-    add("--author", metavar="CLIENT",
-        help="the receipt must name this writer: its public key, or its name if it has no key")
-    add("--slot", type=int, help="the proof must be for this slot")
-    add("--max-age", type=_seconds, metavar="TIME", help="the head must be at most this old")
-    add("--witness", metavar="VKEY", help="this witness must also have signed the head")
+    once = functools.partial(add, action=_Once)
+    once("--head", metavar="FILE", help="a head that you trust; it exposes retired keys")
+    add("--continues", action="store_true", help="the file must be a head that continues --head")
+    once("--key", type=os.fsencode,
+         help="the proof must show this key; exit code 3 if it shows no change, or no key")
+    once("--value", metavar="FILE", help="the key must have the value in this file")
+    once("--author", metavar="CLIENT",
+         help="the receipt must name this writer: its public key, or its name if it has no key")
+    once("--slot", type=int, help="the proof must be for this slot")
+    once("--max-age", type=_seconds, metavar="TIME", help="the head must be at most this old")
+    once("--witness", metavar="VKEY", help="this witness must also have signed the head")
+    once("--prefix", type=os.fsencode, help="the files must cover all keys with this prefix")
+    add("--absent", type=os.fsencode, metavar="KEY", action="append", default=[],
+        help="the proof must show that this key did not exist")
+    add("--newest", action="store_true", help="the proof must be for the revision of its head")
+    add("--append-only", action="store_true", help="no key was ever overwritten or deleted")
     add("--json", action="store_true", help="print one JSON object for each file")
     options = parser.parse_intermixed_args()
+    if options.value == "" or b"" in options.absent:
+        parser.error("--value and --absent must not be empty")
+    if options.continues and options.head is None:
+        parser.error("--continues needs --head")
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
-    codes = [_judge(options, path) for path in options.files]
-    return next(filter(None, codes), 0)
+    return _run(options)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 // Verifies cairn's proofs offline, in Node 18 or later and in browsers with Ed25519.
 //
-//   import { verify, describe } from './verify.mjs';
+//   import { verify, demand, describe } from './verify.mjs';
 //   const proven = await verify(bytes, 'cairn/…');   // throws ProofError
+//   await demand([proven], { prefix: 'audit/', appendOnly: true });
 //
 // The format is defined in cairn's src/chain/proof.h and statement.h, and the rules in proof_check.h.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
@@ -21,6 +22,7 @@ const MAX_TXN_DEPTH = 128;
 const MAX_NODES = 9;
 const MAX_STATED_ITEMS = 10000;
 const QUOTED_BYTES = 200;
+const VISIBLE = /^[^\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc]$/u;
 const CAVEAT = 'this receipt shows that the request was decided, not that it took effect';
 
 const [RECEIPT, HEAD, OUTCOME, ENTRIES] = [1, 3, 4, 5];
@@ -50,10 +52,32 @@ function need(condition, message) {
   }
 }
 
+function applies(condition, name, kind) {
+  if (!condition) {
+    throw new TypeError(`${name} applies only to ${kind}.`);
+  }
+}
+
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 const same = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
 const leaseText = (id) => id.toString(16).padStart(16, '0');
-const utf8 = (text) => new TextEncoder().encode(text);
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
+const utf8 = (text) => encoder.encode(text);
+const bytesOf = (data) => (typeof data === 'string' ? utf8(data) : new Uint8Array(data));
+const lowest = (numbers) => numbers.reduce((a, b) => (a !== null && a < b ? a : b), null);
+
+/** Compares two keys, or two positions among changes. */
+function compare(a, b) {
+  const at = a.findIndex((item, i) => item !== b[i]);
+  return at < 0 || at === b.length ? a.length - b.length : Number(a[at] - b[at]);
+}
+
+const isWithin = (key, from, to) => compare(from, key) <= 0 && (to.length === 0 || compare(key, to) < 0);
+
+function endOf(prefix) {
+  const last = prefix.findLastIndex((byte) => byte !== 0xff);
+  return prefix.slice(0, last + 1).map((byte, i) => byte + (i === last));
+}
 
 function join(parts) {
   const all = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
@@ -99,20 +123,24 @@ function decode(bytes, encoding = 'utf-8') {
   }
 }
 
-/** Returns untrusted bytes in quotes, shortened and without control characters. */
-export function quote(bytes) {
-  const shown = bytes.subarray(0, QUOTED_BYTES);
+/** Quotes up to `most` untrusted bytes, and escapes control and invisible characters. */
+function quoteUpTo(bytes, most) {
+  const shown = bytes.subarray(0, most);
   let text = '';
   for (let at = 0; at < shown.length;) {
     const size = 1 + [0xc0, 0xe0, 0xf0].filter((lead) => shown[at] >= lead).length;
-    const part = shown.subarray(at, at + size);
-    const char = new TextDecoder('utf-8', { ignoreBOM: true }).decode(part);
-    const isPrintable = same(utf8(char), part) && (char === ' ' || /^[^\p{C}\p{Z}]$/u.test(char));
+    const part = shown[at] > 0x7f && shown.subarray(at, at + size);
+    const char = part ? decoder.decode(part) : String.fromCharCode(shown[at]);
+    const isPrintable = (char === ' ' || VISIBLE.test(char)) && (char !== '\ufffd' || same(part, [0xef, 0xbf, 0xbd]));
     text += isPrintable ? char.replace(/["\\]/, '\\$&') : `\\x${hex([shown[at]])}`;
     at += isPrintable ? size : 1;
   }
-  return `"${text}"${bytes.length > QUOTED_BYTES ? `... (${bytes.length} bytes)` : ''}`;
+  return `"${text}"${bytes.length > most ? `... (${bytes.length} bytes)` : ''}`;
 }
+
+/** Returns untrusted bytes in quotes, shortened and safe to print. */
+export const quote = (bytes) => quoteUpTo(bytes, QUOTED_BYTES);
+const quoteKey = (key) => quoteUpTo(key, MAX_KEY_BYTES + 1);
 
 /** Reads little-endian numbers, and byte strings that begin with their length. */
 class Reader {
@@ -154,8 +182,9 @@ class Reader {
 
 /** A block commits to a transaction in which each value is replaced by its digest. */
 class Transaction extends Reader {
-  constructor(bytes) {
+  constructor(bytes, most = 0) {
     super(bytes);
+    this.most = most;
     this.values = [];
     this.elements = 0;
     need([1, 2].includes(this.u8()), 'the transaction is newer than this verifier');
@@ -176,13 +205,13 @@ class Transaction extends Reader {
   value() {
     const [begin, value] = [this.at, this.string()];
     this.values.push({ begin, end: this.at });
-    return quote(value);
+    return quoteUpTo(value, this.most);
   }
 
   keys() {
-    const [isRange, first] = [this.flag(), quote(this.string())];
+    const [isRange, first] = [this.flag(), quoteKey(this.string())];
     const end = isRange && this.string();
-    return isRange ? `from ${first} to ${end.length ? quote(end) : 'the end'}` : first;
+    return isRange ? `from ${first} to ${end.length ? quoteKey(end) : 'the end'}` : first;
   }
 
   comparison() {
@@ -199,7 +228,7 @@ class Transaction extends Reader {
       return `get ${keys}${flags & 4 ? ` at revision ${this.u64()}` : ''}`;
     }
     if (kind === 2) {
-      const [key, lease, flags] = [quote(this.string()), this.u64(), this.u8()];
+      const [key, lease, flags] = [quoteKey(this.string()), this.u64(), this.u8()];
       return `put ${key} = ${flags & 2 ? 'its value' : this.value()}${lease ? ` with lease ${leaseText(lease)}` : ''}`;
     }
     if (kind === 3) {
@@ -277,6 +306,17 @@ async function readBlock(reader) {
   return { slot, hash: await sha(header.bytes), time, root, count };
 }
 
+function requestText({ op, key, value, digest }, most) {
+  const text = key.length ? `${op} ${quoteKey(key)}` : op;
+  if (!value) {
+    return `${text}, with a value that is not shown; its SHA-256 is ${hex(digest)}`;
+  }
+  if (op === 'revoke') {
+    return `${text} ${hex([...value.subarray(0, 8)].reverse())}`;
+  }
+  return text + (op === 'txn' ? ` ${new Transaction(value, most).text}` : op === 'put' ? ` = ${quoteUpTo(value, most)}` : '');
+}
+
 /** Reads a request, and checks that the block has it. */
 async function readRequest(reader, block) {
   const [index, isShown, record] = [reader.u32(), reader.flag(), new Reader(reader.string())];
@@ -289,22 +329,13 @@ async function readRequest(reader, block) {
   record.end();
   need(key.length <= MAX_KEY_BYTES && value.length <= MAX_VALUE_BYTES, 'a request is too large');
   const op = OPERATIONS.get(code) ?? `op ${code}`;
-  let [digest, text] = [value, key.length ? `${op} ${quote(key)}` : op];
-  if (!isShown) {
-    need(value.length === 32, 'a hidden value is not given as its digest');
-    text += `, with a value that is not shown; its SHA-256 is ${hex(digest)}`;
-  } else if (op === 'txn') {
-    const transaction = new Transaction(value);
-    [digest, text] = [await transaction.digest(), `${text} ${transaction.text}`];
-  } else {
-    digest = await sha(value);
-    text += op === 'put' ? ` = ${quote(value)}` : '';
-    text += op === 'revoke' ? ` ${hex([...value.subarray(0, 8)].reverse())}` : '';
-  }
+  need(isShown || value.length === 32, 'a hidden value is not given as its digest');
+  const digest = isShown ? await (op === 'txn' ? new Transaction(value).digest() : sha(value)) : value;
   const leaf = join([beforeValue, [32, 0, 0, 0], digest]);
   need(same(await rootOf(BigInt(index), BigInt(block.count), leaf, reader.path()), block.root),
     `the request is not in the block at slot ${block.slot}`);
-  return { index, op, key, value: isShown ? value : null, digest, client, author, text };
+  const request = { index, op, key, value: isShown ? value : null, digest, client, author };
+  return { ...request, text: requestText(request, QUOTED_BYTES) };
 }
 
 /** Reads a block that changes who signs heads. */
@@ -341,6 +372,9 @@ class Signers {
     this.last = 0n;
     this.regrouped = false;
     this.keys = new Map();
+    this.steps = new Map();
+    this.gaps = [];  // The proof leaves out the steps in these slots.
+    this.ofStatement = null;
   }
 
   /** Whether the step replaces so many keys that the others can't confirm it. */
@@ -356,6 +390,10 @@ class Signers {
     need(step.replacesAll ? last > 0n : last === 0n || [...step.keys.keys()].every((node) => this.keys.has(node)),
       `${list} names a node that is no member`);
     this.keys = new Map([...(step.replacesAll ? [] : this.keys), ...step.keys]);
+    this.steps.set(step.name, Object.assign(step, { signers: this.keys, isAccepted, isClosing: isAccepted && step.block.count > 1 }));
+    if (last > this.last) {
+      this.gaps.push({ after: this.last, last });
+    }
     this.last = step.block.slot;
     this.regrouped = this.regrouped || step.replacesAll;
     const keys = [...this.keys.values()];
@@ -397,7 +435,7 @@ async function openHead(note, clusterKey, keys) {
   const [origin, size, root, extra] = text.split('\n', 4);
   need(root !== undefined && extra === undefined, 'a head has three lines: cluster key, size and root');
   need(origin === clusterKey, 'the head belongs to another cluster');
-  const head = { size: number(size), root: base64(root), signed: new Map(), members: keys.size };
+  const head = { size: number(size), root: base64(root), signed: new Map(), members: keys.size, note };
   need(head.root.length === 32, 'the root of a head is malformed');
   for (const [node, key] of keys) {
     const name = `${origin}/${node}`;
@@ -453,18 +491,20 @@ async function walk(reader, clusterKey, lastNote, accepted) {
     if (before) {
       await checkContinues(before, head, path);
     }
+    steps.forEach((step) => Object.assign(step, { note: head.note, openers: signers.keys }));
     steps.slice(given).forEach((step) => signers.take(step));
     for (const step of steps) {
       await checkIncluded(step.block, head, step.path);
     }
     before = head;
   }
-  return signers.keys;
+  return signers;
 }
 
-/** Checks that a majority has signed a statement of this kind, and returns its reader. */
-async function openStatement(reader, note, keys, kind) {
-  const body = reader.string();
+/** Checks that a majority has signed a statement of such a kind, and returns its reader. */
+async function openStatement(reader, note, signers, ...kinds) {
+  const [body, { keys }] = [reader.string(), signers];
+  signers.ofStatement = new Map();
   const text = `cairn-statement/v1\n${splitAtGap(note)[0]}\n${btoa(String.fromCharCode(...await sha(body)))}\n`;
   const count = reader.u8();
   for (let [i, last] = [0, 0]; i < count; ++i) {
@@ -472,10 +512,11 @@ async function openStatement(reader, note, keys, kind) {
     need(last < node && keys.has(node) && await isSigned(keys.get(node), text, signature),
       `the signature of node ${node} under the statement is wrong`);
     last = node;
+    signers.ofStatement.set(node, keys.get(node));
   }
   need(count > keys.size >> 1, `${count} of ${keys.size} members signed the statement, which is no majority`);
   const statement = new Reader(body);
-  need(same(statement.raw(2), [1, kind]), 'the statement is of another kind, or newer than this verifier');
+  need(statement.u8() === 1 && kinds.includes(statement.u8()), 'the statement is of another kind, or newer than this verifier');
   return statement;
 }
 
@@ -506,16 +547,86 @@ async function readEntries(statement, reader) {
     lease: statement.u64(),
   }));
   statement.end();
+  return { from, to, revision, headRevision, next, items: await withValues(items, reader) };
+}
+
+async function readChanges(statement, reader) {
+  const pair = () => [statement.u64(), statement.u64()];
+  const [from, to, [last, headRevision], begin, next] = [statement.string(), statement.string(), pair(), pair(), pair()];
+  const skippedAfter = statement.u64();
+  need(begin[0] > 0n && begin[0] - 1n <= last && last <= headRevision
+    && (!next.some(Boolean) || (compare(begin, next) < 0 && next[0] <= last)), 'the statement is malformed');
+  let [before] = begin;
+  const items = statement.items(() => {
+    const [kind, key, [revision, time], author] = [statement.u8(), statement.string(), pair(), statement.raw(16)];
+    need([1, 2].includes(kind) && isWithin(key, from, to) && before <= revision && revision <= (next[0] || last), 'the statement is malformed');
+    before = revision;
+    return { key, revision, time, author: author.some(Boolean) ? author : null, digest: kind === 1 ? statement.raw(32) : null, value: null };
+  });
+  statement.end();
+  return { from, to, revision: last, headRevision, begin, next: next[0] ? next : [], skippedAfter, items: await withValues(items, reader) };
+}
+
+async function withValues(items, reader) {
   if (reader.flag()) {
     const values = reader.items(() => reader.string());
     const differs = 'a value in the proof differs from the signed one';
     need(values.length === items.length, differs);
     for (const [i, value] of values.entries()) {
-      need(same(await sha(value), items[i].digest), differs);
-      items[i].value = value;
+      items[i].value = items[i].digest && value;
+      need(items[i].digest ? same(await sha(value), items[i].digest) : value.length === 0, differs);
     }
   }
-  return { from, to, revision, headRevision, next, items };
+  return items;
+}
+
+const slotOf = (name) => BigInt(name.split(':')[0]);
+const commonNodes = (keys, others) => [...keys.keys()].filter((node) => same(keys.get(node), others.get(node) ?? []));
+const bySize = (one, other) => (one.head.size <= other.head.size ? [one, other] : [other, one]);
+
+/** Whether the proof covers the slot of the step SLOT:HASH, and does not have that step. */
+function lacks({ head, signers }, name) {
+  const slot = slotOf(name);
+  return slot < head.size && !signers.steps.has(name) && !signers.gaps.some(({ after, last }) => after < slot && slot <= last);
+}
+
+/** Whether the larger head continues the smaller one. Undefined if the files do not show that. */
+function continues(one, other) {
+  const [{ head }, newer] = bySize(one, other);
+  const then = [newer.head, newer.older].find((each) => each?.size === head.size);
+  return then && same(then.root, head.root);
+}
+
+/** Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys. */
+async function isConfirmed({ head, signers }, keys, end) {
+  const signed = (note, listed) => openHead(note, note.split('\n', 1)[0], listed).then(
+    (opened) => commonNodes(listed, keys).filter((node) => opened.signed.has(node)).length > listed.size >> 1, () => false);
+  const later = [...signers.steps.values()].find(({ block }) => block.slot >= end);
+  return later ? await signed(later.note, keys) || signed(later.note, later.openers)
+    : commonNodes(signers.ofStatement ?? keys, keys).length > keys.size >> 1 && signed(head.note, keys);
+}
+
+/** Checks a proof against a trusted head, and notes whether it is abandoned or retired. */
+async function underHead(proven, known) {
+  const [own, steps] = [proven, known].map(({ signers }) => [...signers.steps.values()]);
+  need(own[0].name === steps[0].name, 'the head that you know belongs to another cluster');
+  const cut = steps.find((step) => step.isClosing && lacks(proven, step.name))?.block;
+  const foreign = own.findLast((step) => step.isAccepted && (step.block.slot >= known.head.size || lacks(known, step.name)))?.block;
+  const abandoned = cut && !(foreign?.time > cut.time) ? cut.slot : proven.abandoned;
+  need(cut || own.some((step) => step.isClosing && lacks(known, step.name)) || continues(proven, known) !== false,
+    `its history excludes the head of ${known.head.size} blocks that you know: somebody rewrote the history`);
+  if (foreign) {
+    return { ...proven, abandoned };
+  }
+  const [end, { size }, { keys }] = [cut?.slot ?? known.head.size, proven.head, proven.signers];
+  const last = steps.findLast(({ block }) => block.slot < end && block.slot < size);
+  const isBeforeGap = known.signers.gaps.some(({ after }) => after === last.block.slot);
+  need(!own.some((step) => step.block.slot < end && lacks(known, step.name)) && (isBeforeGap || await isConfirmed(proven, last.signers, end)),
+    `the head that you know shows that the keys were replaced at slot ${last.block.slot}, and no majority of the new keys`
+    + ' confirms this proof: it may be forged with retired keys');
+  const change = steps.find(({ block, signers }) => block.slot >= size
+    && commonNodes(signers, keys).length < Math.max(signers.size, keys.size))?.block;
+  return { ...proven, abandoned, ...(change && { retired: change.slot, retiredTime: proven.retired ? null : change.time / 1000000n }) };
 }
 
 /** Removes a byte order mark, and spaces and line ends at both ends. */
@@ -532,25 +643,28 @@ function trim(text) {
 
 /** Removes what mail programs and editors add around lines, where a proof has nothing. */
 function bareText(bytes) {
-  need(bytes.length <= MAX_FILE_BYTES, 'the file is too large for a proof');
   const mark = hex(bytes.subarray(0, 2));
   const isLittle = mark === 'fffe' || bytes[1] === 0;
   const text = decode(bytes, mark === 'feff' || bytes[0] === 0 ? 'utf-16be' : isLittle ? 'utf-16le' : 'utf-8');
   const lines = trim(text).split(text.includes('\n') ? '\n' : '\r', MAX_LINES + 1);
   const bare = `${lines.map(trim).join('\n')}\n`;
-  need(lines.length <= MAX_LINES && utf8(bare).length <= MAX_PROOF_BYTES, 'the file is too large for a proof');
+  need(lines.length <= MAX_LINES && utf8(bare).length <= MAX_PROOF_BYTES, 'the file is larger than any proof');
   return bare;
 }
 
 /**
- * Returns what a proof file proves: `{ block, head, request, outcome, entries }`. Throws ProofError if
- * the file does not hold, and another Error if it could not be judged.
+ * Returns what a proof file proves: `{ block, head, request, outcome, entries, changes, abandoned, retired }`.
+ * Throws ProofError if the file does not hold, and another Error if it could not be judged.
  *
  * - `request` is null unless the file is a receipt.
  * - `outcome` is `{ revision, changes }`, or null if the receipt does not show what the request did. A
  *   change without a `digest` is a delete. If it has `last`, `count` keys from `key` to `last` were deleted.
  * - `entries` is null, or `{ from, to, revision, headRevision, next, items }`: all keys from `from` on and
  *   before `to` (empty: no end). If `next` is not empty, this part of the range ends before that key.
+ * - `changes` is null, or has the same fields, with all puts and deletes from `begin` up to `revision`. `begin` and
+ *   `next` are `[revision, offset]`. An item is `{ key, revision, time, author, digest, value }`; a delete has no digest.
+ * - `abandoned` is null, or the slot at which a recovery left this history.
+ * - `retired` is null, or the slot at which the signing keys were replaced.
  *
  * `clusterKey` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH that
  * `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust.
@@ -558,8 +672,9 @@ function bareText(bytes) {
  * @param {Uint8Array | ArrayBuffer | string} file
  * @param {string} clusterKey
  * @param {string[]} recoveries
+ * @param {object} known This function's result for a head that you trust. It exposes retired keys.
  */
-export async function verify(file, clusterKey, recoveries = []) {
+export async function verify(file, clusterKey, recoveries = [], known = null) {
   const [key, ...names] = [clusterKey ?? '', ...recoveries].map(trim);
   if (!/^cairn\/[0-9a-f]{64}$/.test(key)) {
     throw new TypeError('Give the cluster key: the line cairn/… that `cairn key` prints.');
@@ -567,8 +682,9 @@ export async function verify(file, clusterKey, recoveries = []) {
   if (!names.every((name) => /^[0-9]+:[0-9a-f]{64}$/i.test(name))) {
     throw new TypeError('A recovery is written SLOT:HASH, as `cairn restore` prints it.');
   }
+  need(!((file?.byteLength ?? file?.length) > MAX_FILE_BYTES), 'the file is larger than any proof');
   const notProof = 'this is not a proof file, or it is cut off';
-  const [top, note] = splitAtGap(bareText(typeof file === 'string' ? utf8(file) : new Uint8Array(file)), notProof);
+  const [top, note] = splitAtGap(bareText(bytesOf(file)), notProof);
   const [first, extra, index, ...hashes] = top.split('\n');
   need(first === 'c2sp.org/tlog-proof@v1' && extra?.startsWith('extra ') && index?.startsWith('index '), notProof);
   const [reader, slot, path] = [new Reader(base64(extra.slice(6))), number(index.slice(6)), hashes.map(base64)];
@@ -576,22 +692,179 @@ export async function verify(file, clusterKey, recoveries = []) {
   need(same(reader.raw(8), utf8('cairnprf')), 'this proof was not made by cairn');
   const [version, kind] = [reader.u8(), reader.u8()];
   need(version === 1 && [RECEIPT, HEAD, OUTCOME, ENTRIES].includes(kind), 'the proof is newer than this verifier');
-  const keys = await walk(reader, key, note, new Set(names.map((name) => name.toLowerCase().replace(/^0+/, ''))));
-  const [head, block] = [await openHead(note, key, keys), await readBlock(reader)];
+  const accepted = names.map((name) => name.toLowerCase().replace(/^0+/, ''));
+  const signers = await walk(reader, key, note, new Set(accepted));
+  const [head, block] = [await openHead(note, key, signers.keys), await readBlock(reader)];
   need(block.slot === slot, `the block is at slot ${block.slot}, and the proof says ${slot}`);
   await checkIncluded(block, head, path);
   const request = kind === RECEIPT || kind === OUTCOME ? await readRequest(reader, block) : null;
-  const outcome = kind === OUTCOME ? readOutcome(await openStatement(reader, note, keys, 1), slot, request.index) : null;
+  const outcome = kind === OUTCOME ? readOutcome(await openStatement(reader, note, signers, 1), slot, request.index) : null;
   need(kind !== ENTRIES || slot + 1n === head.size, 'the statement belongs to another block');
-  const entries = kind === ENTRIES ? await readEntries(await openStatement(reader, note, keys, 2), reader) : null;
-  if (kind === HEAD) {
-    const [size, root, way] = [reader.u64(), reader.raw(32), reader.path()];
-    if (size > 0n || root.some(Boolean) || way.length > 0) {
-      await checkContinues({ size, root }, head, way);
-    }
+  const statement = kind === ENTRIES ? await openStatement(reader, note, signers, 2, 3) : null;
+  const entries = statement?.bytes[1] === 2 ? await readEntries(statement, reader) : null;
+  const changes = statement?.bytes[1] === 3 ? await readChanges(statement, reader) : null;
+  const older = kind === HEAD ? { size: reader.u64(), root: reader.raw(32), path: reader.path() } : null;
+  if (older && (older.size > 0n || older.root.some(Boolean) || older.path.length > 0)) {
+    await checkContinues(older, head, older.path);
   }
   reader.end();
-  return { block, head, request, outcome, entries };
+  const proven = { block, head, request, outcome, entries, changes, older, signers };
+  // Earlier keys never confirm the block of a restore, unless they copy it into a false history.
+  const isCopied = (step) => step?.block.count > 1 && !step.isAccepted;
+  proven.abandoned = lowest(accepted.filter((name) => isCopied(signers.steps.get(name)) || lacks(proven, name)).map(slotOf).filter(Boolean));
+  proven.retired = lowest(accepted.map(slotOf).filter((at) => at >= head.size));
+  return known ? underHead(proven, known) : proven;
+}
+
+function checkCurrent({ abandoned, retired }, mayBeRetired = false) {
+  need(!abandoned, `its head belongs to a history that was abandoned at slot ${abandoned}`);
+  need(mayBeRetired || !retired, `its keys were retired at slot ${retired}; get a new proof`);
+}
+
+/** Returns a sentence if the head of `newer` continues that of `known`, and throws ProofError if it does not. */
+export async function compareHeads(known, newer) {
+  const [small, large] = [known.head.size, newer.head.size];
+  need(small <= large, `its head of ${large} blocks is behind the known head of ${small} blocks`);
+  if (continues(known, newer) === undefined) {
+    throw new TypeError(`The file does not show what its history was at ${small} blocks; GET /head?since=${small} returns a head that does.`);
+  }
+  need(continues(known, newer), `the head of ${small} blocks and that of ${large} blocks exclude each other`);
+  checkCurrent(await underHead(newer, known), true);
+  return small === large ? `both are the head of ${small} blocks` : `the history of ${large} blocks continues that of ${small} blocks`;
+}
+
+const statedIn = (proven) => proven.entries ?? proven.changes;
+const startOf = (part) => part.begin ?? part.from;
+const missing = (at) => `the part that begins at ${Array.isArray(at) ? `revision ${at[0]}` : quoteKey(at)} is missing`;
+
+/** Returns the reason why sorted parts do not add up to their range, or null. */
+function flawOf(parts) {
+  const [first, last] = [parts[0], parts.at(-1)];
+  if (first.revision !== last.revision) {
+    return `the parts are of different revisions, ${first.revision} and ${last.revision}`;
+  }
+  let next = first.begin ? [first.begin[0], 0n] : first.from;
+  for (const [i, part] of parts.entries()) {
+    const order = i > 0 && next.length === 0 ? -1 : compare(startOf(part), next);
+    if (order !== 0) {
+      return order < 0 ? 'the parts overlap, or one is given twice' : missing(next);
+    }
+    ({ next } = part);
+  }
+  return next.length > 0 ? missing(next) : null;
+}
+
+function groupBy(items, nameOf) {
+  const groups = new Map(items.map((item) => [nameOf(item), []]));
+  items.forEach((item) => groups.get(nameOf(item)).push(item));
+  return [...groups.values()];
+}
+
+/**
+ * Returns the indexes of the proofs that get one verdict: the parts of a range in their order, or a proof by
+ * itself. Pass each group to demand(), which checks that no part is missing.
+ */
+export function groupParts(proofs) {
+  const stated = proofs.map((proven, index) => ({ ...statedIn(proven), index })).filter(({ items }) => items);
+  const groups = groupBy(stated, ({ begin, from, to }) => `${begin && hex(from)} ${hex(to)}`).flatMap((family) => {
+    const [least] = family.map(({ next }) => next).filter((next) => next.length > 0).sort(compare);
+    const parts = family.filter((part) => part.next.length > 0 || (least && compare(startOf(part), least) >= 0));
+    parts.sort((a, b) => Number(a.revision - b.revision) || compare(startOf(a), startOf(b)));
+    const runs = groupBy(parts, ({ revision }) => revision);
+    return runs.every((run) => run.length > 1 && !flawOf(run)) ? runs : [parts];
+  }).map((parts) => parts.map(({ index }) => index));
+  const grouped = new Set(groups.flat());
+  return [...groups, ...[...proofs.keys()].filter((i) => !grouped.has(i)).map((i) => [i])].sort((a, b) => lowest(a) - lowest(b));
+}
+
+function findEntry({ from, to, next, items }, key) {
+  need(isWithin(key, from, next.length > 0 ? next : to), `the proof does not cover the key ${quoteKey(key)}`);
+  return items.find((item) => same(item.key, key));
+}
+
+/** Returns the digest of the value that the proof shows for the key, or null for a delete. */
+function digestOf({ request, outcome, entries }, key) {
+  if (entries) {
+    const entry = findEntry(entries, key);
+    need(entry, `the proof is genuine, and shows that the key ${quoteKey(key)} did not exist at revision ${entries.revision}`);
+    return entry.digest;
+  }
+  applies(outcome || (request && request.op !== 'txn'), 'An expected key', 'a proof of entries, or a receipt that shows its writes');
+  const changes = outcome?.changes ?? [{ key: request.key, digest: request.op === 'del' ? null : request.digest }];
+  need(changes.length > 0, 'the receipt is genuine, but its request changed no key');
+  const change = changes.findLast((each) => compare(each.key, key) <= 0 && compare(key, each.last ?? each.key) <= 0);
+  need(change, `the request did not change the key ${quoteKey(key)}`);
+  need(same(change.key, key) || same(change.last, key), 'the request deleted too many keys for its receipt to name each');
+  return change.digest;
+}
+
+async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
+  const { block, head, request, retiredTime } = proven;
+  if (Object.keys(unknown).length > 0) {
+    throw new TypeError(`This verifier has no demand named ${Object.keys(unknown)[0]}.`);
+  }
+  need(slot === undefined || BigInt(slot) === block.slot, `the proof is for slot ${block.slot}`);
+  if (maxAge !== undefined) {
+    checkCurrent(proven, Boolean(retiredTime));
+    const signed = lowest([head.time, retiredTime || head.time]);  // Retired keys can sign any date.
+    need(signed + BigInt(maxAge) >= Math.floor(Date.now() / 1000), `its head was signed ${timeText(signed * 1000000n)}, which is too long ago`);
+  }
+  if (author !== undefined) {
+    applies(request, 'An expected author', 'a receipt');
+    const id = /^[A-Za-z0-9+/]{43}=$/.test(author) ? base64(author) : await sha(utf8(`cairn client ${author}`));
+    need(same(request.author ?? [], id.subarray(0, 16)), 'the request is by another client; if that client has a key, give the key');
+  }
+}
+
+function checkAppendOnly({ begin, items }) {
+  need(begin[0] === 1n, `the proof begins at revision ${begin[0]}, so it does not show earlier changes`);
+  const written = new Set();
+  for (const { key, digest, revision } of items) {
+    if (!digest || written.has(key.join())) {
+      throw new ProofError(`the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}`);
+    }
+    written.add(key.join());
+  }
+}
+
+/**
+ * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `prefix`, `absent` (a list),
+ * `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and `author`, as in `cairn prove verify`. Keys and values are
+ * strings or bytes. Returns the joined proof. Throws ProofError, or TypeError if a demand does not apply.
+ */
+export async function demand(parts, { newest, prefix, absent = [], appendOnly, key, value, ...others } = {}) {
+  const groups = groupParts(parts);
+  need(groups.length === 1, 'the files are not the parts of one proof');
+  const [first, stated] = [parts[groups[0][0]], groups[0].map((i) => statedIn(parts[i]))];
+  const flaw = stated[0] && flawOf(stated);
+  need(!flaw || (parts.length === 1 && !(appendOnly && first.changes)), flaw);
+  for (const part of parts) {
+    await checkFile(part, others);
+  }
+  applies(first.entries || absent.length === 0, 'An absent key', 'a proof of entries');
+  applies(first.changes || !appendOnly, 'Append-only', 'a proof of changes');
+  applies(stated[0] || (!newest && prefix === undefined), 'A prefix or the newest revision', 'a proof of entries or changes');
+  applies(key !== undefined || value === undefined, 'An expected value', 'an expected key');
+  const all = (list, name) => list.flatMap((each) => each[name] ?? []);
+  const whole = stated[0] && { ...stated[0], next: stated.at(-1).next, items: all(stated, 'items'), headRevision: lowest(all(stated, 'headRevision')) };
+  const [abandoned, retired] = [lowest(all(parts, 'abandoned')), lowest(all(parts, 'retired'))];
+  const proven = { ...first, entries: first.entries && whole, changes: first.changes && whole, abandoned, retired };
+  if (newest) {
+    checkCurrent(proven);
+    need(whole.revision === whole.headRevision, `the proof is for revision ${whole.revision}, and its head has revision ${whole.headRevision}`);
+  }
+  if (prefix !== undefined) {
+    const [from, to, end] = [bytesOf(prefix), endOf(bytesOf(prefix)), flaw ? whole.next : whole.to];
+    need(!(proven.changes && flaw) && compare(whole.from, from) <= 0 && (end.length === 0 || (to.length > 0 && compare(to, end) <= 0)),
+      `the proof does not cover all keys that begin with ${quoteKey(from)}`);
+  }
+  absent.map(bytesOf).forEach((each) => need(!findEntry(whole, each), `the key ${quoteKey(each)} exists at revision ${whole.revision}`));
+  if (appendOnly) {
+    checkAppendOnly(whole);
+  }
+  const digest = key === undefined ? null : digestOf(proven, bytesOf(key));
+  need(value === undefined || same(digest ?? [], await sha(bytesOf(value))), 'the key does not have the expected value');
+  return proven;
 }
 
 function timeText(micros) {
@@ -601,9 +874,9 @@ function timeText(micros) {
 
 function changeText({ key, digest, last, count }) {
   if (digest) {
-    return `put ${quote(key)}, SHA-256 ${hex(digest)}`;
+    return `put ${quoteKey(key)}, SHA-256 ${hex(digest)}`;
   }
-  return last ? `del ${count} keys, the first ${quote(key)} and the last ${quote(last)}` : `del ${quote(key)}`;
+  return last ? `del ${count} keys, the first ${quoteKey(key)} and the last ${quoteKey(last)}` : `del ${quoteKey(key)}`;
 }
 
 function outcomeLines(outcome) {
@@ -616,43 +889,60 @@ function outcomeLines(outcome) {
 
 function rangeText(from, to) {
   if (same(to, join([from, [0]]))) {
-    return `the key ${quote(from)}`;
+    return `the key ${quoteKey(from)}`;
   }
-  let stem = from.length;
-  while (stem > 0 && from[stem - 1] === 0xff) {
-    --stem;
+  if (same(to, endOf(from))) {
+    return `all keys that begin with ${quoteKey(from)}`;
   }
-  if (same(to, from.slice(0, stem).map((byte, i) => byte + (i === stem - 1)))) {
-    return `all keys that begin with ${quote(from)}`;
-  }
-  return `all keys from ${quote(from)} ${to.length > 0 ? `up to, but without, ${quote(to)}` : 'on'}`;
+  return `all keys from ${quoteKey(from)} ${to.length > 0 ? `up to, but without, ${quoteKey(to)}` : 'on'}`;
 }
 
-function entriesLines({ from, to, revision, headRevision, next, items }) {
-  const entryLine = ({ key, value, digest, revision: written }) => ['entry',
-    `${quote(key)}${value ? ` = ${quote(value)}` : `, SHA-256 ${hex(digest)}`}, written at revision ${written}`];
+/** Returns the first characters of the client's public key. */
+const authorText = (author) => `${btoa(String.fromCharCode(...author.subarray(0, 15)))}\u2026`;
+const itemText = ({ key, value, digest }, most) => quoteKey(key) + (value ? ` = ${quoteUpTo(value, most)}` : digest ? `, SHA-256 ${hex(digest)}` : '');
+const revisionLine = (revision, headRevision) => ['revision',
+  revision === headRevision ? `${revision}, the newest when the head was signed` : `${revision}; the head has revision ${headRevision}`];
+
+function entriesLines({ from, to, revision, headRevision, next, items }, most) {
+  const entryLine = (item) => ['entry', `${itemText(item, most)}, written at revision ${item.revision}`];
   return [
     ['range', rangeText(from, to)],
-    ...(next.length > 0 ? [['', `this part ends before ${quote(next)}`]] : []),
-    ['revision', revision === headRevision ? `${revision}, the newest when the head was signed`
-      : `${revision}; the head has revision ${headRevision}`],
+    ...(next.length > 0 ? [['', `this part ends before ${quoteKey(next)}`]] : []),
+    revisionLine(revision, headRevision),
     ...(items.length > 0 ? items.map(entryLine) : [['absent', 'no such key existed']]),
   ];
 }
 
-/** Returns the words that follow the name of the file. */
-export function verdict({ outcome, entries }) {
-  if (entries?.next.length > 0) {
-    return 'holds for a part of its range';
-  }
-  return outcome?.changes.length === 0 ? 'holds: the request changed no key' : 'holds';
+function changesLines({ from, to, revision, headRevision, begin, next, skippedAfter, items }, most) {
+  const changeLine = (item) => ['change', `revision ${item.revision}, ${timeText(item.time)}, `
+    + `${item.author ? `by ${authorText(item.author)}, ` : ''}${item.digest ? 'put' : 'del'} ${itemText(item, most)}`];
+  return [
+    ['range', rangeText(from, to)],
+    ['span', `from revision ${begin[0]}${next.length > 0 ? `; this part ends in revision ${next[0]}` : ''}`],
+    revisionLine(revision, headRevision),
+    ...(skippedAfter ? [['note', `the cluster was restored or imported at revision ${skippedAfter}; writes that a restore lost are not listed`]] : []),
+    ...(items.length > 0 ? items.map(changeLine) : [['change', 'none']]),
+  ];
 }
 
-/** Returns pairs of a label and a line for people. Show them as text, never as HTML. */
-export function describe({ block, head, request, outcome, entries }) {
+/** Returns the words that follow the name of the file. */
+export function verdict(proven, { parts = 1 } = {}) {
+  const [{ abandoned, outcome }, stated] = [proven, statedIn(proven)];
+  return ['holds',
+    abandoned ? ` only in a history that was abandoned at slot ${abandoned}` : stated && flawOf([stated]) && ' for a part of its range',
+    outcome?.changes.length === 0 && ': the request changed no key',
+    stated?.revision !== stated?.headRevision && `, as of the past revision ${stated.revision}`,
+    parts > 1 && `, in ${parts} parts`].filter(Boolean).join('');
+}
+
+/** Returns pairs of a label and a line for people, with up to `most` bytes of each value. Show them as text, never as HTML. */
+export function describe({ block, head, request, outcome, entries, changes, retired }, { most = QUOTED_BYTES } = {}) {
+  const author = request?.author ? [['author', authorText(request.author)]] : [];
   return [
-    ...(request ? [['request', request.text], ...outcomeLines(outcome)] : []),
-    ...(entries ? entriesLines(entries) : []),
+    ...(request ? [['request', requestText(request, most)], ...author, ...outcomeLines(outcome)] : []),
+    ...(entries ? entriesLines(entries, most) : []),
+    ...(changes ? changesLines(changes, most) : []),
+    ...(retired ? [['keys', `retired at slot ${retired}; a refreshed proof is stronger`]] : []),
     ['block', `slot ${block.slot}, ${timeText(block.time)}, ${hex(block.hash)}`],
     ['head', `${head.size} blocks, signed by ${head.signed.size} of ${head.members} members, ${timeText(head.time * 1000000n)}`],
   ];

@@ -3,7 +3,7 @@
     tests/acceptance/verifier.py                  part of scripts/acceptance.sh
     tests/acceptance/verifier.py --pictures DIR   also leaves screenshots in the folder
 
-packages: chromium chromium-driver
+packages: chromium chromium-driver etcd-client
 """
 
 import pathlib
@@ -15,6 +15,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process"), str(HERE.parent / "proofs")]
 
 import attacks  # noqa: E402
+import audits  # noqa: E402
+import statements  # noqa: E402
+from audits_test import run_story  # noqa: E402
 from case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
 from cluster import PROGRAM  # noqa: E402
@@ -22,6 +25,11 @@ from ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
+# These genuine files get no green tick, and neither does a receipt without an outcome.
+LIMITED = ("an outcome without a change", "entries without values", "a part of a range",
+           "changes without values", "a part of a span")
+FIELDS = {"head": "#head", "continues": "#continues", "accept-recovery": "#recoveries",
+          "max-age": "[name=maxAge]", "append-only": "[name=appendOnly]"}
 
 
 class InTheBrowser(ProcessTest):
@@ -54,11 +62,61 @@ class InTheBrowser(ProcessTest):
 
     def test_the_page_on_the_disk_accepts_what_is_right_and_refuses_every_forgery(self):
         cases = list(attacks.all_cases())
+        stated = statements.right(Chain())
+
+        def expected(name):
+            is_plain = name.startswith("a head") or name in stated and name not in LIMITED
+            return "holds" if is_plain else "limited"
+
         for key in {case[2] for case in cases}:
             some = {name: (file, holds) for name, file, of, holds in cases if of == key}
             verdicts = self.choose({name: file for name, (file, _) in some.items()}, key)
-            self.assertEqual(dict(zip(some, verdicts)),
-                             {name: "holds" if ok else "fails" for name, (_, ok) in some.items()})
+            wanted = {name: expected(name) if ok else "fails" for name, (_, ok) in some.items()}
+            self.assertEqual(dict(zip(some, verdicts)), wanted)
+
+    def ask(self, key, words):
+        """Fills the page in with the arguments of cairn_verify.py, and returns the exit code."""
+        self.browser.open((pathlib.Path(PROGRAM).resolve().parent / "verify.html").as_uri())
+        files, words, fill = [], iter(words), "document.querySelector(arguments[0])"
+        self.browser.run(f"{fill}.value = arguments[1]", "#key", key)
+        for word in words:
+            selector = FIELDS.get(word[2:], f"[name={word[2:]}]")
+            if not word.startswith("--"):
+                files.append(str(self.folder / word))
+            elif word in ("--newest", "--append-only", "--continues"):
+                self.browser.click(selector)
+            elif word == "--head":
+                self.browser.type(selector, str(self.folder / next(words)))
+            else:
+                self.browser.run(f"{fill}.value = arguments[1]", selector, next(words))
+        self.browser.type("#files", "\n".join(files))
+        classes = self.browser.wait("a verdict", """
+            return [...document.querySelectorAll('section')].map((one) => one.className)""")
+        return 6 if "fails" in classes else 2 if "" in classes else 0
+
+    def test_the_page_gives_the_verdicts_of_the_other_verifiers(self):
+        key, cases = audits.write(self.folder)
+        for words, code, phrase in cases:
+            if "" in words or "--slot" in words or words.count("--absent") > 1:
+                continue  # The form can't express these demands.
+            with self.subTest(" ".join(words)):
+                self.assertEqual(self.ask(key, words), 6 if code == 3 else code)
+                self.assertIn(phrase, self.browser.text("#verdicts"))
+        self.ask(key, "long put refused early c1 c2 c3 --head head".split())
+        self.reads("details", "from revision 1")
+        self.browser.click("details:last-child summary")
+        for text in ("DENIED", "author", '⚠ "refused"', '⚠ "early"', '✓ "put"', 'put "log/c"'):
+            self.reads("#verdicts", text)
+        self.picture("verdicts")
+
+    def test_the_auditor_of_the_guide_sees_the_deleted_record(self):
+        cluster, finding = run_story(self)
+        self.folder = cluster.directory
+        words = "log.proof --head head.proof --prefix log/ --newest --append-only".split()
+        self.assertEqual(self.ask(cluster.cairn("key").text.strip(), words), 6)
+        for text in (finding, 'put "log/2" = "bob: access denied"', 'del "log/2"'):
+            self.reads(".fails", text)
+        self.picture("story")
 
     def test_an_auditor_gives_the_key_and_accepts_a_recovery(self):
         chain = Chain(color=MARKUP.encode())
@@ -72,7 +130,7 @@ class InTheBrowser(ProcessTest):
         self.picture("statements")
         self.assertEqual(self.choose(files, "cairn/"), [""] * 3)
         self.reads("#verdicts", "Give the cluster key")
-        self.assertEqual(self.choose(files, chain.origin), ["holds", "holds", "fails"])
+        self.assertEqual(self.choose(files, chain.origin), ["limited", "limited", "fails"])
         self.reads("#verdicts", MARKUP)
         self.picture("verify")
         recovery = "90:" + chain.blocks[90].hash.hex()

@@ -16,7 +16,7 @@ from case import ProcessTest  # noqa: E402
 from chain import PUT, TXN, Chain, record, text, u8, u32  # noqa: E402
 from cluster import clean_environment, run_cairn  # noqa: E402
 from samples import SAMPLES, extract, fields_of  # noqa: E402
-from verifiers import ROOT, judge, python_exit_codes  # noqa: E402
+from verifiers import ROOT, judge, python_results  # noqa: E402
 
 
 def share_refused(flips):
@@ -95,7 +95,7 @@ class ProofFiles(ProcessTest):
         )
         commands = [shlex.split(line) for line, _ in cases]
         environment = clean_environment(CAIRN_CLUSTER_KEY=chain.origin)
-        codes = python_exit_codes(commands, cwd=folder, env=environment)
+        codes = [code for code, _ in python_results(commands, cwd=folder, env=environment)]
         for (_, code), words, python_code in zip(cases, commands, codes, strict=True):
             done = run_cairn("prove", "verify", *words, cwd=folder, environment=environment)
             self.assertEqual((done.code, python_code), (code, code), done)
@@ -147,6 +147,24 @@ class ReleasedProofs(ProcessTest):
                 self.assertEqual((done.code, len(done.lines)), (0, len(answer["lines"])), done)
                 for then, now in zip(answer["lines"], done.lines):
                     self.assert_same(then, now, f"{archive.name}: {answer['words'][:2]}")
+
+    def test_each_proof_holds_under_the_heads_from_before_and_after_changes_of_members(self):
+        for archive in sorted(SAMPLES.glob("proofs/*.tar.xz")):
+            folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            clusters, retired = {}, 0
+            for group in extract(archive, folder)["groups"]:
+                sizes, recoveries = clusters.setdefault(group["cluster_key"], ({}, set()))
+                sizes.update({name: then["size"] for name, then in group["verdicts"].items()
+                              if (folder / name).stat().st_size < 100_000 and ".part" not in name})
+                recoveries.update(group["recoveries"])
+            for key, (sizes, recoveries) in clusters.items():
+                names = sorted(sizes, key=sizes.get)
+                files = [(folder / name).read_bytes() for name in names]
+                for head in (names[0], names[-1]):
+                    verdicts = judge(files, key, recoveries, folder / head)
+                    self.assertEqual([each for each in verdicts if not each["ok"]], [], head)
+                    retired += sum(bool(each["retired"]) for each in verdicts)
+            self.assertGreater(retired, 0)
 
     def assert_same(self, then, now, name):
         # assertEqual would take minutes to print the difference of large values.

@@ -11,17 +11,19 @@ from cluster import PROGRAM, clean_environment
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 _CALL_MAIN = """
-import json, sys
+import contextlib, io, json, sys
 sys.path.insert(0, sys.argv[1])
 import cairn_verify
-codes = []
+results = []
 for arguments in json.load(sys.stdin):
     sys.argv[1:] = arguments
-    try:
-        codes.append(cairn_verify.main())
-    except SystemExit as stop:
-        codes.append(stop.code)
-print(json.dumps(codes))
+    with contextlib.redirect_stdout(io.StringIO()) as out, contextlib.redirect_stderr(out):
+        try:
+            code = cairn_verify.main()
+        except SystemExit as stop:
+            code = stop.code
+    results.append((code, out.getvalue()))
+print(json.dumps(results))
 """
 
 
@@ -48,10 +50,11 @@ def _verdicts(command, count, has_code=True):
 
 def _facts(verdict):
     digest = (verdict.get("request") or {}).get("value_sha256")
-    return digest, *(verdict.get(name) for name in "ok slot index block size members".split())
+    names = "ok slot index block size members parts abandoned retired".split()
+    return digest, *map(verdict.get, names)
 
 
-def judge(files, cluster_key, recoveries=()):
+def judge(files, cluster_key, recoveries=(), head=None):
     """Returns the Python verifier's JSON for each file, and asserts that all three agree."""
     with tempfile.TemporaryDirectory() as folder:
         paths = [pathlib.Path(folder) / str(number) for number in range(len(files))]
@@ -59,15 +62,16 @@ def judge(files, cluster_key, recoveries=()):
             path.write_bytes(file)
         words = ["--json", "--cluster-key", cluster_key, *paths]
         words += [f"--accept-recovery={name}" for name in recoveries]
+        words += ["--head", head] if head else []
         native = _verdicts([PROGRAM, "prove", "verify", *words], len(files))
         python = _verdicts([*python_verifier(), *words], len(files))
-        script = ["node", ROOT / "tests/proofs/run_verify.mjs", cluster_key, *recoveries, "--"]
-        node = _verdicts([*script, *paths], len(files), has_code=False)
+        script = ["node", ROOT / "tests/proofs/run_verify.mjs", cluster_key, head or ""]
+        node = _verdicts([*script, *recoveries, "--", *paths], len(files), has_code=False)
     for file, *three in zip(files, native, python, node):
         assert len(set(map(_facts, three))) == 1, (str(three)[:3000], file[:5000])
         # The commands print the same JSON, and the standalone verifiers the same lines.
         for name, (one, other) in (("outcome", three[:2]), ("entries", three[:2]),
-                                   ("lines", three[1:])):
+                                   ("changes", three[:2]), ("lines", three[1:])):
             assert one.get(name) == other.get(name), str((one.get(name), other.get(name)))[:3000]
     return python
 
@@ -80,8 +84,8 @@ def exit_code(*words):
     return codes[0].returncode
 
 
-def python_exit_codes(commands, **options):
-    """Returns the exit code of cairn_verify.py for each list of arguments. All of them run in one
+def python_results(commands, **options):
+    """Returns the exit code and output of cairn_verify.py for each list of arguments, from one
     interpreter, whose start takes far longer than a verification."""
     *python, script = python_verifier()
     done = subprocess.run([*python, "-c", _CALL_MAIN, script.parent], capture_output=True,

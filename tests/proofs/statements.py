@@ -6,6 +6,7 @@ from chain import b64, seed, sha, text, u8, u32, u64
 SIGNERS = ("1", "2", "5")
 PUT_GREEN = u8(1) + text(b"color") + sha(b"green")
 ENTRIES = ((b"key 1", b"one"), (b"key 2", b"<b>\x1b\xff"))
+EVENTS = ((b"log/1", 2, b"one"), (b"log/2", 3, b""), (b"log/1", 4, None))
 
 
 def outcome(*changes, slot=20, index=3, revision=9, version=1):
@@ -17,6 +18,15 @@ def entries(pairs=ENTRIES, start=b"key", end=b"kez", revision=9, rest=b""):
     items = [text(key) + sha(value) + u64(2) + u64(3) + u64(2) + u64(7) for key, value in pairs]
     return (u8(1) + u8(2) + text(start) + text(end) + u64(revision) + u64(9) + text(rest)
             + u32(len(items)) + b"".join(items))
+
+
+def changes(events=EVENTS, begin=(1, 0), rest=(0, 0), last=9, skipped=0, start=b"log/", delete=2):
+    """An event is a key, a revision, and a value or None for a delete."""
+    items = [u8(delete if value is None else 1) + text(key) + u64(revision) + u64(1790000000000000)
+             + (bytes(16) if value is None else b"somebody" * 2 + sha(value))
+             for key, revision, value in events]
+    span = b"".join(map(u64, (last, 9, *begin, *rest, skipped)))
+    return u8(1) + u8(3) + text(start) + text(b"log0") + span + u32(len(items)) + b"".join(items)
 
 
 def values(pairs=ENTRIES):
@@ -55,6 +65,39 @@ def right(c):
         "a part of a range": proof(c, entries(start=b"", end=b"", rest=b"key 3")),
         "an absent key": proof(c, entries((), b"k", b"k\0"), values(())),
         "entries after changes of keys": after_new_keys(c, ("1b", "3b", "4")),
+        "changes": proof(c, changes(), values([(key, value or b"") for key, _, value in EVENTS])),
+        "changes without values": proof(c, changes(last=5, skipped=4), u8(0)),
+        "an empty span": proof(c, changes((), begin=(10, 0)), values(())),
+        "a part of a span": proof(c, changes(begin=(2, 1), rest=(4, 1), start=b""), u8(0)),
+    }
+
+
+def forged_changes(c):
+    unsigned = {
+        "a delete dropped": changes(EVENTS[:2]), "an event repeated": changes(EVENTS + EVENTS[2:]),
+        "another span": changes(begin=(2, 0)),
+        "another author": changes().replace(b"somebody", b"any body"),
+    }
+    malformed = {
+        "events out of order": changes(EVENTS[::-1]), "an unknown event": changes(delete=3),
+        "an event below the range": changes(start=b"log/2"),
+        "an event above the range": changes([(b"log0", 2, None)]),
+        "an event before the span": changes(begin=(3, 0)), "an event after it": changes(last=3),
+        "an event after the part": changes(rest=(3, 0)), "a span from 0": changes(begin=(0, 0)),
+        "a span beyond the head": changes(last=10), "a reversed span": changes((), begin=(11, 0)),
+        "a part that is its own successor": changes((), rest=(1, 0)),
+        "a successor beyond the span": changes(rest=(10, 0)),
+        "a successor without a revision": changes(rest=(0, 1)),
+        "changes cut off": changes()[:-1], "bytes after changes": changes() + b"\0",
+        "too many events": changes(EVENTS[2:] * 10_001),
+    }
+    shown = {"another value of a put": (b"two", b"", b""), "a value too few": (b"one", b""),
+             "a value of a delete": (b"one", b"", b"x")}
+    return {
+        **{name: proof(c, body, u8(0), signed=changes()) for name, body in unsigned.items()},
+        **{name: proof(c, body, u8(0)) for name, body in malformed.items()},
+        **{name: proof(c, changes(), values([*enumerate(each)])) for name, each in shown.items()},
+        "changes as an outcome": receipt(c, changes()),
     }
 
 
@@ -66,6 +109,7 @@ def forged(c):
         **{f"an entry {how}": proof(c, entries(pairs), values(pairs), signed=true)
            for how, pairs in lists.items()},
         **{f"a value {how}": proof(c, true, values(pairs)) for how, pairs in lists.items()},
+        **forged_changes(c),
         "another range": proof(c, entries(end=b"l"), signed=true),
         "another revision": proof(c, entries(revision=8), signed=true),
         "a part as the whole": proof(c, true, signed=entries(rest=b"key 3")),

@@ -1,0 +1,198 @@
+"""Sets of proof files with an auditor's demands, and the verdict that every verifier must give."""
+
+import functools
+import shlex
+
+from chain import IDENTIFY, PUT, Chain, hashes, record, sha, signers, u8, u64
+from statements import changes, entries, outcome, stated, values
+
+GROWTH = {10: ("1", "2"), 12: ("1", "2", "3"), 14: ("2", "3")}
+LONG_VALUE = b'{"note": "' + b"x" * 300 + b'", "result": "DENIED"}'
+LONG_KEY = b"k" * 300 + b"end"
+INVISIBLE = "\u200b\u202e\u034f\u3164\ufe0f\u2800\u00a0\U000e0100"
+
+
+class History(Chain):
+    """A cluster that began as node 1. `lists` has the names of the keys from each slot on. The list
+    at slot 30 is a recovery if `recovery` is "restore" or "renew"."""
+
+    def __init__(self, lists, recovery=None, color=b"green"):
+        self.lists, self.recovery = {2: ("1",), **lists}, recovery
+        super().__init__([(1, "1")], color)
+
+    def records(self, slot, color):
+        put = record(PUT, b"color", color, 77, slot, author=sha(b"cairn client app")[:16])
+        if slot == 2:
+            return super().records(slot, color)
+        if slot not in self.lists:
+            return ([put if slot >= 20 else record(PUT, b"a", b"")],)
+        recovery = self.recovery if slot == 30 else None
+        previous = max(at for at in self.lists if at < slot)
+        listed = signers(previous, [(int(key[0]), key) for key in self.lists[slot]])[1:]
+        key = b"renew" if recovery == "renew" else b""
+        identify = record(IDENTIFY, key, u8(3) + u8(bool(recovery)) + listed)
+        return ([identify, put] if recovery == "restore" else [identify],)
+
+    def prove(self, size, body=None, shown=u8(0), slots=None, older=0, also=()):
+        """Returns a head, or a proof of `body`. The file has only the lists at `slots`, and the
+        last of them signs. The keys `also` sign only the head."""
+        slots = slots or [slot for slot in self.lists if slot < size]
+        legs, steps, before, keys = [], [2], 0, self.lists[2]
+        for slot in slots[1:]:
+            steps.append(slot)
+            if slot != 30 or not self.recovery:
+                legs.append(self.leg(self.head(slot + 1, *keys), steps, slot + 1, before))
+                steps, before = [], slot + 1
+            keys = self.lists[slot]
+        legs.append(self.leg("", steps, size, before))
+        note, last = self.head(size, *keys, *also), self.blocks[size - 1]
+        if body is None:
+            path = self.history.consistency(older, size) if older else []
+            rest = u64(older) + (self.root(older) if older else bytes(32)) + hashes(path)
+            return self.file(legs, last.header, note, last.slot, size, 3, rest)
+        rest = stated(self, body, keys, size)
+        if body[1] == 1:
+            return self.file(legs, last.item(0), note, last.slot, size, 4, rest)
+        return self.file(legs, last.header, note, last.slot, size, 5, rest + shown)
+
+
+def _histories(true, restored, renewed):
+    absent, fork = entries((), b"k", b"k\0"), History(GROWTH, color=b"black")
+    copied = History({10: ("1", "2"), 30: ("1", "2", "7"), 31: ("1",)}, "restore")
+    postdated = History(GROWTH)
+    postdated.line = functools.partial(postdated.line, time=1 << 33)
+    return {
+        "postdated": postdated.prove(9, absent),
+        "head": true.prove(40), "next": true.prove(60, older=40),
+        "unlinked": true.prove(60), "fork": fork.prove(40), "nextfork": fork.prove(60, older=40),
+        "absent": true.prove(40, absent), "later": true.prove(60, absent),
+        "early": true.prove(9, absent), "at25": true.prove(25, absent),
+        "removed": true.prove(40, absent, slots=[2]),
+        "truehead": true.prove(40, absent, slots=[2], also=("2", "3")),
+        "handover": true.prove(11, absent, slots=[2], also=("2",)),
+        "oldclient": true.prove(13, slots=[2, 10]),
+        "removednext": true.prove(60, slots=[2], older=40),
+        "invented": History({11: ("7",)}).prove(39, absent),
+        "longer": History({50: ("7",)}).prove(60, absent),
+        "restoredhead": restored.prove(35), "restored": restored.prove(40, absent),
+        "renewedhead": renewed.prove(40, slots=[2, 30]),
+        "beyondrenewal": renewed.prove(50, absent, slots=[2]),
+        "copied": copied.file(
+            [copied.leg("", [2, 10, 30, 31], 40)], copied.blocks[39].header, copied.head(40, "1"),
+            39, 40, 5, stated(copied, absent, ("1",)) + u8(0)),
+    }, copied
+
+
+def _statements(true):
+    def part(key, start, rest=b"", revision=9, value=b"v", end=b"l"):
+        pairs = [(key, value)]
+        return true.prove(40, entries(pairs, start, end, revision, rest), values(pairs))
+
+    def log(*events, **span):
+        return true.prove(40, changes(events, **span), values([(0, e[2] or b"") for e in events]))
+
+    a, b, c = (b"log/a", 2, b"1"), (b"log/b", 4, b"2"), (b"log/c", 4, b"")
+    hidden, put = f"k{INVISIBLE}".encode(), u8(1) + b"\5\0\0\0color" + sha(b"green")
+    files = {
+        "e1": part(b"k1", b"k", b"k2"), "e2": part(b"k2", b"k2", b"k3"), "e3": part(b"k3", b"k3"),
+        "old1": part(b"k1", b"k", b"k2", 5), "old2": part(b"k2", b"k2", revision=5),
+        "whole": part(b"k1", b"k"), "past": part(b"k1", b"k", revision=5),
+        "all": part(b"k1", b"", end=b""), "long": part(LONG_KEY, b"k", value=LONG_VALUE),
+        "invisible": true.prove(40, entries((), hidden, hidden + b"\0")),
+        "put": true.prove(40, outcome(put, slot=39, index=0)),
+        "refused": true.prove(40, outcome(slot=39, index=0, revision=0)),
+        "log": log(a, b, c), "pastlog": log(a, last=3), "pruned": log(b, begin=(3, 0)),
+        "deleted": log(a, b, (b"log/a", 5, None)), "overwritten": log(a, (b"log/a", 2, b"1")),
+        "skipped": log(a, skipped=3),
+        "c1": log(a, rest=(3, 0)), "c2": log(b, begin=(3, 0), rest=(4, 1)),
+        "c3": log(c, begin=(4, 1)), "c3again": log((b"log/a", 6, b"3"), begin=(4, 1)),
+        "c3past": log(c, begin=(4, 1), last=8), "c3offset": log(begin=(4, 2)),
+        "c3other": log(begin=(4, 1), start=b"log/x"),
+    }
+    return files | {"cut": files["c2"][:-150], "huge": files["c2"] + "x" * (17 << 20),
+                    "forged": files["c2"].replace("\n40\n", "\n41\n"), "v": "v", "green": "green"}
+
+
+RETIRED_KEYS = "it may be forged with retired keys"
+ABANDONED = "a history that was abandoned at slot 30"
+UNCOVERED = "does not cover"
+# The arguments, the exit code, and a part of the output.
+CASES = (
+    ("removed", 0, "holds\n"),
+    *((f"{name} --head head", 6, RETIRED_KEYS)
+      for name in ("removed", "truehead", "handover", "invented", "longer", "removednext")),
+    ("absent later at25 --head head --newest --absent k --max-age 9999999999", 0, "holds\n"),
+    ("oldclient --head head", 0, "retired at slot 14"),
+    ("early --head head", 0, "retired at slot 10; a refreshed proof is stronger"),
+    ("early --head head --newest", 6, "retired at slot 10"),
+    ("postdated --max-age 1", 0, ""), ("postdated --head head --max-age 1", 6, "too long ago"),
+    ("absent --head early", 0, "holds\n"), ("absent --head cut", 6, ""),
+    ("fork --head head", 6, "rewrote"), ("head --head nextfork", 6, "rewrote"),
+    ("next --head head --continues", 0, ""), ("head --head head --continues", 0, ""),
+    ("unlinked --head head --continues", 2, "at 40 blocks"),
+    ("nextfork --head head --continues", 6, "exclude"),
+    ("removednext --head head --continues", 6, RETIRED_KEYS),
+    ("next --head head --continues RESTORE", 6, ABANDONED),
+    ("absent RESTORE", 0, f"holds only in {ABANDONED}"),
+    ("absent RESTORE --head restoredhead", 0, ABANDONED),
+    ("absent RESTORE --newest", 6, ABANDONED), ("copied COPY --newest", 6, ABANDONED),
+    ("absent RESTORE --max-age 9999999999", 6, ABANDONED),
+    ("at25 RESTORE --max-age 9999999999", 6, "retired at slot 30"),
+    ("removed RESTORE --head restoredhead", 6, RETIRED_KEYS),
+    ("restored RESTORE --head head --newest", 0, "holds\n"),
+    ("restored RESTORE --head restoredhead --newest", 0, "holds\n"),
+    ("at25 RENEWAL --head renewedhead", 0, "holds\n"),
+    ("beyondrenewal RENEWAL --head renewedhead", 6, RETIRED_KEYS),
+    ("e3 e1 e2 --prefix k --newest --key k2 --value v --absent k4", 0, "holds, in 3 parts"),
+    ("e1 e3", 6, 'the part that begins at "k2" is missing'), ("e1 e2", 6, '"k3" is missing'),
+    ("e1 e2 e2 e3", 6, "given twice"), ("e1 e2 e3 e3", 6, "given twice"),
+    ("e1 old2", 6, "different revisions, 5 and 9"), ("e1 e3 --append-only", 6, "missing"),
+    ("e1 e2 e3 old1 old2 whole put", 0, "holds, as of the past revision 5, in 2 parts"),
+    ("e1", 0, "holds for a part of its range"), ("e1 --prefix k", 6, UNCOVERED),
+    ("e1 --prefix k1", 0, ""), ("e2 e3 --prefix k", 6, UNCOVERED),
+    ("whole --prefix ''", 6, UNCOVERED), ("all --prefix ''", 0, ""),
+    ("past", 0, "holds, as of the past revision 5"),
+    ("past --key k1 --value v --newest", 6, "for revision 5, and its head has revision 9"),
+    ("whole --absent k1 --absent k2", 6, '"k1" exists'), ("e1 --absent k2", 6, UNCOVERED),
+    ("whole --key k2", 3, "did not exist"), ("whole --key k1 --value green", 6, "value"),
+    ("invisible --absent k", 6, UNCOVERED), ("long", 0, LONG_KEY.decode()),
+    ("invisible", 0, "".join(f"\\x{byte:02x}" for byte in INVISIBLE.encode())),
+    ("put --key color --value green --author app", 0, ""), ("put --author bob", 6, "client"),
+    ("put --key colour", 6, "did not change"), ("put --slot 38", 6, "39"),
+    ("refused", 0, "holds: the request changed no key"), ("refused --key color", 3, "no key"),
+    *((line, 2, "") for line in ("put --newest", "head --prefix k", "log --absent log/x",
+                                 "whole --append-only", "log --key log/a", "log --author app")),
+    ("log --append-only --prefix log/ --newest --head head", 0, 'put "log/b" = "2"'),
+    ("log --prefix lo", 6, UNCOVERED), ("deleted", 0, 'del "log/a"'),
+    ("deleted --append-only", 6, 'the key "log/a" was deleted at revision 5'),
+    ("overwritten --append-only", 6, '"log/a" was overwritten at revision 2'),
+    ("pruned --append-only", 6, "begins at revision 3"),
+    ("pastlog --append-only --newest", 6, "for revision 3"),
+    ("skipped", 0, "restored or imported at revision 3"),
+    ("c3 c2 c1 --append-only --prefix log/", 0, "holds, in 3 parts"),
+    ("c1 c2 c3again --append-only", 6, "overwritten at revision 6"),
+    ("c1 --append-only", 6, "revision 3 is missing"), ("c1 --prefix log/", 6, UNCOVERED),
+    ("c2 c3 --append-only", 6, "begins at revision 3"),
+    ("c3", 0, "for a part of its range"), ("c3 --prefix log/", 6, UNCOVERED),
+    ("c1 c2 c2 c3", 6, "given twice"), ("c1 c2 c3past", 6, "different revisions, 8 and 9"),
+    *((f"c1 c2 {name}", 6, "revision 4 is missing") for name in ("", "c3offset", "c3other")),
+    *((f"c1 {name} c3", 6, "revision 3 is missing") for name in ("", "cut", "forged")),
+    ("c1 huge c3", 6, "larger than any proof"),
+)
+
+
+def write(folder):
+    """Writes the files. Returns the cluster key, and the cases with their arguments as lists."""
+    true = History(GROWTH)
+    restored = History(GROWTH | {30: ("2r", "3r")}, "restore")
+    renewed = History(GROWTH | {30: ("2", "3")}, "renew")
+    files, copied = _histories(true, restored, renewed)
+    for name, file in (files | _statements(true)).items():
+        (folder / name).write_text(file, "utf-8")
+
+    def arguments(line):
+        for word, history in (("RESTORE", restored), ("RENEWAL", renewed), ("COPY", copied)):
+            line = line.replace(word, f"--accept-recovery 30:{history.blocks[30].hash.hex()}")
+        return shlex.split(line)
+
+    return true.origin, [(arguments(line), code, output) for line, code, output in CASES]
